@@ -383,6 +383,8 @@ function apiServerArguments({ directory, logs, ports, options }: Setting): reado
     "--authorization-mode=RBAC",
     "--service-cluster-ip-range=10.96.0.0/16",
     "--allow-privileged=true",
+    // Without it the server dials the Service IPs of webhooks and APIServices, and that traffic leaves loopback.
+    "--enable-aggregator-routing=true",
     ...(options.auditLog ? audit : []),
     ...(options.apiServerFlags ?? []),
   ];
