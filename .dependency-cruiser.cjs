@@ -77,8 +77,8 @@ const indexRules = Object.keys(LAYERS).map((folder) => ({
 const ENGINE = [
   ["engine"],
   ["worker"],
-  ["lookups", "unserved-kinds", "self-check", "status", "standing", "figures"],
-  ["watches", "removal-judge"],
+  ["live/lookups", "live/unserved-kinds", "live/self-check", "status", "standing", "figures"],
+  ["live/watches", "prune/removal-judge"],
   ["objects"],
 ];
 

@@ -2,7 +2,7 @@ import type { KeelsonError } from "../errors/index.ts";
 import type { Origin } from "../manifest/index.ts";
 import type { ObjectRef } from "../object/index.ts";
 import type { ChangedField } from "./changed-fields.ts";
-import type { LiveRecord } from "./record.ts";
+import type { LiveRecord } from "./live/record.ts";
 import type { Step } from "./step.ts";
 
 /** What became of a step. */

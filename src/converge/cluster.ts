@@ -2,8 +2,8 @@ import type { Clock, Watchdog } from "../async/index.ts";
 import type { ApiResource, KubeClient, Target } from "../kube/index.ts";
 import type { KubeObject, ObjectRef } from "../object/index.ts";
 import type { DesiredObject } from "./desired.ts";
-import { observe } from "./observe.ts";
-import type { LiveRecord } from "./record.ts";
+import { observe } from "./live/observe.ts";
+import type { LiveRecord } from "./live/record.ts";
 import type { SetIdentity } from "./set.ts";
 
 /** What every verb of the engine is handed: one cluster, one set, and the time. No verb knows another cluster. */

@@ -1,6 +1,6 @@
 import type { ReadinessKind } from "../readiness/index.ts";
 import type { DesiredObject } from "./desired.ts";
-import { type Baseline, equalsBaseline, type LiveRecord } from "./record.ts";
+import { type Baseline, equalsBaseline, type LiveRecord } from "./live/record.ts";
 import type { Decision, Reason } from "./step.ts";
 
 /** What a decision about an object depends on. */

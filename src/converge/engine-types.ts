@@ -5,11 +5,11 @@ import type { Change } from "./change-set.ts";
 import type { DesiredSet, SetRemark } from "./desired.ts";
 import type { Failure } from "./failures.ts";
 import type { Fight } from "./fights.ts";
-import type { FinishedJob } from "./finished-jobs.ts";
-import type { MissingState } from "./missing.ts";
-import type { RemovalSource } from "./removal-source.ts";
-import type { PruneLimit } from "./removals.ts";
-import type { PruneScope } from "./scope.ts";
+import type { FinishedJob } from "./live/finished-jobs.ts";
+import type { PruneScope } from "./live/scope.ts";
+import type { MissingState } from "./prune/missing.ts";
+import type { RemovalSource } from "./prune/removal-source.ts";
+import type { PruneLimit } from "./prune/removals.ts";
 import type { Kept, Paused, Step, Waiting } from "./step.ts";
 
 /** What an engine may prune, and how. */

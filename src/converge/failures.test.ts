@@ -3,7 +3,7 @@ import { ManualClock } from "../async/index.ts";
 import { type ErrorCode, KeelsonError } from "../errors/index.ts";
 import type { Digest } from "../object/index.ts";
 import { type FailurePoint, mustWait, type NotedFailure, noteFailure, quickDelayOf } from "./failures.ts";
-import type { LiveRecord } from "./record.ts";
+import type { LiveRecord } from "./live/record.ts";
 import { digest, live } from "./samples.case.ts";
 
 const failed = (code: ErrorCode = "Invalid"): KeelsonError => new KeelsonError(code, "no");

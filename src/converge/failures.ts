@@ -1,7 +1,7 @@
 import { Backoff, type Clock } from "../async/index.ts";
 import { type KeelsonError, requeueAfter } from "../errors/index.ts";
 import type { Digest } from "../object/index.ts";
-import type { LiveRecord } from "./record.ts";
+import type { LiveRecord } from "./live/record.ts";
 
 /** The addon manager's interval: whatever the reason was, nobody waits longer for it to be gone. */
 export const LONGEST_WAIT_MS = 60_000;

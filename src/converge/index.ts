@@ -21,6 +21,9 @@
  *
  * It does not read files, know labels' meanings (the {@link SetIdentity} says), elect leaders, or keep whole objects.
  */
+
+export { dropsStoredVersion, storageMigration } from "./actions/migrate-storage.ts";
+export { isRecreatable } from "./actions/recreate.ts";
 export type { Change, Executed, Outcome } from "./change-set.ts";
 export type { ChangedField } from "./changed-fields.ts";
 export type { Cluster } from "./cluster.ts";
@@ -42,15 +45,13 @@ export type { EngineListener, EngineOptions, EngineState, EngineStatus, PrunePol
 export type { Failure } from "./failures.ts";
 export { describeFight, type Fight } from "./fights.ts";
 export type { EngineFigures } from "./figures.ts";
+export type { LiveRecord } from "./live/record.ts";
 export { meteredListener } from "./metered-listener.ts";
-export { dropsStoredVersion, storageMigration } from "./migrate-storage.ts";
 export type { ObjectRow } from "./objects.ts";
 export type { Plan } from "./plan.ts";
-export type { LiveRecord } from "./record.ts";
-export { isRecreatable } from "./recreate.ts";
-export type { RemovalEvidence, RemovalSource } from "./removal-source.ts";
-export type { PausedUntil, PruneLimit } from "./removals.ts";
-export { isMounted, ROLLOUT_KINDS } from "./rollouts.ts";
+export type { RemovalEvidence, RemovalSource } from "./prune/removal-source.ts";
+export type { PausedUntil, PruneLimit } from "./prune/removals.ts";
+export { isMounted, ROLLOUT_KINDS } from "./prune/rollouts.ts";
 export type { SetIdentity } from "./set.ts";
 export type { Standing } from "./standing.ts";
 export {

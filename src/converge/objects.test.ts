@@ -6,11 +6,11 @@ import { decide } from "./decide.ts";
 import type { DesiredObject } from "./desired.ts";
 import type { PrunePolicy } from "./engine-types.ts";
 import { noteFailure } from "./failures.ts";
-import { FinishedJobs } from "./finished-jobs.ts";
+import { FinishedJobs } from "./live/finished-jobs.ts";
+import { baselineOf, type LiveRecord } from "./live/record.ts";
 import { Objects } from "./objects.ts";
 import { type Plan, planOf } from "./plan.ts";
-import { baselineOf, type LiveRecord } from "./record.ts";
-import { RemovalJudge } from "./removal-judge.ts";
+import { RemovalJudge } from "./prune/removal-judge.ts";
 import { desired, desiredSet, digest, live } from "./samples.case.ts";
 
 const NAMES = ["a", "b", "c"] as const;

@@ -4,9 +4,9 @@ import { decide, type ObjectFacts } from "./decide.ts";
 import { type DesiredObject, type DesiredSet, NOTHING_DESIRED } from "./desired.ts";
 import type { NotedFailure } from "./failures.ts";
 import type { Contest } from "./fights.ts";
-import type { FinishedJob, FinishedJobs } from "./finished-jobs.ts";
-import { type Baseline, baselineOf, type LiveRecord } from "./record.ts";
-import type { PausedUntil } from "./removals.ts";
+import type { FinishedJob, FinishedJobs } from "./live/finished-jobs.ts";
+import { type Baseline, baselineOf, type LiveRecord } from "./live/record.ts";
+import type { PausedUntil } from "./prune/removals.ts";
 import type { Decision } from "./step.ts";
 
 /** All that is known of one object, and what follows from it. */

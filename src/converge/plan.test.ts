@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { MissingTracker } from "./missing.ts";
 import { phaseOfStep } from "./plan.ts";
-import type { PruneLimit } from "./removals.ts";
+import { MissingTracker } from "./prune/missing.ts";
+import type { PruneLimit } from "./prune/removals.ts";
 import {
   decideIn as decide,
   desired,

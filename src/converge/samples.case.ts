@@ -3,12 +3,12 @@ import type { ManifestObject } from "../manifest/index.ts";
 import { type KubeObject, type ObjectRef, refKey } from "../object/index.ts";
 import { decide } from "./decide.ts";
 import type { DesiredObject, DesiredSet, Mode } from "./desired.ts";
-import { MissingTracker } from "./missing.ts";
+import type { Baseline, LiveRecord } from "./live/record.ts";
 import { phaseOf } from "./phase.ts";
 import { type Plan, planOf } from "./plan.ts";
-import type { PruneContext } from "./prune-filters.ts";
-import type { Baseline, LiveRecord } from "./record.ts";
-import { judgeRemovals, type PausedUntil, type PruneLimit } from "./removals.ts";
+import { MissingTracker } from "./prune/missing.ts";
+import type { PruneContext } from "./prune/prune-filters.ts";
+import { judgeRemovals, type PausedUntil, type PruneLimit } from "./prune/removals.ts";
 import type { SetIdentity } from "./set.ts";
 import type { Decision, Removal } from "./step.ts";
 

@@ -1,6 +1,6 @@
 import type { DriftedField, FieldOwner, ObjectRef } from "../object/index.ts";
 import type { DesiredObject } from "./desired.ts";
-import type { LiveRecord } from "./record.ts";
+import type { LiveRecord } from "./live/record.ts";
 
 /** Why a step is taken, as data; {@link describeReason} puts it in words. */
 export type Reason =

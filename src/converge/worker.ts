@@ -2,20 +2,20 @@ import type { WorkQueue } from "../async/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf, requeueAfter } from "../errors/index.ts";
 import { fencedClient } from "../kube/index.ts";
 import { describeRef, refKey } from "../object/index.ts";
-import { applyObject } from "./apply.ts";
+import { applyObject } from "./actions/apply.ts";
+import { deleteObject, releaseObject } from "./actions/delete.ts";
+import { ensureObject, relabelObject } from "./actions/ensure.ts";
 import type { Change, Executed } from "./change-set.ts";
 import { changedFields } from "./changed-fields.ts";
 import { type Cluster, targetOf } from "./cluster.ts";
 import type { EngineOptions } from "./engine-types.ts";
-import { ensureObject, relabelObject } from "./ensure.ts";
 import { LONGEST_WAIT_MS, mustWait, noteFailure, quickDelayOf } from "./failures.ts";
 import { type Contest, fightOf, noteRepair, type Repaired } from "./fights.ts";
+import type { Reachability } from "./live/reachability.ts";
+import type { Watches } from "./live/watches.ts";
 import type { ObjectRow, Objects } from "./objects.ts";
-import { deleteObject, releaseObject } from "./prune.ts";
-import type { Reachability } from "./reachability.ts";
-import type { RemovalJudge } from "./removal-judge.ts";
+import type { RemovalJudge } from "./prune/removal-judge.ts";
 import { boundStep, describeReason, lookAgainAt, refOfStep, type Step } from "./step.ts";
-import type { Watches } from "./watches.ts";
 
 /** What a {@link Worker} works with. */
 export interface WorkerPorts {

@@ -1,0 +1,87 @@
+import { describe, expect, it } from "vitest";
+import { ManualClock } from "../../async/index.ts";
+import type { KubeObject } from "../../object/index.ts";
+import { desired, digest, live } from "../samples.case.ts";
+import { expiryOf, FinishedJobs } from "./finished-jobs.ts";
+
+const END = "2030-01-01T00:00:00Z";
+const AFTER_MINUTE = Date.parse(END) + 60_000;
+
+function job(type: string, parts: { readonly ttl?: number; readonly deleted?: string; readonly kind?: string } = {}) {
+  const { ttl = 60, deleted, kind = "Job" } = parts;
+  const object: KubeObject = {
+    apiVersion: "batch/v1",
+    kind,
+    metadata: { name: "a", ...(deleted === undefined ? {} : { deletionTimestamp: deleted }) },
+    spec: { ttlSecondsAfterFinished: ttl },
+    status: {
+      conditions: [
+        { type: "Suspended", status: "False", lastTransitionTime: "2029-01-01T00:00:00Z" },
+        { type, status: "True", lastTransitionTime: END },
+      ],
+    },
+  };
+  return object;
+}
+
+describe("expiryOf", () => {
+  it.each([
+    ["a complete Job", job("Complete"), AFTER_MINUTE],
+    ["a failed Job", job("Failed"), AFTER_MINUTE],
+    ["a Job without a time to live", { ...job("Complete"), spec: {} }, undefined],
+    ["a Job that runs", job("SuccessCriteriaMet"), undefined],
+    ["another kind", job("Complete", { kind: "Widget" }), undefined],
+    ["one that is cleaned up", job("Complete", { deleted: "2030-01-01T00:01:00Z" }), 0],
+    ["one that somebody deleted before", job("Complete", { deleted: "2030-01-01T00:00:59Z" }), undefined],
+  ])("of %s", (_, object, expires) => {
+    expect(expiryOf(object)).toBe(expires);
+  });
+});
+
+describe("FinishedJobs", () => {
+  const of = { group: "batch", kind: "Job" };
+  const clock = new ManualClock();
+  const soon = clock.now() + 1_000;
+
+  it.each([
+    { name: "was gone after its time", expires: 0, isDone: true },
+    { name: "went before its time", expires: soon, isDone: false },
+    { name: "was still at work", expires: undefined, isDone: false },
+  ])("says of one that $name whether it is done: $isDone", ({ expires, isDone }) => {
+    const jobs = new FinishedJobs(clock);
+
+    jobs.seen(desired(of), live(of, { expires }));
+
+    expect(jobs.isDone(desired(of))).toBe(isDone);
+    expect(jobs.state).toHaveLength(isDone ? 1 : 0);
+  });
+
+  it("wants a changed manifest to run, whether it changed before or after the Job went", () => {
+    const changed = desired(of, { digest: digest(2) });
+    const jobs = new FinishedJobs(clock);
+
+    jobs.seen(changed, live(of, { expires: 0, applied: digest(1) }));
+
+    expect([jobs.isDone(changed), jobs.isDone(desired(of))]).toEqual([false, true]);
+  });
+
+  it("takes one that is only to exist for done, whatever it was made from", () => {
+    const ensured = desired(of, { mode: "EnsureExists" });
+    const jobs = new FinishedJobs(clock);
+
+    jobs.seen(ensured, live(of, { expires: 0, applied: undefined }));
+
+    expect(jobs.isDone(ensured)).toBe(true);
+  });
+
+  it("goes on from what was stored, and forgets what no manifest declares", () => {
+    const before = new FinishedJobs(clock);
+    before.seen(desired(of), live(of, { expires: 0 }));
+    const jobs = new FinishedJobs(clock, before.state);
+    expect(jobs.isDone(desired(of))).toBe(true);
+
+    jobs.retain(() => false);
+
+    expect(jobs.state).toEqual([]);
+  });
+});

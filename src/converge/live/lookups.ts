@@ -1,0 +1,184 @@
+import { isKeelsonError } from "../../errors/index.ts";
+import type { ApiResource } from "../../kube/index.ts";
+import { type GroupKind, groupKindKey } from "../../object/index.ts";
+import { type Cluster, targetOf } from "../cluster.ts";
+import type { DesiredObject } from "../desired.ts";
+import type { ObjectRow, Objects } from "../objects.ts";
+import type { Watches } from "./watches.ts";
+
+/** From so many objects of one kind and namespace on, one list costs less than a GET each. */
+const LIST_FROM = 4;
+
+/** As long as the queue holds higher phases back. */
+const PATIENCE_MS = 3_000;
+
+/** How {@link Lookups} work. */
+export interface LookupsOptions {
+  /** Kinds whose objects are only ever read by name. */
+  readonly unwatched: readonly GroupKind[];
+  /** A Reconcile object that no watch told of counts as absent. */
+  readonly isEager: boolean;
+}
+
+/**
+ * Looks up desired objects that no selector found: an object without our labels may be there all the same, to be
+ * adopted (Reconcile) or left alone (EnsureExists). Afterwards an absent record means an absent object. What cannot be
+ * read is left to the write, whose answer says why.
+ */
+export class Lookups {
+  readonly #cluster: Cluster;
+  readonly #watches: Watches;
+  readonly #objects: Objects;
+  readonly #options: LookupsOptions;
+  /** By key. */
+  readonly #running: Map<string, Promise<void>> = new Map();
+
+  constructor(cluster: Cluster, watches: Watches, objects: Objects, options: LookupsOptions) {
+    this.#cluster = cluster;
+    this.#watches = watches;
+    this.#objects = objects;
+    this.#options = options;
+  }
+
+  /**
+   * Looks up what is not known yet; what is found counts as soon as one kind and namespace has answered, since others may
+   * hang. Rejects only with `Aborted`.
+   */
+  async run(signal: AbortSignal): Promise<void> {
+    const unknown = [...this.#objects.open].filter((row) => row.decision.kind === "unknown");
+    await this.#lookUp(
+      unknown.filter((row) => this.#mustLookUp(row)),
+      signal,
+    );
+  }
+
+  /** Also looks again at the objects of kinds that no watch tells of. */
+  async runAll(signal: AbortSignal): Promise<void> {
+    const isBlind = this.#watches.unavailable.size > 0 || this.#options.unwatched.length > 0;
+    const blind = isBlind ? [...this.#objects.all].filter((row) => row.isKnown && this.#isUntold(row)) : [];
+    await Promise.all([this.#lookUp(blind, signal), this.run(signal)]);
+  }
+
+  #mustLookUp({ key, desired }: ObjectRow): boolean {
+    if (desired?.resource === undefined || this.#watches.isListing(desired.resource)) return false;
+    if (!this.#options.isEager || desired.mode !== "Reconcile") return true;
+    this.#objects.know([key]);
+    return false;
+  }
+
+  #isUntold({ desired }: ObjectRow): boolean {
+    if (desired?.resource === undefined) return false;
+    const { group, kind } = desired.resource;
+    if (this.#watches.unavailable.has(groupKindKey(desired.resource))) return true;
+    return this.#options.unwatched.some((other) => other.kind === kind && other.group === group);
+  }
+
+  /**
+   * What was looked up counts when everything has answered, so that objects of lower phases are created first; or after a
+   * while, since the answers about one kind may hang.
+   */
+  async #lookUp(rows: readonly ObjectRow[], signal: AbortSignal): Promise<void> {
+    if (rows.length === 0) return;
+    const answered: string[] = [];
+    let isDue = false;
+    const count = (): void => {
+      isDue = true;
+      for (const key of answered) this.#running.delete(key);
+      this.#objects.know(answered.splice(0));
+    };
+    const cancel = this.#cluster.clock.after(PATIENCE_MS, count);
+    const isNew = ({ key }: ObjectRow): boolean => !this.#running.has(key);
+    for (const group of groupsOf(rows.filter(isNew).flatMap(({ desired }) => desired ?? []))) {
+      const work = { watches: this.#watches, objects: this.#objects, unknown: group, signal };
+      const running = lookUpGroup(this.#cluster, work).then(() => {
+        answered.push(...group.map(({ key }) => key));
+        if (isDue) count();
+      });
+      for (const { key } of group) this.#running.set(key, running);
+    }
+    // Others may have asked for some of them a moment ago.
+    await Promise.all(new Set(rows.map(({ key }) => this.#running.get(key)))).finally(cancel);
+    count();
+  }
+}
+
+/** By kind, version and namespace: what one list can answer. */
+function groupsOf(objects: readonly DesiredObject[]): readonly (readonly DesiredObject[])[] {
+  const groups = new Map<string, DesiredObject[]>();
+  for (const desired of objects) {
+    if (desired.resource === undefined) continue;
+    const id = `${groupKindKey(desired.ref)}@${desired.resource.version}/${desired.ref.namespace}`;
+    const group = groups.get(id) ?? [];
+    group.push(desired);
+    groups.set(id, group);
+  }
+  return [...groups.values()];
+}
+
+interface Group {
+  readonly watches: Watches;
+  readonly objects: Objects;
+  readonly unknown: readonly DesiredObject[];
+  readonly signal: AbortSignal;
+}
+
+interface ServedGroup extends Group {
+  readonly resource: ApiResource;
+  readonly servedVersions: readonly string[];
+}
+
+async function lookUpGroup(cluster: Cluster, work: Group): Promise<void> {
+  const { unknown, signal } = work;
+  const [first] = unknown;
+  if (first?.resource === undefined) return;
+  const { resource } = first;
+  try {
+    const servedVersions = await cluster.client.discovery.versions(resource, signal);
+    const served = { ...work, resource, servedVersions };
+    const isListed = unknown.length >= LIST_FROM && (await list(cluster, served));
+    if (!isListed) await getEach(cluster, served);
+  } catch (error) {
+    if (!isKeelsonError(error) || error.code === "Aborted") throw error;
+  }
+}
+
+async function getEach(cluster: Cluster, group: ServedGroup): Promise<void> {
+  const { watches, objects, unknown, resource, servedVersions, signal } = group;
+  for (const desired of unknown) {
+    const known = objects.get(desired.key)?.live;
+    const object = await cluster.client.get(resource, targetOf(desired.ref), { signal }).catch(absent);
+    if (object !== undefined)
+      watches.put(watches.observeRead(object, resource, { servedVersions, metadataOnly: false }));
+    // Where the kind cannot be watched, nothing else tells that an object went.
+    else if (known !== undefined) objects.drop(known.key, known.uid);
+  }
+}
+
+/** Whether the kind could be listed. */
+async function list(cluster: Cluster, group: ServedGroup): Promise<boolean> {
+  const { watches, objects, unknown, resource, servedVersions, signal } = group;
+  const wanted = new Map(unknown.map((desired) => [desired.ref.name, objects.get(desired.key)?.live]));
+  // At the start metadata is enough to adopt by; an object that is looked at again and again has to be compared.
+  const metadataOnly = ![...wanted.values()].some((known) => known !== undefined);
+  const selection = { namespace: unknown[0]?.ref.namespace, metadataOnly, signal };
+  try {
+    for await (const page of cluster.client.list(resource, selection)) {
+      for (const object of page.objects) {
+        const name = object.metadata.name ?? "";
+        if (!wanted.has(name)) continue;
+        wanted.delete(name);
+        watches.put(watches.observeRead(object, resource, { servedVersions, metadataOnly }));
+      }
+    }
+  } catch (error) {
+    if (isKeelsonError(error, "Forbidden", "BadRequest")) return false;
+    throw error;
+  }
+  for (const gone of wanted.values()) if (gone !== undefined) objects.drop(gone.key, gone.uid);
+  return true;
+}
+
+function absent(error: unknown): undefined {
+  if (isKeelsonError(error, "NotFound", "NamespaceNotFound", "NoMatch")) return undefined;
+  throw error;
+}

@@ -1,0 +1,398 @@
+import type { KeelsonError } from "../../errors/index.ts";
+import { type ApiResource, isOlder, Reflector, type ReflectorEvent } from "../../kube/index.ts";
+import {
+  type Digest,
+  groupKindKey,
+  type KubeObject,
+  parseRefKey,
+  type ResourceVersion,
+  refKey,
+  trackingReliable,
+} from "../../object/index.ts";
+import type { Cluster } from "../cluster.ts";
+import type { DesiredObject } from "../desired.ts";
+import type { EngineListener } from "../engine-types.ts";
+import type { ObjectRow, Objects } from "../objects.ts";
+import { observe } from "./observe.ts";
+import { type Baseline, baselineOf, equalsBaseline, type LiveRecord } from "./record.ts";
+import type { ScopedKind } from "./scope.ts";
+
+/** What the watches tell. Called synchronously. */
+export interface WatchesListener extends Pick<EngineListener, "onAvailability"> {
+  /** Every watched kind has been listed, or cannot be. */
+  onSynced(): void;
+}
+
+/** One running watch. */
+interface Watch {
+  readonly id: string;
+  readonly scoped: ScopedKind;
+  readonly stop: AbortController;
+  /** The object of a watch by name. */
+  readonly key: string | undefined;
+  /** Looks again at what is served of the kind, and tries again at once where it could not be watched. */
+  readonly refresh: () => Promise<void>;
+  state: "listing" | "synced" | "unavailable";
+}
+
+/**
+ * Fills the live side of the table of objects: by one watch per kind and selector, and by what requests of ours have found.
+ * Holds no objects.
+ */
+export class Watches {
+  readonly #cluster: Cluster;
+  readonly #objects: Objects;
+  readonly #listener: WatchesListener;
+  readonly #watches: Map<string, Watch> = new Map();
+  readonly #unavailable: Map<string, KeelsonError> = new Map();
+  /** Fires when the watches end; undefined where nothing is watched. */
+  #signal: AbortSignal | undefined;
+  /** resourceVersion at which a watch told that an object went: the answer to an earlier request of ours may come later. */
+  readonly #gone: Map<string, ResourceVersion> = new Map();
+  #wasSynced = false;
+
+  constructor(cluster: Cluster, objects: Objects, listener: WatchesListener) {
+    this.#cluster = cluster;
+    this.#objects = objects;
+    this.#listener = listener;
+  }
+
+  /** Why kinds cannot be listed or watched, by group-kind. */
+  get unavailable(): ReadonlyMap<string, KeelsonError> {
+    return this.#unavailable;
+  }
+
+  /** Every watched kind has been listed or is known to be unavailable. */
+  get isSynced(): boolean {
+    for (const { state } of this.#watches.values()) if (state === "listing") return false;
+    return true;
+  }
+
+  /** Whether a watch of this kind has not yet told everything: an absent record says nothing then. */
+  isListing(resource: ApiResource): boolean {
+    if (this.isSynced) return false;
+    return this.#cluster.identity.selectors.some(
+      (selector) => this.#watches.get(watchId({ resource, metadataOnly: false }, selector))?.state === "listing",
+    );
+  }
+
+  /** Starts watches that are new in `kinds` and stops those that are not needed any more; the rest goes on undisturbed. */
+  watch(kinds: readonly ScopedKind[], signal: AbortSignal): void {
+    this.#signal = signal;
+    const wanted = new Map<string, { readonly scoped: ScopedKind; readonly selector: string }>();
+    for (const scoped of kinds) {
+      for (const selector of this.#cluster.identity.selectors) {
+        wanted.set(watchId(scoped, selector), { scoped, selector });
+      }
+    }
+    for (const [id, watch] of this.#watches) {
+      const isWanted = watch.key === undefined ? wanted.has(id) : isUnselected(this.#objects.get(watch.key));
+      if (!isWanted) this.#stop(watch);
+    }
+    for (const [id, { scoped, selector }] of wanted) {
+      if (this.#watches.has(id)) continue;
+      this.#start(id, scoped, { labelSelector: selector, ...this.#placeOf(scoped.resource) }, signal);
+    }
+    this.#announce();
+  }
+
+  /** Definitions have changed: versions may have come or gone, and kinds may be back. */
+  refresh(): void {
+    for (const watch of this.#watches.values()) watch.refresh().catch(() => {});
+  }
+
+  /** Lists every kind once, without watching: the live side of a single pass. Kinds that cannot be listed are told. */
+  async list(kinds: readonly ScopedKind[], signal: AbortSignal): Promise<void> {
+    const { client, identity } = this.#cluster;
+    const one = async (scoped: ScopedKind, labelSelector: string): Promise<void> => {
+      const { resource, metadataOnly } = scoped;
+      const servedVersions = await client.discovery.versions(resource, signal);
+      try {
+        for await (const page of client.list(resource, {
+          labelSelector,
+          metadataOnly,
+          ...this.#placeOf(resource),
+          signal,
+        })) {
+          for (const object of page.objects)
+            this.put(this.#observe(object, { scoped, servedVersions, isSelected: true }));
+        }
+      } catch (error) {
+        this.#setAvailability(resource, error as KeelsonError);
+      }
+    };
+    await Promise.all(kinds.flatMap((scoped) => identity.selectors.map((selector) => one(scoped, selector))));
+    this.#announce();
+  }
+
+  /**
+   * Takes in an object's state from an answer to a request of ours, unless a watch already told a newer one. `applied`: the
+   * digest that was applied, where this state is what came of it.
+   */
+  put(record: LiveRecord, applied?: Digest): void {
+    const { key } = record;
+    const row = this.#objects.get(key);
+    const known = row?.live;
+    // The watch was faster, and what it told was found to be as desired.
+    if (applied !== undefined && isSameState(record, known) && row?.decision.kind === "converged") return;
+    const baseline = applied === undefined ? undefined : baselineOf(record, applied);
+    const newest = known?.resourceVersion ?? this.#gone.get(key);
+    if (newest !== undefined && isOlder(record.resourceVersion, newest)) {
+      if (baseline !== undefined) this.#objects.setBaseline(key, baseline);
+      return;
+    }
+    const live = known?.isSelected === true && !record.isSelected ? { ...record, isSelected: true } : record;
+    this.#objects.put(live, { baseline });
+    this.#followByName(key);
+  }
+
+  /**
+   * Something is about to be made in the place of what has gone: only a deletion that is told from now on is newer than the
+   * answer. A restored etcd may answer with the very object that had gone, in a version of long ago.
+   */
+  making(key: string): void {
+    this.#gone.delete(key);
+  }
+
+  /** See {@link Cluster.seen}. */
+  seen(desired: DesiredObject, state: KubeObject["metadata"]): LiveRecord | undefined {
+    const row = this.#objects.get(desired.key);
+    const known = row?.live;
+    if (known === undefined || known.uid !== state.uid || known.resourceVersion !== state.resourceVersion)
+      return undefined;
+    return known.holdsDesired && known.isSelected && row?.desired === desired ? known : undefined;
+  }
+
+  /** Reduces an object that was read outside a watch. */
+  observeRead(
+    object: KubeObject,
+    resource: ApiResource,
+    options: { readonly servedVersions: readonly string[]; readonly metadataOnly: boolean },
+  ): LiveRecord {
+    const scoped = { resource, metadataOnly: options.metadataOnly };
+    return this.#observe(object, { scoped, servedVersions: options.servedVersions, isSelected: false });
+  }
+
+  #placeOf(resource: ApiResource): { readonly namespace?: string } {
+    const { namespace } = this.#cluster.identity;
+    return namespace === undefined || !resource.namespaced ? {} : { namespace };
+  }
+
+  #start(
+    id: string,
+    scoped: ScopedKind,
+    selected: { labelSelector?: string; fieldSelector?: string; namespace?: string; key?: string },
+    signal: AbortSignal,
+  ): void {
+    const { client, clock } = this.#cluster;
+    const { resource, metadataOnly } = scoped;
+    const { key, ...selection } = selected;
+    const isSelected = key === undefined;
+    let servedVersions: readonly string[] = [resource.version];
+    const heart = this.#cluster.watchdog?.heart("watches", groupKindKey(resource));
+    const reflector = new Reflector<LiveRecord>({
+      client,
+      heart,
+      clock,
+      resource,
+      metadataOnly,
+      ...selection,
+      project: (object) => this.#observe(object, { scoped, servedVersions, isSelected }),
+      onEvent: (event) => this.#onEvent(watch, event),
+    });
+    const refresh = async (): Promise<void> => {
+      if (watch.state === "unavailable") reflector.retryNow();
+      servedVersions = await client.discovery.versions(resource, signal);
+    };
+    const watch: Watch = { id, scoped, stop: new AbortController(), key, refresh, state: "listing" };
+    this.#watches.set(id, watch);
+    const run = async (): Promise<void> => {
+      heart?.expect("asking for versions", VERSIONS_WITHIN_MS);
+      servedVersions = await client.discovery.versions(resource, signal);
+      await reflector.run(AbortSignal.any([signal, watch.stop.signal]));
+    };
+    // A reflector ends only by abort, and discovery fails only where the reflector would: it is tried again there.
+    run().catch(() => {
+      if (!signal.aborted && !watch.stop.signal.aborted)
+        reflector.run(AbortSignal.any([signal, watch.stop.signal])).catch(() => {});
+    });
+  }
+
+  #stop(watch: Watch): void {
+    watch.stop.abort();
+    this.#watches.delete(watch.id);
+    this.#objects.forget(watch.id);
+  }
+
+  /** An EnsureExists object without our label: no selector finds it, and it is watched by its name. */
+  #followByName(key: string): void {
+    const row = this.#objects.get(key);
+    const id = `${NAMED}${key}`;
+    const resource = row?.desired?.resource;
+    if (this.#signal === undefined || resource === undefined || !isUnselected(row) || this.#watches.has(id)) return;
+    const { namespace, name } = parseRefKey(key);
+    const selection = { namespace, fieldSelector: `metadata.name=${name}`, key };
+    this.#start(id, { resource, metadataOnly: true }, selection, this.#signal);
+  }
+
+  #observe(
+    object: KubeObject,
+    how: { readonly scoped: ScopedKind; readonly servedVersions: readonly string[]; readonly isSelected: boolean },
+  ): LiveRecord {
+    const { resource } = how.scoped;
+    const { namespace = "", name = "" } = object.metadata;
+    const key = refKey({ group: resource.group, kind: resource.kind, namespace, name });
+    const { desired, baseline, live: known } = this.#objects.get(key) ?? NOTHING_KNOWN;
+    // The echo of our own apply, whose answer was looked at already.
+    const isEcho = known !== undefined && isAnswered(known, object, baseline) && baseline?.digest === desired?.digest;
+    if (isEcho && trackingReliable(object, how.servedVersions)) {
+      return known.isSelected || !how.isSelected ? known : { ...known, isSelected: true };
+    }
+    return observe(object, {
+      identity: this.#cluster.identity,
+      desired,
+      baseline,
+      servedVersions: how.servedVersions,
+      isSelected: how.isSelected,
+      isPartial: how.scoped.metadataOnly,
+    });
+  }
+
+  #onEvent(watch: Watch, event: ReflectorEvent<LiveRecord>): void {
+    switch (event.kind) {
+      case "upsert":
+        this.#onUpsert(watch, event.record, event.initial);
+        return;
+      case "delete":
+        this.#onDelete(watch, event.record.key, event.resourceVersion);
+        return;
+      case "synced":
+        if (watch.key === undefined) this.#dropUnlisted(watch, event.resourceVersion);
+        this.#onState(watch, "synced", undefined);
+        return;
+      case "unavailable":
+        this.#onState(watch, "unavailable", event.error);
+        return;
+    }
+  }
+
+  #onUpsert(watch: Watch, record: LiveRecord, isInitial: boolean): void {
+    const { key } = record;
+    const { desired, live: known } = this.#objects.get(key) ?? NOTHING_KNOWN;
+    // Where a kind is watched in several versions, a desired object is told by the version that it is written in.
+    if (desired?.resource !== undefined && desired.resource.version !== watch.scoped.resource.version) return;
+    // A relist is the truth even where its numbers are lower: etcd may have been restored from a backup.
+    if (!isInitial && known !== undefined && isOlder(record.resourceVersion, known.resourceVersion)) return;
+    if (!record.isSelected && known?.isSelected === true) return;
+    this.#objects.put(record, { source: watch.id, isSettled: !isInitial || this.isSynced });
+  }
+
+  #onDelete({ id }: Watch, key: string, resourceVersion: string): void {
+    const row = this.#objects.get(key);
+    if (row?.live === undefined || (row.source !== "" && row.source !== id)) return;
+    if (isOlder(resourceVersion, row.live.resourceVersion)) {
+      // Applied since. Where it is there, the watch tells of it anew; where it went, too, the end of a list does.
+      this.#objects.disown(key);
+      return;
+    }
+    this.#bury(key, resourceVersion);
+    this.#objects.drop(key);
+  }
+
+  #bury(key: string, resourceVersion: ResourceVersion): void {
+    this.#gone.delete(key);
+    this.#gone.set(key, resourceVersion);
+    const [oldest] = this.#gone.keys();
+    if (this.#gone.size > MAX_GONE && oldest !== undefined) this.#gone.delete(oldest);
+  }
+
+  #onState(watch: Watch, state: "synced" | "unavailable", error: KeelsonError | undefined): void {
+    const before = watch.state;
+    watch.state = state;
+    if (state === "synced" && watch.key !== undefined) this.#dropUnseen(watch.key, watch.id);
+    if (state === "unavailable" || before === "unavailable") {
+      this.#setAvailability(watch.scoped.resource, error);
+    }
+    this.#announce();
+  }
+
+  #setAvailability(resource: ApiResource, error: KeelsonError | undefined): void {
+    const kind = groupKindKey(resource);
+    if (error === undefined) this.#unavailable.delete(kind);
+    else this.#unavailable.set(kind, error);
+    this.#listener.onAvailability(resource, error);
+  }
+
+  /** An object that was looked up may have gone before its watch began: then no event ever tells. */
+  #dropUnseen(key: string, id: string): void {
+    const row = this.#objects.get(key);
+    if (row?.live !== undefined && !row.live.isSelected && row.source !== id) this.#objects.drop(key);
+  }
+
+  /**
+   * The same of what was applied while a watch was broken: it may have gone before everything was listed anew. What is newer
+   * than the list was applied since, and the watch tells of it in a moment; or etcd was restored, and there is no such object.
+   */
+  #dropUnlisted({ scoped }: Watch, listedAt: string): void {
+    const kind = groupKindKey(scoped.resource);
+    const newer: LiveRecord[] = [];
+    for (const { key, live, source } of [...this.#objects.all]) {
+      if (live === undefined || source !== "" || !live.isSelected || groupKindKey(live.ref) !== kind) continue;
+      if (isOlder(listedAt, live.resourceVersion)) newer.push(live);
+      else this.#objects.drop(key);
+    }
+    if (newer.length > 0) this.#cluster.clock.after(TOLD_WITHIN_MS, () => this.#dropUntold(newer));
+  }
+
+  #dropUntold(records: readonly LiveRecord[]): void {
+    if (this.#signal?.aborted !== false) return;
+    for (const live of records) {
+      const row = this.#objects.get(live.key);
+      if (row?.live === live && row.source === "") this.#objects.drop(live.key);
+    }
+  }
+
+  #announce(): void {
+    const isSynced = this.isSynced;
+    if (isSynced && !this.#wasSynced) {
+      this.#objects.settle();
+      this.#listener.onSynced();
+    }
+    this.#wasSynced = isSynced;
+  }
+}
+
+const NOTHING_KNOWN: Partial<ObjectRow> = {};
+
+/** Whether an object is to be ensured, and there without the label that would find it. */
+function isUnselected(row: ObjectRow | undefined): boolean {
+  return row?.desired?.mode === "EnsureExists" && row.live?.isSelected === false;
+}
+
+function isSameState(a: LiveRecord, b: LiveRecord | undefined): boolean {
+  return a.uid === b?.uid && a.resourceVersion === b.resourceVersion;
+}
+
+/** Whether a record is the state that our last apply left, and the object is still in it. */
+function isAnswered(known: LiveRecord, { metadata }: KubeObject, baseline: Baseline | undefined): boolean {
+  return (
+    known.resourceVersion === metadata.resourceVersion &&
+    known.uid === metadata.uid &&
+    baseline?.resourceVersion === known.resourceVersion &&
+    equalsBaseline(known, baseline)
+  );
+}
+
+const NAMED = "name:";
+/** Far longer than discovery is repeated until it times out. */
+const VERSIONS_WITHIN_MS = 15 * 60_000;
+
+/** A watch that is open tells of what was applied well within this time. */
+const TOLD_WITHIN_MS = 5_000;
+
+/** Answers of ours come within moments; older graves are of no use. */
+const MAX_GONE = 1_000;
+
+function watchId({ resource, metadataOnly }: ScopedKind, selector: string): string {
+  return `${groupKindKey(resource)}@${resource.version}${metadataOnly ? "/metadata" : ""}?${selector}`;
+}

@@ -1,0 +1,119 @@
+import { isKeelsonError, type KeelsonError } from "../../errors/index.ts";
+import type { ApiResource } from "../../kube/index.ts";
+import { entryOf, type GroupKind, groupKindKey, type KubeObject, type ObjectRef } from "../../object/index.ts";
+import type { Cluster } from "../cluster.ts";
+import type { DesiredObject, DesiredSet } from "../desired.ts";
+import type { Obstacle } from "../step.ts";
+
+/** Every namespace has them by itself, or they say nothing that is not said elsewhere. */
+const NOT_COUNTED: ReadonlySet<string> = new Set([
+  "Event",
+  "Event.events.k8s.io",
+  "Endpoints",
+  "EndpointSlice.discovery.k8s.io",
+]);
+/** What is stored there is nobody's to delete unasked. */
+const ALWAYS_COUNTED = "PersistentVolumeClaim";
+
+/** Whether what is deleted with an object are other objects: those in a Namespace, or those of a defined kind. */
+export function isContainer(ref: GroupKind): boolean {
+  const kind = groupKindKey(ref);
+  return kind === "Namespace" || kind === "CustomResourceDefinition.apiextensions.k8s.io";
+}
+
+/** The first of the desired objects that would go with a Namespace or a CustomResourceDefinition; undefined: none would. */
+export function declaredWithin({ kind, name }: ObjectRef, desired: DesiredSet): DesiredObject | undefined {
+  for (const object of desired.objects.values()) {
+    const { ref, resource, mode } = object;
+    if (mode === "Absent") continue;
+    const container = kind === "Namespace" ? ref.namespace : `${resource?.resource}.${ref.group}`;
+    if (container === name) return object;
+  }
+  return undefined;
+}
+
+/**
+ * What a Namespace or a CustomResourceDefinition holds that no set of this program made, by kind: `3 Deployment, 1 Secret`;
+ * undefined: nothing. What our objects own counts as ours, and what cannot be listed as others'.
+ */
+export async function foreignContents(
+  cluster: Cluster,
+  ref: ObjectRef,
+  signal: AbortSignal,
+): Promise<Obstacle | undefined> {
+  const { client } = cluster;
+  const kinds = contentKinds(ref, await client.discovery.all(signal));
+  const namespace = ref.kind === "Namespace" ? ref.name : undefined;
+  const found: Found[] = [];
+  const refused: string[] = [];
+  let isPassing = false;
+  await Promise.all(
+    kinds.map(async (resource) => {
+      try {
+        const selection = { metadataOnly: true, signal, ...(namespace === undefined ? {} : { namespace }) };
+        for await (const page of client.list(resource, selection))
+          for (const object of page.objects) found.push({ resource, object });
+      } catch (error) {
+        if (!isKeelsonError(error) || error.code === "Aborted") throw error;
+        if (isNothing(error)) return;
+        refused.push(`${resource.kind} that cannot be listed`);
+        // A right is not there again in a moment.
+        if (error.code !== "Forbidden") isPassing = true;
+      }
+    }),
+  );
+  const counts = new Map<string, number>();
+  for (const { resource } of foreignAmong(found, cluster)) {
+    counts.set(resource.kind, (counts.get(resource.kind) ?? 0) + 1);
+  }
+  const parts = [...[...counts].sort().map(([kind, count]) => `${count} ${kind}`), ...refused.sort()];
+  const reason = `it holds what is not of this set: ${parts.join(", ")}`;
+  return parts.length === 0 ? undefined : { reason, isPassing, isConfirmable: true };
+}
+
+interface Found {
+  readonly resource: ApiResource;
+  readonly object: KubeObject;
+}
+
+function contentKinds(ref: ObjectRef, all: readonly ApiResource[]): readonly ApiResource[] {
+  const listable = all.filter(({ verbs }) => verbs.includes("list"));
+  if (ref.kind !== "Namespace")
+    return listable.filter((each) => `${each.resource}.${each.group}` === ref.name).slice(0, 1);
+  const kinds = new Map<string, ApiResource>();
+  for (const resource of listable) {
+    const kind = groupKindKey(resource);
+    if (resource.namespaced && !NOT_COUNTED.has(kind) && !kinds.has(kind)) kinds.set(kind, resource);
+  }
+  return [...kinds.values()];
+}
+
+function isNothing({ code }: KeelsonError): boolean {
+  return code === "NotFound" || code === "NoMatch";
+}
+
+function foreignAmong(found: readonly Found[], { identity }: Cluster): readonly Found[] {
+  const byUid = new Map(found.map((each) => [each.object.metadata.uid, each]));
+  const isOurs = ({ object }: Found, depth = 0): boolean => {
+    const { managedFields = [], labels = {} } = object.metadata;
+    // Without the class label it is not pruned: it only has to exist, or somebody took it out.
+    const isPruned = identity.classLabels(labels).length > 0;
+    if (isPruned && entryOf(object, identity.manager, "Apply") !== undefined) return true;
+    const others = managedFields.filter(({ manager }) => manager !== identity.manager);
+    if (others.some(({ manager = "" }) => identity.isOtherSet?.(manager) === true)) return true;
+    // An owner chain is short; a circle is nobody's.
+    const owners = object.metadata.ownerReferences ?? [];
+    return depth < 10 && owners.some(({ uid }) => isOwnerOurs(byUid.get(uid), depth));
+  };
+  const isOwnerOurs = (owner: Found | undefined, depth: number): boolean =>
+    owner !== undefined && isOurs(owner, depth + 1);
+  return found.filter((each) => {
+    const { resource, object } = each;
+    if (resource.kind === ALWAYS_COUNTED) return true;
+    return !isOfEveryNamespace(resource.kind, object.metadata.name) && !isOurs(each);
+  });
+}
+
+function isOfEveryNamespace(kind: string, name: string | undefined): boolean {
+  return (kind === "ServiceAccount" && name === "default") || (kind === "ConfigMap" && name === "kube-root-ca.crt");
+}

@@ -1,0 +1,97 @@
+import { describe, expect, it } from "vitest";
+import type { LiveRecord } from "../live/record.ts";
+import { desired, desiredSet, live, pruneContext, resource as resourceOf } from "../samples.case.ts";
+import { MissingTracker } from "./missing.ts";
+import { judgeRemovals, type RemovalContext } from "./removals.ts";
+
+const MINUTE = 60_000;
+const rest = desired({ name: "rest" });
+const gadget = live({ group: "example.dev", kind: "Gadget", name: "g" }, { terminating: ["example.dev/clean-up"] });
+const operator = live({ group: "apps", kind: "Deployment", name: "operator" });
+const definition = (name: string): LiveRecord =>
+  live({ group: "apiextensions.k8s.io", kind: "CustomResourceDefinition", namespace: "", name });
+
+/** What becomes of an object that left so many minutes after the custom resource, which hangs in its deletion. */
+function judged(left: LiveRecord, minutes: number, confirmed: readonly string[] = []) {
+  const missing = new MissingTracker();
+  missing.advance(desiredSet([desired(gadget.ref), desired(left.ref), rest]), 0);
+  missing.advance(desiredSet([desired(left.ref), rest]), 1);
+  missing.advance(desiredSet([rest]), 1 + minutes * MINUTE);
+  const context = pruneContext({ missing, desired: desiredSet([rest]), confirmed: new Set(confirmed) });
+  const more = { pruneLimit: undefined, countOurs: () => 0, leaving: [gadget] };
+  return judgeRemovals([left], { ...context, ...more }).get(left.key);
+}
+
+describe("judgeRemovals, beside a custom resource that hangs in its deletion", () => {
+  it.each([
+    { name: "an operator that left with it", left: operator, minutes: 0 },
+    { name: "an operator that left a commit later", left: operator, minutes: 9 },
+    { name: "its definition, whenever that left", left: definition("gadgets.example.dev"), minutes: 30 },
+  ])("lets $name wait, and says for what", ({ left, minutes }) => {
+    expect(judged(left, minutes)).toMatchObject({
+      kind: "waiting",
+      reason: expect.stringContaining("Gadget.example.dev default/g"),
+    });
+  });
+
+  it("lets wait what somebody has asked for together, whenever it left", () => {
+    expect(judged(operator, 60, [gadget.uid, operator.uid])).toMatchObject({ kind: "waiting" });
+  });
+
+  it.each([
+    { name: "what left much later", left: operator, minutes: 11 },
+    { name: "the definition of something else", left: definition("gadgets.example.com"), minutes: 11 },
+  ])("deletes $name", ({ left, minutes }) => {
+    expect(judged(left, minutes)).toMatchObject({ kind: "step", step: { kind: "delete" } });
+  });
+});
+
+describe("judgeRemovals, of what holds other objects", () => {
+  const resource = resourceOf("Widget", { group: "example.dev" });
+  const widget = desired({ group: "example.dev", kind: "Widget", namespace: "apps" }, { resource });
+
+  it.each([
+    { name: "a Namespace", left: live({ kind: "Namespace", namespace: "", name: "apps" }) },
+    { name: "a definition", left: definition("widgets.example.dev") },
+  ])("keeps $name that a declared object would go with", ({ left }) => {
+    const context = pruneContext({ desired: desiredSet([widget]) });
+
+    const removal = judgeRemovals([left], { ...context, pruneLimit: undefined, countOurs: () => 0 }).get(left.key);
+
+    expect(removal).toMatchObject({ kind: "waiting", reason: expect.stringContaining("a.yaml:1") });
+  });
+
+  describe.each([
+    { name: "a Namespace", left: live({ kind: "Namespace", namespace: "", name: "apps" }) },
+    { name: "a definition", left: definition("widgets.example.dev") },
+  ])("$name", ({ left }) => {
+    const judgedWith = (options: Partial<LiveRecord>, context: Partial<RemovalContext> = {}) => {
+      const inside = live({ group: "example.dev", kind: "Widget", namespace: "apps", name: "w" }, options);
+      const all = { ...pruneContext(), pruneLimit: undefined, countOurs: () => 0, ...context };
+      return judgeRemovals([left, inside], all).get(left.key);
+    };
+    const flux = { manager: "flux", isOtherSet: false };
+
+    it.each([
+      { what: "somebody asked to keep", options: { isPruneDisabled: true }, isConfirmable: false },
+      { what: "somebody else applies, too", options: { keeper: flux }, isConfirmable: true },
+    ])("is kept with what $what", ({ options, isConfirmable }) => {
+      const reason = "Widget.example.dev apps/w is kept, and may go with it";
+
+      expect(judgedWith(options)).toMatchObject({ kind: "kept", reason, isConfirmable });
+    });
+
+    it.each([
+      { what: "a copy", options: { isCopy: true } },
+      { what: "what was there before", options: { isAdopted: true } },
+    ])("waits until $what is let go of", ({ options }) => {
+      expect(judgedWith(options)).toMatchObject({ kind: "waiting", reason: expect.stringContaining("let go of") });
+    });
+
+    it("goes with left-overs of a kind that is not pruned", () => {
+      const isPrunable = ({ kind }: { readonly kind: string }): boolean => kind !== "Widget";
+
+      expect(judgedWith({}, { isPrunable })).toMatchObject({ kind: "step", step: { kind: "delete" } });
+    });
+  });
+});

@@ -1,0 +1,170 @@
+import { describeRef, type ObjectRef } from "../../object/index.ts";
+import type { LiveRecord } from "../live/record.ts";
+import type { Kept, Reason, Removal } from "../step.ts";
+import { isContainer } from "./contents.ts";
+import { judgePrune, type PruneContext } from "./prune-filters.ts";
+
+/** What the removal of a whole batch depends on. */
+export interface RemovalContext extends PruneContext {
+  /** See {@link PausedUntil}. */
+  readonly pausedUntil?: PausedUntil | undefined;
+  /** `--prune-limit`: how many deletes there may be at once; undefined: any number. */
+  readonly pruneLimit: PruneLimit | undefined;
+  /** Objects of ours that left and hang in their deletion. */
+  readonly leaving?: Iterable<LiveRecord>;
+  /** How many objects of the cluster are ours; asked for only where the limit is a share of them. */
+  readonly countOurs: () => number;
+}
+
+/**
+ * Looks up until when (wall clock, milliseconds) nothing is to be written to an object; undefined: it is not paused. `file`
+ * is the one that declares it, or did so last.
+ */
+export type PausedUntil = (ref: ObjectRef, file: string | undefined) => number | undefined;
+
+/** The largest prune that needs no confirmation: a number of objects, or percent of the objects that are ours. */
+export type PruneLimit =
+  | { readonly kind: "count"; readonly count: number }
+  | { readonly kind: "percent"; readonly percent: number };
+
+/**
+ * Judges what becomes of all live objects that carry the marks of the set and are not desired. The only function that says
+ * that something is to be deleted because it left. Pure; the cost is that of the batch.
+ */
+export function judgeRemovals(candidates: Iterable<LiveRecord>, context: RemovalContext): ReadonlyMap<string, Removal> {
+  const removals = new Map<string, Removal>();
+  for (const live of candidates) removals.set(live.key, judgeOne(live, context));
+  awaitCustomResources(removals, context);
+  limit(removals, context);
+  holdAround(removals, context);
+  return removals;
+}
+
+function judgeOne(live: LiveRecord, context: RemovalContext): Removal {
+  const { key, ref } = live;
+  const judged = judgePrune(live, context);
+  switch (judged?.verdict.kind) {
+    case "ignore":
+      return { kind: "ignored" };
+    case "keep":
+      return { ...judged.verdict, kind: "kept", live, filter: judged.filter };
+    case "wait":
+      return { ...judged.verdict, kind: "waiting", live };
+  }
+  const until = context.pausedUntil?.(ref, context.missing.of(key).file);
+  if (until !== undefined) {
+    const reason = `paused until ${new Date(until).toISOString()}`;
+    return { kind: "kept", live, filter: "paused", reason, isConfirmable: false };
+  }
+  if (judged?.verdict.kind === "release") {
+    const { why } = judged.verdict;
+    const reason: Reason = why === undefined ? { kind: "protected" } : { kind: "not-ours", why };
+    return { kind: "step", step: { kind: "release", key, live, reason } };
+  }
+  return { kind: "step", step: { kind: "delete", key, live, reason: { kind: "left" } } };
+}
+
+/** Whoever waits is looked at again so often. */
+const LOOK_AGAIN_MS = 1_000;
+
+/** What leaves within so many milliseconds of each other belongs together: an operator may go a commit after its resources. */
+const TOGETHER_MS = 10 * 60_000;
+
+/**
+ * Row 11: custom resources need their operator, and their definition, to go: what left together with them, or was confirmed
+ * as they were, waits until they are gone, and a definition for as long as any of its group hangs in its deletion.
+ */
+function awaitCustomResources(removals: Map<string, Removal>, context: RemovalContext): void {
+  const { missing, leaving = [], confirmed, now } = context;
+  const going = goingOf(removals);
+  const awaited = [...going.map(({ live }) => live), ...leaving].filter(isCustomResource);
+  if (awaited.length === 0) return;
+  const isTogether = (a: LiveRecord, b: LiveRecord): boolean => {
+    const [one, other] = [missing.of(a.key).sinceMs, missing.of(b.key).sinceMs];
+    if (confirmed.has(a.uid) && confirmed.has(b.uid)) return true;
+    return one === other || Math.abs(one - other) <= TOGETHER_MS;
+  };
+  for (const { live, isDelete } of going) {
+    if (!isDelete || isCustomResource(live)) continue;
+    const resource = awaited.find((each) => isDefinitionOf(live, each) || isTogether(live, each));
+    if (resource === undefined) continue;
+    const reason = `${describeRef(resource.ref)} goes first, and may need it`;
+    removals.set(live.key, { kind: "waiting", live, untilMs: now + LOOK_AGAIN_MS, reason });
+  }
+}
+
+/** What is to be deleted: now, or after a wait. */
+export interface Going {
+  readonly live: LiveRecord;
+  readonly isDelete: boolean;
+}
+
+/** Those of a batch that are to be deleted sooner or later. */
+export function goingOf(removals: ReadonlyMap<string, Removal>): readonly Going[] {
+  return [...removals.values()].flatMap((removal): readonly Going[] => {
+    if (removal.kind === "waiting") return [{ live: removal.live, isDelete: false }];
+    const isDelete = removal.kind === "step" && removal.step.kind === "delete";
+    return isDelete ? [{ live: removal.step.live, isDelete }] : [];
+  });
+}
+
+/** What is not deleted: held as `kept` says, or let go of. */
+interface Staying {
+  readonly live: LiveRecord;
+  readonly kept?: Kept;
+}
+
+/**
+ * What is kept must not go with its Namespace or its definition, nor what is only let go of: it is somebody else's then, and
+ * found there. Left-overs do go: nobody has asked for them.
+ */
+function holdAround(removals: Map<string, Removal>, { now }: RemovalContext): void {
+  const staying = [...removals.values()].flatMap((removal): readonly Staying[] => {
+    if (removal.kind === "kept") return removal.isLeftOver === true ? [] : [{ live: removal.live, kept: removal }];
+    if (removal.kind !== "step" || removal.step.kind !== "release") return [];
+    return [{ live: removal.step.live }];
+  });
+  if (staying.length === 0) return;
+  for (const { live, isDelete } of goingOf(removals)) {
+    const within = isDelete && isContainer(live.ref) ? staying.find((each) => isWithin(live, each.live)) : undefined;
+    if (within === undefined) continue;
+    const what = describeRef(within.live.ref);
+    if (within.kept === undefined) {
+      const reason = `${what} is let go of first`;
+      removals.set(live.key, { kind: "waiting", live, untilMs: now + LOOK_AGAIN_MS, reason });
+    } else {
+      const { isConfirmable } = within.kept;
+      const reason = `${what} is kept, and may go with it`;
+      removals.set(live.key, { kind: "kept", live, filter: "holds-kept", reason, isConfirmable });
+    }
+  }
+}
+
+function isWithin(container: LiveRecord, live: LiveRecord): boolean {
+  if (container.ref.kind === "Namespace") return live.ref.namespace === container.ref.name;
+  return isDefinitionOf(container, live);
+}
+
+function isDefinitionOf({ ref: { kind, name } }: LiveRecord, { ref: { group } }: LiveRecord): boolean {
+  return kind === "CustomResourceDefinition" && name.slice(name.indexOf(".") + 1) === group;
+}
+
+/** Groups of the API server itself have no dot, or end like this; so do a few defined ones, which need no operator to go. */
+function isCustomResource({ ref: { group } }: LiveRecord): boolean {
+  return group.includes(".") && !group.endsWith(".k8s.io");
+}
+
+/**
+ * Row 12: a prune larger than the limit is held as a whole; confirmed objects do not count. Those that wait for their
+ * files to settle do: each file has its own time, and a large prune must not slip through one object at a time.
+ */
+function limit(removals: Map<string, Removal>, { confirmed, pruneLimit, countOurs }: RemovalContext): void {
+  if (pruneLimit === undefined) return;
+  const deletes = goingOf(removals).filter(({ live }) => !confirmed.has(live.uid));
+  if (deletes.length === 0) return;
+  const allowed = pruneLimit.kind === "count" ? pruneLimit.count : Math.floor((countOurs() * pruneLimit.percent) / 100);
+  if (deletes.length <= allowed) return;
+  const reason = `${deletes.length} deletes in one prune are more than --prune-limit allows`;
+  const held: Omit<Kept, "live"> = { kind: "kept", filter: "prune-limit", reason, isConfirmable: true };
+  for (const { live, isDelete } of deletes) if (isDelete) removals.set(live.key, { ...held, live });
+}

@@ -1,0 +1,110 @@
+import { type Clock, Singleflight } from "../../async/index.ts";
+import { isKeelsonError } from "../../errors/index.ts";
+import { type ApiResource, defineResource, type KubeClient, selectorText } from "../../kube/index.ts";
+import { fieldOf, type GroupKind, isJsonObject, type KubeObject, type ObjectRef, refKey } from "../../object/index.ts";
+import { readinessOf } from "../../readiness/index.ts";
+import type { Obstacle } from "../step.ts";
+
+/** What {@link Rollouts} work with. */
+export interface RolloutsPorts {
+  readonly client: KubeClient;
+  readonly clock: Clock;
+  /** Whether an object is as the set declares it, or not of the set at all. */
+  readonly isAsDeclared: (key: string) => boolean;
+}
+
+const PODS = defineResource("v1", "Pod", "pods");
+const WORKLOADS = [
+  defineResource("apps/v1", "Deployment", "deployments"),
+  defineResource("apps/v1", "StatefulSet", "statefulsets"),
+  defineResource("apps/v1", "DaemonSet", "daemonsets"),
+];
+/** What is listed to find out. */
+export const ROLLOUT_KINDS: readonly ApiResource[] = [PODS, ...WORKLOADS];
+/** Deletes within so many milliseconds share one look at a namespace. */
+const ONE_LOOK_MS = 200;
+
+/** Whether Pods may need an object to start: while a rollout is not done, its old Pods are to be able to start again. */
+export function isMounted({ group, kind }: GroupKind): boolean {
+  return group === "" && (kind === "ConfigMap" || kind === "Secret");
+}
+
+/** Finds out which ConfigMaps and Secrets the Pods of unfinished rollouts mention. */
+export class Rollouts {
+  readonly #ports: RolloutsPorts;
+  /** By namespace. */
+  readonly #looks: Singleflight<Mentions>;
+
+  constructor(ports: RolloutsPorts) {
+    this.#ports = ports;
+    this.#looks = new Singleflight(ports.clock, ONE_LOOK_MS);
+  }
+
+  /** The rollout for which a ConfigMap or a Secret is still needed; undefined: none. */
+  async needing({ kind, namespace, name }: ObjectRef, signal: AbortSignal): Promise<Obstacle | undefined> {
+    const mentions = await this.#looks.run(namespace, signal, () => this.#look(namespace, signal));
+    const reason = mentions.get(`${kind}/${name}`);
+    return reason === undefined ? undefined : { reason, isPassing: true, isConfirmable: false };
+  }
+
+  async #look(namespace: string, signal: AbortSignal): Promise<Mentions> {
+    const mentions = new Map<string, string>();
+    for await (const workload of this.#rollingOut(namespace, signal)) {
+      const text = `the rollout of ${workload.kind} ${workload.metadata.name} is not done, and its Pods use it`;
+      const selection = { namespace, labelSelector: selectorOf(workload), signal };
+      for await (const { objects } of this.#ports.client.list(PODS, selection))
+        for (const pod of objects.filter(isAlive))
+          for (const mentioned of mentionsIn(pod.spec)) mentions.set(mentioned, text);
+    }
+    return mentions;
+  }
+
+  async *#rollingOut(namespace: string, signal: AbortSignal): AsyncIterable<KubeObject> {
+    for (const resource of WORKLOADS) {
+      try {
+        for await (const { objects } of this.#ports.client.list(resource, { namespace, signal }))
+          yield* objects.filter((workload) => !this.#isRolledOut(workload, resource));
+      } catch (error) {
+        // Whoever may not see a kind has made none of it: no rollout there is of this set.
+        if (!isKeelsonError(error, "Forbidden")) throw error;
+      }
+    }
+  }
+
+  /** What is declared otherwise than it is has its rollout before it. */
+  #isRolledOut(workload: KubeObject, { group, kind }: ApiResource): boolean {
+    const { namespace = "", name = "" } = workload.metadata;
+    const isAsDeclared = this.#ports.isAsDeclared(refKey({ group, kind, namespace, name }));
+    return isAsDeclared && readinessOf(workload).kind === "Current";
+  }
+}
+
+/** `ConfigMap/NAME` or `Secret/NAME`, with the rollout that needs it. */
+type Mentions = ReadonlyMap<string, string>;
+
+/** Expressions are left out: they only narrow what is found. */
+function selectorOf(workload: KubeObject): string {
+  return selectorText({ matchLabels: fieldOf(fieldOf(workload.spec, "selector"), "matchLabels") });
+}
+
+function isAlive({ metadata, status }: KubeObject): boolean {
+  const phase = fieldOf(status, "phase");
+  return metadata.deletionTimestamp === undefined && phase !== "Succeeded" && phase !== "Failed";
+}
+
+/**
+ * The ConfigMaps and Secrets that a Pod mentions, wherever: the API names the fields that refer to them alike
+ * (`configMapRef`, `secretKeyRef`, `imagePullSecrets`, and `secretName` for itself). `under` is the name of the field.
+ */
+export function* mentionsIn(value: unknown, under = ""): Iterable<string> {
+  if (Array.isArray(value)) {
+    for (const item of value) yield* mentionsIn(item, under);
+    return;
+  }
+  if (!isJsonObject(value)) return;
+  const { name, secretName } = value;
+  if (typeof secretName === "string") yield `Secret/${secretName}`;
+  else if (typeof name === "string" && /secret/i.test(under)) yield `Secret/${name}`;
+  else if (typeof name === "string" && under.startsWith("configMap")) yield `ConfigMap/${name}`;
+  for (const [field, nested] of Object.entries(value)) yield* mentionsIn(nested, field);
+}
