@@ -12,8 +12,8 @@ import type { KubeClient } from "../../kube/index.ts";
 import type { Logger } from "../../log/index.ts";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
 import { describeRef } from "../../object/index.ts";
-import { treatmentOf } from "./desired.ts";
-import { type AdmissionResult, type AdmissionStep, admissionEntry, type Entry } from "./journal-entries.ts";
+import { treatmentOf } from "./desired/labels.ts";
+import { type AdmissionResult, type AdmissionStep, admissionEntry, type Entry } from "./revisions/journal-entries.ts";
 
 /** The original's patience with one file. */
 const MAX_TRIES = 100;

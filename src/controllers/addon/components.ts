@@ -5,17 +5,24 @@ import type { EventRecorder, KubeClient } from "../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import type { EngineMeter } from "../../metrics/index.ts";
 import type { ApplySetKeeper } from "./applyset-keeper.ts";
-import type { ChangeMemory } from "./change-memory.ts";
-import { Confirmations } from "./confirmations.ts";
-import { Declarations, type DeclarationsPorts } from "./declarations.ts";
-import type { DirectoryEvidence } from "./directory-evidence.ts";
+import { Confirmations } from "./control/confirmations.ts";
+import { type PauseChange, Pauses } from "./control/pauses.ts";
+import { Declarations, type DeclarationsPorts } from "./desired/declarations.ts";
+import type { DirectoryEvidence } from "./desired/directory-evidence.ts";
 import type { SetNames } from "./identity.ts";
-import { changeEntry, confirmationEntry, type Entry, holdBackEntry, holdEntry, pauseEntry } from "./journal-entries.ts";
-import { type PauseChange, Pauses } from "./pauses.ts";
-import { AddonReporter } from "./reporter.ts";
-import type { RevisionRecorder } from "./revision-recorder.ts";
+import {
+  changeEntry,
+  confirmationEntry,
+  type Entry,
+  holdBackEntry,
+  holdEntry,
+  pauseEntry,
+} from "./revisions/journal-entries.ts";
+import type { RevisionRecorder } from "./revisions/revision-recorder.ts";
 import { buildSet, type SetOptions } from "./set.ts";
-import type { SavedState } from "./state.ts";
+import type { ChangeMemory } from "./status/change-memory.ts";
+import { AddonReporter } from "./status/reporter.ts";
+import type { SavedState } from "./status/state.ts";
 import type { Spectator } from "./view.ts";
 
 /** What the controller is made of, once the cluster answers. */

@@ -4,11 +4,11 @@ import { isKeelsonError, type KeelsonError } from "../../errors/index.ts";
 import { importRevisions } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { ChangeLog } from "../../log/index.ts";
-import { NOTHING_SAID, parseControl } from "./control.ts";
+import { NOTHING_SAID, parseControl } from "./control/control.ts";
 import { InstanceGuard } from "./guard.ts";
 import { KUBE_SYSTEM, type SetNames, SYSTEM_NAMESPACE } from "./identity.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "./own-config-map.ts";
-import { decodeState, type SavedState, STATE_KEY } from "./state.ts";
+import { decodeState, type SavedState, STATE_KEY } from "./status/state.ts";
 
 /** What moving in works with. */
 export interface MovePorts {

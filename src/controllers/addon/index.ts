@@ -21,8 +21,6 @@ export {
   toolNameOf,
 } from "./applyset.ts";
 export { ApplySetKeeper } from "./applyset-keeper.ts";
-export { ChangeMemory } from "./change-memory.ts";
-export { adviceOn, contestedFields } from "./contested.ts";
 export {
   confirmedDigest,
   type Hold,
@@ -38,13 +36,13 @@ export {
   writeHold,
   writePause,
   writeResume,
-} from "./control.ts";
-export { describeRollback, heldInput } from "./declarations.ts";
-export { type DesiredAddons, desiredAddons, treatmentOf } from "./desired.ts";
-export { failureText } from "./failure-text.ts";
+} from "./control/control.ts";
+export { pausedUntil } from "./control/pauses.ts";
+export { adviceOn, contestedFields } from "./desired/contested.ts";
+export { describeRollback, heldInput } from "./desired/declarations.ts";
+export { type DesiredAddons, desiredAddons, treatmentOf } from "./desired/labels.ts";
 export { stateOf } from "./former-home.ts";
 export { InstanceGuard } from "./guard.ts";
-export { heldDigest, heldReport } from "./held.ts";
 export {
   APPLYSET_PART_OF_LABEL,
   addonIdentity,
@@ -54,15 +52,17 @@ export {
   type SetNames,
   SYSTEM_NAMESPACE,
 } from "./identity.ts";
-export { changeEntry, type Entry } from "./journal-entries.ts";
-export { askForAnswer, type LivenessPorts, watchStatusText } from "./liveness.ts";
 export { CONFIG_MAPS, type OwnPorts, readOwn } from "./own-config-map.ts";
-export { pausedUntil } from "./pauses.ts";
 export { AddonController, type AddonOptions, type AddonPorts } from "./reconciler.ts";
+export { changeEntry, type Entry } from "./revisions/journal-entries.ts";
 export { type AddonSet, buildSet, type SetOptions } from "./set.ts";
-export { STATUS_KEY, savedState } from "./state.ts";
-export { describeAbsence, problemReports, statusReport } from "./status.ts";
-export { addonOfFile, byUrgency } from "./status-files.ts";
-export type * from "./status-reports.ts";
-export { StatusWriter } from "./status-writer.ts";
+export { ChangeMemory } from "./status/change-memory.ts";
+export { failureText } from "./status/failure-text.ts";
+export { heldDigest, heldReport } from "./status/held.ts";
+export { askForAnswer, type LivenessPorts, watchStatusText } from "./status/liveness.ts";
+export { STATUS_KEY, savedState } from "./status/state.ts";
+export { describeAbsence, problemReports, statusReport } from "./status/status.ts";
+export { addonOfFile, byUrgency } from "./status/status-files.ts";
+export type * from "./status/status-reports.ts";
+export { StatusWriter } from "./status/status-writer.ts";
 export type { AddonView, Spectator } from "./view.ts";

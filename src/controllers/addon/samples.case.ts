@@ -1,7 +1,7 @@
 import type { DesiredObject, DesiredSet, EngineStatus, LiveRecord, ObjectRow } from "../../converge/index.ts";
 import { loadText, type ManifestSnapshot } from "../../manifest/index.ts";
 import { type ObjectRef, refKey } from "../../object/index.ts";
-import type { KnownObjects } from "./status-files.ts";
+import type { KnownObjects } from "./status/status-files.ts";
 
 /** A snapshot of these files, as a directory source gives it. */
 export function snapshotOf(

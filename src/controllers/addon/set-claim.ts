@@ -6,8 +6,8 @@ import type { ChangeLog } from "../../log/index.ts";
 import { moveIn } from "./former-home.ts";
 import { type Election, InstanceGuard } from "./guard.ts";
 import { type SetNames, SYSTEM_NAMESPACE } from "./identity.ts";
-import { answerQuestion } from "./liveness.ts";
 import { type OwnConfigMap, watchOwn } from "./own-config-map.ts";
+import { answerQuestion } from "./status/liveness.ts";
 
 /** What a {@link SetClaim} works with. */
 export interface SetClaimOptions {

@@ -11,11 +11,11 @@ import { type Journal, RevisionStore } from "../../history/index.ts";
 import { fencedClient, type KubeClient } from "../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import { ApplySetKeeper } from "./applyset-keeper.ts";
-import { DirectoryEvidence } from "./directory-evidence.ts";
+import { DirectoryEvidence } from "./desired/directory-evidence.ts";
 import { addonIdentity, namesOf, SYSTEM_NAMESPACE } from "./identity.ts";
-import { NodeSets } from "./node-sets.ts";
-import { RevisionRecorder, type RevisionRecorderPorts, SetDigests } from "./revision-recorder.ts";
-import type { SavedState } from "./state.ts";
+import { NodeSets } from "./revisions/node-sets.ts";
+import { RevisionRecorder, type RevisionRecorderPorts, SetDigests } from "./revisions/revision-recorder.ts";
+import type { SavedState } from "./status/state.ts";
 
 /** How a set is kept, by a daemon and by a single pass alike. */
 export interface SetOptions {

@@ -1,6 +1,6 @@
 import { onTestFinished } from "vitest";
 import { systemClock } from "../../../src/async/index.ts";
-import { desiredAddons } from "../../../src/controllers/addon/desired.ts";
+import { desiredAddons } from "../../../src/controllers/addon/desired/labels.ts";
 import { addonIdentity, namesOf } from "../../../src/controllers/addon/identity.ts";
 import {
   type Change,

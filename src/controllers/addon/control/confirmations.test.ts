@@ -1,0 +1,42 @@
+import { expect, it } from "vitest";
+import { ManualClock } from "../../../async/index.ts";
+import { ChangeLog, createLogger } from "../../../log/index.ts";
+import { engineStatus, kept } from "../samples.case.ts";
+import { heldDigest } from "../status/held.ts";
+import { Confirmations } from "./confirmations.ts";
+import { NOTHING_SAID } from "./control.ts";
+
+function bed(held: readonly ReturnType<typeof kept>[]) {
+  const clock = new ManualClock();
+  const lines: string[] = [];
+  const log = createLogger({ sink: { write: (line) => lines.push(line) > 0, close: () => {} }, clock });
+  const confirmed: (readonly string[])[] = [];
+  const engine = {
+    status: () => engineStatus({ kept: held }),
+    confirm: (uids: readonly string[]) => void confirmed.push(uids),
+  };
+  const confirmations = new Confirmations({ engine, clock, log, changeLog: new ChangeLog(log), onConfirmed: () => {} });
+  const say = (digest: string, at: number): void =>
+    confirmations.onControl({ ...NOTHING_SAID, confirmation: { digest, at, by: "alice" } });
+  return { clock, lines, confirmed, say };
+}
+
+it("follows a confirmation that names the held list, also one from before a restart", () => {
+  const held = [kept("a")];
+  const { clock, confirmed, say } = bed(held);
+
+  say(heldDigest(held) ?? "", clock.now() - 1_000);
+
+  expect(confirmed).toEqual([["uid-a"]]);
+});
+
+it("warns of one that names another list, but not at each restart of one that was followed before", () => {
+  const { clock, lines, confirmed, say } = bed([]);
+
+  say("v1:long-ago", clock.now() - 1_000);
+  expect(lines).toEqual([]);
+  say("v1:now", clock.now());
+
+  expect(lines.join("")).toMatch(/confirmation v1:now is not followed: nothing is held/);
+  expect(confirmed).toEqual([]);
+});

@@ -1,0 +1,57 @@
+import { describe, expect, it } from "vitest";
+import { ManualClock } from "../../../async/index.ts";
+import { snapshotOf } from "../samples.case.ts";
+import { DirectoryEvidence } from "./directory-evidence.ts";
+import { desiredAddons } from "./labels.ts";
+
+/** Evidence of a directory whose changes are told one by one. */
+function bed() {
+  const clock = new ManualClock();
+  let looks = 0;
+  const evidence = new DirectoryEvidence({
+    clock,
+    source: "here",
+    defaultNamespace: "default",
+    pruneSettleMs: 2_000,
+    look: async () => {
+      looks += 1;
+      await clock.sleep(10, new AbortController().signal);
+    },
+  });
+  let sequence = 0;
+  const change = (file: string): void => {
+    sequence += 1;
+    const snapshot = snapshotOf({}, { sequence, lastChange: { file, at: clock.monotonic() } });
+    evidence.seen(snapshot, desiredAddons(snapshot));
+  };
+  return { clock, evidence, change, looks: () => looks };
+}
+
+describe("DirectoryEvidence", () => {
+  it("lets nothing go until the whole directory has been quiet for the settle time", async () => {
+    const { clock, evidence, change } = bed();
+
+    change("a.yaml");
+    await clock.advance(1_500);
+    change("b.yaml");
+
+    expect(evidence.restlessUntil()).toBe(clock.monotonic() + 2_000);
+  });
+
+  it("names a file that has kept the directory restless for five minutes, and forgets it once all is quiet", async () => {
+    const { clock, evidence, change } = bed();
+
+    for (let at = 0; at < 300; at += 1) {
+      change("log.yaml");
+      expect(evidence.restless()).toBeUndefined();
+      await clock.advance(1_000);
+    }
+    change("log.yaml");
+
+    expect(evidence.restless()).toEqual({ file: "log.yaml", minutes: 5 });
+    await clock.advance(2_000);
+    expect(evidence.restless()).toBeUndefined();
+    change("log.yaml");
+    expect(evidence.restless()).toBeUndefined();
+  });
+});

@@ -1,0 +1,159 @@
+import type { DesiredSet } from "../../../converge/index.ts";
+import type { ObjectRef } from "../../../object/index.ts";
+import { type SourceFacts, type Unresolved, unservedIn } from "./source-facts.ts";
+
+/** Since which desired set something is so, by what it is. */
+export type Since = ReadonlyMap<string, number>;
+
+/** When and where an object was declared last. */
+export interface LastDeclared {
+  /** All that did at the same time; empty: not known. */
+  readonly files: readonly string[];
+  /** The last set that did. */
+  readonly set: number;
+}
+
+/** What {@link doubtsOf} looks at. */
+interface Seen {
+  readonly desired: DesiredSet;
+  readonly facts: SourceFacts;
+  /** The number of this set. */
+  readonly set: number;
+  /** Since when was so what was so before. */
+  readonly before: Since;
+  /** Folders that ever were mounts. */
+  readonly mounts: ReadonlySet<string>;
+  /** The source before. */
+  readonly source: string | undefined;
+}
+
+/** Why objects may be missing from a source though nobody took them out. Looked up, never searched: asked for each of thousands. */
+export interface Doubts {
+  readonly since: Since;
+  protectedBy(ref: ObjectRef, last: LastDeclared): string | undefined;
+  doubtOf(last: LastDeclared): string | undefined;
+}
+
+interface Doubt {
+  readonly since: number;
+  readonly reason: string;
+}
+
+/** Notes that something is so, and gives since when: as before, where nothing else is said. */
+type Note = (what: string, began?: number) => number;
+
+/** Judges a source by what it says now and what it said before. Pure. */
+export function doubtsOf(seen: Seen): Doubts {
+  const since = new Map<string, number>();
+  const note: Note = (what, began = seen.before.get(what) ?? seen.set) => {
+    since.set(what, began);
+    return began;
+  };
+  const anywhere = newest([...lastingDoubts(seen, note), ...unreadableDoubts(seen, note)]);
+  const at = doubtsByPlace(seen, note);
+  const byName = unresolvedByName(seen, note);
+  return {
+    since,
+    doubtOf: ({ files, set }) =>
+      [anywhere, ...at(files)].find((doubt) => doubt !== undefined && doubt.since > set)?.reason,
+    protectedBy(ref, last) {
+      const named = byName.get(ref.name)?.find((document) => mayMean(document, ref, last));
+      return named === undefined ? undefined : describe(named);
+    },
+  };
+}
+
+/** What holds until a person decides: the files that are there now do not say what was there before. */
+function lastingDoubts({ desired, facts, set, before, source }: Seen, note: Note): readonly Doubt[] {
+  const doubts = [
+    {
+      what: "was empty",
+      began: desired.isEmpty ? note("is empty") : before.get("was empty"),
+      reason: "the directory was missing or empty when it was last looked for",
+    },
+    {
+      what: "other source",
+      began: source === facts.source ? before.get("other source") : set,
+      reason: `it was applied from another source than ${facts.source}, which lacks it`,
+    },
+  ];
+  return doubts.flatMap(({ what, began, reason }) =>
+    began === undefined ? [] : [{ since: note(what, began), reason }],
+  );
+}
+
+function unreadableDoubts({ facts }: Seen, note: Note): readonly Doubt[] {
+  return [...facts.unreadable].map(([key, file]) => ({
+    since: note(`unreadable ${key}`),
+    reason: `it may be in a document that cannot be read: mend the file ${file} first`,
+  }));
+}
+
+/** What is wrong where an object was declared last, or anywhere where that is not known. */
+function doubtsByPlace(
+  { facts, mounts }: Seen,
+  note: Note,
+): (files: readonly string[]) => readonly (Doubt | undefined)[] {
+  const blank = new Map([...facts.blank].map((file) => [file, blankDoubt(file, note(`blank ${file}`))]));
+  const newestBlank = newest([...blank.values()]);
+  const unmounted = [...mounts]
+    .filter((folder) => !facts.mounts.has(folder))
+    .map((folder) => ({ folder, doubt: unmountedDoubt(folder, note(`unmounted ${folder}`)) }));
+  return (files) => {
+    const isIn = (folder: string): boolean => files.length === 0 || files.some((file) => isBelow(file, folder));
+    return [
+      ...(files.length === 0 ? [newestBlank] : files.map((file) => blank.get(file))),
+      ...unmounted.filter(({ folder }) => isIn(folder)).map(({ doubt }) => doubt),
+    ];
+  };
+}
+
+function blankDoubt(file: string, since: number): Doubt {
+  return { since, reason: `${file} is there and declares nothing: remove the file if that is meant` };
+}
+
+function unmountedDoubt(folder: string, since: number): Doubt {
+  const what = folder === "" ? "the directory" : `the folder ${folder}`;
+  return { since, reason: `${what} was a mount of its own, which is gone: mount it again` };
+}
+
+function newest(doubts: readonly Doubt[]): Doubt | undefined {
+  return doubts.reduce<Doubt | undefined>(
+    (last, next) => (last === undefined || next.since > last.since ? next : last),
+    undefined,
+  );
+}
+
+function isBelow(file: string, folder: string): boolean {
+  return folder === "" || file.startsWith(`${folder}/`);
+}
+
+interface Named extends Unresolved {
+  readonly since: number;
+}
+
+function unresolvedByName({ facts, desired }: Seen, note: Note): ReadonlyMap<string, readonly Named[]> {
+  const byName = new Map<string, Named[]>();
+  for (const document of [...facts.unresolved, ...unservedIn(desired)]) {
+    const { file, kind = "", namespace, name } = document;
+    const named = { ...document, since: note(`unresolved ${file} ${kind} ${namespace} ${name}`) };
+    const known = byName.get(name);
+    if (known === undefined) byName.set(name, [named]);
+    else known.push(named);
+  }
+  return byName;
+}
+
+/**
+ * Whether a document may be what an object was made from: the same kind in any group, version and namespace, or whatever
+ * its file declared before. One that stood beside the object's own document was another one, but for the very same name.
+ */
+function mayMean(document: Named, ref: ObjectRef, { files, set }: LastDeclared): boolean {
+  const isKind = document.kind === ref.kind;
+  if (isKind && (ref.namespace === "" || ref.namespace === document.namespace)) return true;
+  return document.since > set && (isKind || files.length === 0 || files.includes(document.file));
+}
+
+function describe({ file, line, kind = "something", name, why }: Named): string {
+  return `${file}:${line} still names it (${kind} ${name}) and cannot be applied: ${why}`;
+}

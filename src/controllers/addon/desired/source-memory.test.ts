@@ -1,0 +1,274 @@
+import { describe, expect, it } from "vitest";
+import { type DesiredSet, resolveDesired } from "../../../converge/index.ts";
+import type { ManifestSnapshot } from "../../../manifest/index.ts";
+import type { ObjectRef } from "../../../object/index.ts";
+import { snapshotOf } from "../samples.case.ts";
+import { desiredAddons } from "./labels.ts";
+import { factsOf } from "./source-facts.ts";
+import { SourceMemory, type SourceState } from "./source-memory.ts";
+
+const LABELS = "labels: {addonmanager.kubernetes.io/mode: Reconcile}";
+
+/** A document; `without` takes a text out of it. */
+function manifest(kind: string, name: string, without = ""): string {
+  const group = kind === "Deployment" ? "apps/v1" : "v1";
+  return `apiVersion: ${group}\nkind: ${kind}\nmetadata: {name: ${name}, ${LABELS}}\n`.replace(without, "");
+}
+
+const ref = (kind: string, name: string, namespace = "default"): ObjectRef => ({
+  group: kind === "Deployment" ? "apps" : "",
+  kind,
+  namespace,
+  name,
+});
+
+/** What happens to a directory, as one process after the other remembers it. */
+class Story {
+  memory: SourceMemory;
+  readonly #kinds: Set<string> = new Set(["ConfigMap", "Deployment", "Service"]);
+
+  constructor(state?: SourceState) {
+    this.memory = new SourceMemory(state);
+  }
+
+  async declare(
+    files: Readonly<Record<string, string>>,
+    parts: Partial<ManifestSnapshot> = {},
+    source = "here",
+  ): Promise<DesiredSet> {
+    const snapshot = snapshotOf(files, parts);
+    const addons = desiredAddons(snapshot);
+    const resources = { resource: "x", verbs: [], subresources: [], namespaced: true };
+    const discovery = {
+      find: async (gvk: { readonly group: string; readonly version: string; readonly kind: string }) =>
+        this.#kinds.has(gvk.kind) ? { ...gvk, ...resources } : undefined,
+    };
+    const desired = await resolveDesired(addons.input, { discovery, defaultNamespace: "default" });
+    this.memory.advance(desired, factsOf(snapshot, addons, { source, defaultNamespace: "default" }));
+    return desired;
+  }
+
+  /** The API server serves this kind no more. */
+  withdraw(kind: string): void {
+    this.#kinds.delete(kind);
+  }
+
+  restart(...undesired: readonly string[]): void {
+    this.memory = new SourceMemory(JSON.parse(JSON.stringify(this.memory.state(undesired))));
+  }
+}
+
+const dns = ref("Deployment", "dns");
+const DNS = "Deployment.apps/default/dns";
+const whole = { "dns.yaml": manifest("Deployment", "dns"), "other.yaml": manifest("ConfigMap", "other") };
+const rest = { "other.yaml": manifest("ConfigMap", "other") };
+
+/** A story that has begun with everything declared. */
+async function begun(): Promise<Story> {
+  const story = new Story();
+  await story.declare(whole);
+  return story;
+}
+
+describe("an object that is missing", () => {
+  it.each([
+    ["its file was removed", rest],
+    ["its document was taken out", { ...whole, "dns.yaml": manifest("Service", "dns2") }],
+    [
+      "another one of its name stays without a label, as it always was",
+      { ...rest, "dns.yaml": manifest("Service", "x") },
+    ],
+  ])("may go where %s", async (_, files) => {
+    const story = await begun();
+
+    await story.declare(files);
+
+    expect(story.memory.doubtOf(dns)).toBeUndefined();
+    expect(story.memory.protectedBy(dns)).toBeUndefined();
+  });
+
+  it.each([
+    ["its file is empty", { ...rest, "dns.yaml": "" }, "dns.yaml is there and declares nothing"],
+    ["its file holds comments alone", { ...rest, "dns.yaml": "# soon\n" }, "declares nothing"],
+    ["its file cannot be read", { ...rest, "dns.yaml": "a: [" }, "mend the file dns.yaml first"],
+    [
+      "another file broke as it left",
+      { "other.yaml": "a: [", "more.yaml": manifest("Service", "x") },
+      "mend the file other.yaml first",
+    ],
+    ["the directory declares nothing", {}, "missing or empty"],
+  ])("is held where %s", async (_, files, reason) => {
+    const story = await begun();
+
+    await story.declare(files);
+
+    expect(story.memory.doubtOf(dns)).toContain(reason);
+    story.restart(DNS);
+    await story.declare(files);
+    expect(story.memory.doubtOf(dns)).toContain(reason);
+  });
+
+  it.each([
+    ["a typo in its kind", manifest("Deployment", "dns").replace("kind: Deployment", "kind: Deploymnt")],
+    [
+      "a typo in its apiVersion",
+      manifest("Deployment", "dns").replace("apps/v1", "aps/v1").replace("Deployment", "Deploymen"),
+    ],
+    ["a typo in its label", manifest("Deployment", "dns").replace("mode: Reconcile", "mode: Reconcil")],
+    ["no label", manifest("Deployment", "dns", LABELS)],
+    ["no kind", manifest("Deployment", "dns", "kind: Deployment\n")],
+    [
+      "another namespace and no label",
+      manifest("Deployment", "dns", LABELS).replace("name: dns", "name: dns, namespace: x"),
+    ],
+  ])("is protected by a document with %s", async (_, text) => {
+    const story = await begun();
+
+    await story.declare({ ...rest, "dns.yaml": text });
+
+    expect(story.memory.protectedBy(dns)).toMatch(/^dns\.yaml:1 still names it/);
+    story.restart(DNS);
+    await story.declare({ ...rest, "dns.yaml": text });
+    expect(story.memory.protectedBy(dns)).toMatch(/^dns\.yaml:1 still names it/);
+  });
+
+  it("is protected by a document whose version is served no more, in another group too", async () => {
+    const story = await begun();
+
+    story.withdraw("Deployment");
+    await story.declare(whole);
+
+    expect(story.memory.protectedBy({ ...dns, group: "extensions" })).toContain("does not serve apps/v1 Deployment");
+  });
+
+  it("is not protected by a document that stood beside its own", async () => {
+    const story = new Story();
+    const unlabelled = manifest("ConfigMap", "dns", LABELS);
+    await story.declare({ ...rest, "dns.yaml": `${manifest("Deployment", "dns")}---\n${unlabelled}` });
+
+    await story.declare({ ...rest, "dns.yaml": unlabelled });
+
+    expect(story.memory.protectedBy(dns)).toBeUndefined();
+    expect(story.memory.protectedBy(ref("ConfigMap", "dns"))).toContain("no label selects it");
+  });
+
+  it("is held while a folder that was a mount of its own is none, and no longer", async () => {
+    const story = new Story();
+    const mounts = new Set(["site"]);
+    await story.declare({ ...rest, "site/dns.yaml": manifest("Deployment", "dns") }, { mounts });
+
+    await story.declare(rest);
+    expect(story.memory.doubtOf(dns)).toContain("the folder site was a mount of its own");
+    story.restart(DNS);
+    await story.declare(rest);
+    expect(story.memory.doubtOf(dns)).toContain("the folder site was a mount of its own");
+    await story.declare(rest, { mounts });
+    expect(story.memory.doubtOf(dns)).toBeUndefined();
+  });
+
+  it("is held while one of two files that declared it is empty, and the other is gone", async () => {
+    const story = new Story();
+    await story.declare({ ...whole, "dns2.yaml": manifest("Deployment", "dns") });
+
+    for (const files of [
+      { ...rest, "dns.yaml": "" },
+      { ...rest, "dns2.yaml": "" },
+    ]) {
+      await story.declare(files);
+      expect(story.memory.doubtOf(dns)).toContain("is there and declares nothing");
+      story.restart(DNS);
+      await story.declare(files);
+      expect(story.memory.doubtOf(dns)).toContain("is there and declares nothing");
+    }
+    await story.declare(rest);
+    expect(story.memory.doubtOf(dns)).toBeUndefined();
+  });
+
+  it("stays held where the directory was empty and fills again", async () => {
+    const story = await begun();
+
+    await story.declare({});
+    await story.declare(rest);
+
+    expect(story.memory.doubtOf(dns)).toContain("missing or empty");
+  });
+
+  it("may go where its file was broken all along, over a restart too", async () => {
+    const story = new Story();
+    const broken = { "broken.yaml": "a: [", "blank.yaml": "" };
+    await story.declare({ ...whole, ...broken });
+
+    story.restart();
+    await story.declare({ ...rest, ...broken });
+
+    expect(story.memory.doubtOf(dns)).toBeUndefined();
+  });
+});
+
+describe("what is stored", () => {
+  it("stays the same over restarts while the directory does", async () => {
+    const story = new Story();
+    const files = { ...whole, "broken.yaml": "a: [", "blank.yaml": "" };
+    await story.declare(files);
+    const stored = story.memory.state([]);
+
+    story.restart();
+    await story.declare(files);
+    await story.declare(files);
+
+    expect(story.memory.state([])).toEqual(stored);
+    await story.declare({});
+    const emptied = story.memory.state([]);
+    story.restart();
+    await story.declare({});
+    expect(story.memory.state([])).toEqual(emptied);
+  });
+});
+
+describe("a source that takes over", () => {
+  it("holds what its first set lacks, over a restart too, and lets go what leaves later", async () => {
+    const story = await begun();
+    story.restart();
+
+    await story.declare({ ...rest, "new.yaml": manifest("Service", "new") }, {}, "there");
+    expect(story.memory.doubtOf(dns)).toContain("from another source than there");
+    story.restart(DNS);
+    await story.declare(rest, {}, "there");
+
+    expect(story.memory.doubtOf(dns)).toContain("from another source than there");
+    expect(story.memory.wasElsewhere(dns)).toBe(true);
+    expect(story.memory.doubtOf(ref("Service", "new"))).toBeUndefined();
+    expect(story.memory.wasElsewhere(ref("Service", "new"))).toBe(false);
+  });
+
+  it("is the same one after a restart: what left meanwhile may go", async () => {
+    const story = await begun();
+
+    story.restart();
+    await story.declare(rest);
+
+    expect(story.memory.doubtOf(dns)).toBeUndefined();
+  });
+
+  it("is any source where nothing is known of the one before", async () => {
+    const story = new Story();
+
+    await story.declare(rest);
+
+    expect(story.memory.doubtOf(dns)).toContain("from another source");
+  });
+});
+
+describe("what another leader has noted", () => {
+  it("counts, and so does what is wrong here alone", async () => {
+    const [theirs, ours] = [await begun(), await begun()];
+    await ours.declare({ ...rest, "dns.yaml": "" });
+    await theirs.declare({ ...whole, "a.yaml": manifest("Service", "a") });
+    await theirs.declare({ ...whole, "a.yaml": "" });
+
+    ours.memory.remember(theirs.memory.state(["Service/default/a"]));
+
+    expect(ours.memory.doubtOf(dns)).toContain("dns.yaml");
+    expect(ours.memory.doubtOf(ref("Service", "a"))).toBeUndefined();
+  });
+});

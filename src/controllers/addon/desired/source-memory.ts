@@ -1,0 +1,146 @@
+import type { DesiredSet } from "../../../converge/index.ts";
+import { type ObjectRef, refKey } from "../../../object/index.ts";
+import { type Doubts, doubtsOf, type LastDeclared, type Since } from "./source-doubts.ts";
+import type { SourceFacts } from "./source-facts.ts";
+
+/** The part of {@link SourceMemory} that survives a restart. JSON. Every number counts desired sets. */
+export interface SourceState {
+  /** The source in force. */
+  readonly source: string;
+  readonly set: number;
+  /** Objects that are not in `left` were declared by this set; -1: nothing is known of them. */
+  readonly known: number;
+  /** Since when each thing is so that may hide objects. */
+  readonly since: Readonly<Record<string, number>>;
+  /** Folders that were mounts of their own. */
+  readonly mounts: readonly string[];
+  /**
+   * Keys of objects that are in the cluster and not declared, by the file that declared them last ("": not known) and the
+   * set. A key that several files declared stands with each.
+   */
+  readonly left: readonly (readonly [file: string, set: number, keys: readonly string[]])[];
+}
+
+/**
+ * Remembers which files declared an object last, and since when something about the source may hide objects. Time is counted
+ * in desired sets: what is younger than the last set that declared an object may explain why it is missing; what is older
+ * cannot, for the object was declared beside it.
+ */
+export class SourceMemory {
+  #set = 0;
+  #known = -1;
+  #since: Since = new Map();
+  #mounts: ReadonlySet<string> = new Set();
+  #source: string | undefined;
+  #left: Map<string, LastDeclared> = new Map();
+  #doubts: Doubts | undefined;
+  #last: { readonly desired: DesiredSet; readonly facts: SourceFacts } | undefined;
+
+  constructor(state?: SourceState) {
+    if (state !== undefined) this.#restore(state);
+  }
+
+  /** Takes in the set that comes into force, and what its source says beside it. True where something hides objects no more. */
+  advance(desired: DesiredSet, facts: SourceFacts): boolean {
+    this.#noteLeft(desired.objects);
+    const [before, source] = [this.#since, this.#source];
+    const next = this.#set + 1;
+    this.#doubts = doubtsOf({ desired, facts, set: next, before, mounts: this.#mounts, source });
+    this.#since = this.#doubts.since;
+    // Sets beside which nothing new is wrong need not be told apart: so a restart finds, and stores, what was there.
+    if ([...this.#since.values()].includes(next)) this.#set = next;
+    this.#mounts = new Set([...this.#mounts, ...facts.mounts]);
+    this.#source = facts.source;
+    this.#last = { desired, facts };
+    for (const key of before.keys()) if (!this.#since.has(key)) return true;
+    return false;
+  }
+
+  /** Goes on from what another process has noted meanwhile; what is so here and now is judged anew against it. */
+  remember(state: SourceState): void {
+    const last = this.#last;
+    const wasEmptyHere = (this.#since.get("was empty") ?? -1) > this.#known;
+    this.#restore(state);
+    if (wasEmptyHere) this.#since = new Map([...this.#since, ["was empty", this.#set + 1]]);
+    if (last !== undefined) this.advance(last.desired, last.facts);
+  }
+
+  /** See `RemovalEvidence.protectedBy`. */
+  protectedBy(ref: ObjectRef): string | undefined {
+    return this.#doubts?.protectedBy(ref, this.#lastDeclared(refKey(ref)));
+  }
+
+  /** See `RemovalEvidence.doubtOf`. */
+  doubtOf(ref: ObjectRef): string | undefined {
+    return this.#doubts?.doubtOf(this.#lastDeclared(refKey(ref)));
+  }
+
+  /** Whether the source before this one declared it, and this one never did. */
+  wasElsewhere(ref: ObjectRef): boolean {
+    return (this.#since.get("other source") ?? -1) > this.#lastDeclared(refKey(ref)).set;
+  }
+
+  /** What has to survive a restart; `undesired` are the keys of the objects that are in the cluster and not declared. */
+  state(undesired: Iterable<string>): SourceState {
+    const left = new Map<string, [file: string, set: number, keys: string[]]>();
+    for (const key of [...undesired].sort()) {
+      const { files, set } = this.#lastDeclared(key);
+      for (const file of files.length === 0 ? [""] : files) {
+        const group = left.get(`${set} ${file}`) ?? [file, set, []];
+        if (group[2].length === 0) left.set(`${set} ${file}`, group);
+        group[2].push(key);
+      }
+    }
+    return {
+      source: this.#source ?? "",
+      set: this.#set,
+      known: this.#set,
+      since: Object.fromEntries(this.#since),
+      mounts: [...this.#mounts].filter((folder) => folder !== "").sort(),
+      left: [...left.values()],
+    };
+  }
+
+  #restore({ source, set, known, since, mounts, left }: SourceState): void {
+    this.#source = source;
+    this.#set = set;
+    this.#known = known;
+    this.#since = new Map(Object.entries(since));
+    this.#mounts = new Set(mounts);
+    this.#left = new Map();
+    for (const [file, last, keys] of left) {
+      for (const key of keys) {
+        const others = this.#left.get(key)?.files ?? [];
+        this.#left.set(key, { files: file === "" ? others : [...others, file], set: last });
+      }
+    }
+  }
+
+  #lastDeclared(key: string): LastDeclared {
+    return this.#left.get(key) ?? { files: [], set: this.#known };
+  }
+
+  #noteLeft(objects: DesiredSet["objects"]): void {
+    if (this.#last !== undefined) {
+      const { desired } = this.#last;
+      const repeated = filesOfRepeated(desired);
+      for (const [key, { origin }] of desired.objects) {
+        if (objects.has(key)) continue;
+        this.#left.set(key, { files: [...(repeated.get(key) ?? [origin.file])], set: this.#set });
+      }
+    }
+    for (const key of this.#left.keys()) if (objects.has(key)) this.#left.delete(key);
+  }
+}
+
+/** Of each object that is declared more than once, the files that do. */
+function filesOfRepeated({ remarks }: DesiredSet): ReadonlyMap<string, ReadonlySet<string>> {
+  const files = new Map<string, Set<string>>();
+  for (const { code, key, origin } of remarks) {
+    if (code !== "DuplicateObject") continue;
+    const known = files.get(key);
+    if (known === undefined) files.set(key, new Set([origin.file]));
+    else known.add(origin.file);
+  }
+  return files;
+}

@@ -1,0 +1,51 @@
+import { describe, expect, it } from "vitest";
+import { setDigest } from "../../../history/index.ts";
+import type { Digest } from "../../../object/index.ts";
+import { lagOf } from "./node-sets.ts";
+
+const [OLD, NEW, UNKNOWN] = ["v1:old", "v1:new", "v1:unknown"] as readonly string[] as readonly [
+  Digest,
+  Digest,
+  Digest,
+];
+const NOTHING = setDigest([]);
+const revisions = [
+  { revision: 7, digest: OLD },
+  { revision: 9, digest: NEW },
+];
+const lag = (directory: Digest, noted: Readonly<Record<string, string>>, of = revisions) =>
+  lagOf({ node: "cp-1", directory, revisions: of, noted: new Map(Object.entries(noted)) });
+
+describe("a directory lags behind the cluster", () => {
+  it("where it is a superseded revision, and another node has the newest", () => {
+    expect(lag(OLD, { "cp-1": OLD, "cp-2": NEW })).toEqual({ own: 7, newest: 9, node: "cp-2", has: "newest" });
+  });
+
+  it("where another node has gone on from the newest, to what never was in force", () => {
+    expect(lag(OLD, { "cp-1": OLD, "cp-2": UNKNOWN })).toEqual({ own: 7, newest: 9, node: "cp-2", has: "news" });
+  });
+
+  it("where it declares nothing: the node is new", () => {
+    expect(lag(NOTHING, { "cp-2": NEW })).toEqual({ own: undefined, newest: 9, node: "cp-2", has: "newest" });
+  });
+
+  it.each([
+    ["the other node declares nothing, which is no news", OLD, { "cp-2": NOTHING }],
+    ["it is the newest revision", NEW, { "cp-2": NEW }],
+    ["nobody has seen its set: it is the next release", UNKNOWN, { "cp-2": NEW }],
+    ["no other node has the newest: the last one went back", OLD, { "cp-1": NEW, "cp-2": OLD }],
+    ["it is the only node: somebody went back while it was down", OLD, { "cp-1": NEW }],
+  ])("but not where %s", (_, directory, noted) => {
+    expect(lag(directory, noted)).toBeUndefined();
+  });
+
+  it("also while nodes are rolled back one after the other", () => {
+    const rolledBack = [...revisions, { revision: 10, digest: OLD }];
+
+    expect(lag(NEW, { "cp-1": NEW, "cp-2": OLD }, rolledBack)).toMatchObject({ own: 9, newest: 10, node: "cp-2" });
+  });
+
+  it("but not before there is any revision", () => {
+    expect(lag(OLD, { "cp-2": NEW }, [])).toBeUndefined();
+  });
+});

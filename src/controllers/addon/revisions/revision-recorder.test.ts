@@ -1,0 +1,71 @@
+import { describe, expect, it } from "vitest";
+import { ManualClock } from "../../../async/index.ts";
+import type { EngineStatus } from "../../../converge/index.ts";
+import { type Revision, type RevisionDraft, type RevisionSummary, setDigest } from "../../../history/index.ts";
+import { ChangeLog, silentLogger } from "../../../log/index.ts";
+import { desired, desiredSet, engineStatus, kept } from "../samples.case.ts";
+import { RevisionRecorder, SetDigests } from "./revision-recorder.ts";
+
+const { signal } = new AbortController();
+const hidden = kept("b", { filter: "doubtful-source" });
+const contentsOf = (...names: readonly string[]): Revision["contents"] =>
+  names.map((name) => {
+    const { key, ref, manifest } = desired({ name });
+    return { key, ref, manifest, mode: "Reconcile" };
+  });
+
+/** A directory that declares ConfigMap a alone, and a history whose newest revision, if any, has these. */
+function bed(...newest: readonly string[]) {
+  const stored: string[] = [];
+  const set = desiredSet([desired({ name: "a" })]);
+  let status: EngineStatus = engineStatus({ kept: [hidden] });
+  const summary = { revision: 1 } as RevisionSummary;
+  const digests = new SetDigests();
+  const recorder = new RevisionRecorder({
+    store: {
+      list: async () => (newest.length === 0 ? [] : [summary]),
+      load: async () => ({ ...summary, contents: contentsOf(...newest) }),
+      record: async ({ objects }: RevisionDraft) => {
+        stored.push(objects.map(({ ref }) => ref.name).join(" "));
+        return { summary, isNew: false, total: 1 };
+      },
+      prune: async () => {},
+    },
+    engine: { desired: set, isBusy: false, status: () => status },
+    evidence: { wasElsewhere: () => false },
+    declarations: { hold: undefined, cause: undefined },
+    changeLog: new ChangeLog(silentLogger),
+    ...{ digests, clock: new ManualClock(), log: silentLogger, instance: "test", limit: 10, onRevision: () => {} },
+  });
+  const letGo = (): void => {
+    status = engineStatus();
+  };
+  return { recorder, stored, letGo, digest: () => digests.of(set) };
+}
+
+describe("a revision of a directory with a fault", () => {
+  it("has what the fault hides, until a person has let it go", async () => {
+    const { recorder, stored, letGo, digest } = bed("a", "b");
+
+    await recorder.flush(signal);
+    await recorder.flush(signal);
+    expect(stored).toEqual(["a b"]);
+    expect(digest()).toBe(setDigest(contentsOf("a", "b")));
+
+    letGo();
+    await recorder.flush(signal);
+    expect(stored).toEqual(["a b", "a"]);
+    expect(digest()).toBe(setDigest(contentsOf("a")));
+  });
+
+  it("is made once nothing is hidden any more that no revision has", async () => {
+    const { recorder, stored, letGo } = bed();
+
+    await recorder.flush(signal);
+    expect(stored).toEqual([]);
+
+    letGo();
+    await recorder.flush(signal);
+    expect(stored).toEqual(["a"]);
+  });
+});

@@ -1,0 +1,263 @@
+import type { Clock } from "../../../async/index.ts";
+import { Burst, type ReconcileOutcome, type Term } from "../../../controller/index.ts";
+import type { DesiredSet, Engine } from "../../../converge/index.ts";
+import type { KeelsonError } from "../../../errors/index.ts";
+import type { Journal, RevisionObject, RevisionStore, RevisionSummary, SetDifference } from "../../../history/index.ts";
+import { setDigest } from "../../../history/index.ts";
+import type { ChangeLog, Logger } from "../../../log/index.ts";
+import type { Digest } from "../../../object/index.ts";
+import type { Hold } from "../control/control.ts";
+import type { DirectoryEvidence } from "../desired/directory-evidence.ts";
+
+/** What {@link RevisionRecorder} works with. */
+export interface RevisionRecorderPorts {
+  readonly store: Pick<RevisionStore, "list" | "load" | "record" | "prune">;
+  readonly evidence: Pick<DirectoryEvidence, "wasElsewhere">;
+  readonly engine: Pick<Engine, "desired" | "isBusy" | "status">;
+  readonly digests: SetDigests;
+  /** Notes what this node's directory holds; undefined where it is no node's own. */
+  readonly note?: ((signal: AbortSignal) => Promise<void>) | undefined;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly changeLog: ChangeLog;
+  readonly instance: string;
+  /** Revisions that are kept. */
+  readonly limit: number;
+  /** What is held, and why the set is desired. */
+  readonly declarations: { readonly hold: Hold | undefined; readonly cause: string | undefined };
+  /** Its place goes into the revision. */
+  readonly journal?: Pick<Journal, "flush" | "state"> | undefined;
+  /** Another revision is the newest one. */
+  readonly onRevision: () => void;
+}
+
+/** A desired set, and its digest. */
+interface SeenSet {
+  readonly desired: DesiredSet;
+  readonly digest: Digest;
+}
+
+/** While much is under way a look finds nothing; each walks over all objects. */
+const LOOK_MS = 100;
+/** Looks may cost this part of the time. */
+const LOOK_SHARE = 20;
+/** Prune filters that guard against faults of the directory. */
+const FAULTS: ReadonlySet<string> = new Set(["unresolved", "doubtful-source"]);
+const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
+
+/**
+ * Stores a revision whenever the desired set is another one than that of the newest revision, and has been applied: every
+ * object is as desired, or has failed, or waits for something that may never come. What a fault of the directory hides is in
+ * it as it was in the revision before: going back to this one, or a node that lags behind it, would delete it else. Asks
+ * nothing while the set stays.
+ */
+export class RevisionRecorder {
+  readonly #ports: RevisionRecorderPorts;
+  readonly #burst: Burst;
+  /** The set of the newest revision. */
+  #recorded: Digest | undefined;
+  #newest: number | undefined;
+  #made = 0;
+  /** The set that was looked at last. */
+  #seen: DesiredSet | undefined;
+  /** The last set that there was nothing more to store of, for as long as its directory hides just these keys. */
+  #settled: { readonly desired: DesiredSet; readonly hidden: string } | undefined;
+  #lookMs = LOOK_MS;
+  #isEnding = false;
+
+  constructor(ports: RevisionRecorderPorts) {
+    this.#ports = ports;
+    this.#burst = new Burst({
+      clock: ports.clock,
+      togetherMs: LOOK_MS,
+      retry: RETRY,
+      write: (term) => this.#look(term),
+      onFailure: (error) => this.#onFailure(error),
+    });
+  }
+
+  /** The newest revision that is known; undefined before the first. */
+  get newest(): number | undefined {
+    return this.#newest;
+  }
+
+  /** Revisions that were stored, not found to be there already. */
+  get made(): number {
+    return this.#made;
+  }
+
+  /** Stores from now on, until the term ends. Another leader may have stored since what is known. */
+  begin(term: Term): void {
+    this.#isEnding = false;
+    this.#recorded = undefined;
+    this.#settled = undefined;
+    this.#burst.begin(term);
+  }
+
+  /** Something may have changed. */
+  changed(): void {
+    if (this.#settled?.desired === this.#ports.engine.desired && this.#settled.hidden === "") return;
+    this.#burst.changed(this.#lookMs);
+  }
+
+  /**
+   * Stores what has been applied by the end of a term. A node that leads next goes by the newest revision: without this one a
+   * directory that lags behind would count there.
+   */
+  async end(signal: AbortSignal): Promise<void> {
+    await this.#burst.drain();
+    this.#isEnding = true;
+    await this.flush(signal);
+  }
+
+  /** Stores what is due now, if anything is. Rejects where that fails. */
+  async flush(signal: AbortSignal): Promise<void> {
+    const { engine, digests, note } = this.#ports;
+    const { desired } = engine;
+    if (desired.objects.size === 0) return;
+    this.#seen = desired;
+    const before = this.#settled?.desired === desired ? this.#settled.hidden : undefined;
+    if (before === "") return;
+    const hidden = this.#hiddenWhereApplied();
+    if (hidden === undefined) return;
+    const keys = [...hidden].sort().join(" ");
+    if (keys === before) return;
+    const objects = await this.#withHidden(objectsOf(desired), hidden, signal);
+    if (objects !== undefined) {
+      const isWhole = before === undefined && hidden.size === 0;
+      const digest = isWhole ? digests.of(desired) : setDigest(objects);
+      if (digest !== this.#recorded) await this.#record({ desired, digest, objects }, signal);
+      this.#recorded = digest;
+      if (!isWhole) {
+        digests.standsFor(desired, digest);
+        await note?.(signal);
+      }
+    }
+    this.#settled = { desired, hidden: keys };
+  }
+
+  async #look({ signal }: Term): Promise<ReconcileOutcome> {
+    await this.flush(signal);
+    this.#ports.changeLog.clear("revision");
+    // What came meanwhile was not looked at.
+    if (this.#ports.engine.desired !== this.#seen) return { requeueAfterMs: this.#lookMs };
+  }
+
+  #onFailure({ message: error }: KeelsonError): void {
+    const message = "cannot store a revision: {error}; it is tried again, everything else goes on";
+    this.#ports.changeLog.report({ key: "revision", level: "warn", message, fields: { error } });
+  }
+
+  /** Where nothing more is going to happen by itself, the keys of the objects that a fault of the directory hides. */
+  #hiddenWhereApplied(): ReadonlySet<string> | undefined {
+    const { engine, evidence, clock } = this.#ports;
+    if (engine.isBusy && !this.#isEnding) return undefined;
+    const started = clock.monotonic();
+    const { isSynced, unsettled, waiting, kept } = engine.status();
+    this.#lookMs = Math.max(LOOK_MS, (clock.monotonic() - started) * LOOK_SHARE);
+    // What another source declared is no fault of this one.
+    const hidden = kept.filter(({ filter, live }) => FAULTS.has(filter) && !evidence.wasElsewhere(live.ref));
+    // A rollout that is never done must not keep the set from being a revision: it is what one goes back from.
+    const isSettling = waiting.some(({ reason }) => reason === undefined);
+    // What is not done at the end never will be, here.
+    const isApplied = isSynced && (this.#isEnding || (!isSettling && unsettled === 0));
+    return isApplied ? new Set(hidden.map(({ live }) => live.key)) : undefined;
+  }
+
+  /** Hidden objects are taken from the newest revision; undefined where that lacks one, too. */
+  async #withHidden(
+    objects: readonly RevisionObject[],
+    hidden: ReadonlySet<string>,
+    signal: AbortSignal,
+  ): Promise<readonly RevisionObject[] | undefined> {
+    if (hidden.size === 0) return objects;
+    const { store } = this.#ports;
+    const newest = (await store.list(signal)).at(-1);
+    if (newest === undefined || newest.isImported) return undefined;
+    const found = (await store.load(newest.revision, signal)).contents.filter(({ key }) => hidden.has(key));
+    return found.length === hidden.size ? [...objects, ...found] : undefined;
+  }
+
+  async #record(
+    { desired, digest, objects }: SeenSet & { readonly objects: readonly RevisionObject[] },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { store, engine, clock, log, instance, limit, declarations, journal, onRevision } = this.#ports;
+    const { hold, cause: said } = declarations;
+    journal?.flush();
+    const draft = {
+      digest,
+      objects,
+      cause: (difference: SetDifference, before: RevisionSummary | undefined) =>
+        said ?? causeOf(desired, difference, before),
+      now: clock.now(),
+      instance,
+      failed: engine.status().failures.size,
+      unserved: unservedOf(desired),
+      rollbackTo: hold?.revision,
+      journal: journal?.state.tail,
+    };
+    const { summary, isNew, total } = await store.record(draft, signal);
+    this.#newest = summary.revision;
+    onRevision();
+    if (!isNew) return;
+    this.#made += 1;
+    const { revision, added, changed, removed, cause } = summary;
+    const message = "Revision {revision}: {added} added, {changed} changed, {removed} removed: {cause}";
+    log.info(message, { revision, added, changed, removed, cause });
+    if (total > limit) await store.prune(limit, new Set(hold === undefined ? [] : [hold.revision]), signal);
+  }
+}
+
+function objectsOf({ objects }: DesiredSet): readonly RevisionObject[] {
+  const kept: RevisionObject[] = [];
+  for (const { key, ref, mode, manifest } of objects.values())
+    if (mode !== "Absent") kept.push({ key, ref, mode, manifest });
+  return kept;
+}
+
+function unservedOf({ objects }: DesiredSet): readonly string[] {
+  const unserved = [...objects.values()].filter(({ resource }) => resource === undefined);
+  return [...new Set(unserved.map(({ apiVersion, ref }) => `${apiVersion} ${ref.kind}`))].sort();
+}
+
+/**
+ * Digests of desired sets, as nodes note and revisions bear them. Walks over all objects of a set, but for the last one that was
+ * asked for: several want to know it after each change.
+ */
+export class SetDigests {
+  #last: SeenSet | undefined;
+
+  of(desired: DesiredSet): Digest {
+    if (this.#last?.desired !== desired) this.#last = { desired, digest: setDigest(objectsOf(desired)) };
+    return this.#last.digest;
+  }
+
+  /** A set that lacks what its directory hides counts as the revision that has all of it. */
+  standsFor(desired: DesiredSet, digest: Digest): void {
+    this.#last = { desired, digest };
+  }
+}
+
+const SHOWN_FILES = 3;
+
+/** Why a set of the directory is another one than that of the revision before: which files. Pure. */
+export function causeOf(desired: DesiredSet, difference: SetDifference, before: RevisionSummary | undefined): string {
+  if (before === undefined) return "first revision";
+  const files = new Map<string, string>();
+  for (const key of [...difference.changed, ...difference.added]) {
+    const file = desired.objects.get(key)?.origin.file;
+    if (file !== undefined) files.set(file, "changed");
+  }
+  const parts = [...files.keys()].sort().slice(0, SHOWN_FILES);
+  const more = files.size - parts.length;
+  const changed = parts.length === 0 ? [] : [`${parts.join(", ")}${more > 0 ? ` and ${more} more files` : ""} changed`];
+  const removed = difference.removed.length === 0 ? [] : [`${leftText(difference.removed)} left the directory`];
+  return [...changed, ...removed].join("; ");
+}
+
+function leftText(keys: readonly string[]): string {
+  const shown = keys.slice(0, SHOWN_FILES).join(", ");
+  const more = keys.length - SHOWN_FILES;
+  return more > 0 ? `${shown} and ${more} more` : shown;
+}

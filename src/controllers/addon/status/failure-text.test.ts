@@ -1,0 +1,36 @@
+import { describe, expect, it } from "vitest";
+import { KeelsonError } from "../../../errors/index.ts";
+import { failureText } from "./failure-text.ts";
+
+const role = { group: "rbac.authorization.k8s.io", kind: "Role", namespace: "a", name: "b" };
+
+it("names the verb that the API server keeps to itself, where a role is refused for want of a right", () => {
+  const refused = new KeelsonError("Forbidden", "attempting to grant more");
+
+  expect(failureText(role, refused)).toBe(
+    "attempting to grant more; writing a Role takes the verb escalate on roles besides, or every right that it grants",
+  );
+  expect(failureText({ ...role, kind: "ClusterRoleBinding" }, refused)).toContain("the verb bind");
+  expect(failureText({ ...role, group: "", kind: "Secret" }, refused)).toBe("attempting to grant more");
+  expect(failureText(role, new KeelsonError("Invalid", "no rules"))).toBe("no rules");
+});
+
+describe("an immutable field", () => {
+  const deployment = { group: "apps", kind: "Deployment", namespace: "kube-system", name: "dns" };
+  const refusal =
+    'Deployment kube-system/dns: apply: Deployment.apps "dns" is invalid: spec.selector: field is immutable';
+
+  it("is told without naming the object again, with what to do", () => {
+    expect(failureText(deployment, new KeelsonError("Immutable", refusal))).toBe(
+      "spec.selector: field is immutable; undo the change, or let Keelson delete the object and create it anew: keelson.dev/recreate: allowed",
+    );
+  });
+
+  it("of what takes data with it leaves one way", () => {
+    const claim = { ...deployment, group: "", kind: "PersistentVolumeClaim" };
+
+    expect(failureText(claim, new KeelsonError("Immutable", "spec is immutable"))).toBe(
+      "spec is immutable; undo the change: a PersistentVolumeClaim is never deleted and created anew",
+    );
+  });
+});

@@ -1,0 +1,42 @@
+import { isRecreatable } from "../../../converge/index.ts";
+import type { KeelsonError } from "../../../errors/index.ts";
+import { describeRef, type ObjectRef, RECREATE_ANNOTATION } from "../../../object/index.ts";
+
+const GRANTING: Readonly<Record<string, string>> = {
+  Role: "the verb escalate on roles",
+  ClusterRole: "the verb escalate on clusterroles",
+  RoleBinding: "the verb bind on the role",
+  ClusterRoleBinding: "the verb bind on the role",
+};
+
+/**
+ * What to say of an object that failed, beside its name: what is wrong, and what to do where the API server's words leave
+ * that open.
+ */
+export function failureText(ref: ObjectRef, error: KeelsonError): string {
+  const remedy = remedyFor(ref, error);
+  const what = withoutSubject(ref, error.message);
+  return remedy === undefined ? what : `${what}; ${remedy}`;
+}
+
+function remedyFor(ref: ObjectRef, { code }: KeelsonError): string | undefined {
+  if (code === "Immutable") {
+    return isRecreatable(ref)
+      ? `undo the change, or let Keelson delete the object and create it anew: ${RECREATE_ANNOTATION}: allowed`
+      : `undo the change: a ${ref.kind} is never deleted and created anew`;
+  }
+  // The API server does not name the verb that would let somebody write a role beyond the rights that he has himself.
+  const verb = ref.group === "rbac.authorization.k8s.io" ? GRANTING[ref.kind] : undefined;
+  if (code !== "Forbidden" || verb === undefined) return undefined;
+  return `writing a ${ref.kind} takes ${verb} besides, or every right that it grants`;
+}
+
+/** The client names the object and what was asked, and the API server names it once more: the reader knows it already. */
+function withoutSubject(ref: ObjectRef, message: string): string {
+  const subject = `${describeRef(ref)}: `;
+  const said = message.startsWith(subject) ? message.slice(subject.length).replace(ASKED, "") : message;
+  return said.replace(INVALID, "");
+}
+
+const ASKED = /^(?:apply|create|delete|get|patch|update): /;
+const INVALID = /^\S+ "[^"]*" is invalid: /;

@@ -1,0 +1,35 @@
+import type { HealthComponent } from "../../../controller/index.ts";
+import type { EngineStatus } from "../../../converge/index.ts";
+import type { SnapshotState } from "../../../manifest/index.ts";
+
+/** What health is judged by. */
+export interface HealthInput {
+  /** Undefined while the start-up waits are on. */
+  readonly engine: Pick<EngineStatus, "isReachable" | "isSynced"> | undefined;
+  /** Whether the API server answered the last request; undefined where nobody tells. */
+  readonly isAnswering: boolean | undefined;
+  readonly source: SnapshotState | undefined;
+}
+
+/** The parts of health, but for who leads. Pure. */
+export function healthComponents(input: HealthInput): readonly HealthComponent[] {
+  return [api(input), caches(input), source(input)];
+}
+
+function api({ engine, isAnswering }: HealthInput): HealthComponent {
+  if (engine === undefined) return { name: "api", ok: false, message: "waiting for its first answer" };
+  const ok = engine.isReachable && isAnswering !== false;
+  return { name: "api", ok, message: ok ? "reachable" : "unreachable, or refuses our credentials" };
+}
+
+function caches({ engine }: HealthInput): HealthComponent {
+  const ok = engine?.isSynced === true;
+  return { name: "caches", ok, message: ok ? "synced" : "not synced" };
+}
+
+function source({ source: state }: HealthInput): HealthComponent {
+  if (state === undefined) return { name: "source", ok: false, message: "not read yet" };
+  return state.kind === "read"
+    ? { name: "source", ok: true, message: "read" }
+    : { name: "source", ok: false, message: state.message };
+}

@@ -1,0 +1,92 @@
+import { type Engine, readinessIn } from "../../../converge/index.ts";
+import type { ChangeMemory } from "./change-memory.ts";
+import type { FileState, FileStatus, ProblemReport, UnreadyReport } from "./status-reports.ts";
+
+/** The objects of an engine, and how each stands. */
+export type KnownObjects = Pick<Engine, "object" | "objects" | "standingOf">;
+
+/** What the state of each file is worked out from. */
+export interface FilesInput {
+  readonly known: KnownObjects;
+  readonly problems: readonly ProblemReport[];
+  readonly memory: ChangeMemory | undefined;
+}
+
+/** Objects that a file is shown to wait for. */
+const SHOWN = 3;
+
+interface Tally {
+  objects: number;
+  converged: number;
+  ready: number;
+  failed: number;
+  problems: number;
+  readonly unready: UnreadyReport[];
+}
+
+/** One line for each file (an add-on, as a rule): how many objects, how many as declared, how many ready. Pure. */
+export function fileStatuses(input: FilesInput): readonly FileStatus[] {
+  const { known, memory } = input;
+  const tallies = new Map<string, Tally>();
+  const tallyOf = (file: string): Tally => {
+    const tally = tallies.get(file) ?? { objects: 0, converged: 0, ready: 0, failed: 0, problems: 0, unready: [] };
+    tallies.set(file, tally);
+    return tally;
+  };
+  for (const row of known.objects) {
+    const { key, desired, live } = row;
+    if (desired === undefined) continue;
+    const { ref, origin } = desired;
+    const tally = tallyOf(origin.file);
+    const { kind } = known.standingOf(key);
+    const isTroubled = kind === "failed" || kind === "blocked" || kind === "fighting";
+    const isConverged = kind === "converged" || (live !== undefined && !isTroubled && kind !== "pending");
+    tally.objects += 1;
+    if (isTroubled) tally.failed += 1;
+    if (isConverged) tally.converged += 1;
+    // Of what only its metadata was seen of (an EnsureExists object without labels) it is enough that it is there.
+    const readiness = readinessIn(row) ?? "Current";
+    if (readiness === "Current") tally.ready += 1;
+    else if (tally.unready.length < SHOWN)
+      tally.unready.push({ object: ref, readiness, message: live?.unready ?? "it is not there" });
+  }
+  for (const { file } of input.problems) if (file !== "") tallyOf(file).problems += 1;
+  memory?.keep(new Set(tallies.keys()));
+  return [...tallies]
+    .map(([file, tally]) => fileStatus(file, tally, memory))
+    .sort((a, b) => (a.file < b.file ? -1 : a.file > b.file ? 1 : 0));
+}
+
+function fileStatus(file: string, tally: Tally, memory: ChangeMemory | undefined): FileStatus {
+  const { objects, converged, ready, unready } = tally;
+  const state = stateOf(tally);
+  return {
+    file,
+    state,
+    objects,
+    converged,
+    ready,
+    ...(unready.length === 0 ? {} : { unready }),
+    ...memory?.of(file),
+  };
+}
+
+function stateOf({ objects, converged, ready, failed, problems, unready }: Tally): FileState {
+  if (problems > 0) return "broken";
+  if (failed > 0 || unready.some(({ readiness }) => readiness === "Failed")) return "failed";
+  if (converged < objects) return "progressing";
+  return ready < objects ? "waiting" : "ready";
+}
+
+/** The add-on of a file: the folder of the directory that it is in (`dns/`), else the file itself. */
+export function addonOfFile(file: string): string {
+  const slash = file.indexOf("/");
+  return slash < 0 ? file : file.slice(0, slash + 1);
+}
+
+/** Files in the order of what a reader should see where not all can be shown: trouble first. */
+export function byUrgency(files: readonly FileStatus[]): readonly FileStatus[] {
+  return [...files].sort((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state));
+}
+
+const URGENCY: readonly FileState[] = ["broken", "failed", "progressing", "waiting", "ready"];

@@ -1,0 +1,257 @@
+import { describeFight, describeReason, type EngineStatus, isHeld, refOfStep } from "../../../converge/index.ts";
+import type { ManifestSnapshot } from "../../../manifest/index.ts";
+import { parseRefKey } from "../../../object/index.ts";
+import { adviceOn } from "../desired/contested.ts";
+import type { RestlessFile } from "../desired/directory-evidence.ts";
+import type { DesiredAddons } from "../desired/labels.ts";
+import { hostOf } from "../identity.ts";
+import type { ChangeMemory } from "./change-memory.ts";
+import { failureText } from "./failure-text.ts";
+import { heldReport } from "./held.ts";
+import { byUrgency, fileStatuses, type KnownObjects } from "./status-files.ts";
+import type {
+  HoldReport,
+  LeaderReport,
+  LeftOutReport,
+  PauseReport,
+  ProblemReport,
+  StatusObject,
+  StatusReport,
+} from "./status-reports.ts";
+
+/**
+ * Bytes of each list, as JSON: together with the state that survives restarts a status stays below the limit of a
+ * ConfigMap, 1 MiB, whatever the number of objects and the length of messages. What does not fit is counted.
+ */
+const BUDGET = { objects: 150_000, held: 150_000, problems: 150_000, files: 250_000 } as const;
+/** Longest message; answers of webhooks may be as long as they like. */
+const MAX_MESSAGE = 1_000;
+
+/** What a status is made from. */
+export interface StatusInput {
+  readonly set: string;
+  readonly instance: string;
+  readonly path: string;
+  readonly engine: EngineStatus;
+  readonly addons: DesiredAddons | undefined;
+  readonly snapshot: ManifestSnapshot | undefined;
+  /** Wall clock, milliseconds. */
+  readonly now: number;
+  /** The newest revision that is known. */
+  readonly revision?: number | undefined;
+  readonly hold?: HoldReport | undefined;
+  readonly pauses?: readonly PauseReport[];
+  /** For what is said of each file. */
+  readonly overview?: StatusOverview;
+  /** Only what {@link urgentContent} tells: costs what there is to say, where the rest walks over all objects. Default false. */
+  readonly isUrgentOnly?: boolean;
+  /** What has kept everything from being deleted for minutes. */
+  readonly restless?: RestlessFile | undefined;
+  /** Why another node's set is in force. */
+  readonly lag?: string | undefined;
+  /** What keeps the set from being an ApplySet, where it is to be one. */
+  readonly applySet?: string | undefined;
+}
+
+/** The engine's objects, and what is known beyond them. */
+export interface StatusOverview {
+  readonly known: KnownObjects;
+  readonly memory: ChangeMemory | undefined;
+  readonly leader: LeaderReport | undefined;
+  /** Milliseconds, on the clock of failures' next tries. */
+  readonly monotonic: number;
+}
+
+/** The daemon's account of itself, as it stands in the status ConfigMap. Pure. */
+export function statusReport(input: StatusInput): StatusReport {
+  const { engine, addons, snapshot, overview } = input;
+  const objects = [...troubledObjects(input), ...omittedObjects(addons)].map(shortened);
+  const restless = input.restless === undefined ? [] : [restlessReport(input.restless)];
+  const problems = [...problemReports(snapshot, engine, input.applySet), ...restless].map(shortened);
+  const held = heldReport(engine.kept);
+  const files = overview === undefined || input.isUrgentOnly ? [] : fileStatuses({ ...overview, problems });
+  const lists = {
+    objects: within(objects, BUDGET.objects),
+    held: within(held.objects, BUDGET.held),
+    problems: within(problems, BUDGET.problems),
+    files: within(byUrgency(files), BUDGET.files),
+  };
+  const leftOut = leftOutOf(lists, { objects, held: engine.kept, problems, files });
+  const ready = files.reduce((sum, file) => sum + file.ready, 0);
+  const facts = factsOf(engine, { problems, isReady: files.every((file) => file.ready === file.objects) });
+  return {
+    version: 1,
+    set: input.set,
+    instance: input.instance,
+    updated: new Date(input.now).toISOString(),
+    path: input.path,
+    ...(overview?.leader === undefined ? {} : { leader: overview.leader }),
+    ...facts,
+    ...(input.lag === undefined ? {} : { message: input.lag }),
+    summary: {
+      desired: engine.desired,
+      converged: engine.converged,
+      ...(overview === undefined ? {} : { ready }),
+      failed: engine.failures.size,
+      blocked: engine.blocked.size,
+      fighting: engine.fights.size,
+      kept: engine.kept.length,
+      held: engine.kept.filter(isHeld).length,
+      leftOver: engine.kept.filter(({ isLeftOver }) => isLeftOver).length,
+      paused: engine.paused.length,
+      omitted: addons?.omitted.length ?? 0,
+      problems: problems.length,
+    },
+    ...overview?.memory?.all,
+    files: [...lists.files].sort((a, b) => (a.file < b.file ? -1 : 1)),
+    objects: lists.objects,
+    held: { ...held, objects: lists.held },
+    problems: lists.problems,
+    ...(leftOut === undefined ? {} : { leftOut }),
+    ...historyOf(input),
+  };
+}
+
+function historyOf({ revision, hold, pauses = [] }: StatusInput): Pick<StatusReport, "revision" | "hold" | "pauses"> {
+  return {
+    ...(revision === undefined ? {} : { revision }),
+    ...(hold === undefined ? {} : { hold }),
+    ...(pauses.length === 0 ? {} : { pauses }),
+  };
+}
+
+/** Whether all is as declared, whether all is healthy, and one word for both. */
+function factsOf(
+  engine: EngineStatus,
+  of: { readonly problems: readonly ProblemReport[]; readonly isReady: boolean },
+): Pick<StatusReport, "phase" | "asDeclared" | "healthy"> {
+  const declared = declaredPhase(engine, of.problems);
+  const healthy = engine.isSynced && of.isReady;
+  const isHidden = !healthy && (declared === "converged" || declared === "paused");
+  return { phase: isHidden ? "unhealthy" : declared, asDeclared: declared === "converged", healthy };
+}
+
+/** How the set stands to its directory: `starting`, `progressing`, `degraded`, `paused` or `converged`. */
+function declaredPhase(engine: EngineStatus, problems: readonly ProblemReport[]): string {
+  if (!engine.isSynced) return "starting";
+  const isTroubled = engine.failures.size > 0 || engine.blocked.size > 0 || engine.fights.size > 0;
+  if (isTroubled || engine.kept.some(isHeld) || problems.length > 0 || engine.unavailable.size > 0) return "degraded";
+  const isLeaving = engine.waiting.some(({ reason }) => reason !== undefined);
+  if (isLeaving || engine.converged + engine.paused.length < engine.desired) return "progressing";
+  return engine.paused.length > 0 ? "paused" : "converged";
+}
+
+/** The first items whose JSON fits into so many bytes. */
+function within<T>(items: readonly T[], bytes: number): readonly T[] {
+  let left = bytes;
+  const fitting: T[] = [];
+  for (const item of items) {
+    // Lines of a list are indented by four blanks, and each of their fields by six or more: a sixth more covers that.
+    left -= Buffer.byteLength(JSON.stringify(item)) * 1.2 + 40;
+    if (left < 0) break;
+    fitting.push(item);
+  }
+  return fitting;
+}
+
+type Lists = { readonly [K in keyof Required<LeftOutReport>]: readonly unknown[] };
+
+function leftOutOf(shown: Lists, all: Lists): LeftOutReport | undefined {
+  const names = ["files", "objects", "held", "problems"] as const;
+  const entries = names.map((name) => [name, all[name].length - shown[name].length] as const);
+  const some = entries.filter(([, count]) => count > 0);
+  return some.length === 0 ? undefined : Object.fromEntries(some);
+}
+
+function shortened<T extends { readonly message: string }>(item: T): T {
+  const { message } = item;
+  return message.length <= MAX_MESSAGE ? item : { ...item, message: `${message.slice(0, MAX_MESSAGE - 1)}…` };
+}
+
+function* troubledObjects({ engine, now, overview }: StatusInput): Iterable<StatusObject> {
+  const placeOf = (key: string): Partial<StatusObject> => overview?.known.object(key)?.desired?.origin ?? {};
+  for (const [key, { error, since, notBefore }] of engine.failures) {
+    const message = `${error.code}: ${failureText(parseRefKey(key), error)}`;
+    const wait = overview === undefined ? Number.POSITIVE_INFINITY : notBefore - overview.monotonic;
+    const retry = Number.isFinite(wait) ? { retry: new Date(now + Math.max(0, wait)).toISOString() } : {};
+    const times = { since: new Date(since).toISOString(), ...retry };
+    yield { object: parseRefKey(key), state: "failed", message, ...times, ...placeOf(key) };
+  }
+  for (const [key, detail] of engine.blocked)
+    yield { object: parseRefKey(key), state: "waiting", message: detail, ...placeOf(key) };
+  for (const { live, reason } of engine.waiting)
+    if (reason !== undefined)
+      yield { object: live.ref, state: "waiting", message: `it left the set, and is deleted later: ${reason}` };
+  for (const { step, until } of engine.paused) {
+    const message = `paused until ${new Date(until).toISOString()}, not done: ${step.kind}: ${describeReason(step.reason)}`;
+    yield { object: refOfStep(step), state: "paused", message, ...placeOf(step.key) };
+  }
+  for (const [key, fight] of engine.fights) {
+    const message = `${describeFight(fight)}: ${adviceOn(fight.over)}`;
+    yield { object: parseRefKey(key), state: "fighting", message, ...placeOf(key) };
+  }
+}
+
+function* omittedObjects(addons: DesiredAddons | undefined): Iterable<StatusObject> {
+  for (const { manifest, hint } of addons?.omitted ?? []) {
+    const { kind, apiVersion, name, namespace = "", origin } = manifest;
+    const slash = apiVersion.indexOf("/");
+    const group = slash < 0 ? "" : apiVersion.slice(0, slash);
+    const place = `${origin.file}:${origin.line}`;
+    const message = `${place}: no label selects it${hint === undefined ? "" : `; ${hint}`}`;
+    yield { object: { group, kind, namespace, name }, state: "omitted", message, ...origin };
+  }
+}
+
+function restlessReport({ file, minutes }: RestlessFile): ProblemReport {
+  const what = file === "" ? "the directory has" : "it has";
+  const message = `${what} been changing for ${minutes} minutes: nothing that left the directory is deleted until all of it is quiet`;
+  return { file, line: 0, message };
+}
+
+/** Why there is no directory to read, and what to do; undefined where there is one. */
+export function describeAbsence({ root, state }: Pick<ManifestSnapshot, "root" | "state">): string | undefined {
+  if (state.kind !== "missing") return undefined;
+  const isElsewhere = state.error === "ENOENT" || state.error === "ENOTDIR";
+  return `${root}: ${state.message}${isElsewhere ? ": name the directory of manifests (DIR, --addon-path, ADDON_PATH)" : ""}`;
+}
+
+/** Everything wrong with the source, and what shows only beside the cluster. */
+export function problemReports(
+  snapshot: ManifestSnapshot | undefined,
+  engine: Pick<EngineStatus, "remarks" | "unavailable">,
+  applySet?: string,
+): readonly ProblemReport[] {
+  const problems: ProblemReport[] = [];
+  if (applySet !== undefined) problems.push({ file: "", line: 0, message: applySet });
+  const absence = snapshot === undefined ? undefined : describeAbsence(snapshot);
+  if (absence !== undefined) problems.push({ file: "", line: 0, message: absence });
+  for (const { file, line, message } of snapshot?.problems ?? []) problems.push({ file, line: line ?? 0, message });
+  for (const { severity, origin, message } of engine.remarks) {
+    if (severity === "error") problems.push({ ...origin, message });
+  }
+  for (const [kind, error] of engine.unavailable) {
+    problems.push({ file: "", line: 0, message: `${kind}: cannot be listed or watched: ${error.message}` });
+  }
+  return problems;
+}
+
+/**
+ * The status without when it was written, by which process, and since when things are so: what decides whether it has to
+ * be written. Another host that leads is worth a write.
+ */
+export function statusContent(report: StatusReport): string {
+  const objects = report.objects.map(({ since: _, ...object }) => object);
+  return JSON.stringify({ ...report, updated: "", instance: hostOf(report.instance), leader: undefined, objects });
+}
+
+/** The part of {@link statusContent} that is worth a write at once: what else moves (readiness, last changes) may wait. */
+export function urgentContent(report: StatusReport): string {
+  const { lastChange: _, lastDrift: __, summary, leftOut, ...rest } = report;
+  const { ready: ___, ...counts } = summary;
+  const { files: ____, ...left } = leftOut ?? {};
+  const objects = report.objects.map(({ object, state, message }) => ({ object, state, message }));
+  const declared = counts.paused === 0 ? "converged" : "paused";
+  const phase = report.phase === "unhealthy" ? declared : report.phase;
+  return statusContent({ ...rest, phase, healthy: true, files: [], summary: counts, objects, leftOut: left });
+}
