@@ -9,7 +9,7 @@ const sriov = ["api", "original", "config", "policies", "networks", "pools", "dr
   (part) => `controllers/sriov/${part}`,
 );
 const layer4 = [...layer3, "controllers/addon", ...sriov];
-const layer6 = [...layer4, "operations", "http", "apiserver"];
+const layer6 = [...layer4, "config", "operations", "http", "apiserver"];
 
 const LAYERS = {
   errors: [],
@@ -39,6 +39,7 @@ const LAYERS = {
   "controllers/sriov/webhook": [...layer3, "controllers/sriov/api"],
   // Stands in for nodes where there are none.
   "controllers/sriov/simulation": [...layer3, "controllers/sriov/api"],
+  config: layer2,
   // What commands do once; the controller does the same for as long as it runs.
   operations: [...layer3, "controllers/addon"],
   // The rest of what it needs comes through ports that it declares.

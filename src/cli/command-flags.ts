@@ -1,4 +1,4 @@
-import type { Setting, SettingsCommand } from "../daemon/index.ts";
+import type { Setting, SettingsCommand } from "../config/index.ts";
 import type { Command } from "./command.ts";
 import type { Backend } from "./host.ts";
 

@@ -1,4 +1,5 @@
-import type { OperationIo, Operations, Settings, SettingsCommand } from "../daemon/index.ts";
+import type { Settings, SettingsCommand } from "../config/index.ts";
+import type { OperationIo, Operations } from "../daemon/index.ts";
 import type { CliHost } from "./host.ts";
 
 /** A positional argument. */

@@ -1,9 +1,6 @@
-import { durationMs, KUBECTL_FLAGS, loadSettings, operations, SETTINGS } from "../daemon/index.ts";
+import { BACKEND } from "./backend.ts";
 import type { Command, CommandOption } from "./command.ts";
 import { flagsOf } from "./command-flags.ts";
-import type { Backend } from "./host.ts";
-
-const BACKEND: Backend = { operations, settings: SETTINGS, kubectlFlags: KUBECTL_FLAGS, loadSettings, durationMs };
 
 /** `docs/reference/commands.md`, as the command data say. */
 export function commandsReference(commands: readonly Command[]): string {

@@ -1,4 +1,5 @@
-import type { KubectlFlagInput, OperationIo, Settings } from "../daemon/index.ts";
+import type { KubectlFlagInput, Settings } from "../config/index.ts";
+import type { OperationIo } from "../daemon/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import { type Command, DIRECTORY_OPERAND, type Invocation } from "./command.ts";
 import type { CommandFlag } from "./command-flags.ts";

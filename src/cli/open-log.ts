@@ -1,4 +1,4 @@
-import type { Settings } from "../daemon/index.ts";
+import type { Settings } from "../config/index.ts";
 import { isKeelsonError } from "../errors/index.ts";
 import {
   createLogger,

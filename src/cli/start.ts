@@ -64,14 +64,7 @@ function finalCode(
 }
 
 async function loadBackend(): Promise<Backend> {
-  const daemon = await import("../daemon/index.ts");
-  return {
-    operations: daemon.operations,
-    settings: daemon.SETTINGS,
-    kubectlFlags: daemon.KUBECTL_FLAGS,
-    loadSettings: daemon.loadSettings,
-    durationMs: daemon.durationMs,
-  };
+  return (await import("./backend.ts")).BACKEND;
 }
 
 async function askOnTerminal(question: string, signal: AbortSignal): Promise<string> {

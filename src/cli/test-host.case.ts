@@ -1,12 +1,5 @@
-import {
-  durationMs,
-  KUBECTL_FLAGS,
-  loadSettings,
-  type OperationIo,
-  type Operations,
-  SETTINGS,
-  type Settings,
-} from "../daemon/index.ts";
+import { durationMs, KUBECTL_FLAGS, loadSettings, SETTINGS, type Settings } from "../config/index.ts";
+import type { OperationIo, Operations } from "../daemon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import { silentLogger } from "../log/index.ts";
 import { COMMANDS } from "./command-list.ts";

@@ -1,7 +1,7 @@
+import type { Settings } from "../config/index.ts";
 import { type AdoptOptions, type AdoptReport, adoptPass } from "../operations/index.ts";
 import type { OperationIo } from "./operations.ts";
 import { toolingOf } from "./set-options.ts";
-import type { Settings } from "./settings.ts";
 import { addonSource } from "./sources.ts";
 import { withClient } from "./with-client.ts";
 

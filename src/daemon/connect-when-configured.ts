@@ -1,11 +1,11 @@
 import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import { isAborted, isKeelsonError } from "../errors/index.ts";
 import type { ClusterConfig, KubeClient } from "../kube/index.ts";
 import { ChangeLog } from "../log/index.ts";
 import { connect, loadCluster, type RequestListeners } from "./connect.ts";
 import type { OperationIo } from "./operations.ts";
 import { serveHealth } from "./serving.ts";
-import type { Settings } from "./settings.ts";
 
 const LOOK_EVERY_MS = 500;
 

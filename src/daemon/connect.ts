@@ -1,4 +1,5 @@
 import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import { SRIOV_LEASE } from "../controllers/sriov/api/index.ts";
 import { messageOf } from "../errors/index.ts";
 import { type ApiResource, type ClusterConfig, createClient, type KubeClient, loadKubeconfig } from "../kube/index.ts";
@@ -18,7 +19,6 @@ import type { RequestMeter } from "../metrics/index.ts";
 import { groupKindKey } from "../object/index.ts";
 import { instanceName, isInstanceGone } from "./instance.ts";
 import type { OperationIo } from "./operations.ts";
-import type { Settings } from "./settings.ts";
 
 const UNAUTHORIZED = 401;
 

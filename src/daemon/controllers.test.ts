@@ -2,9 +2,9 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, it } from "vitest";
+import { loadSettings } from "../config/index.ts";
 import { bundledTemplates } from "./bundled-templates.ts";
 import { requireSettings, startLine } from "./controllers.ts";
-import { loadSettings } from "./load-settings.ts";
 
 function settings(controllers: string) {
   const flags = new Map([["--controllers", controllers]]);

@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
 import { systemClock } from "../async/index.ts";
+import type { ControllerName, Settings } from "../config/index.ts";
 import { AddonController, type LeaderReport } from "../controllers/addon/index.ts";
 import { requireEnvironment } from "../controllers/sriov/api/index.ts";
 import { assertNever, KeelsonError } from "../errors/index.ts";
@@ -15,8 +16,6 @@ import { buildElector } from "./connect.ts";
 import type { OperationIo } from "./operations.ts";
 import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
 import { setOptions } from "./set-options.ts";
-import type { Settings } from "./settings.ts";
-import type { ControllerName } from "./settings-values.ts";
 import { addonSource, admissionSource } from "./sources.ts";
 import { buildSriov, buildSriovConfig, manifestsOf } from "./sriov.ts";
 

@@ -3,6 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ApiServer } from "../apiserver/index.ts";
 import { waitFor } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
+import { loadSettings } from "../config/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import { createLogger, type Logger } from "../log/index.ts";
 import { bundledExamples } from "./bundled-templates.ts";
@@ -10,7 +12,6 @@ import { DemoCluster } from "./demo-cluster.ts";
 import { DEMO_NODES, guideSriovTour, prepareSriov, sriovEnvironment } from "./demo-sriov.ts";
 import { guideTour, sayTitle, type TourHistory } from "./demo-tour.ts";
 import { audit, history, resume, rollback } from "./history.ts";
-import { loadSettings } from "./load-settings.ts";
 import type { OperationIo } from "./operations.ts";
 import { writeWhole } from "./own-file.ts";
 import type { StatusReport } from "./reports.ts";
@@ -18,7 +19,6 @@ import { run } from "./run.ts";
 import type { DemoOptions } from "./sandbox-options.ts";
 import { clientOfServer, startServer } from "./sandbox-server.ts";
 import { SRIOV_NAMESPACE, simulateSriov } from "./sandbox-sriov.ts";
-import type { Settings } from "./settings.ts";
 import { status } from "./status.ts";
 
 /** Workloads of the tour pretend to be ready: no node runs them. */

@@ -1,4 +1,6 @@
 import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
+import { parseDuration } from "../config/index.ts";
 import type { HoldReport, PauseReport } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import {
@@ -30,8 +32,6 @@ import {
   type UnpauseReport,
 } from "../operations/index.ts";
 import type { AuditQuery, OperationIo } from "./operations.ts";
-import type { Settings } from "./settings.ts";
-import { parseDuration } from "./settings-values.ts";
 import { whoAsks } from "./who.ts";
 import { withClient } from "./with-client.ts";
 

@@ -14,7 +14,6 @@ export type {
   SriovStatusReport,
 } from "../controllers/sriov/policies/index.ts";
 export type { DashboardAddress } from "./dashboard-front.ts";
-export { durationMs, loadSettings, type SettingsSource } from "./load-settings.ts";
 export type {
   AuditQuery,
   Environment,
@@ -26,9 +25,4 @@ export type {
 export type { RbacOptions } from "./rbac-options.ts";
 export * from "./reports.ts";
 export type { DemoOptions, SandboxOptions } from "./sandbox-options.ts";
-export type { Facts, Setting, SettingsCommand } from "./setting.ts";
-export type { Settings } from "./settings.ts";
-export { KUBECTL_FLAGS, type KubectlFlagInput, type KubectlFlagSpec } from "./settings-kubectl.ts";
-export { SETTINGS, type SettingsTable } from "./settings-table.ts";
-export type { ControllerName, HttpAddress, LeaderElectMode, LegacyPruneMode, PruneLimit } from "./settings-values.ts";
 export { operations } from "./wired.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";
-import type { Settings } from "./settings.ts";
+import type { Settings } from "../config/index.ts";
 
 /** A name for this process that no other one has, on this host or elsewhere: `HOST_PID_PLACE_TIME`. */
 export function instanceName(settings: Pick<Settings, "hostname">): string {

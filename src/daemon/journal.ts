@@ -1,7 +1,7 @@
 import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import { Journal } from "../history/index.ts";
 import { ChangeLog, type Logger } from "../log/index.ts";
-import type { Settings } from "./settings.ts";
 
 /** The audit journal of a process that writes; it ends with `close`. Opens nothing before the first line. */
 export function openJournal(settings: Settings, log: Logger, instance: string): Journal {

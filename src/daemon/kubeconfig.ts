@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import type { Settings } from "../config/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { ClusterConfig } from "../kube/index.ts";
 import { issueKubeconfig } from "../operations/index.ts";
@@ -7,7 +8,6 @@ import type { KubeconfigOptions, OperationIo } from "./operations.ts";
 import { isOwnFile, writeWhole } from "./own-file.ts";
 import { rbac } from "./rbac.ts";
 import type { KubeconfigReport } from "./reports.ts";
-import type { Settings } from "./settings.ts";
 import { withClient } from "./with-client.ts";
 
 /** What a kubeconfig of ours starts with; another file is not overwritten. */

@@ -1,9 +1,9 @@
 import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import { type PlanReport, planPass } from "../operations/index.ts";
 import type { OperationIo } from "./operations.ts";
 import { clientOfServer, startServer } from "./sandbox-server.ts";
 import { readSnapshot } from "./sandbox-snapshot.ts";
-import type { Settings } from "./settings.ts";
 import { passOptions } from "./single-pass.ts";
 import { addonSource, admissionSource } from "./sources.ts";
 

@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type ApiServer, startApiServer } from "../apiserver/index.ts";
+import { loadSettings } from "../config/index.ts";
 import { silentLogger } from "../log/index.ts";
-import { loadSettings } from "./load-settings.ts";
 import { openDashboard } from "./open-dashboard.ts";
 
 /** Of Deployments: the Pod's name is the host's. */

@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import { SRIOV_LEASE } from "../controllers/sriov/api/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import { defineResource, type KubeClient, type KubeconfigFlags, ownToken } from "../kube/index.ts";
@@ -10,7 +11,6 @@ import { loadCluster } from "./connect.ts";
 import { startFront } from "./dashboard-front.ts";
 import { type DashboardPod, dashboardPod } from "./dashboard-pod.ts";
 import type { OpenDashboardOptions, OperationIo } from "./operations.ts";
-import type { Settings } from "./settings.ts";
 import { sriovNamespace } from "./sriov-policies.ts";
 import { readStatus } from "./status.ts";
 import { withClient } from "./with-client.ts";

@@ -1,3 +1,4 @@
+import type { Settings } from "../config/index.ts";
 import type { SriovPlanReport, SriovStatusReport } from "../controllers/sriov/policies/index.ts";
 import type { JournalCheck, JournalLine } from "../history/index.ts";
 import type { Logger } from "../log/index.ts";
@@ -27,7 +28,6 @@ import type {
   UnpauseReport,
 } from "./reports.ts";
 import type { DemoOptions, SandboxOptions } from "./sandbox-options.ts";
-import type { Settings } from "./settings.ts";
 
 /** Environment variables, as the process was given them. */
 export type Environment = Readonly<Record<string, string | undefined>>;

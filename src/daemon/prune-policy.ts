@@ -1,6 +1,6 @@
+import type { Settings } from "../config/index.ts";
+import { prunableKinds } from "../config/index.ts";
 import type { PrunePolicy } from "../converge/index.ts";
-import type { Settings } from "./settings.ts";
-import { prunableKinds } from "./settings-prune-list.ts";
 
 /** What the settings let prune do. */
 export function prunePolicy(settings: Settings): PrunePolicy {

@@ -1,3 +1,5 @@
+import type { HttpAddress, Settings } from "../config/index.ts";
+import { prunableKinds } from "../config/index.ts";
 import { describeAbsence, desiredAddons, SYSTEM_NAMESPACE, treatedAdmission } from "../controllers/addon/index.ts";
 import { type DesiredSet, resolveDesired } from "../converge/index.ts";
 import { KeelsonError } from "../errors/index.ts";
@@ -9,9 +11,6 @@ import { connect } from "./connect.ts";
 import type { OperationIo } from "./operations.ts";
 import type { RbacOptions } from "./rbac-options.ts";
 import { clientOfServer, startServer } from "./sandbox-server.ts";
-import type { Settings } from "./settings.ts";
-import { prunableKinds } from "./settings-prune-list.ts";
-import type { HttpAddress } from "./settings-values.ts";
 import { addonSource, admissionSource } from "./sources.ts";
 
 type Finder = Pick<Discovery, "find">;

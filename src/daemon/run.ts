@@ -1,4 +1,5 @@
 import { systemClock, Watchdog } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import { isAborted, type KeelsonError } from "../errors/index.ts";
 import { createEventRecorder } from "../kube/index.ts";
 import { ChangeLog } from "../log/index.ts";
@@ -12,7 +13,6 @@ import { openJournal } from "./journal.ts";
 import type { OperationIo } from "./operations.ts";
 import type { RunnableController } from "./runnable-controller.ts";
 import { serve } from "./serving.ts";
-import type { Settings } from "./settings.ts";
 
 /** Runs the daemon until `io.signal` fires; the exit code. */
 export async function run(settings: Settings, io: OperationIo): Promise<number> {

@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
 import { systemClock, type Watchdog } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import {
   CertificateFiles,
   type CertificateSource,
@@ -19,7 +20,6 @@ import { isLoopbackName } from "../loopback/index.ts";
 import type { Metrics } from "../metrics/index.ts";
 import type { Dashboard } from "./dashboard/index.ts";
 import type { RunnableController } from "./runnable-controller.ts";
-import type { Settings } from "./settings.ts";
 
 /** What is served. */
 export interface Served {

@@ -1,7 +1,7 @@
+import type { Settings } from "../config/index.ts";
 import type { SetOptions } from "../controllers/addon/index.ts";
 import type { OperationIo } from "./operations.ts";
 import { prunePolicy } from "./prune-policy.ts";
-import type { Settings } from "./settings.ts";
 
 /** How a set is kept, by the daemon and by a single pass. */
 export function setOptions(settings: Settings, instance: string, io: Pick<OperationIo, "version">): SetOptions {

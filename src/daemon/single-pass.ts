@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import { namesOf, staleConfirmation, writeConfirmation } from "../controllers/addon/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import { type Journal, RevisionStore } from "../history/index.ts";
@@ -26,7 +27,6 @@ import { instanceName } from "./instance.ts";
 import { openJournal } from "./journal.ts";
 import type { OperationIo } from "./operations.ts";
 import { setOptions } from "./set-options.ts";
-import type { Settings } from "./settings.ts";
 import { addonSource, admissionSource } from "./sources.ts";
 import { readStatus } from "./status.ts";
 import { whoAsks } from "./who.ts";

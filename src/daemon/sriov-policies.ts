@@ -1,3 +1,4 @@
+import type { Settings } from "../config/index.ts";
 import {
   confirmNodes,
   type PolicySurvey,
@@ -9,7 +10,6 @@ import {
 } from "../controllers/sriov/policies/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import type { OperationIo } from "./operations.ts";
-import type { Settings } from "./settings.ts";
 import { withClient } from "./with-client.ts";
 
 /** Where the original operator's chart puts itself. */

@@ -1,8 +1,8 @@
 import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import { runAdmissionWebhook } from "../controllers/sriov/webhook/index.ts";
 import { connect } from "./connect.ts";
 import type { OperationIo, WebhookServer } from "./operations.ts";
-import type { Settings } from "./settings.ts";
 
 /** Runs the admission webhook until `io.signal` fires; the exit code. */
 export async function sriovWebhook(settings: Settings, server: WebhookServer, io: OperationIo): Promise<number> {

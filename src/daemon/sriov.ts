@@ -1,4 +1,5 @@
 import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import { Informer, type InformerOptions, Manager, type Runnable } from "../controller/index.ts";
 import {
   CONFIG_MAPS,
@@ -39,7 +40,6 @@ import { isJsonObject } from "../object/index.ts";
 import { bundledTemplates } from "./bundled-templates.ts";
 import { buildSriovElector } from "./connect.ts";
 import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
-import type { Settings } from "./settings.ts";
 import { countFunctions, sriovFigures } from "./sriov-figures.ts";
 
 /** The infrastructure of the SR-IOV operator alone: all else is left to the original, whose own templates are covered. */

@@ -1,4 +1,5 @@
 import { type Clock, systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import {
   askForAnswer,
   type DaemonReport,
@@ -15,7 +16,6 @@ import type { KubeClient } from "../kube/index.ts";
 import { kubeLease, type StoredLease } from "../leader-election/index.ts";
 import { explainUnready } from "../operations/index.ts";
 import type { OperationIo } from "./operations.ts";
-import type { Settings } from "./settings.ts";
 import { withClient } from "./with-client.ts";
 
 /** A status that was written just now needs no further proof of life. */

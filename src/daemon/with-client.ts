@@ -1,9 +1,9 @@
 import { systemClock, withTimeout } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import { defineResource, type KubeClient } from "../kube/index.ts";
 import { connect } from "./connect.ts";
 import type { OperationIo } from "./operations.ts";
-import type { Settings } from "./settings.ts";
 
 /** Who waits at a terminal learns soon that nobody answers; a server that restarts gets a second chance. */
 const ANSWER_WITHIN_MS = 5_000;

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { buildPeer } from "../../bench/build-peer.ts";
-import { SETTINGS } from "../../src/daemon/index.ts";
+import { SETTINGS } from "../../src/config/index.ts";
 import { loadText, type ManifestObject } from "../../src/manifest/index.ts";
 import { parseJson } from "../../src/object/index.ts";
 import { describeWithControlPlane, eventually, repositoryRoot } from "../control-plane/index.ts";

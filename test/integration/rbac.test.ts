@@ -2,7 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { loadSettings, type OperationIo, operations, type RbacReport, type Settings } from "../../src/daemon/index.ts";
+import { loadSettings, type Settings } from "../../src/config/index.ts";
+import { type OperationIo, operations, type RbacReport } from "../../src/daemon/index.ts";
 import { createLogger } from "../../src/log/index.ts";
 import { type ControlPlane, describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import {

@@ -39,7 +39,7 @@ function kubectlRow({ name, short, value, help }: KubectlFlagSpec): string {
 }
 
 describe("docs/reference/configuration.md", () => {
-  // Written by `npx vitest run --project unit src/daemon/settings-reference.test.ts -u`.
+  // Written by `npx vitest run --project unit src/config/settings-reference.test.ts -u`.
   it("has the row that each setting and each flag of kubectl says, and no other", async () => {
     const settings = withRows(page, "Settings", Object.values(SETTINGS).map(settingRow));
 

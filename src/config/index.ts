@@ -1,0 +1,19 @@
+/**
+ * # config: settings
+ *
+ * One table (`settings-table.ts`) defines every setting: flag, variable, default, help and type.
+ *
+ * Invariants: the environment is passed in, never read; an invalid value is an error that names its flag or variable.
+ *
+ * It builds nothing from the settings; `setup` does.
+ */
+
+export { durationMs, loadSettings } from "./load-settings.ts";
+export type { Facts, Setting, SettingsCommand } from "./setting.ts";
+export type { Settings } from "./settings.ts";
+export type { KubectlFlagInput } from "./settings-kubectl.ts";
+export { KUBECTL_FLAGS } from "./settings-kubectl.ts";
+export { prunableKinds } from "./settings-prune-list.ts";
+export { SETTINGS, SettingsTable } from "./settings-table.ts";
+export type { ControllerName, HttpAddress } from "./settings-values.ts";
+export { parseDuration } from "./settings-values.ts";
