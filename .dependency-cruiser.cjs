@@ -9,7 +9,8 @@ const sriov = ["api", "original", "config", "policies", "networks", "pools", "dr
   (part) => `controllers/sriov/${part}`,
 );
 const layer4 = [...layer3, "controllers/addon", ...sriov];
-const layer6 = [...layer4, "config", "operations", "http", "apiserver"];
+const layer5 = [...layer4, "config", "setup", "apiserver"];
+const layer6 = [...layer5, "operations", "http", "dashboard"];
 
 const LAYERS = {
   errors: [],
@@ -40,14 +41,17 @@ const LAYERS = {
   // Stands in for nodes where there are none.
   "controllers/sriov/simulation": [...layer3, "controllers/sriov/api"],
   config: layer2,
+  setup: [...layer4, "config", "apiserver"],
   // What commands do once; the controller does the same for as long as it runs.
-  operations: [...layer3, "controllers/addon"],
+  operations: layer5,
   // The rest of what it needs comes through ports that it declares.
   http: layer1,
   // What other programs may import: no election, no wiring of a daemon.
   library: [...layer4, "apiserver"],
+  dashboard: [...layer5, "operations", "http"],
   daemon: layer6,
-  cli: [...layer6, "daemon"],
+  sandbox: [...layer6, "daemon"],
+  cli: [...layer6, "daemon", "sandbox"],
   // The embedded API server is the oracle of tests: it shares no code with the client.
   apiserver: [...layer0, "object", "log"],
 };

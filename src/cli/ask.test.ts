@@ -1,6 +1,9 @@
 import { describe, expect, it } from "vitest";
-import type { HeldReport, Operations, PlanReport, RevisionSummary, StatusView } from "../daemon/index.ts";
+import type { HeldReport, StatusView } from "../controllers/addon/index.ts";
+import type { RevisionSummary } from "../history/index.ts";
+import type { PlanReport } from "../operations/index.ts";
 import { EXIT } from "./exit-codes.ts";
+import type { Operations } from "./host.ts";
 import { runCli } from "./test-host.case.ts";
 
 const object = { group: "", kind: "ConfigMap", namespace: "a", name: "b" };

@@ -1,6 +1,6 @@
 import { durationMs, KUBECTL_FLAGS, loadSettings, SETTINGS } from "../config/index.ts";
-import { operations } from "../daemon/index.ts";
 import type { Backend } from "./host.ts";
+import * as operations from "./operations.ts";
 
 /** Settings and operations. Imported on demand, because loading them takes longer than `--help` or `version` run. */
 export const BACKEND: Backend = {

@@ -1,6 +1,6 @@
 import type { Settings, SettingsCommand } from "../config/index.ts";
-import type { OperationIo, Operations } from "../daemon/index.ts";
-import type { CliHost } from "./host.ts";
+import type { OperationIo } from "../setup/index.ts";
+import type { CliHost, Operations } from "./host.ts";
 
 /** A positional argument. */
 export interface Operand {

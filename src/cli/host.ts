@@ -1,8 +1,12 @@
 import type { durationMs, Facts, KUBECTL_FLAGS, loadSettings, Settings, SettingsTable } from "../config/index.ts";
-import type { Environment, Operations } from "../daemon/index.ts";
 import type { Logger, LogLevel } from "../log/index.ts";
+import type { Environment } from "../setup/index.ts";
+import type * as operations from "./operations.ts";
 import type { OutputStream } from "./output-stream.ts";
 import type { Progress } from "./progress.ts";
+
+/** The functions that commands call. Failures are thrown as `KeelsonError`; per-object failures are data of the report. */
+export type Operations = typeof operations;
 
 /** What the command line takes from the composition root; loaded only where a command needs it. */
 export interface Backend {

@@ -1,6 +1,6 @@
 import type { KubectlFlagInput, Settings } from "../config/index.ts";
-import type { OperationIo } from "../daemon/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
+import type { OperationIo } from "../setup/index.ts";
 import { type Command, DIRECTORY_OPERAND, type Invocation } from "./command.ts";
 import type { CommandFlag } from "./command-flags.ts";
 import type { Backend, CliHost } from "./host.ts";

@@ -1,5 +1,5 @@
-import type { OperationIo } from "../daemon/index.ts";
 import type { LogLevel } from "../log/index.ts";
+import type { OperationIo } from "../setup/index.ts";
 import type { CliHost } from "./host.ts";
 import { VERSION } from "./version.ts";
 

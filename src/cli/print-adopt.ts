@@ -1,6 +1,6 @@
-import type { AdoptedReport, AdoptReport } from "../daemon/index.ts";
 import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
+import type { AdoptedReport, AdoptReport } from "../operations/index.ts";
 import { printProblems } from "./print-held.ts";
 import type { Paint } from "./print-report.ts";
 import { formatPlace, formatTitledTable } from "./table.ts";

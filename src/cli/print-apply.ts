@@ -1,6 +1,6 @@
-import type { ApplyReport, Outcome, OutcomeReport } from "../daemon/index.ts";
 import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
+import type { ApplyReport, Outcome, OutcomeReport } from "../operations/index.ts";
 import { printHeld, printOmitted, printProblems } from "./print-held.ts";
 import { describeHold } from "./print-hold.ts";
 import type { Paint } from "./print-report.ts";

@@ -1,6 +1,7 @@
-import type { AuditReport, JournalCheck, JournalLine } from "../daemon/index.ts";
+import type { JournalCheck, JournalLine } from "../history/index.ts";
 import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
+import type { AuditReport } from "../operations/index.ts";
 import type { Paint } from "./print-report.ts";
 import { countOf, formatTable } from "./table.ts";
 

@@ -1,5 +1,5 @@
-import type { ConfirmReport } from "../daemon/index.ts";
 import { describeRef } from "../object/index.ts";
+import type { ConfirmReport } from "../operations/index.ts";
 import type { Paint } from "./print-report.ts";
 import { formatTitledTable } from "./table.ts";
 

@@ -1,6 +1,6 @@
-import type { ExplainReport, OwnerReport } from "../daemon/index.ts";
 import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
+import type { ExplainReport, OwnerReport } from "../operations/index.ts";
 import { printFieldChange } from "./print-field-change.ts";
 import type { Paint } from "./print-report.ts";
 import { formatPlace, formatTable, formatTitledTable } from "./table.ts";

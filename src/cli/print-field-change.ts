@@ -1,6 +1,6 @@
 import { structuredPatch } from "diff";
-import type { FieldChange } from "../daemon/index.ts";
 import { escapeControls } from "../log/index.ts";
+import type { FieldChange } from "../operations/index.ts";
 import { formatYaml, type Paint } from "./print-report.ts";
 
 /** Longest line and most lines of one value; a ConfigMap may hold a megabyte. */

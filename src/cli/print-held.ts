@@ -1,5 +1,6 @@
-import type { HeldReport, OmittedReport, ProblemReport } from "../daemon/index.ts";
+import type { HeldReport, ProblemReport } from "../controllers/addon/index.ts";
 import { describeRef } from "../object/index.ts";
+import type { OmittedReport } from "../operations/index.ts";
 import type { Paint } from "./print-report.ts";
 import { formatPlace, formatTitledTable } from "./table.ts";
 

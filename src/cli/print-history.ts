@@ -1,6 +1,7 @@
-import type { HistoryReport, RevisionDiffReport, RevisionReport, RevisionSummary } from "../daemon/index.ts";
+import type { RevisionSummary } from "../history/index.ts";
 import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
+import type { HistoryReport, RevisionDiffReport, RevisionReport } from "../operations/index.ts";
 import { printFieldChange } from "./print-field-change.ts";
 import { describeHold } from "./print-hold.ts";
 import type { Paint } from "./print-report.ts";

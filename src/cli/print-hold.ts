@@ -1,5 +1,6 @@
-import type { HoldReport, PauseReport, ResumeReport, UnpauseReport } from "../daemon/index.ts";
+import type { HoldReport, PauseReport } from "../controllers/addon/index.ts";
 import { describeRef } from "../object/index.ts";
+import type { ResumeReport, UnpauseReport } from "../operations/index.ts";
 import type { Paint } from "./print-report.ts";
 import { formatPlace, formatTitledTable } from "./table.ts";
 

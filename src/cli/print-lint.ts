@@ -1,5 +1,5 @@
-import type { LintReport } from "../daemon/index.ts";
 import { describeRef } from "../object/index.ts";
+import type { LintReport } from "../operations/index.ts";
 import { printProblems } from "./print-held.ts";
 import type { Paint } from "./print-report.ts";
 import { countOf, formatPlace, formatTitledTable } from "./table.ts";

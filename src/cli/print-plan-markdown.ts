@@ -1,6 +1,6 @@
-import type { FieldChange, PlanReport, StepReport } from "../daemon/index.ts";
 import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
+import type { FieldChange, PlanReport, StepReport } from "../operations/index.ts";
 import { printFieldChange } from "./print-field-change.ts";
 import { describeAdoption, printPlan, toldSteps } from "./print-plan.ts";
 import { createPaint } from "./print-report.ts";

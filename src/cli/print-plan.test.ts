@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { PlanReport, StepReport } from "../daemon/index.ts";
+import type { PlanReport, StepReport } from "../operations/index.ts";
 import { printPlan } from "./print-plan.ts";
 import { printPlanMarkdown } from "./print-plan-markdown.ts";
 import { createPaint } from "./print-report.ts";

@@ -1,6 +1,6 @@
-import type { PlanReport, StepAction, StepReport } from "../daemon/index.ts";
 import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
+import type { PlanReport, StepAction, StepReport } from "../operations/index.ts";
 import { printFieldChange } from "./print-field-change.ts";
 import { printHeld, printOmitted, printProblems } from "./print-held.ts";
 import { describeHold } from "./print-hold.ts";

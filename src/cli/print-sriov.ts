@@ -1,4 +1,9 @@
-import type { SriovNodeChange, SriovPlanReport, SriovProblem, SriovStatusReport } from "../daemon/index.ts";
+import type {
+  SriovNodeChange,
+  SriovPlanReport,
+  SriovProblem,
+  SriovStatusReport,
+} from "../controllers/sriov/policies/index.ts";
 import { printFieldChange } from "./print-field-change.ts";
 import type { Paint } from "./print-report.ts";
 import { formatTitledTable } from "./table.ts";

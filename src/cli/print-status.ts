@@ -1,5 +1,5 @@
-import { addonOfFile } from "../controllers/addon/index.ts";
 import {
+  addonOfFile,
   byUrgency,
   type ChangeNote,
   type DaemonReport,
@@ -7,7 +7,7 @@ import {
   type FileStatus,
   type StatusObject,
   type StatusReport,
-} from "../daemon/index.ts";
+} from "../controllers/addon/index.ts";
 import { describeRef } from "../object/index.ts";
 import { formatAge } from "./format-age.ts";
 import { printHeld, printProblems } from "./print-held.ts";

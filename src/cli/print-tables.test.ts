@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { ApplyReport, ConfirmReport, FileState, FileStatus, LintReport, StatusReport } from "../daemon/index.ts";
+import type { FileState, FileStatus, StatusReport } from "../controllers/addon/index.ts";
+import type { ApplyReport, ConfirmReport, LintReport } from "../operations/index.ts";
 import { printApply } from "./print-apply.ts";
 import { printConfirm } from "./print-confirm.ts";
 import { printLint } from "./print-lint.ts";

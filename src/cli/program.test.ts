@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
-import type { ApplyReport, LintReport, PlanReport, StatusView } from "../daemon/index.ts";
+import type { StatusView } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
+import type { ApplyReport, LintReport, PlanReport } from "../operations/index.ts";
 import { runCli, spying } from "./test-host.case.ts";
 
 const dns = { group: "", kind: "ConfigMap", namespace: "kube-system", name: "dns" };

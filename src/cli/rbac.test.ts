@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { operations } from "../daemon/index.ts";
+import * as operations from "./operations.ts";
 import { type Ran, runCli } from "./test-host.case.ts";
 
 const MODE = "addonmanager.kubernetes.io/mode";

@@ -1,9 +1,9 @@
 import { durationMs, KUBECTL_FLAGS, loadSettings, SETTINGS, type Settings } from "../config/index.ts";
-import type { OperationIo, Operations } from "../daemon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import { silentLogger } from "../log/index.ts";
+import type { OperationIo } from "../setup/index.ts";
 import { COMMANDS } from "./command-list.ts";
-import type { CliHost } from "./host.ts";
+import type { CliHost, Operations } from "./host.ts";
 import { runProgram } from "./program.ts";
 import { createProgress } from "./progress.ts";
 
@@ -40,42 +40,9 @@ export async function runCli(args: readonly string[], options: RunOptions = {}):
     },
   });
   const stderr = stream("err");
-  const operations: Operations = {
-    run: unexpected,
-    plan: unexpected,
-    planOffline: unexpected,
-    apply: unexpected,
-    applyPlan: unexpected,
-    adopt: unexpected,
-    explain: unexpected,
-    fsck: unexpected,
-    lint: unexpected,
-    rbac: unexpected,
-    configMaps: () => [],
-    kubeconfig: unexpected,
-    status: unexpected,
-    watchStatus: unexpected,
-    explainStatus: unexpected,
-    sriovPlan: unexpected,
-    sriovStatus: unexpected,
-    sriovConfirm: unexpected,
-    openDashboard: unexpected,
-    sriovWebhook: unexpected,
-    confirmPrune: unexpected,
-    history: unexpected,
-    showRevision: unexpected,
-    diffRevisions: unexpected,
-    rollback: unexpected,
-    resume: unexpected,
-    pause: unexpected,
-    unpause: unexpected,
-    audit: unexpected,
-    followAudit: unexpected,
-    verifyAudit: unexpected,
-    sandbox: unexpected,
-    demo: unexpected,
-    ...options.operations,
-  };
+  const operations = new Proxy({ ...options.operations } as Operations, {
+    get: (given, name) => Reflect.get(given, name) ?? unexpected,
+  });
   const host: CliHost = {
     stdout: stream("out"),
     stderr,

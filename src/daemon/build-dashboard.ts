@@ -1,10 +1,10 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
 import { requireEnvironment } from "../controllers/sriov/api/index.ts";
+import { Dashboard, type DashboardOptions } from "../dashboard/index.ts";
 import { createClient, type KubeClient, withToken } from "../kube/index.ts";
+import type { OperationIo } from "../setup/index.ts";
 import type { Connection } from "./connect-when-configured.ts";
-import { Dashboard, type DashboardOptions } from "./dashboard/index.ts";
-import type { OperationIo } from "./operations.ts";
 
 /** The dashboard of the add-ons, of the SR-IOV operator, or both; undefined where neither runs, or nothing is served. */
 export function buildDashboard(

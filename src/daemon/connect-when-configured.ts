@@ -3,8 +3,8 @@ import type { Settings } from "../config/index.ts";
 import { isAborted, isKeelsonError } from "../errors/index.ts";
 import type { ClusterConfig, KubeClient } from "../kube/index.ts";
 import { ChangeLog } from "../log/index.ts";
-import { connect, loadCluster, type RequestListeners } from "./connect.ts";
-import type { OperationIo } from "./operations.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { connect, loadCluster, type RequestListeners } from "../setup/index.ts";
 import { serveHealth } from "./serving.ts";
 
 const LOOK_EVERY_MS = 500;

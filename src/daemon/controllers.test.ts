@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, it } from "vitest";
 import { loadSettings } from "../config/index.ts";
-import { bundledTemplates } from "./bundled-templates.ts";
+import { bundledTemplates } from "../setup/index.ts";
 import { requireSettings, startLine } from "./controllers.ts";
 
 function settings(controllers: string) {
@@ -45,7 +45,7 @@ describe("bundledTemplates", () => {
   it("finds them beside the sources and beside the bundle", () => {
     const root = join(import.meta.dirname, "../..");
 
-    for (const module of ["src/daemon/bundled-templates.ts", "dist/keelson.js"]) {
+    for (const module of ["src/setup/bundled-templates.ts", "dist/keelson.js"]) {
       const folder = bundledTemplates(pathToFileURL(join(root, module)).href);
       expect(folder).toBe(join(root, "templates/sriov"));
       expect(existsSync(join(folder, "daemon/daemonset.yaml"))).toBe(true);

@@ -12,11 +12,9 @@ import {
 } from "../leader-election/index.ts";
 import { startMessage } from "../log/index.ts";
 import type { Metrics } from "../metrics/index.ts";
-import { buildElector } from "./connect.ts";
-import type { OperationIo } from "./operations.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { addonSource, admissionSource, buildElector, setOptions } from "../setup/index.ts";
 import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
-import { setOptions } from "./set-options.ts";
-import { addonSource, admissionSource } from "./sources.ts";
 import { buildSriov, buildSriovConfig, manifestsOf } from "./sriov.ts";
 
 /** Builds the controllers that the settings ask for. @throws KeelsonError InvalidFlag where a setting of one is wrong */

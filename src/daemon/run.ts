@@ -4,13 +4,11 @@ import { isAborted, type KeelsonError } from "../errors/index.ts";
 import { createEventRecorder } from "../kube/index.ts";
 import { ChangeLog } from "../log/index.ts";
 import type { Figures, Metrics } from "../metrics/index.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { ApiHealth, instanceName, openJournal } from "../setup/index.ts";
 import { buildDashboard } from "./build-dashboard.ts";
-import { ApiHealth } from "./connect.ts";
 import { connectWhenConfigured } from "./connect-when-configured.ts";
 import { buildControllers, requireSettings, startLine } from "./controllers.ts";
-import { instanceName } from "./instance.ts";
-import { openJournal } from "./journal.ts";
-import type { OperationIo } from "./operations.ts";
 import type { RunnableController } from "./runnable-controller.ts";
 import { serve } from "./serving.ts";
 

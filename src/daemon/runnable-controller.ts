@@ -4,8 +4,7 @@ import type { AddonView, Spectator } from "../controllers/addon/index.ts";
 import type { Journal } from "../history/index.ts";
 import type { EventRecorder, KubeClient } from "../kube/index.ts";
 import type { ControllerFigures, Metrics } from "../metrics/index.ts";
-import type { ApiHealth } from "./connect.ts";
-import type { OperationIo } from "./operations.ts";
+import type { ApiHealth, OperationIo } from "../setup/index.ts";
 
 /** What the daemon does with a controller, whichever it is. */
 export interface RunnableController {

@@ -1,6 +1,7 @@
 import { hostname } from "node:os";
 import { systemClock, type Watchdog } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
+import type { Dashboard } from "../dashboard/index.ts";
 import {
   CertificateFiles,
   type CertificateSource,
@@ -18,7 +19,6 @@ import type { KubeClient } from "../kube/index.ts";
 import type { Logger } from "../log/index.ts";
 import { isLoopbackName } from "../loopback/index.ts";
 import type { Metrics } from "../metrics/index.ts";
-import type { Dashboard } from "./dashboard/index.ts";
 import type { RunnableController } from "./runnable-controller.ts";
 
 /** What is served. */

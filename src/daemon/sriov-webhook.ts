@@ -1,8 +1,16 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
 import { runAdmissionWebhook } from "../controllers/sriov/webhook/index.ts";
-import { connect } from "./connect.ts";
-import type { OperationIo, WebhookServer } from "./operations.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { connect } from "../setup/index.ts";
+
+/** Where the admission webhook serves. */
+export interface WebhookServer {
+  readonly port: number;
+  /** PEM files; read again when they change. */
+  readonly certFile: string;
+  readonly keyFile: string;
+}
 
 /** Runs the admission webhook until `io.signal` fires; the exit code. */
 export async function sriovWebhook(settings: Settings, server: WebhookServer, io: OperationIo): Promise<number> {

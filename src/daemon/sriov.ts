@@ -37,8 +37,7 @@ import type { LeaderElector } from "../leader-election/index.ts";
 import { TemplateFolder } from "../manifest/index.ts";
 import type { SriovFigures } from "../metrics/index.ts";
 import { isJsonObject } from "../object/index.ts";
-import { bundledTemplates } from "./bundled-templates.ts";
-import { buildSriovElector } from "./connect.ts";
+import { buildSriovElector, bundledTemplates } from "../setup/index.ts";
 import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
 import { countFunctions, sriovFigures } from "./sriov-figures.ts";
 

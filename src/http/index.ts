@@ -11,8 +11,8 @@
  * It does not know what is healthy, or who may do what: ports tell ({@link HealthSource}, {@link AccessControl}).
  */
 export type { AccessControl, Caller, Permit } from "./access.ts";
+export { bearerToken } from "./bearer-token.ts";
 export { CertificateFiles, type CertificateSource, SelfSignedCertificate } from "./certificate.ts";
-export * from "./dashboard/index.ts";
 export { type HealthComponent, type HealthSource, healthRoutes } from "./health.ts";
 export { HttpServer, type HttpServerOptions } from "./http-server.ts";
 export { LoopbackAccess } from "./loopback-access.ts";

@@ -1,5 +1,6 @@
 import { KeelsonError } from "../errors/index.ts";
 import type { ManifestFile } from "../manifest/index.ts";
+import { readManifestFiles } from "../manifest/index.ts";
 import type { KubeObject } from "../object/index.ts";
 
 /** Bytes of data in one ConfigMap: the API server takes 1 MiB, metadata included. */
@@ -57,4 +58,9 @@ function keyFor(path: string, taken: Set<string>): string {
 
 function tooLarge(message: string): KeelsonError {
   return new KeelsonError("Refused", message);
+}
+
+/** The ConfigMaps of a directory. Needs no cluster. */
+export function configMaps(directory: string, names: ConfigMapNames): readonly KubeObject[] {
+  return configMapsOf(readManifestFiles(directory), names);
 }

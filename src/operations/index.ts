@@ -9,27 +9,42 @@
  *
  * It does not parse arguments, choose credentials, or print.
  */
-export { type AdoptOptions, adoptPass } from "./adopt.ts";
+export type { AdoptOptions } from "./adopt.ts";
+export { adopt } from "./adopt-command.ts";
 export { type BoundPlan, parseBoundPlan } from "./bound-plan.ts";
-export { type ConfigMapNames, configMapsOf } from "./config-maps.ts";
-export { explainPass } from "./explain.ts";
-export { fsckPass } from "./fsck.ts";
+export { type ConfigMapNames, configMaps } from "./config-maps.ts";
+export type { AuditQuery } from "./history.ts";
+export {
+  audit,
+  diffRevisions,
+  followAudit,
+  history,
+  pause,
+  resume,
+  rollback,
+  showRevision,
+  unpause,
+  verifyAudit,
+} from "./history.ts";
 export type { HistoryPorts } from "./history-ports.ts";
-export { type IssuedKubeconfig, issueKubeconfig, requestToken } from "./issue-kubeconfig.ts";
-export { lintReport } from "./lint.ts";
+export { type IssuedKubeconfig, requestToken } from "./issue-kubeconfig.ts";
+export type { KubeconfigReport } from "./kubeconfig.ts";
+export { kubeconfig } from "./kubeconfig.ts";
+export { planOffline } from "./offline.ts";
 export { applyPass, applyPlannedPass, type PassOptions, type PassPorts, planPass } from "./pass.ts";
-export { type RbacNames, rbacObjects } from "./rbac-objects.ts";
+export { rbac } from "./rbac.ts";
+export type { RbacNames } from "./rbac-objects.ts";
 export type * from "./reports.ts";
 export {
   type Request,
   readHistory,
-  readRevision,
   readRevisionDiff,
-  requestPause,
   requestResume,
   requestRollback,
-  requestUnpause,
 } from "./requests.ts";
-export { computeRights, declaredNamespaces, prunedKindsOf, type Right, type RightsInput } from "./rights.ts";
+export type { Right, RightsInput } from "./rights.ts";
+export { applyOnce, applyPlan, confirmPrune, explain, fsck, lint, planOnce } from "./single-pass.ts";
+export { sriovConfirm, sriovNamespace, sriovPlan, sriovStatus } from "./sriov-policies.ts";
+export { explainStatus, readStatus, status, watchStatus } from "./status.ts";
 export { explainUnready } from "./why-unready.ts";
 export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./workload-pods.ts";

@@ -1,6 +1,6 @@
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import type { Overview, Revisions } from "../../src/http/index.ts";
+import type { Overview, Revisions } from "../../src/dashboard/index.ts";
 import { describeWithControlPlane, eventually, TestBedError } from "../control-plane/index.ts";
 import { configMap, DashboardDaemon, findChromium, OpenPages, startBrowser } from "./bed/index.ts";
 

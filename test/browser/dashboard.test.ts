@@ -1,7 +1,7 @@
 import axe from "axe-core";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import type { ObjectDetail, ObjectRowView, Overview } from "../../src/http/index.ts";
+import type { ObjectDetail, ObjectRowView, Overview } from "../../src/dashboard/index.ts";
 import { describeWithControlPlane, eventually, TestBedError } from "../control-plane/index.ts";
 import {
   clusterRole,

@@ -2,7 +2,7 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import type { Overview } from "../../src/http/index.ts";
+import type { Overview } from "../../src/dashboard/index.ts";
 import { createLoopbackCertificate, describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import { DashboardDaemon, deployment, findChromium, OpenPages, startBrowser } from "./bed/index.ts";
 

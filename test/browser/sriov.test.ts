@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import type { SriovStatus } from "../../src/http/index.ts";
+import type { SriovStatus } from "../../src/dashboard/index.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";
 import { DashboardDaemon, findChromium, OpenPages, startBrowser } from "./bed/index.ts";
 

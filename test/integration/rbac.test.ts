@@ -2,9 +2,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import * as operations from "../../src/cli/operations.ts";
 import { loadSettings, type Settings } from "../../src/config/index.ts";
-import { type OperationIo, operations, type RbacReport } from "../../src/daemon/index.ts";
 import { createLogger } from "../../src/log/index.ts";
+import type { RbacReport } from "../../src/operations/index.ts";
+import type { OperationIo } from "../../src/setup/index.ts";
 import { type ControlPlane, describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import {
   Admin,

@@ -1,4 +1,4 @@
-import type { SriovStatus } from "../../src/http/dashboard/sriov-types.ts";
+import type { SriovStatus } from "../../src/dashboard/api/sriov-types.ts";
 import type {
   Addon,
   AddonFile,
@@ -9,7 +9,7 @@ import type {
   RevisionDiff,
   Revisions,
   TimelineEntry,
-} from "../../src/http/dashboard/types.ts";
+} from "../../src/dashboard/api/types.ts";
 
 const FILES = [
   "dns/coredns.yaml",

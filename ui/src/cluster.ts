@@ -1,4 +1,4 @@
-import type { ClusterName } from "../../src/http/dashboard/types.ts";
+import type { ClusterName } from "../../src/dashboard/api/types.ts";
 import { oneLine } from "./format.ts";
 
 /** How the reader's own kubeconfig calls the cluster: `keelson dashboard` puts it into the address. */

@@ -8,7 +8,7 @@ import type {
   ObjectRowView,
   Overview,
   TimelineEntry,
-} from "../../src/http/dashboard/types.ts";
+} from "../../src/dashboard/api/types.ts";
 import { type Api, ApiFailure } from "./api/client.ts";
 import { afterFailure, type Loaded } from "./api/loaded.ts";
 import { type ClusterWords, clusterWords, givenContext } from "./cluster.ts";

@@ -1,5 +1,5 @@
-import type { AuditQuery } from "../../daemon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
+import type { AuditQuery } from "../../operations/index.ts";
 import { type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import type { DashboardAddress } from "../../daemon/index.ts";
+import type { DashboardAddress } from "../../dashboard/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { Command } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";

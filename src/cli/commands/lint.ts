@@ -1,4 +1,4 @@
-import type { LintReport } from "../../daemon/index.ts";
+import type { LintReport } from "../../operations/index.ts";
 import { type Command, DIRECTORY_OPERAND, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 

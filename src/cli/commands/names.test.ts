@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Operations } from "../../daemon/index.ts";
+import type { Operations } from "../host.ts";
 import { runCli } from "../test-host.case.ts";
 
 const of = (kind: string, group: string, name: string, file: string) => ({

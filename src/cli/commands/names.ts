@@ -1,4 +1,4 @@
-import type { RevisionObjectReport } from "../../daemon/index.ts";
+import type { RevisionObjectReport } from "../../operations/index.ts";
 import type { BackedInvocation, Command } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 

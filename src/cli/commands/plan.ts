@@ -1,5 +1,5 @@
-import type { PlanReport } from "../../daemon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
+import type { PlanReport } from "../../operations/index.ts";
 import {
   type BackedInvocation,
   type Command,

@@ -1,4 +1,4 @@
-import type { HeldReport } from "../../daemon/index.ts";
+import type { HeldReport } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { isAgreed, isInteractive, YES_OPTION } from "../ask.ts";
 import { type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";

@@ -1,4 +1,4 @@
-import type { RbacReport } from "../../daemon/index.ts";
+import type { RbacReport } from "../../operations/index.ts";
 import { type Command, DIRECTORY_OPERAND, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 

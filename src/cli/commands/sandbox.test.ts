@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { DemoOptions, SandboxOptions } from "../../daemon/index.ts";
+import type { DemoOptions, SandboxOptions } from "../../sandbox/index.ts";
 import { runCli } from "../test-host.case.ts";
 
 const NOTHING = { objects: [], problems: [], steps: [], summary: {}, held: { objects: [] } };

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
-import type { Operations, StatusReport } from "../../daemon/index.ts";
+import type { StatusReport } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
+import type { Operations } from "../host.ts";
 import { runCli } from "../test-host.case.ts";
 
 const object = { group: "apps", kind: "Deployment", namespace: "kube-system", name: "dns" };

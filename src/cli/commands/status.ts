@@ -1,4 +1,4 @@
-import type { StatusReport } from "../../daemon/index.ts";
+import type { StatusReport } from "../../controllers/addon/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";

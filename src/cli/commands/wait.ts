@@ -1,5 +1,5 @@
 import { withTimeout } from "../../async/index.ts";
-import type { StatusReport } from "../../daemon/index.ts";
+import type { StatusReport } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";

@@ -1,7 +1,7 @@
 import { type Signal, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
-import type { ActionPreview, ActionRequest, PlannedStep } from "../../../src/http/dashboard/types.ts";
+import type { ActionPreview, ActionRequest, PlannedStep } from "../../../src/dashboard/api/types.ts";
 import { useLoaded } from "../api/loaded.ts";
 import { count, kindOf, nameOf, oneLine } from "../format.ts";
 import { Changes } from "../parts/changes.tsx";

@@ -1,4 +1,4 @@
-import type { ActionRequest } from "../../../src/http/dashboard/types.ts";
+import type { ActionRequest } from "../../../src/dashboard/api/types.ts";
 import { oneLine } from "../format.ts";
 
 /** How an action is called: the dialog's title, its button, and whether it can destroy something. */

@@ -1,5 +1,5 @@
-import type { WorkloadPods } from "../../../src/http/dashboard/pod-types.ts";
-import type { SriovStatus } from "../../../src/http/dashboard/sriov-types.ts";
+import type { WorkloadPods } from "../../../src/dashboard/api/pod-types.ts";
+import type { SriovStatus } from "../../../src/dashboard/api/sriov-types.ts";
 import type {
   ActionOrder,
   ActionPreview,
@@ -12,7 +12,7 @@ import type {
   Overview,
   RevisionDiff,
   Revisions,
-} from "../../../src/http/dashboard/types.ts";
+} from "../../../src/dashboard/api/types.ts";
 import { StreamRefused } from "../live/connection.ts";
 
 /** Why a request has no answer to show. */

@@ -1,4 +1,4 @@
-import { OBJECT_STATES, type ObjectRowView, type ObjectState } from "../../../src/http/dashboard/types.ts";
+import { OBJECT_STATES, type ObjectRowView, type ObjectState } from "../../../src/dashboard/api/types.ts";
 
 /** What the objects page shows; an empty text filters nothing. */
 export interface Filter {

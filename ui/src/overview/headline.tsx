@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import type { Counts, Overview } from "../../../src/http/dashboard/types.ts";
+import type { Counts, Overview } from "../../../src/dashboard/api/types.ts";
 import { count, duration, oneLine } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
 import { PHASES, type Tone } from "../parts/status.tsx";

@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import type { PauseView } from "../../../src/http/dashboard/types.ts";
+import type { PauseView } from "../../../src/dashboard/api/types.ts";
 import { fullTime, oneLine } from "../format.ts";
 import { Panel } from "../parts/panel.tsx";
 import { STATES, Status } from "../parts/status.tsx";

@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import type { AttentionRow, HeldList, Overview, ProblemView } from "../../../src/http/dashboard/types.ts";
+import type { AttentionRow, HeldList, Overview, ProblemView } from "../../../src/dashboard/api/types.ts";
 import { useLoaded } from "../api/loaded.ts";
 import { kindOf, nameOf, oneLine } from "../format.ts";
 import { Empty, Panel } from "../parts/panel.tsx";

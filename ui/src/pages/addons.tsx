@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import type { ActionRequest, Addon, AddonFile, ObjectState } from "../../../src/http/dashboard/types.ts";
+import type { ActionRequest, Addon, AddonFile, ObjectState } from "../../../src/dashboard/api/types.ts";
 import { useLoaded } from "../api/loaded.ts";
 import { count, fullTime, oneLine } from "../format.ts";
 import { rankOf } from "../objects/filter.ts";

@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import type { ObjectDiff, Overview, Revisions, RevisionView } from "../../../src/http/dashboard/types.ts";
+import type { ObjectDiff, Overview, Revisions, RevisionView } from "../../../src/dashboard/api/types.ts";
 import { type Loaded, useLoaded } from "../api/loaded.ts";
 import { count, fullTime, kindOf, nameOf, oneLine } from "../format.ts";
 import { Changes } from "../parts/changes.tsx";

@@ -1,6 +1,6 @@
 import { type Signal, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import type { FieldView, ManifestView, ObjectDetail } from "../../../src/http/dashboard/types.ts";
+import type { FieldView, ManifestView, ObjectDetail } from "../../../src/dashboard/api/types.ts";
 import { useLoaded } from "../api/loaded.ts";
 import { block, count, fullTime, kindOf, oneLine } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";

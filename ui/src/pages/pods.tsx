@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import type { EventView, LogView, PodView, WorkloadPods } from "../../../src/http/dashboard/pod-types.ts";
+import type { EventView, LogView, PodView, WorkloadPods } from "../../../src/dashboard/api/pod-types.ts";
 import { useLoaded } from "../api/loaded.ts";
 import { block, count, oneLine } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";

@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import type { SriovNode, SriovPolicy, SriovStatus } from "../../../src/http/dashboard/sriov-types.ts";
+import type { SriovNode, SriovPolicy, SriovStatus } from "../../../src/dashboard/api/sriov-types.ts";
 import { useLoaded } from "../api/loaded.ts";
 import { count, oneLine } from "../format.ts";
 import { Empty, Panel, Ready } from "../parts/panel.tsx";

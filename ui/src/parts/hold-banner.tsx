@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import type { HoldView } from "../../../src/http/dashboard/types.ts";
+import type { HoldView } from "../../../src/dashboard/api/types.ts";
 import { count, oneLine } from "../format.ts";
 import { useStore } from "../store.ts";
 import { Icon } from "./icon.tsx";

@@ -5,7 +5,7 @@ import type {
   PhaseView,
   ReadinessView,
   TimelineEntry,
-} from "../../../src/http/dashboard/types.ts";
+} from "../../../src/dashboard/api/types.ts";
 import { Icon } from "./icon.tsx";
 
 /** The five colours of a state, each with a shape of its own. */

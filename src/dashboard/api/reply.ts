@@ -1,0 +1,48 @@
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
+import { type ErrorCode, isKeelsonError } from "../../errors/index.ts";
+import type { Reply, RouteRequest } from "../../http/index.ts";
+import { escapeControls } from "../../log/index.ts";
+import { acceptsGzip } from "./pages.ts";
+import type { ErrorView } from "./types.ts";
+
+const pack = promisify(gzip);
+/** Smaller answers gain nothing. */
+const WORTH_PACKING = 2_000;
+const MAX_MESSAGE = 2_000;
+
+/** A value as JSON, packed where it is long and the client takes that. */
+export async function jsonAnswer(
+  request: Pick<RouteRequest, "header">,
+  value: unknown,
+  status: number = 200,
+): Promise<Reply> {
+  const text = JSON.stringify(value);
+  const contentType = "application/json; charset=utf-8";
+  if (text.length < WORTH_PACKING || !acceptsGzip(request.header("accept-encoding")))
+    return { status, contentType, body: text };
+  const body = await pack(text, { level: 4 });
+  return { status, contentType, headers: { "content-encoding": "gzip", vary: "accept-encoding" }, body };
+}
+
+/** An answer that is no success. */
+export function errorAnswer(status: number, message: string): Reply {
+  const error: ErrorView = { error: escapeControls(message.slice(0, MAX_MESSAGE)) };
+  return { status, contentType: "application/json; charset=utf-8", body: JSON.stringify(error) };
+}
+
+/** Status codes of errors; every other is 400 where the user can do something about it, else 502. */
+type Statuses = Readonly<Partial<Record<ErrorCode, number>>>;
+
+const STATUSES: Statuses = { NotFound: 404, Refused: 409 };
+
+/** The answer of `work`; what a user can understand of a failure is told, faults of ours are thrown on. */
+export async function answering(request: RouteRequest, work: () => unknown, more: Statuses = {}): Promise<Reply> {
+  try {
+    return await jsonAnswer(request, await work());
+  } catch (error) {
+    if (!isKeelsonError(error) || error.disposition === "internal") throw error;
+    const { code, disposition, message } = error;
+    return errorAnswer(more[code] ?? STATUSES[code] ?? (disposition === "user" ? 400 : 502), message);
+  }
+}

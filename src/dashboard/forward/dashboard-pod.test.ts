@@ -1,0 +1,56 @@
+import { readFileSync } from "node:fs";
+import { loadAll } from "js-yaml";
+import { describe, expect, it } from "vitest";
+import { fieldOf, type KubeObject, PART_OF_LABEL } from "../../object/index.ts";
+import { dashboardPod } from "./dashboard-pod.ts";
+
+const pod = (name: string, nodeName: string, container: object): KubeObject => ({
+  apiVersion: "v1",
+  kind: "Pod",
+  metadata: { name, namespace: "addons" },
+  spec: { nodeName, containers: [container] },
+});
+const deployed = pod("keelson-abc", "cp-1", {
+  ports: [{ name: "http", containerPort: 10270 }],
+  readinessProbe: { httpGet: { port: "http", scheme: "HTTPS" } },
+});
+const isStatic = pod("kube-addon-manager-cp-2", "cp-2", { readinessProbe: { httpGet: { port: 10271 } } });
+
+describe("the Pod that serves the dashboard", () => {
+  it("is the leading one of a Deployment, by HTTPS", () => {
+    expect(dashboardPod([isStatic, deployed], ["keelson-abc_1_x"])).toEqual({
+      namespace: "addons",
+      name: "keelson-abc",
+      port: 10270,
+      scheme: "https",
+    });
+  });
+
+  it("is the static one on the leader's node", () => {
+    const found = dashboardPod([deployed, isStatic], ["cp-2_1_x"]);
+
+    expect(found).toMatchObject({ name: "kube-addon-manager-cp-2", port: 10271, scheme: "http" });
+  });
+
+  it.each([
+    ["the static Pod", "static-pod/kube-addon-manager.yaml", "http"],
+    ["the Deployment, and so the chart", "base/deployment.yaml", "https"],
+    ["the SR-IOV operator's Deployment", "sriov/deployment.yaml", "https"],
+  ])("is found in %s that we ship", (_, file, scheme) => {
+    const text = readFileSync(new URL(`../../../deploy/${file}`, import.meta.url), "utf8");
+    const shipped = loadAll(text)[0] as KubeObject;
+    const { metadata, spec } = (fieldOf(shipped.spec, "template") ?? shipped) as KubeObject;
+    const running = { ...shipped, metadata: { ...metadata, name: "a-pod" }, spec };
+
+    expect(metadata.labels?.[PART_OF_LABEL]).toBe("keelson");
+    expect(dashboardPod([running], ["a-pod_1_x"])).toMatchObject({ port: 10270, scheme });
+  });
+
+  it("is that of the next leader where the first runs outside of the cluster", () => {
+    expect(dashboardPod([deployed], ["laptop_7_x", "keelson-abc_1_x"])).toMatchObject({ name: "keelson-abc" });
+  });
+
+  it("is none where the leader runs outside of the cluster, and says where to look", () => {
+    expect(() => dashboardPod([deployed], ["laptop_7_x"])).toThrow(/on laptop, which leads: .* at its --http-address/);
+  });
+});

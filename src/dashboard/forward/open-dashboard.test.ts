@@ -1,0 +1,103 @@
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { type ApiServer, startApiServer } from "../../apiserver/index.ts";
+import { loadSettings } from "../../config/index.ts";
+import { silentLogger } from "../../log/index.ts";
+import { openDashboard } from "./open-dashboard.ts";
+
+/** Of Deployments: the Pod's name is the host's. */
+const POD = { labels: { "app.kubernetes.io/part-of": "keelson" } };
+const CONTAINER = { name: "c", image: "i", readinessProbe: { httpGet: { port: 10270 } } };
+
+let server: ApiServer;
+let directory: string;
+
+beforeAll(async () => {
+  server = await startApiServer();
+  directory = mkdtempSync(join(tmpdir(), "keelson-dashboard-"));
+});
+
+afterAll(async () => {
+  await server.close();
+  rmSync(directory, { recursive: true });
+});
+
+async function create(path: string, object: object): Promise<void> {
+  const headers = { "content-type": "application/json" };
+  const answer = await fetch(server.url + path, { method: "POST", headers, body: JSON.stringify(object) });
+  expect(answer.status, await answer.text()).toBe(201);
+}
+
+/** A Keelson of this namespace that runs the SR-IOV operator and nothing else. */
+async function installSriov(namespace: string, pod: string): Promise<void> {
+  await create("/api/v1/namespaces", { metadata: { name: namespace } });
+  await create(`/api/v1/namespaces/${namespace}/pods`, {
+    metadata: { ...POD, name: pod },
+    spec: { containers: [CONTAINER] },
+  });
+  await create(`/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases`, {
+    metadata: { name: "keelson-sriov" },
+    spec: { holderIdentity: `${pod}_1_x` },
+  });
+}
+
+/** What kubectl was asked to forward. It has its place taken by a program that says that it does. */
+async function forwardedBy(options: { readonly isSriov: boolean; readonly flags?: string }): Promise<string> {
+  const kubectl = join(directory, "kubectl");
+  const asked = join(directory, "asked");
+  writeFileSync(
+    kubectl,
+    `#!/bin/sh\necho "$@" >"${asked}"\necho "Forwarding from 127.0.0.1:1 -> 10270"\nexec sleep 60\n`,
+  );
+  chmodSync(kubectl, 0o755);
+  const environment = {
+    HOME: directory,
+    PATH: `${directory}${delimiter}${process.env.PATH}`,
+    KUBECTL_OPTS: `--server=${server.url} ${options.flags ?? ""}`,
+  };
+  const settings = loadSettings({
+    command: "status",
+    flags: new Map(),
+    environment,
+    facts: { hostname: "laptop", home: directory, stateHome: undefined },
+  });
+  const end = new AbortController();
+  const { signal } = end;
+  const io = { signal, log: silentLogger, environment, progress() {}, onRescan: () => () => {}, version: "0" };
+  const onReady = (): void => end.abort();
+  await openDashboard(settings, { port: 0, isSriov: options.isSriov, account: undefined, onReady }, io);
+  return readFileSync(asked, "utf8").trim();
+}
+
+describe("keelson dashboard", () => {
+  it("says what to start where no daemon runs", async () => {
+    await expect(forwardedBy({ isSriov: false })).rejects.toThrow(
+      /no daemon has written a status .* Lease sriov-network-operator\/keelson-sriov .*: start keelson run/,
+    );
+  });
+
+  it("finds a daemon that runs the SR-IOV operator alone", async () => {
+    await installSriov("sriov-network-operator", "sriov-a");
+
+    expect(await forwardedBy({ isSriov: false })).toContain("--namespace=sriov-network-operator pod/sriov-a :10270");
+  });
+
+  it("finds it in the namespace that is named", async () => {
+    await installSriov("elsewhere", "sriov-b");
+
+    expect(await forwardedBy({ isSriov: false, flags: "-n elsewhere" })).toContain("pod/sriov-b");
+  });
+
+  it("prefers who keeps the add-ons, but for --sriov", async () => {
+    await create("/api/v1/namespaces", { metadata: { name: "keelson-system" } });
+    const pod = { metadata: { ...POD, name: "addons-a" }, spec: { containers: [CONTAINER] } };
+    await create("/api/v1/namespaces/keelson-system/pods", pod);
+    const data = { "status.json": JSON.stringify({ instance: "addons-a_1_x" }) };
+    await create("/api/v1/namespaces/keelson-system/configmaps", { metadata: { name: "keelson-status" }, data });
+
+    expect(await forwardedBy({ isSriov: false })).toContain("pod/addons-a");
+    expect(await forwardedBy({ isSriov: true })).toContain("pod/sriov-a");
+  });
+});

@@ -1,0 +1,119 @@
+import { spawn } from "node:child_process";
+import { systemClock } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
+import { SRIOV_LEASE } from "../../controllers/sriov/api/index.ts";
+import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
+import { defineResource, type KubeClient, type KubeconfigFlags, ownToken } from "../../kube/index.ts";
+import { kubeLease } from "../../leader-election/index.ts";
+import { type KubeObject, PART_OF_LABEL } from "../../object/index.ts";
+import { readStatus, requestToken, sriovNamespace } from "../../operations/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import { loadCluster, withClient } from "../../setup/index.ts";
+import type { DashboardAddress } from "./dashboard-front.ts";
+import { startFront } from "./dashboard-front.ts";
+import { type DashboardPod, dashboardPod } from "./dashboard-pod.ts";
+
+/** How the dashboard is reached from here. */
+export interface OpenDashboardOptions {
+  /** Local port; 0: any free one. */
+  readonly port: number;
+  /** That of the SR-IOV operator, whoever keeps add-ons. */
+  readonly isSriov: boolean;
+  /** ServiceAccount to sign in as; undefined: as the kubeconfig's user, where that has a token. */
+  readonly account: { readonly namespace: string; readonly name: string } | undefined;
+  /** Called once it answers. */
+  readonly onReady: (address: DashboardAddress) => void;
+}
+
+const PODS = defineResource("v1", "Pod", "pods");
+
+/** How long a token is asked for: a night's work. */
+const TOKEN_SECONDS = 8 * 3600;
+
+/** Leads a browser of this machine to the leader's dashboard, through a port that kubectl forwards, until `io.signal` fires. */
+export async function openDashboard(settings: Settings, options: OpenDashboardOptions, io: OperationIo): Promise<void> {
+  const config = await loadCluster(settings, io);
+  const { pod, token } = await withClient(settings, io, async (client) => {
+    const leaders = await findLeaders(client, settings, { isSriov: options.isSriov, io });
+    return {
+      pod: dashboardPod(await keelsonPods(client, io.signal), leaders),
+      token:
+        options.account === undefined
+          ? await ownToken(config, systemClock)
+          : (await requestToken(client, { ...options.account, seconds: TOKEN_SECONDS, signal: io.signal })).token,
+    };
+  });
+  const { context } = config;
+  const { signal } = io;
+  const onForwarded = async (port: number): Promise<void> =>
+    options.onReady(await startFront({ port, scheme: pod.scheme }, { port: options.port, context, token, signal }));
+  await forward(pod, settings.kubectl, { onForwarded, io });
+}
+
+/**
+ * Who keeps the add-ons, then who runs the SR-IOV operator; the latter alone where `isSriov` says so.
+ *
+ * @throws KeelsonError NotFound where nobody does
+ */
+async function findLeaders(
+  client: KubeClient,
+  settings: Settings,
+  { isSriov, io }: { readonly isSriov: boolean; readonly io: OperationIo },
+): Promise<readonly string[]> {
+  const namespace = sriovNamespace(settings, io);
+  const lease = kubeLease({ client, clock: systemClock, namespace, name: SRIOV_LEASE });
+  const answers = await Promise.allSettled([
+    isSriov ? undefined : readStatus(client, settings, io).then(({ instance }) => instance),
+    // A named set is one of add-ons.
+    settings.set === "" ? lease.get(io.signal).then((held) => held?.holderIdentity) : undefined,
+  ]);
+  const leaders = answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value ?? ""] : []));
+  const known = leaders.filter((leader) => leader !== "");
+  if (known.length > 0) return known;
+  for (const answer of answers) {
+    if (answer.status === "rejected" && !isKeelsonError(answer.reason, "NotFound")) throw answer.reason;
+  }
+  const ofAddons = isSriov ? "" : "no daemon has written a status of add-ons, and ";
+  const message = `${ofAddons}nobody holds the Lease ${namespace}/${SRIOV_LEASE} of the SR-IOV operator: start keelson run, or name the operator's namespace by -n`;
+  throw new KeelsonError("NotFound", message);
+}
+
+async function keelsonPods(client: KubeClient, signal: AbortSignal): Promise<readonly KubeObject[]> {
+  const pods: KubeObject[] = [];
+  for await (const page of client.list(PODS, { labelSelector: `${PART_OF_LABEL}=keelson`, signal }))
+    pods.push(...page.objects);
+  return pods;
+}
+
+/** Who somebody is stands in the kubeconfig, and never on a command line. */
+function flagsOf({ kubeconfig, context, cluster, user }: KubeconfigFlags): readonly string[] {
+  const flags = Object.entries({ kubeconfig, context, cluster, user });
+  return flags.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]));
+}
+
+function forward(
+  { namespace, name, port }: DashboardPod,
+  flags: KubeconfigFlags,
+  { onForwarded, io }: { readonly onForwarded: (port: number) => Promise<void>; readonly io: OperationIo },
+): Promise<void> {
+  const args = ["port-forward", ...flagsOf(flags), `--namespace=${namespace}`, `pod/${name}`, `:${port}`];
+  return new Promise((resolve, reject) => {
+    const child = spawn("kubectl", args, { env: io.environment, stdio: ["ignore", "pipe", "pipe"], signal: io.signal });
+    let errors = "";
+    child.stdout.setEncoding("utf8").on("data", (text: string) => {
+      const local = /127\.0\.0\.1:(\d+) ->/.exec(text)?.[1];
+      if (local !== undefined) onForwarded(Number(local)).catch(reject);
+    });
+    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+      errors = (errors + text).slice(-1_000);
+    });
+    child.on("error", (error) => {
+      if (io.signal.aborted) resolve();
+      else reject(new KeelsonError("NotFound", `kubectl, which forwards the port, cannot be run: ${messageOf(error)}`));
+    });
+    child.on("exit", () => {
+      if (io.signal.aborted) resolve();
+      else reject(new KeelsonError("Unreachable", `kubectl port-forward pod/${name} ended: ${errors.trim()}`));
+    });
+  });
+}

@@ -1,0 +1,18 @@
+/**
+ * # dashboard: the web UI's back end
+ *
+ * `api/` has the routes and the JSON types that `ui/` shares, `views/` fills them from the running controllers, and `forward/`
+ * is `keelson dashboard`, which forwards a local port to the leader.
+ *
+ * Invariants: without an open page only the timeline costs anything; an action does what its preview showed or nothing; client
+ * input is validated first; no Secret value gets here.
+ *
+ * It decides nothing about objects, and leaves authorization to the HTTP server.
+ */
+
+export type { SriovStatus } from "./api/sriov-types.ts";
+export type { ObjectDetail, ObjectRowView, Overview, Revisions } from "./api/types.ts";
+export type { DashboardAddress } from "./forward/dashboard-front.ts";
+export { openDashboard } from "./forward/open-dashboard.ts";
+export type { DashboardOptions } from "./views/dashboard.ts";
+export { Dashboard } from "./views/dashboard.ts";

@@ -1,0 +1,51 @@
+import { systemClock } from "../../async/index.ts";
+import type { Spectator } from "../../controllers/addon/index.ts";
+import type { Journal } from "../../history/index.ts";
+import type { Route } from "../../http/index.ts";
+import type { Logger } from "../../log/index.ts";
+import { dashboardRoutes } from "../api/routes.ts";
+import { DashboardControls } from "./actions.ts";
+import { DashboardHistory } from "./history.ts";
+import { builtPages } from "./pages.ts";
+import { DashboardData, type DashboardPorts } from "./source.ts";
+
+/** What a dashboard is built from. */
+export interface DashboardOptions extends Omit<DashboardPorts, "clock" | "history"> {
+  readonly log: Logger;
+  /** Namespace of the revisions. */
+  readonly revisionNamespace: string;
+  readonly journal: Pick<Journal, "append">;
+}
+
+/** The dashboard of the controllers that run here. */
+export class Dashboard {
+  readonly #options: DashboardOptions;
+  readonly #history: DashboardHistory;
+  readonly #data: DashboardData;
+
+  constructor(options: DashboardOptions) {
+    this.#options = options;
+    this.#history = new DashboardHistory(options);
+    this.#data = new DashboardData({ ...options, clock: systemClock, history: this.#history });
+  }
+
+  /** Tells the dashboard what the controller does. */
+  get spectator(): Spectator {
+    return this.#data;
+  }
+
+  /** What is served. */
+  routes(): readonly Route[] {
+    const { client, log, view, journal } = this.#options;
+    const actions = new DashboardControls({
+      client,
+      log,
+      journal,
+      history: this.#history,
+      clock: systemClock,
+      view,
+      note: (entry) => this.#data.note(entry),
+    });
+    return dashboardRoutes({ source: this.#data, actions, pages: builtPages() });
+  }
+}

@@ -1,0 +1,159 @@
+import type { AddonView, StatusReport } from "../../controllers/addon/index.ts";
+import { refKey } from "../../object/index.ts";
+import { workloadResource } from "../../operations/index.ts";
+import {
+  type AttentionRow,
+  type ClusterName,
+  type Counts,
+  type HeldList,
+  type LeaderView,
+  OBJECT_STATES,
+  type ObjectRowView,
+  type ObjectState,
+  type Overview,
+  type PhaseView,
+  type ProblemView,
+  type TimelineEntry,
+} from "../api/types.ts";
+import type { ControlView } from "./control.ts";
+import { nameOf } from "./rows.ts";
+import { shortText } from "./texts.ts";
+
+/** What an overview is made from. */
+export interface OverviewInput {
+  readonly cluster: ClusterName;
+  readonly controllers: Overview["controllers"];
+  readonly version: string;
+  readonly now: number;
+  /** Since when the phase is what it is; wall clock, milliseconds. */
+  readonly since: number;
+  readonly view: AddonView;
+  readonly status: StatusReport;
+  readonly rows: readonly ObjectRowView[];
+  readonly isReachable: boolean;
+  readonly control: ControlView;
+  readonly revision: Overview["revision"];
+  readonly recent: readonly TimelineEntry[];
+}
+
+const MAX_ATTENTION = 20;
+const MAX_PROBLEMS = 200;
+const MAX_HELD = 200;
+const NEEDS_A_LOOK: ReadonlySet<ObjectState> = new Set(["failed", "fighting", "blocked"]);
+const PHASES: ReadonlySet<string> = new Set<PhaseView>([
+  "starting",
+  "waiting",
+  "progressing",
+  "degraded",
+  "unhealthy",
+  "converged",
+  "paused",
+]);
+
+/** How things stand, for the overview page. Pure. */
+export function overviewOf(input: OverviewInput): Overview {
+  const { view, status, rows, control, revision } = input;
+  const { hold, pauses } = control;
+  return {
+    cluster: input.cluster,
+    controllers: input.controllers,
+    version: input.version,
+    set: status.set,
+    path: status.path,
+    instance: status.instance,
+    now: new Date(input.now).toISOString(),
+    phase: phaseOf(status),
+    asDeclared: status.asDeclared,
+    healthy: status.healthy,
+    since: new Date(input.since).toISOString(),
+    isReachable: input.isReachable,
+    leader: leaderOf(view),
+    ...(revision === undefined ? {} : { revision }),
+    ...(hold === undefined ? {} : { hold }),
+    pauses,
+    counts: countsOf(rows),
+    problems: problemsOf(status).slice(0, MAX_PROBLEMS),
+    held: heldOf(status),
+    attention: attentionOf(rows, status),
+    recent: input.recent,
+  };
+}
+
+/** Not as declared, the worst first; then as declared and not healthy. */
+function attentionOf(rows: readonly ObjectRowView[], { objects }: StatusReport): readonly AttentionRow[] {
+  const troubled = rows
+    .filter(({ state }) => NEEDS_A_LOOK.has(state))
+    .sort((a, b) => OBJECT_STATES.indexOf(a.state) - OBJECT_STATES.indexOf(b.state));
+  const unhealthy = rows.filter((row) => !NEEDS_A_LOOK.has(row.state) && isUnhealthy(row));
+  const shown = [...troubled, ...unhealthy].slice(0, MAX_ATTENTION);
+  const beginnings = new Map(objects.map(({ object, since }) => [refKey(object), since]));
+  return shown.map((row) => {
+    const since = beginnings.get(row.key);
+    return { ...row, hasPods: workloadResource(row) !== undefined, ...(since === undefined ? {} : { since }) };
+  });
+}
+
+/** A declared object that the cluster has not made ready; of what is not known nothing is said. */
+function isUnhealthy({ mode, readiness }: ObjectRowView): boolean {
+  return mode !== undefined && readiness !== "Current" && readiness !== "Unknown";
+}
+
+/** The phase of a status; one that this program does not know counts as one that needs a look. */
+export function phaseOf({ phase }: Pick<StatusReport, "phase">): PhaseView {
+  return PHASES.has(phase) ? (phase as PhaseView) : "degraded";
+}
+
+/** What is wrong with the files, with messages of bounded length. */
+export function problemsOf({ problems }: StatusReport): readonly ProblemView[] {
+  return problems.map(({ file, line, message }) => ({ file, line, message: shortText(message) }));
+}
+
+function heldOf({ held }: StatusReport): HeldList {
+  const { digest, objects } = held;
+  return {
+    ...(digest === undefined ? {} : { digest }),
+    confirmable: objects.filter(({ confirmable }) => confirmable).length,
+    objects: objects.slice(0, MAX_HELD).map(({ object, uid, reason, confirmable, leftOver }) => ({
+      ...nameOf(object),
+      key: refKey(object),
+      uid,
+      reason: shortText(reason),
+      confirmable,
+      ...(leftOver === true ? { leftOver } : {}),
+    })),
+  };
+}
+
+function leaderOf({ leader }: AddonView): LeaderView {
+  switch (leader.kind) {
+    case "leading":
+      return { kind: "leading", holder: leader.holder };
+    case "following":
+      return {
+        kind: "following",
+        reason: leader.reason,
+        ...(leader.holder === undefined ? {} : { holder: leader.holder }),
+      };
+    case "unknown":
+      return { kind: "unknown", reason: leader.reason };
+  }
+}
+
+function countsOf(rows: readonly ObjectRowView[]): Counts {
+  const number = (state: ObjectState): number => rows.filter((row) => row.state === state).length;
+  const desired = rows.filter(({ mode }) => mode !== undefined);
+  const notReady = desired.filter(isUnhealthy).length;
+  return {
+    desired: desired.length,
+    converged: number("converged"),
+    pending: number("pending") + number("leaving"),
+    failed: number("failed"),
+    blocked: number("blocked"),
+    fighting: number("fighting"),
+    paused: number("paused"),
+    held: number("held"),
+    kept: number("kept"),
+    ready: desired.length - notReady,
+    notReady,
+  };
+}

@@ -1,0 +1,98 @@
+import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import { describeRef, type KubeObject, type ObjectRef } from "../../object/index.ts";
+import { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "../../operations/index.ts";
+import { nextEvidence, whyUnready } from "../../readiness/index.ts";
+import type { LogView, WorkloadPods } from "../api/pod-types.ts";
+import { eventView, type ProjectedPod, projectPod } from "./pod-views.ts";
+import { shortText } from "./texts.ts";
+
+const MAX_PODS = 12;
+const MAX_EVENTS = 8;
+const LOG_LINES = 30;
+
+/**
+ * Looks from a workload to the cause: its Pods, the Events of the one that needs a look most, and the end of its failing
+ * container's log. At most six requests, each of bounded size. What may not be read is said, and the rest shown.
+ *
+ * @throws KeelsonError Forbidden where not even the workload or its Pods may be read
+ */
+export async function readPods(client: KubeClient, ref: ObjectRef, signal: AbortSignal): Promise<WorkloadPods> {
+  const resource = workloadResource(ref);
+  if (resource === undefined) throw new KeelsonError("NotFound", `${describeRef(ref)} runs no Pods`);
+  const workload = await client.get(resource, ref, { signal, once: true });
+  const pods = await podsOf(client, workload, signal);
+  const projected = pods.map(projectPod).sort(byUrgency);
+  const [worst] = projected;
+  const unreadable: string[] = [];
+  const orSay = <T>(what: string, reading: Promise<T>): Promise<T | undefined> =>
+    reading.catch((error: unknown) => {
+      if (isAborted(error)) throw error;
+      unreadable.push(`${what}: ${shortText(messageOf(error))}`);
+      return undefined;
+    });
+  const [events, log] = await Promise.all([
+    orSay("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
+    worst === undefined ? undefined : orSay("log", readLog(client, worst, signal)),
+  ]);
+  // Only what is missing is added: told twice, a cause is no clearer.
+  const next = nextEvidence({ workload, pods })?.kind;
+  const more = next === "events" ? { events } : next === "log" ? { log: log?.text } : {};
+  const why = whyUnready({ workload, pods, ...more });
+  return {
+    pods: projected.slice(0, MAX_PODS).map(({ view }) => view),
+    more: Math.max(0, projected.length - MAX_PODS),
+    ...(why === undefined ? {} : { why }),
+    events: (events ?? []).map(eventView),
+    ...(log === undefined ? {} : { log }),
+    unreadable,
+  };
+}
+
+function byUrgency({ view: a }: ProjectedPod, { view: b }: ProjectedPod): number {
+  return Number(a.isReady) - Number(b.isReady) || b.restarts - a.restarts || (a.name < b.name ? -1 : 1);
+}
+
+/** Of the Pod and of the workload, newest first; where there is no Pod, its newest ReplicaSet says why it could make none. */
+async function readEvents(
+  client: KubeClient,
+  of: { readonly workload: KubeObject; readonly pod: KubeObject | undefined },
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  const { workload, pod } = of;
+  const maker = pod === undefined && workload.kind === "Deployment" ? await newestSet(client, workload, signal) : pod;
+  const subjects = new Set([workload, maker].filter((each) => each !== undefined));
+  const lists = await Promise.all([...subjects].map((subject) => eventsAbout(client, subject, signal)));
+  const timeOf = (event: KubeObject): number => Date.parse(eventView(event).at);
+  return lists
+    .flat()
+    .sort((a, b) => timeOf(b) - timeOf(a))
+    .slice(0, MAX_EVENTS);
+}
+
+async function newestSet(
+  client: KubeClient,
+  workload: KubeObject,
+  signal: AbortSignal,
+): Promise<KubeObject | undefined> {
+  const sets = await replicaSetsOf(client, workload, signal);
+  const createdAt = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? "";
+  return [...sets].sort((a, b) => (createdAt(a) < createdAt(b) ? 1 : -1))[0];
+}
+
+async function readLog(
+  client: KubeClient,
+  { pod, view, trouble }: ProjectedPod,
+  signal: AbortSignal,
+): Promise<LogView | undefined> {
+  if (trouble?.container === undefined) return undefined;
+  const { name: container, isPrevious } = trouble.container;
+  try {
+    const text = await readLogEnd(client, { pod, container, isPrevious, lines: LOG_LINES, signal });
+    return { pod: view.name, container, isPrevious, text };
+  } catch (error) {
+    // A container that its node has forgotten has no log: that is no fault to tell of.
+    if (isKeelsonError(error, "BadRequest")) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,88 @@
+import { adviceOn, failureText } from "../../controllers/addon/index.ts";
+import {
+  type DesiredObject,
+  describeFight,
+  describeReason,
+  type Engine,
+  isHeld,
+  type ObjectRow as Known,
+  readinessIn,
+  type Standing,
+} from "../../converge/index.ts";
+import { type ObjectRef, parseRefKey } from "../../object/index.ts";
+import type { ObjectName, ObjectRowView, ObjectState } from "../api/types.ts";
+import { shortText } from "./texts.ts";
+
+/** Whether something is paused; the words say by whom and why. */
+export type PauseOf = (desired: DesiredObject) => string | undefined;
+
+/** One row for each desired object, and for each live one of the class that nobody asks for. */
+export function rowsOf(engine: Pick<Engine, "objects" | "standingOf">, pauseOf: PauseOf): readonly ObjectRowView[] {
+  const rows: ObjectRowView[] = [];
+  const left: ObjectRowView[] = [];
+  for (const known of engine.objects) {
+    const { key, desired } = known;
+    const standing = engine.standingOf(key);
+    if (desired !== undefined) rows.push(rowOf(known, shownAs(key, standing, pauseOf(desired))));
+    else if (standing.kind !== "ignored") left.push(rowOf(known, shownAs(key, standing)));
+  }
+  return [...rows, ...left];
+}
+
+interface Shown {
+  readonly state: ObjectState;
+  readonly message: string;
+}
+
+function rowOf(known: Known, { state, message }: Shown): ObjectRowView {
+  const { key, desired, live } = known;
+  const ref = desired?.ref ?? live?.ref;
+  const said = message === "" && desired !== undefined ? (live?.unready ?? "") : message;
+  return {
+    ...nameOf(ref ?? NOBODY),
+    key,
+    ...(desired === undefined ? {} : { mode: desired.mode }),
+    state,
+    readiness: readinessIn(known) ?? "Unknown",
+    ...(said === "" ? {} : { message: shortText(said) }),
+    ...desired?.origin,
+  };
+}
+
+const NOBODY: ObjectRef = { group: "", kind: "", namespace: "", name: "" };
+
+function shownAs(key: string, standing: Standing, paused?: string): Shown {
+  if (paused !== undefined) return { state: "paused", message: paused };
+  switch (standing.kind) {
+    case "failed": {
+      const { error } = standing.failure;
+      return { state: "failed", message: `${error.code}: ${failureText(parseRefKey(key), error)}` };
+    }
+    case "fighting":
+      return { state: "fighting", message: `${describeFight(standing.fight)}: ${adviceOn(standing.fight.over)}` };
+    case "blocked":
+      return { state: "blocked", message: standing.detail };
+    case "pending":
+      return pendingAs(standing.step);
+    case "kept":
+      return { state: isHeld(standing) ? "held" : "kept", message: standing.reason };
+    case "waiting":
+      return { state: "leaving", message: standing.reason ?? "its file has just left; it is deleted soon" };
+    case "paused":
+      return { state: "paused", message: `until ${new Date(standing.until).toISOString()}` };
+    case "converged":
+    case "ignored":
+      return { state: "converged", message: "" };
+  }
+}
+
+function pendingAs(step: (Standing & { readonly kind: "pending" })["step"]): Shown {
+  if (step === undefined) return { state: "pending", message: "not looked at yet" };
+  const isLeaving = step.kind === "delete" || step.kind === "release";
+  return { state: isLeaving ? "leaving" : "pending", message: `${step.kind}: ${describeReason(step.reason)}` };
+}
+
+/** A reference as the API names objects. */
+export function nameOf({ group, kind, namespace, name }: ObjectRef): ObjectName {
+  return { group, kind, namespace, name };
+}

@@ -1,0 +1,67 @@
+import { readFile } from "node:fs/promises";
+import type { Settings } from "../config/index.ts";
+import { KeelsonError } from "../errors/index.ts";
+import type { ClusterConfig } from "../kube/index.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { isOwnFile, loadCluster, withClient, writeWhole } from "../setup/index.ts";
+import { issueKubeconfig } from "./issue-kubeconfig.ts";
+import { rbac } from "./rbac.ts";
+import type { RbacReport } from "./reports.ts";
+
+/** A kubeconfig that was written. */
+export interface KubeconfigReport {
+  readonly path: string;
+  /** NAMESPACE/NAME of the ServiceAccount. */
+  readonly account: string;
+  /** When its token ends. */
+  readonly expires: string;
+  /** What its rights do not cover. */
+  readonly problems: RbacReport["problems"];
+}
+
+/** What `keelson kubeconfig` is asked for. */
+export interface KubeconfigOptions {
+  /** The file to write. */
+  readonly path: string;
+  /** How long its token is to be good for. */
+  readonly days: number;
+}
+
+/** What a kubeconfig of ours starts with; another file is not overwritten. */
+const HEADER =
+  "# Written by keelson kubeconfig: run it again to renew the token; the daemon takes the new one by itself.\n";
+
+const DAY_SECONDS = 86_400;
+
+/** Makes an account with the least rights for the directory, and a kubeconfig of its own for it. */
+export async function kubeconfig(
+  settings: Settings,
+  { path, days }: KubeconfigOptions,
+  io: OperationIo,
+): Promise<KubeconfigReport> {
+  await isOwnFile(path, "--out", HEADER);
+  const names = { name: undefined, serviceAccount: undefined, namespace: undefined };
+  const { objects, problems } = await rbac(settings, { ...names, hasNamespaces: true, isOnline: true }, io);
+  const config = await loadCluster(settings, io);
+  const issued = await withClient(settings, io, async (client) =>
+    issueKubeconfig(client, {
+      objects,
+      authority: await authorityOf(config),
+      serverName: config.tls.serverName,
+      durationSeconds: days * DAY_SECONDS,
+      signal: io.signal,
+    }),
+  );
+  await writeWhole(path, HEADER + issued.text);
+  return { path, account: issued.account, expires: issued.expires, problems };
+}
+
+async function authorityOf({ tls, origin }: ClusterConfig): Promise<string | undefined> {
+  const { certificateAuthority: source, insecureSkipVerify } = tls;
+  if (insecureSkipVerify) {
+    const message = `${origin} does not verify the server's certificate: a file that did the same would give its token to anybody; name the authority with --certificate-authority`;
+    throw new KeelsonError("Refused", message);
+  }
+  if (source === undefined || source.kind === "inline") return source?.pem;
+  return readFile(source.path, "utf8");
+}

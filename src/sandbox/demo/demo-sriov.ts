@@ -1,0 +1,143 @@
+import { cp, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { KubeClient } from "../../kube/index.ts";
+import { fieldOf, type KubeObject } from "../../object/index.ts";
+import { bundledExamples } from "../../setup/index.ts";
+import { loadDirectory } from "../sandbox-load.ts";
+import type { DemoOptions } from "../sandbox-options.ts";
+import type { DemoCluster, DemoRef } from "./demo-cluster.ts";
+import { sayTitle } from "./demo-tour.ts";
+
+/** How many nodes pretend to have cards. */
+export const DEMO_NODES = 3;
+
+/** What the tour of the SR-IOV operator is given. */
+export interface SriovTourPorts extends Pick<DemoOptions, "say"> {
+  readonly client: KubeClient;
+  /** The operator's namespace. */
+  readonly cluster: DemoCluster;
+  /** Where the tour may write. */
+  readonly folder: string;
+  readonly signal: AbortSignal;
+}
+
+type FilePorts = Pick<SriovTourPorts, "client" | "folder" | "signal">;
+
+const SRIOV = "sriovnetwork.openshift.io/v1";
+const CONFIG: DemoRef = { apiVersion: SRIOV, kind: "SriovOperatorConfig", name: "default" };
+const PLUGIN: DemoRef = { apiVersion: "apps/v1", kind: "DaemonSet", name: "sriov-device-plugin" };
+const NETWORK: DemoRef = { apiVersion: SRIOV, kind: "SriovNetwork", name: "fast" };
+const DEFINITION: DemoRef = {
+  apiVersion: "k8s.cni.cncf.io/v1",
+  kind: "NetworkAttachmentDefinition",
+  name: "fast",
+};
+const DRAIN_COMPLETE = "DrainComplete";
+const ANSWER = "sriovnetwork.openshift.io/current-state";
+
+/** What the cluster has before the operator comes: its kinds, its namespace, and what its config daemon runs as. */
+export async function prepareSriov({ client, folder, signal }: FilePorts): Promise<void> {
+  await loadDirectory(client, bundledExamples("deploy/crds"), signal);
+  await apply({ client, folder, signal }, "cluster");
+}
+
+/** The variables of examples/sriov/operator.env. */
+export async function sriovEnvironment(): Promise<Readonly<Record<string, string>>> {
+  const text = await readFile(join(bundledExamples("examples/sriov"), "operator.env"), "utf8");
+  const lines = text.split("\n").filter((line) => /^[A-Z]/.test(line));
+  return Object.fromEntries(lines.map((line) => line.split("=", 2)));
+}
+
+/** Goes through what the operator does, from a config to a network. */
+export async function guideSriovTour(ports: SriovTourPorts): Promise<void> {
+  for (const step of [install, configureCards, defineNetwork, repair]) await step(ports);
+}
+
+async function install(ports: SriovTourPorts): Promise<void> {
+  const { cluster, say } = ports;
+  sayTitle(say, "1. One config, and all infrastructure comes to be");
+  say("$ kubectl apply -f examples/sriov/config.yaml");
+  await apply(ports, "config");
+  const took = await cluster.until(
+    "the config is ready",
+    async () => conditionOf(await cluster.find(CONFIG)) === "True",
+  );
+  say(
+    `Ready after ${took} ms: injector, webhook, config daemon, device plugin and metrics exporter, with their rights.`,
+  );
+}
+
+async function configureCards(ports: SriovTourPorts): Promise<void> {
+  const { cluster, say } = ports;
+  sayTitle(say, "2. A policy, and every node makes virtual functions, one node after the other");
+  say("$ kubectl apply -f examples/sriov/policy.yaml");
+  await apply(ports, "policy");
+  const names = Array.from({ length: DEMO_NODES }, (_, index) => `worker-${index + 1}`);
+  const said = new Map<string, string>();
+  const took = await cluster.until("all nodes have virtual functions", async () => {
+    const states = await Promise.all(names.map((name) => cluster.find(stateOf(name))));
+    const busy = states.filter((state) => state?.metadata.annotations?.[ANSWER] === DRAIN_COMPLETE);
+    for (const { metadata } of busy.filter((state) => state !== undefined)) {
+      const { name = "" } = metadata;
+      if (!said.has(name)) say(`  ${name} is drained: its config daemon changes the cards now`);
+      said.set(name, DRAIN_COMPLETE);
+    }
+    return states.every((state) => functionsOf(state) === 16);
+  });
+  say(`Done after ${took} ms: 8 virtual functions on each of two ports of ${DEMO_NODES} nodes.`);
+}
+
+async function defineNetwork(ports: SriovTourPorts): Promise<void> {
+  const { cluster, say } = ports;
+  sayTitle(say, "3. A network, and Pods can ask for an interface");
+  say("$ kubectl apply -f examples/sriov/network.yaml");
+  await apply(ports, "network");
+  const took = await cluster.until("the definition is there", async () => (await definitionOf(ports)) !== undefined);
+  say(`NetworkAttachmentDefinition default/${NETWORK.name} after ${took} ms:`);
+  for (const line of configOf(await definitionOf(ports)).split("\n")) say(`  ${line}`);
+}
+
+async function repair(ports: SriovTourPorts): Promise<void> {
+  const { cluster, say } = ports;
+  sayTitle(say, "4. Somebody deletes the device plugin, and it is there again");
+  const before = (await cluster.find(PLUGIN))?.metadata.uid;
+  say(`$ kubectl delete daemonset ${PLUGIN.name}`);
+  await cluster.delete(PLUGIN);
+  const took = await cluster.until("the device plugin is there again", async () => {
+    const now = (await cluster.find(PLUGIN))?.metadata.uid;
+    return now !== undefined && now !== before;
+  });
+  say(`There again after ${took} ms.`);
+}
+
+/** Applies one file of examples/sriov. */
+async function apply(ports: FilePorts, name: string): Promise<void> {
+  const folder = join(ports.folder, name);
+  await cp(join(bundledExamples("examples/sriov"), `${name}.yaml`), join(folder, `${name}.yaml`));
+  await loadDirectory(ports.client, folder, ports.signal);
+}
+
+function stateOf(name: string): DemoRef {
+  return { apiVersion: SRIOV, kind: "SriovNetworkNodeState", name };
+}
+
+/** The definition is in the namespace of its users. */
+function definitionOf({ cluster }: SriovTourPorts): Promise<KubeObject | undefined> {
+  return cluster.in("default").find(DEFINITION);
+}
+
+function configOf(definition: KubeObject | undefined): string {
+  return String(fieldOf(definition?.spec, "config"));
+}
+
+function conditionOf(config: KubeObject | undefined): unknown {
+  const conditions = fieldOf(config?.status, "conditions");
+  const ready = Array.isArray(conditions) ? conditions.find((each) => fieldOf(each, "type") === "Ready") : undefined;
+  return fieldOf(ready, "status");
+}
+
+function functionsOf(state: KubeObject | undefined): number {
+  const interfaces = fieldOf(state?.status, "interfaces");
+  const cards: readonly unknown[] = Array.isArray(interfaces) ? interfaces : [];
+  return cards.reduce<number>((sum, card) => sum + Number(fieldOf(card, "numVfs") ?? 0), 0);
+}

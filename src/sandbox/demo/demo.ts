@@ -1,0 +1,164 @@
+import { cp, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { ApiServer } from "../../apiserver/index.ts";
+import { waitFor } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
+import { loadSettings } from "../../config/index.ts";
+import type { StatusReport } from "../../controllers/addon/index.ts";
+import { run } from "../../daemon/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import { createLogger, type Logger } from "../../log/index.ts";
+import { audit, history, resume, rollback, status } from "../../operations/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import { bundledExamples, clientOfServer, startServer, writeWhole } from "../../setup/index.ts";
+import type { DemoOptions } from "../sandbox-options.ts";
+import { SRIOV_NAMESPACE, simulateSriov } from "../sandbox-sriov.ts";
+import { DemoCluster } from "./demo-cluster.ts";
+import { DEMO_NODES, guideSriovTour, prepareSriov, sriovEnvironment } from "./demo-sriov.ts";
+import { guideTour, sayTitle, type TourHistory } from "./demo-tour.ts";
+
+/** Workloads of the tour pretend to be ready: no node runs them. */
+const READY_AFTER_MS = 100;
+
+/** What the parts of the demo share. */
+interface Stage {
+  readonly options: DemoOptions;
+  readonly io: OperationIo;
+  /** Everything that the demo writes is in here. */
+  readonly folder: string;
+  readonly server: ApiServer;
+  readonly client: KubeClient;
+}
+
+/** One of the demo's tours: what the daemon runs with, and who shows it. */
+interface Tour {
+  readonly flags: Readonly<Record<string, string>>;
+  readonly environment?: Readonly<Record<string, string>>;
+  guide(settings: Settings, io: OperationIo): Promise<void>;
+  /** What the reader finds where it stays up. */
+  readonly left?: string;
+  /** Ends what the tour has started beside the daemon. */
+  readonly end?: () => Promise<void>;
+}
+
+/**
+ * A tour: an API server and the daemon in this process, on a copy of the examples. Nothing but loopback is used, and
+ * nothing is left behind. Throws `Timeout` where something does not happen that the tour tells of.
+ */
+export async function demo(options: DemoOptions, io: OperationIo): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), "keelson-demo-"));
+  try {
+    const server = await startServer({ simulateWorkloadsMs: READY_AFTER_MS });
+    const client = clientOfServer(server);
+    const stage = { options, io, folder, server, client };
+    try {
+      const tour = options.subject === "sriov" ? await sriovTour(stage) : await addonTour(stage);
+      await perform(stage, tour).finally(tour.end);
+    } finally {
+      client.close();
+      await server.close();
+    }
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+async function perform(stage: Stage, tour: Tour): Promise<void> {
+  const { options, io, server } = stage;
+  const { say } = options;
+  const settings = settingsFor(stage, tour.flags);
+  const stop = new AbortController();
+  const signal = AbortSignal.any([io.signal, stop.signal]);
+  // The user's own environment (kubeconfig, proxies, settings) is none of the demo's business.
+  const environment = { HOME: stage.folder, ...tour.environment };
+  const own: OperationIo = { ...io, signal, environment, onRescan: () => () => {} };
+  sayTitle(say, "A cluster: the API server that is built into Keelson");
+  say(`It serves on ${server.url}, in this process. Nothing else is used, and nothing is left behind.`);
+  const daemon = run(settings, { ...own, log: logInto(options) });
+  try {
+    // A daemon that ends by itself ends the tour.
+    await waitFor(Promise.race([tour.guide(settings, own), daemon]), signal);
+    if (options.keep) await stay(stage, tour);
+    sayTitle(say, "The end");
+    stop.abort();
+    say(`The daemon ended with exit code ${await daemon}; the cluster and all files of this tour are gone.`);
+  } finally {
+    stop.abort();
+    await Promise.allSettled([daemon]);
+  }
+}
+
+async function addonTour({ options, folder, client }: Stage): Promise<Tour> {
+  const addons = join(folder, "addons");
+  await cp(bundledExamples("examples/addons"), addons, { recursive: true });
+  return {
+    flags: { "--addon-path": addons, "--settle": "100ms", "--prune-settle": "500ms" },
+    left: `add-ons: ${addons}`,
+    guide(settings, io) {
+      const cluster = new DemoCluster(client, "intranet", io.signal);
+      const readStatus = (): Promise<StatusReport> => status(settings, io);
+      const { say, sayStatus } = options;
+      const history = historyOf(settings, io);
+      return guideTour({ cluster, addons, signal: io.signal, say, sayStatus, readStatus, history });
+    },
+  };
+}
+
+async function sriovTour({ options: { say }, io, folder, server, client }: Stage): Promise<Tour> {
+  await prepareSriov({ client, folder, signal: io.signal });
+  return {
+    flags: { "--controllers": "sriov", "--sriov-leader-elect": "false" },
+    environment: await sriovEnvironment(),
+    end: simulateSriov(server, DEMO_NODES, io),
+    guide: (_settings, { signal }) =>
+      guideSriovTour({ client, cluster: new DemoCluster(client, SRIOV_NAMESPACE, signal), folder, say, signal }),
+  };
+}
+
+function historyOf(settings: Settings, io: OperationIo): TourHistory {
+  return {
+    list: () => history(settings, io),
+    rollback: (revision, reason) => rollback(settings, { revision, reason }, io),
+    resume: () => resume(settings, io),
+    audit: async () => (await audit(settings, {})).lines,
+  };
+}
+
+async function stay({ options, io, folder, server }: Stage, { left }: Tour): Promise<void> {
+  const kubeconfig = join(folder, "kubeconfig");
+  await writeWhole(kubeconfig, server.kubeconfig);
+  sayTitle(options.say, "It goes on until ctrl-C");
+  options.say(`export KUBECONFIG=${kubeconfig}`);
+  if (left !== undefined) options.say(left);
+  await new Promise<void>((resolve) => {
+    if (io.signal.aborted) resolve();
+    else io.signal.addEventListener("abort", () => resolve(), { once: true });
+  });
+}
+
+/** Times are shorter than a cluster would want them, as somebody is watching. */
+function settingsFor({ folder, server }: Stage, flags: Tour["flags"]): Settings {
+  return loadSettings({
+    command: "run",
+    flags: new Map([
+      ["--admission-controls-path", join(folder, "admission-controls")],
+      ["--state-dir", join(folder, "state")],
+      ["--leader-elect", "false"],
+      ["--http-address", "off"],
+      ...Object.entries(flags),
+    ]),
+    kubectlFlags: [{ name: "server", value: server.url }],
+    environment: {},
+    facts: { hostname: "demo", home: folder },
+  });
+}
+
+/** The daemon's log, between the lines of the tour. */
+function logInto({ say }: DemoOptions): Logger {
+  const write = (line: string): boolean => {
+    say(`  keelson | ${line.trimEnd()}`);
+    return true;
+  };
+  return createLogger({ sink: { write, close: () => {} } });
+}

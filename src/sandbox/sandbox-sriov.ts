@@ -1,0 +1,28 @@
+import type { ApiServer } from "../apiserver/index.ts";
+import { systemClock } from "../async/index.ts";
+import { simulateNodes } from "../controllers/sriov/simulation/index.ts";
+import { messageOf } from "../errors/index.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { clientOfServer } from "../setup/index.ts";
+
+/** Where the SR-IOV operator is usually installed, and so the states of simulated nodes. */
+export const SRIOV_NAMESPACE = "sriov-network-operator";
+
+/** Has nodes with SR-IOV cards on an embedded server, until the returned function is called. */
+export function simulateSriov(
+  server: ApiServer,
+  nodes: number,
+  { log }: Pick<OperationIo, "log">,
+): () => Promise<void> {
+  const client = clientOfServer(server);
+  const stop = new AbortController();
+  const options = { client, clock: systemClock, log, namespace: SRIOV_NAMESPACE, nodes };
+  const running = simulateNodes(options, stop.signal).catch((error: unknown) =>
+    log.error("The simulated nodes have ended: {error}", { error: messageOf(error) }),
+  );
+  return async () => {
+    stop.abort();
+    await running;
+    client.close();
+  };
+}

@@ -1,0 +1,158 @@
+import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
+import { SRIOV_LEASE } from "../controllers/sriov/api/index.ts";
+import { messageOf } from "../errors/index.ts";
+import { type ApiResource, type ClusterConfig, createClient, type KubeClient, loadKubeconfig } from "../kube/index.ts";
+import {
+  alwaysLeader,
+  CONTROLLER_MANAGER_LEASE,
+  kubeLease,
+  LEASE_NAMESPACE,
+  type LeaderElector,
+  LeaseFollower,
+  leaseElector,
+  obstacleToSoleControlPlane,
+  ownLeaseName,
+} from "../leader-election/index.ts";
+import { ChangeLog, type Logger } from "../log/index.ts";
+import type { RequestMeter } from "../metrics/index.ts";
+import { groupKindKey } from "../object/index.ts";
+import { instanceName, isInstanceGone } from "./instance.ts";
+import type { OperationIo } from "./io.ts";
+
+const UNAUTHORIZED = 401;
+
+/**
+ * Whether the API server answered the last request that was sent (of a watch, say, in steady state), and knew who asked: a
+ * credential that has run out leaves us as blind as a server that is gone.
+ */
+export class ApiHealth {
+  #isAnswering = false;
+
+  get isAnswering(): boolean {
+    return this.#isAnswering;
+  }
+
+  /** Takes note of the end of a request; `code` 0: no answer came. */
+  note(code: number): void {
+    this.#isAnswering = code !== 0 && code !== UNAUTHORIZED;
+  }
+}
+
+/** Who is told of requests. */
+export interface RequestListeners {
+  readonly health?: ApiHealth;
+  readonly meter?: RequestMeter | undefined;
+}
+
+/** How {@link connect} goes about it. */
+export interface ConnectOptions extends RequestListeners {
+  /** What {@link loadCluster} has answered: a kubeconfig may be a pipe, which is read once. */
+  readonly config?: ClusterConfig;
+}
+
+/** The cluster that the settings and the environment name. */
+export function loadCluster(settings: Settings, { environment: env }: OperationIo): Promise<ClusterConfig> {
+  return loadKubeconfig({ flags: settings.kubectl, env, home: env.HOME ?? "/" });
+}
+
+/** Connects to that cluster. Makes no request. */
+export async function connect(
+  settings: Settings,
+  io: OperationIo,
+  { health, meter, config: known }: ConnectOptions = {},
+): Promise<KubeClient> {
+  const load = (): Promise<ClusterConfig> => loadCluster(settings, io);
+  const config = known ?? (await load());
+  const changeLog = new ChangeLog(io.log);
+  return createClient({
+    config,
+    readConfig: () => readAgain(load, config, changeLog),
+    clock: systemClock,
+    observer: {
+      onRequest: ({ verb, resource, code, ms, isAborted }) => {
+        if (isAborted) return;
+        health?.note(code);
+        meter?.requested(verb, pluralOf(resource), { code, ms });
+      },
+      onWatchEnd: (resource, reason) => meter?.watchEnded(pluralOf(resource), reason),
+      onWarning: (message, resource) => {
+        const kind = resource === undefined ? "the API server" : groupKindKey(resource);
+        const fields = { kind, warning: message };
+        changeLog.report({ key: `${kind} ${message}`, level: "warn", message: "{kind}: {warning}", fields });
+      },
+    },
+  });
+}
+
+/** The kubeconfig as it is now; says what keeps a renewal from being taken. */
+async function readAgain(
+  load: () => Promise<ClusterConfig>,
+  { server }: ClusterConfig,
+  changeLog: ChangeLog,
+): Promise<ClusterConfig> {
+  const key = "kubeconfig";
+  try {
+    const config = await load();
+    if (config.server === server) changeLog.clear(key);
+    else {
+      const message = `The kubeconfig names ${config.server} now: restart to use that instead of ${server}`;
+      changeLog.report({ key, level: "warn", message });
+    }
+    return config;
+  } catch (error) {
+    const message = `The kubeconfig cannot be read again, what it held goes on: ${messageOf(error)}`;
+    changeLog.report({ key, level: "warn", message });
+    throw error;
+  }
+}
+
+/** `deployments.apps`; "" where no kind is addressed. */
+function pluralOf(resource: ApiResource | undefined): string {
+  if (resource === undefined) return "";
+  return resource.group === "" ? resource.resource : `${resource.resource}.${resource.group}`;
+}
+
+/** The elector that the settings ask for. */
+export function buildElector(settings: Settings, client: KubeClient, log: Logger): LeaderElector {
+  const clock = systemClock;
+  switch (settings.leaderElect) {
+    case "always":
+      return alwaysLeader(settings.hostname);
+    case "lease": {
+      const name = ownLeaseName(settings.set);
+      return leaseElector({
+        client,
+        namespace: LEASE_NAMESPACE,
+        name,
+        identity: instanceName(settings),
+        isGone: isInstanceGone,
+        log,
+      });
+    }
+    case "follow": {
+      const lease = kubeLease({ client, clock, name: CONTROLLER_MANAGER_LEASE });
+      const { hostname } = settings;
+      const obstacleToActingAlone = (signal: AbortSignal) => obstacleToSoleControlPlane(client, hostname, signal);
+      return new LeaseFollower({ watch: lease, store: lease, hostname, obstacleToActingAlone, clock, log });
+    }
+  }
+}
+
+/** The elector of the SR-IOV controller: a Lease of its own, in the operator's namespace. */
+export function buildSriovElector(
+  settings: Settings,
+  client: KubeClient,
+  to: { readonly log: Logger; readonly namespace: string },
+): LeaderElector {
+  if (settings.sriovLeaderElect === "always") return alwaysLeader(settings.hostname);
+  const { log, namespace } = to;
+  return leaseElector({
+    client,
+    namespace,
+    name: SRIOV_LEASE,
+    identity: instanceName(settings),
+    isGone: isInstanceGone,
+    log,
+  });
+}

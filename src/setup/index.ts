@@ -1,0 +1,23 @@
+/**
+ * # setup: from settings to clients, sources and journals
+ *
+ * Builds what the daemon and the one-off operations both need: the API client, the elector, the sources, the journal.
+ *
+ * Invariants: the environment is passed in; whatever is opened here is closed by the caller, or by `withClient`.
+ *
+ * It decides nothing about an object.
+ */
+
+export { bundledExamples, bundledTemplates } from "./bundled-templates.ts";
+export { readSnapshot, saveSnapshot } from "./cluster-snapshot.ts";
+export type { RequestListeners } from "./connect.ts";
+export { ApiHealth, buildElector, buildSriovElector, connect, loadCluster } from "./connect.ts";
+export { clientOfServer, startServer } from "./embedded-server.ts";
+export { instanceName } from "./instance.ts";
+export type { Environment, OperationIo } from "./io.ts";
+export { openJournal } from "./journal.ts";
+export { isOwnFile, writeWhole } from "./own-file.ts";
+export { setOptions, toolingOf } from "./set-options.ts";
+export { addonSource, admissionSource } from "./sources.ts";
+export { whoAsks } from "./who.ts";
+export { withClient } from "./with-client.ts";

@@ -1,0 +1,24 @@
+import type { Settings } from "../config/index.ts";
+import type { SetOptions } from "../controllers/addon/index.ts";
+import type { OperationIo } from "./io.ts";
+import { prunePolicy } from "./prune-policy.ts";
+
+/** How a set is kept, by the daemon and by a single pass. */
+export function setOptions(settings: Settings, instance: string, io: Pick<OperationIo, "version">): SetOptions {
+  return {
+    path: settings.addonPath,
+    source: settings.source,
+    set: settings.set,
+    instance,
+    prune: prunePolicy(settings),
+    isUnelected: settings.leaderElect === "always",
+    admissionWait: settings.admissionWait,
+    revisions: { namespace: settings.revisionNamespace, limit: settings.revisions },
+    tooling: settings.applySet ? toolingOf(io) : undefined,
+  };
+}
+
+/** This program, as the parent of an ApplySet names who keeps it. */
+export function toolingOf({ version }: Pick<OperationIo, "version">): string {
+  return `keelson/v${version}`;
+}
