@@ -3,7 +3,7 @@
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { render } from "../../src/controllers/sriov/config/samples.case.ts";
-import { TemplateFolder } from "../../src/manifest/index.ts";
+import { TemplateFolder } from "../../src/source/index.ts";
 import type { AuditedRequest } from "../../test/control-plane/audit-log.ts";
 import { repositoryRoot } from "../../test/control-plane/binaries.ts";
 import { startControlPlane } from "../../test/control-plane/control-plane.ts";

@@ -34,10 +34,10 @@ import {
 } from "../controllers/sriov/policies/index.ts";
 import { createOffloadController } from "../controllers/sriov/pools/index.ts";
 import type { LeaderElector } from "../leader-election/index.ts";
-import { TemplateFolder } from "../manifest/index.ts";
 import type { SriovFigures } from "../metrics/index.ts";
 import { isJsonObject } from "../object/index.ts";
 import { buildSriovElector, bundledTemplates } from "../setup/index.ts";
+import { TemplateFolder } from "../source/index.ts";
 import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
 import { countFunctions, sriovFigures } from "./sriov-figures.ts";
 

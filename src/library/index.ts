@@ -98,20 +98,12 @@ export {
 export { alwaysLeader, type LeaderElector, type LeaseElectorOptions, leaseElector } from "../leader-election/index.ts";
 // The reader.
 export {
-  DirectorySource,
-  type DirectorySourceOptions,
   type LoadedText,
-  loadDirectoryOnce,
   loadText,
   type ManifestObject,
   type ManifestSnapshot,
   type Origin,
   type Problem,
-  type RenderedFolder,
-  type RenderOptions,
-  type Source,
-  type SourceListener,
-  TemplateFolder,
 } from "../manifest/index.ts";
 // Ownership.
 export {
@@ -144,5 +136,15 @@ export {
   type TakeOverOptions,
   takeOver,
 } from "../object/index.ts";
+export {
+  DirectorySource,
+  type DirectorySourceOptions,
+  loadDirectoryOnce,
+  type RenderedFolder,
+  type RenderOptions,
+  type Source,
+  type SourceListener,
+  TemplateFolder,
+} from "../source/index.ts";
 export { clientOfApiServer } from "./api-server-client.ts";
 export { engineListener, prunePolicy } from "./engine-defaults.ts";

@@ -14,7 +14,6 @@ import { type DesiredObject, type DesiredSet, resolveDesired } from "../converge
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import { ChangeLog, type Logger } from "../log/index.ts";
-import type { Source } from "../manifest/index.ts";
 import {
   describeRef,
   entryOf,
@@ -27,6 +26,7 @@ import {
   stringifyJson,
   takeApplyEntry,
 } from "../object/index.ts";
+import type { Source } from "../source/index.ts";
 import { type ForeignSet, findForeignSet, listMembers, type Member } from "./adopt-source.ts";
 import type { AdoptedReport, AdoptReport } from "./reports.ts";
 

@@ -1,7 +1,7 @@
 import { KeelsonError } from "../errors/index.ts";
-import type { ManifestFile } from "../manifest/index.ts";
-import { readManifestFiles } from "../manifest/index.ts";
 import type { KubeObject } from "../object/index.ts";
+import type { ManifestFile } from "../source/index.ts";
+import { readManifestFiles } from "../source/index.ts";
 
 /** Bytes of data in one ConfigMap: the API server takes 1 MiB, metadata included. */
 const BUDGET = 900_000;

@@ -11,7 +11,6 @@
  */
 export type { AdoptOptions } from "./adopt.ts";
 export { adopt } from "./adopt-command.ts";
-export { type BoundPlan, parseBoundPlan } from "./bound-plan.ts";
 export { type ConfigMapNames, configMaps } from "./config-maps.ts";
 export type { AuditQuery } from "./history.ts";
 export {
@@ -31,7 +30,7 @@ export { type IssuedKubeconfig, requestToken } from "./issue-kubeconfig.ts";
 export type { KubeconfigReport } from "./kubeconfig.ts";
 export { kubeconfig } from "./kubeconfig.ts";
 export { planOffline } from "./offline.ts";
-export { applyPass, applyPlannedPass, type PassOptions, type PassPorts, planPass } from "./pass.ts";
+
 export { rbac } from "./rbac.ts";
 export type { RbacNames } from "./rbac-objects.ts";
 export type * from "./reports.ts";
@@ -46,5 +45,5 @@ export type { Right, RightsInput } from "./rights.ts";
 export { applyOnce, applyPlan, confirmPrune, explain, fsck, lint, planOnce } from "./single-pass.ts";
 export { sriovConfirm, sriovNamespace, sriovPlan, sriovStatus } from "./sriov-policies.ts";
 export { explainStatus, readStatus, status, watchStatus } from "./status.ts";
-export { explainUnready } from "./why-unready.ts";
+
 export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./workload-pods.ts";

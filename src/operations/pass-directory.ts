@@ -1,7 +1,8 @@
 import { type AddonSet, type DesiredAddons, desiredAddons, heldInput } from "../controllers/addon/index.ts";
 import type { DesiredInput } from "../converge/index.ts";
 import type { Revision } from "../history/index.ts";
-import type { ManifestSnapshot, Source } from "../manifest/index.ts";
+import type { ManifestSnapshot } from "../manifest/index.ts";
+import type { Source } from "../source/index.ts";
 
 /** A revision that counts instead of the directory. */
 export interface HeldRevision {

@@ -1,7 +1,8 @@
 import { isAborted, KeelsonError, messageOf } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
-import { loadDirectoryOnce, type ManifestObject } from "../manifest/index.ts";
+import type { ManifestObject } from "../manifest/index.ts";
 import { parseApiVersion } from "../object/index.ts";
+import { loadDirectoryOnce } from "../source/index.ts";
 
 const MANAGER = "keelson-sandbox";
 /** How many faults a message names. */

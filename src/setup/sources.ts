@@ -1,6 +1,6 @@
 import { type Clock, type Heart, systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import { DirectorySource } from "../manifest/index.ts";
+import { DirectorySource } from "../source/index.ts";
 
 /** The directory of add-ons. */
 export function addonSource(settings: Settings, clock: Clock = systemClock, heart?: Heart): DirectorySource {

@@ -2,8 +2,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
 import { writeConfirmation } from "../../src/controllers/addon/index.ts";
 import { decodeState } from "../../src/controllers/addon/status/state.ts";
-import type { Source } from "../../src/manifest/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
+import type { Source } from "../../src/source/index.ts";
 import { eventually } from "../control-plane/index.ts";
 import {
   Admin,

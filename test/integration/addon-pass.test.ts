@@ -7,18 +7,11 @@ import { namesOf } from "../../src/controllers/addon/index.ts";
 import type { KubeClient } from "../../src/kube/index.ts";
 import { alwaysLeader, type LeaderElector } from "../../src/leader-election/index.ts";
 import { silentLogger } from "../../src/log/index.ts";
-import { DirectorySource } from "../../src/manifest/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
-import {
-  type ApplyReport,
-  applyPass,
-  applyPlannedPass,
-  type PassOptions,
-  type PassPorts,
-  type PlanReport,
-  parseBoundPlan,
-  planPass,
-} from "../../src/operations/index.ts";
+import { parseBoundPlan } from "../../src/operations/bound-plan.ts";
+import type { ApplyReport, PlanReport } from "../../src/operations/index.ts";
+import { applyPass, applyPlannedPass, type PassOptions, type PassPorts, planPass } from "../../src/operations/pass.ts";
+import { DirectorySource } from "../../src/source/index.ts";
 import { eventually } from "../control-plane/index.ts";
 import {
   Admin,

@@ -1,7 +1,8 @@
 import { readFileSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
-import type { Problem, RenderOptions } from "../../manifest/index.ts";
+import type { Problem } from "../../manifest/index.ts";
+import type { RenderOptions } from "../../source/index.ts";
 import type { Command } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
@@ -42,7 +43,8 @@ export const renderCommand: Command = {
   ],
   async run({ host, operands, options }) {
     const [path = ""] = operands;
-    const { TemplateFolder, readValues } = await import("../../manifest/index.ts");
+    const { TemplateFolder } = await import("../../source/index.ts");
+    const { readValues } = await import("../../manifest/index.ts");
     const valuesFile = options.get("values");
     const data = valuesFile === undefined ? {} : readValues(readInput(valuesFile), valuesFile);
     const isFolder = isDirectory(path);

@@ -15,7 +15,7 @@ import type { JournalEntry, JournalState } from "../../../src/history/index.ts";
 import { createEventRecorder, type EventRecorder, type KubeClient } from "../../../src/kube/index.ts";
 import { alwaysLeader, type LeaderElector } from "../../../src/leader-election/index.ts";
 import { createLogger } from "../../../src/log/index.ts";
-import { DirectorySource, type Source } from "../../../src/manifest/index.ts";
+import { DirectorySource, type Source } from "../../../src/source/index.ts";
 import { eventually } from "../../control-plane/index.ts";
 import { clientOf, type Live } from "./admin.ts";
 import type { Plane } from "./embedded-plane.ts";

@@ -7,7 +7,7 @@ import { SriovOperatorConfigController, type SriovOptions } from "../../../src/c
 import { createEventRecorder, type EventRecorder, type KubeClient } from "../../../src/kube/index.ts";
 import { alwaysLeader, type LeaderElector } from "../../../src/leader-election/index.ts";
 import { createLogger } from "../../../src/log/index.ts";
-import { TemplateFolder } from "../../../src/manifest/index.ts";
+import { TemplateFolder } from "../../../src/source/index.ts";
 import { type ControlPlane, eventually, repositoryRoot } from "../../control-plane/index.ts";
 import { type Admin, clientOf, type Live } from "../addon-bed/admin.ts";
 import { collection, DEFAULT_OPERANDS, type Kind, pathTo } from "./paths.ts";

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { TemplateFolder } from "../../../manifest/index.ts";
 import { fieldOf } from "../../../object/index.ts";
+import { TemplateFolder } from "../../../source/index.ts";
 import { operands, paths, render, type Setting } from "./samples.case.ts";
 
 const INJECTOR = [

@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
 import type { Declared, DesiredInput } from "../../../converge/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
-import type { ManifestObject, Problem, TemplateFolder } from "../../../manifest/index.ts";
+import type { ManifestObject, Problem } from "../../../manifest/index.ts";
 import { groupVersionKindOf, refKey } from "../../../object/index.ts";
+import type { TemplateFolder } from "../../../source/index.ts";
 import { accountsOfOthers } from "./accounts.ts";
 import { COMPONENTS, type Component, type ComponentName, type RenderContext } from "./components.ts";
 import { toOperand } from "./operand.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { TemplateFolder } from "../../../manifest/index.ts";
 import { type JsonObject, type KubeObject, parseJson } from "../../../object/index.ts";
+import { TemplateFolder } from "../../../source/index.ts";
 import {
   type Environment,
   FeatureGates,

@@ -1,7 +1,7 @@
 import { basename, dirname, join } from "node:path";
+import type { IgnoredFile, SnapshotState } from "../../manifest/index.ts";
 import { ruleFor } from "./file-rules.ts";
 import { type DirectoryEntry, FileError, type FileStat, type FileSystem } from "./file-system.ts";
-import type { IgnoredFile, SnapshotState } from "./snapshot.ts";
 
 /** A manifest file, or a path that may hide some. */
 export type ScannedFile =

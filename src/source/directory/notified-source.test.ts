@@ -1,8 +1,10 @@
 import { rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { ManualClock } from "../async/index.ts";
-import { DirectorySource, type FileSystem, type ManifestSnapshot, nodeFileSystem } from "./index.ts";
+import { ManualClock } from "../../async/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import { DirectorySource } from "./directory-source.ts";
+import { type FileSystem, nodeFileSystem } from "./file-system.ts";
 import { useSourceBed } from "./source-bed.case.ts";
 
 const bed = useSourceBed();

@@ -1,6 +1,6 @@
+import type { IgnoredFile, ManifestSnapshot, Problem } from "../../manifest/index.ts";
+import { buildProblem } from "../../manifest/index.ts";
 import type { FileLedger, TrackedFile } from "./file-ledger.ts";
-import { buildProblem } from "./problem.ts";
-import type { IgnoredFile, ManifestSnapshot, Problem } from "./snapshot.ts";
 
 /** What a snapshot is made of. */
 export interface SnapshotParts {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { DirectorySource, type ManifestSnapshot } from "./index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import { DirectorySource } from "./directory-source.ts";
 import { configMap, useSourceBed } from "./source-bed.case.ts";
 import { TimeLimit } from "./time-limit.ts";
 

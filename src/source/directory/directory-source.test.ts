@@ -1,8 +1,10 @@
 import { renameSync, rmSync, symlinkSync, unlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { systemClock } from "../async/index.ts";
-import { DirectorySource, FileError, type FileSystem, type ManifestSnapshot, nodeFileSystem } from "./index.ts";
+import { systemClock } from "../../async/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import { DirectorySource } from "./directory-source.ts";
+import { FileError, type FileSystem, nodeFileSystem } from "./file-system.ts";
 import { configMap, names, useSourceBed, watched } from "./source-bed.case.ts";
 
 const bed = useSourceBed();

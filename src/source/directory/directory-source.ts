@@ -1,13 +1,13 @@
-import { type Clock, type Heart, Signal, systemClock, throwIfAborted } from "../async/index.ts";
-import { isAborted } from "../errors/index.ts";
+import { type Clock, type Heart, Signal, systemClock, throwIfAborted } from "../../async/index.ts";
+import { isAborted } from "../../errors/index.ts";
+import type { IgnoredFile, ManifestSnapshot } from "../../manifest/index.ts";
+import { Interner } from "../../manifest/index.ts";
+import type { Source, SourceListener } from "../source.ts";
 import { buildSnapshot } from "./build-snapshot.ts";
 import { FileLedger } from "./file-ledger.ts";
 import { type FileSystem, nodeFileSystem } from "./file-system.ts";
-import { Interner } from "./interner.ts";
 import { loadFile, reloadTouched } from "./load-file.ts";
 import { type ScanResult, scanDirectory } from "./scan.ts";
-import type { IgnoredFile, ManifestSnapshot } from "./snapshot.ts";
-import type { Source, SourceListener } from "./source.ts";
 import { TimeLimit } from "./time-limit.ts";
 import { WatcherSet } from "./watcher-set.ts";
 

@@ -2,11 +2,10 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isKeelsonError, messageOf } from "../errors/index.ts";
 import { type MissingKey, parseTemplate, type Template, type TemplateData } from "../gotemplate/index.ts";
+import type { ManifestObject, Problem } from "../manifest/index.ts";
+import { buildProblem, contentDigest, loadText, MAX_FILE_BYTES } from "../manifest/index.ts";
 import { stringifyJson } from "../object/index.ts";
-import { compareBytes } from "./build-snapshot.ts";
-import { loadText, MAX_FILE_BYTES } from "./load-text.ts";
-import { buildProblem, contentDigest } from "./problem.ts";
-import type { ManifestObject, Problem } from "./snapshot.ts";
+import { compareBytes } from "./directory/build-snapshot.ts";
 
 /** How templates are read. The defaults are those of operators that render their manifests. */
 export interface RenderOptions {

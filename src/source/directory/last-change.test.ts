@@ -2,7 +2,8 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, unlinkSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { loadDirectoryOnce, nodeFileSystem } from "./index.ts";
+import { loadDirectoryOnce } from "./directory-source.ts";
+import { nodeFileSystem } from "./file-system.ts";
 import { configMap, names, useSourceBed, type WatchedSource, watched } from "./source-bed.case.ts";
 
 const bed = useSourceBed();

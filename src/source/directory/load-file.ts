@@ -1,10 +1,8 @@
-import { messageOf } from "../errors/index.ts";
+import { messageOf } from "../../errors/index.ts";
+import type { FileWarning, Interner, ManifestObject, Problem } from "../../manifest/index.ts";
+import { buildProblem, contentDigest, loadText, MAX_FILE_BYTES } from "../../manifest/index.ts";
 import { FileError, type FileSystem } from "./file-system.ts";
-import type { Interner } from "./interner.ts";
-import { loadText, MAX_FILE_BYTES } from "./load-text.ts";
-import { buildProblem, contentDigest } from "./problem.ts";
 import type { ScannedFile } from "./scan.ts";
-import type { FileWarning, ManifestObject, Problem } from "./snapshot.ts";
 import type { TimeLimit } from "./time-limit.ts";
 
 /** How soon a file is tried again that could not be read, one that the machine had no time for, and one that took too long. */

@@ -13,7 +13,7 @@ import {
   statSync,
   watch,
 } from "node:fs";
-import { KeelsonError, messageOf } from "../errors/index.ts";
+import { KeelsonError, messageOf } from "../../errors/index.ts";
 
 /** What a path leads to. */
 export interface FileStat {

@@ -3,14 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import {
-  DirectorySource,
-  FileError,
-  type FileSystem,
-  loadDirectoryOnce,
-  type ManifestSnapshot,
-  nodeFileSystem,
-} from "./index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import { DirectorySource, loadDirectoryOnce } from "./directory-source.ts";
+import { FileError, type FileSystem, nodeFileSystem } from "./file-system.ts";
 import { configMap, names, useSourceBed } from "./source-bed.case.ts";
 
 const bed = useSourceBed();

@@ -2,8 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach } from "vitest";
-import { ManualClock } from "../async/index.ts";
-import { DirectorySource, type DirectorySourceOptions, type ManifestSnapshot } from "./index.ts";
+import { ManualClock } from "../../async/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import { DirectorySource, type DirectorySourceOptions } from "./directory-source.ts";
 
 /** A directory of manifests, and a signal, for the tests of a file: new for each test, gone after it. */
 export interface SourceBed {

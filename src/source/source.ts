@@ -1,4 +1,4 @@
-import type { ManifestSnapshot } from "./snapshot.ts";
+import type { ManifestSnapshot } from "../manifest/index.ts";
 
 /** What happens beside snapshots while a source is watched. */
 export interface SourceListener {

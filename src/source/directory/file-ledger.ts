@@ -1,6 +1,6 @@
+import type { ContentChange, ManifestObject, SnapshotState } from "../../manifest/index.ts";
 import type { LoadedFile } from "./load-file.ts";
 import type { ScannedFile, ScanResult } from "./scan.ts";
-import type { ContentChange, ManifestObject, SnapshotState } from "./snapshot.ts";
 
 /** How long a reduced file is remembered, in milliseconds. */
 const REMEMBER_REDUCED_MS = 600_000;

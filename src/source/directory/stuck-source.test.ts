@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { type Clock, ManualClock, Watchdog } from "../async/index.ts";
+import { type Clock, ManualClock, Watchdog } from "../../async/index.ts";
 import { DirectorySource } from "./directory-source.ts";
 import { useSourceBed } from "./source-bed.case.ts";
 

@@ -1,0 +1,20 @@
+/**
+ * # source: files to snapshots
+ *
+ * `directory/` scans and watches the add-on directory, `packages/` finds the folders that have a descriptor, and
+ * {@link TemplateFolder} renders Go templates.
+ *
+ * Invariants: a snapshot is immutable; a file that is being written never shows half of its content; an error in a package
+ * fails that package as a whole, and no other.
+ *
+ * It does not talk to a cluster, and does not decide what happens to objects that were removed.
+ */
+
+export type { DirectorySourceOptions } from "./directory/directory-source.ts";
+export { DirectorySource, loadDirectoryOnce } from "./directory/directory-source.ts";
+export { nodeFileSystem } from "./directory/file-system.ts";
+export type { ManifestFile } from "./directory/read-files.ts";
+export { readManifestFiles } from "./directory/read-files.ts";
+export type { Source, SourceListener } from "./source.ts";
+export type { RenderedFolder, RenderOptions } from "./template-folder.ts";
+export { TemplateFolder } from "./template-folder.ts";
