@@ -1,5 +1,4 @@
 import {
-  addonOfFile,
   byUrgency,
   type ChangeNote,
   type DaemonReport,
@@ -8,6 +7,7 @@ import {
   type StatusObject,
   type StatusReport,
 } from "../controllers/addon/index.ts";
+import { addonOfFile } from "../manifest/index.ts";
 import { describeRef } from "../object/index.ts";
 import { formatAge } from "./format-age.ts";
 import { printHeld, printProblems } from "./print-held.ts";

@@ -1,5 +1,6 @@
 import type { ApiResource, Discovery } from "../kube/index.ts";
 import type { ManifestObject, Origin } from "../manifest/index.ts";
+import { namespaceOf, treeOf } from "../manifest/index.ts";
 import {
   ADOPTED_ANNOTATION,
   APPLIED_ANNOTATION,
@@ -11,7 +12,6 @@ import {
   type JsonObject,
   type KubeObject,
   type ObjectRef,
-  parseJson,
   RECREATE_ANNOTATION,
   refKey,
   stringifyJson,
@@ -101,7 +101,7 @@ export interface DesiredInput {
 }
 
 /** An object that is in the source but not asked for. */
-export type MentionedObject = Pick<ManifestObject, "apiVersion" | "kind" | "name" | "namespace">;
+export type MentionedObject = Pick<ManifestObject, "apiVersion" | "kind" | "name" | "namespace" | "package">;
 
 /** An object that belongs to somebody else, as its manifest says itself. */
 export interface RefusedObject {
@@ -246,7 +246,7 @@ function placeOf({ declared, resource, previous }: Placing, context: ResolveCont
   const { manifest, mode } = declared;
   const gvk = groupVersionKindOf(manifest);
   const isClusterScoped = resource !== undefined && !resource.namespaced;
-  const namespace = isClusterScoped ? "" : (manifest.namespace ?? context.defaultNamespace);
+  const namespace = isClusterScoped ? "" : (namespaceOf(manifest) ?? context.defaultNamespace);
   const ref: ObjectRef = { group: gvk.group, kind: gvk.kind, namespace, name: manifest.name };
   const key = detach(refKey(ref));
   const before = previous.objects.get(key);
@@ -281,7 +281,7 @@ async function possibleRefs(manifest: MentionedObject, context: ResolveContext):
   const gvk = groupVersionKindOf(manifest);
   const resource = await context.discovery.find(gvk, context.signal);
   const at = (namespace: string): ObjectRef => ({ group: gvk.group, kind: gvk.kind, namespace, name: manifest.name });
-  const namespaced = at(manifest.namespace ?? context.defaultNamespace);
+  const namespaced = at(namespaceOf(manifest) ?? context.defaultNamespace);
   if (resource === undefined) return [namespaced, at("")];
   return [resource.namespaced ? namespaced : at("")];
 }
@@ -291,7 +291,7 @@ async function possibleRefs(manifest: MentionedObject, context: ResolveContext):
  * `isAdopted`: it was there before an add-on named it, which is noted on it.
  */
 export function desiredTree(desired: DesiredObject, identity: SetIdentity, isAdopted = false): KubeObject {
-  const object = parseJson(desired.manifest.body) as KubeObject;
+  const object = treeOf(desired.manifest);
   const { namespace: _written, ...metadata } = object.metadata;
   const placed = desired.ref.namespace === "" ? metadata : { ...metadata, namespace: desired.ref.namespace };
   const marked =

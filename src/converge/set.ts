@@ -1,4 +1,5 @@
-import type { GroupKind, JsonObject } from "../object/index.ts";
+import type { GroupKind, JsonObject, KubeObject } from "../object/index.ts";
+import { entryOf, PACKAGE_LABEL } from "../object/index.ts";
 
 /**
  * What makes a set of objects one set: how its objects are found in the cluster and how they are proven to be its own.
@@ -7,6 +8,10 @@ import type { GroupKind, JsonObject } from "../object/index.ts";
 export interface SetIdentity {
   /** Field manager of every server-side apply; the proof of ownership for prune. At most 128 bytes. */
   readonly manager: string;
+  /**
+   * Field manager for the objects of packages. Releases that do not know packages leave such objects alone. Default: `manager`.
+   */
+  readonly packageManager?: string;
   /**
    * Label selectors that together find every object of the set, and look-alikes. Disjoint: no object matches two.
    * One watch each for every kind.
@@ -37,4 +42,33 @@ export interface SetIdentity {
   readonly modeLabel: string | undefined;
   /** Changes an object before it is sent, for marks that every object of the set carries. */
   readonly decorate?: (object: JsonObject) => JsonObject;
+}
+
+/** A set's identity for one object: {@link SetIdentity.manager} is the field manager of that object. */
+export interface ObjectIdentity extends SetIdentity {
+  /** The set's other field manager. If an object moves into or out of a package, that manager's entries are migrated. */
+  readonly sibling?: string;
+}
+
+/** The identity under which a plain object, or one of a package, is written. */
+export function identityFor(identity: ObjectIdentity, isPackaged: boolean): ObjectIdentity {
+  const { manager, packageManager, sibling } = identity;
+  if (packageManager === undefined || sibling !== undefined) return identity;
+  return {
+    ...identity,
+    manager: isPackaged ? packageManager : manager,
+    sibling: isPackaged ? manager : packageManager,
+  };
+}
+
+/** The package that a live object was written for; undefined for any other object. */
+export function packageOf({ metadata }: KubeObject, { packageManager }: SetIdentity): string | undefined {
+  const name = metadata.labels?.[PACKAGE_LABEL];
+  if (name === undefined || packageManager === undefined) return undefined;
+  return metadata.managedFields?.some(({ manager }) => manager === packageManager) === true ? name : undefined;
+}
+
+/** Whether the set has applied a live object, under either of its field managers. */
+export function isAppliedBy(object: KubeObject, { manager, packageManager = manager }: SetIdentity): boolean {
+  return (entryOf(object, manager, "Apply") ?? entryOf(object, packageManager, "Apply")) !== undefined;
 }

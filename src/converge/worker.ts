@@ -15,6 +15,7 @@ import type { Reachability } from "./live/reachability.ts";
 import type { Watches } from "./live/watches.ts";
 import type { ObjectRow, Objects } from "./objects.ts";
 import type { RemovalJudge } from "./prune/removal-judge.ts";
+import { identityFor } from "./set.ts";
 import { boundStep, describeReason, lookAgainAt, refOfStep, type Step } from "./step.ts";
 
 /** What a {@link Worker} works with. */
@@ -29,7 +30,9 @@ export interface WorkerPorts {
 }
 
 /** Executes one step of a plan. Rejects with the classified error where it fails. */
-export function executeStep(cluster: Cluster, step: Step, signal: AbortSignal): Promise<Executed> {
+export function executeStep(set: Cluster, step: Step, signal: AbortSignal): Promise<Executed> {
+  const of = "desired" in step ? step.desired.manifest.package : step.live.package;
+  const cluster = { ...set, identity: identityFor(set.identity, of !== undefined) };
   switch (step.kind) {
     case "create":
     case "apply":

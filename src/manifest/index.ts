@@ -12,8 +12,9 @@
 
 export { Interner } from "./interner.ts";
 export { type LoadedText, loadText, MAX_FILE_BYTES } from "./load-text.ts";
-export { lineOf } from "./locate.ts";
+export { DocumentLines, lineOf } from "./locate.ts";
 export type { Finding, Normalised } from "./normalise.ts";
+export { addonOfFile, inPackage, namespaceOf, treeOf } from "./package-object.ts";
 export { buildProblem, contentDigest } from "./problem.ts";
 export { readValues } from "./read-values.ts";
 export type {
@@ -26,6 +27,11 @@ export type {
   ManifestSnapshot,
   ObjectWarning,
   Origin,
+  PackageRef,
   Problem,
   SnapshotState,
+  SourceFile,
 } from "./snapshot.ts";
+export type { Document } from "./yaml/document.ts";
+export { lineAt } from "./yaml/document.ts";
+export { readDocuments } from "./yaml/documents.ts";

@@ -6,6 +6,7 @@ import {
   isJsonObject,
   type JsonObject,
   KEELSON_PREFIX,
+  mistypedMarks,
   stringifyJson,
 } from "../object/index.ts";
 import type { FlatItem } from "./flatten.ts";
@@ -80,7 +81,7 @@ class ObjectLoader {
     const placeholder = this.#context.mayHoldPlaceholder ? findPlaceholder(normalised.object) : undefined;
     const fault = faultOfMetadata(normalised.object, identity) ?? faultOfPlaceholder(placeholder);
     if (fault !== undefined) return () => this.#problem(fault);
-    const remarks = [...findings, ...normalised.findings];
+    const remarks = [...findings, ...normalised.findings, ...mistypedMarks(normalised.object.metadata)];
     // The API server may well take it: the object is applied as it stands, as kubectl would, and the place is told.
     if (placeholder !== undefined) remarks.push({ message: placeholderMessage(placeholder), path: placeholder.path });
     return this.#object(normalised, identity, remarks);
@@ -102,6 +103,7 @@ class ObjectLoader {
       ...(initial === undefined ? {} : { initial: detach(stringifyJson(initial)) }),
       digest: detach(digestOf(object)),
       origin: { file, line: this.#item.line },
+      ...hooksOf(textsOf(metadata.annotations)),
       warnings:
         findings.length === 0
           ? NO_WARNINGS
@@ -237,4 +239,9 @@ function nameOf(value: unknown): string {
   if (typeof value === "number" || typeof value === "bigint") return `the number ${value}`;
   if (typeof value === "boolean") return `the boolean ${value}`;
   return value === null ? "null" : "a string";
+}
+
+function hooksOf(annotations: Readonly<Record<string, string>>): Pick<ManifestObject, "hooks"> {
+  const events = annotations["helm.sh/hook"];
+  return events === undefined ? {} : { hooks: events.split(",").map((event) => detach(event.trim().toLowerCase())) };
 }

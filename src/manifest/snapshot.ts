@@ -43,6 +43,31 @@ export interface ManifestObject extends ManifestIdentity {
   readonly digest: Digest;
   readonly origin: Origin;
   readonly warnings: readonly ObjectWarning[];
+  /** The package that it belongs to; absent for a plain manifest. Its labels are in {@link labels}, but not in {@link body}. */
+  readonly package?: PackageRef;
+  /** The events of its `helm.sh/hook` annotation; absent without one. */
+  readonly hooks?: readonly string[];
+}
+
+/** What a package's descriptor says about each of its objects. */
+export interface PackageRef {
+  readonly name: string;
+  /** For namespaced objects that name none. */
+  readonly namespace: string;
+  /** For objects without a mode label. */
+  readonly mode: "Reconcile" | "EnsureExists";
+}
+
+/** One manifest file of a directory, as it was last read. */
+export interface SourceFile {
+  /** Of its bytes. */
+  readonly digest: string;
+  readonly objects: readonly ManifestObject[];
+  readonly problems: readonly Problem[];
+  /** Its absolute path with links resolved; absent if it could not be read. */
+  readonly realPath?: string;
+  /** Its content; kept only for files that have a descriptor's name. */
+  readonly bytes?: Uint8Array;
 }
 
 /** A file, or a document of one, that yields no usable object. */
@@ -135,4 +160,6 @@ export interface ManifestSnapshot {
   readonly unsettled: ReadonlySet<string>;
   /** Monotonic time in milliseconds at which the oldest change that this snapshot shows for the first time was seen. */
   readonly oldestChange: number | undefined;
+  /** The manifest files in sub-folders, by path: what packages are made from. Absent for sources that are no directory. */
+  readonly nested?: ReadonlyMap<string, SourceFile>;
 }

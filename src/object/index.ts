@@ -11,6 +11,7 @@
  */
 export { detach } from "./detach.ts";
 export { digestOf, digestOfJson } from "./digest.ts";
+export { editDistance } from "./edit-distance.ts";
 export { type FieldChange, type FieldDiffOptions, fieldDiff } from "./field-diff.ts";
 export { type FieldPath, formatPath, type PathStep } from "./field-path.ts";
 export { canonicalJson, isJsonObject, parseJson, stringifyJson } from "./json.ts";
@@ -54,6 +55,7 @@ export {
   trackingReliable,
   withGivenUp,
 } from "./managed-fields/index.ts";
+export { isPruneDisabled, mistypedMarks } from "./marks.ts";
 export { maskSecret, maskSecretPair } from "./mask-secret.ts";
 export { ParentRepair } from "./parent-repair.ts";
 export {
@@ -91,7 +93,9 @@ export {
   KEELSON_PREFIX,
   LAST_APPLIED_ANNOTATION,
   MODE_LABEL,
+  PACKAGE_LABEL,
   PART_OF_LABEL,
   PRUNE_ANNOTATION,
   RECREATE_ANNOTATION,
+  SYSTEM_NAMESPACES,
 } from "./well-known.ts";

@@ -18,3 +18,12 @@ export const LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-confi
 export const PART_OF_LABEL = "app.kubernetes.io/part-of";
 /** Prefix of all annotations and labels of Keelson. */
 export const KEELSON_PREFIX = "keelson.dev/";
+/** Label on every object of a package: the package's name. */
+export const PACKAGE_LABEL = "keelson.dev/package";
+/** Namespaces that every cluster has. */
+export const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set([
+  "kube-system",
+  "kube-public",
+  "kube-node-lease",
+  "default",
+]);

@@ -8,6 +8,7 @@ import type { ManifestSnapshot } from "../manifest/index.ts";
 import { fieldOf, type GroupVersionKind, isJsonObject, parseJson } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { addonSource, admissionSource, clientOfServer, connect, startServer } from "../setup/index.ts";
+import { expandPackages } from "../source/index.ts";
 import { rbacObjects } from "./rbac-objects.ts";
 import type { RbacOptions } from "./rbac-options.ts";
 import type { RbacReport } from "./reports.ts";
@@ -27,7 +28,7 @@ async function report(
   options: RbacOptions,
   { io, discovery }: { readonly io: OperationIo; readonly discovery: Finder },
 ): Promise<RbacReport> {
-  const snapshot = await addonSource(settings).load(io.signal);
+  const snapshot = expandPackages(await addonSource(settings).load(io.signal));
   const absence = describeAbsence(snapshot);
   if (absence !== undefined) throw new KeelsonError("Unreadable", absence);
   const finder = withDefinitions(discovery, snapshot);

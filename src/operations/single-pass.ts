@@ -16,6 +16,7 @@ import {
   whoAsks,
   withClient,
 } from "../setup/index.ts";
+import { expandPackages } from "../source/index.ts";
 import { parseBoundPlan } from "./bound-plan.ts";
 import { explainPass } from "./explain.ts";
 import { fsckPass } from "./fsck.ts";
@@ -92,7 +93,7 @@ async function readPlan(path: string): Promise<string> {
 
 /** Reads the directory; needs no cluster. */
 export async function lint(settings: Settings, io: OperationIo): Promise<LintReport> {
-  return lintReport(await addonSource(settings).load(io.signal));
+  return lintReport(expandPackages(await addonSource(settings).load(io.signal)));
 }
 
 /** Releases the held objects that `digest` covers. */

@@ -15,6 +15,7 @@ export { DirectorySource, loadDirectoryOnce } from "./directory/directory-source
 export { nodeFileSystem } from "./directory/file-system.ts";
 export type { ManifestFile } from "./directory/read-files.ts";
 export { readManifestFiles } from "./directory/read-files.ts";
+export { expandPackages } from "./packages/with-packages.ts";
 export type { Source, SourceListener } from "./source.ts";
 export type { RenderedFolder, RenderOptions } from "./template-folder.ts";
 export { TemplateFolder } from "./template-folder.ts";

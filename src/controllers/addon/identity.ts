@@ -1,5 +1,5 @@
 import type { SetIdentity } from "../../converge/index.ts";
-import { CLUSTER_SERVICE_LABEL, isJsonObject, type JsonObject, MODE_LABEL } from "../../object/index.ts";
+import { CLUSTER_SERVICE_LABEL, isJsonObject, type JsonObject, MODE_LABEL, PACKAGE_LABEL } from "../../object/index.ts";
 
 /** Names that a set's objects of ours go by; `set` is "" for the only one, else a DNS label. */
 export interface SetNames {
@@ -19,6 +19,8 @@ export interface SetNames {
 
 /** Field manager of the only set; those of named sets begin with it. */
 const MANAGER = "keelson";
+/** The same for the objects of packages. */
+const PACKAGE_MANAGER = "keelson-package";
 
 /**
  * Namespace of Keelson's own objects. Whoever can write to them decides what is applied, with all of Keelson's rights; many
@@ -64,11 +66,13 @@ export function addonIdentity(names: SetNames, membership?: Membership): SetIden
   const ofSet = membership === undefined ? [] : [APPLYSET_PART_OF_LABEL];
   return {
     manager: names.manager,
+    packageManager: names.set === "" ? PACKAGE_MANAGER : `${PACKAGE_MANAGER}.${names.set}`,
     selectors: [MODE_LABEL, `${CLUSTER_SERVICE_LABEL}=true,!${MODE_LABEL}`],
     classLabels,
-    releasedLabels: [MODE_LABEL, CLUSTER_SERVICE_LABEL, ...ofSet],
+    releasedLabels: [MODE_LABEL, CLUSTER_SERVICE_LABEL, PACKAGE_LABEL, ...ofSet],
     modeLabel: MODE_LABEL,
-    isOtherSet: (manager) => manager === MANAGER || manager.startsWith(`${MANAGER}.`),
+    isOtherSet: (manager) =>
+      [MANAGER, PACKAGE_MANAGER].some((ours) => manager === ours || manager.startsWith(`${ours}.`)),
     ...(membership === undefined ? {} : { decorate: (object) => markedWith(object, membership) }),
   };
 }

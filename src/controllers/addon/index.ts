@@ -62,7 +62,7 @@ export { heldDigest, heldReport } from "./status/held.ts";
 export { askForAnswer, type LivenessPorts, watchStatusText } from "./status/liveness.ts";
 export { STATUS_KEY, savedState } from "./status/state.ts";
 export { describeAbsence, problemReports, statusReport } from "./status/status.ts";
-export { addonOfFile, byUrgency } from "./status/status-files.ts";
+export { byUrgency } from "./status/status-files.ts";
 export type * from "./status/status-reports.ts";
 export { StatusWriter } from "./status/status-writer.ts";
 export type { AddonView, Spectator } from "./view.ts";

@@ -21,6 +21,7 @@ import { bodyOf, type DesiredObject, desiredTree, initialTree } from "../desired
 import { observe } from "../live/observe.ts";
 import type { Baseline, LiveRecord } from "../live/record.ts";
 import type { SetIdentity } from "../set.ts";
+import { identityFor } from "../set.ts";
 import type { ApplyStep, CreateStep } from "../step.ts";
 import { dropsStoredVersion, migrateStorage, storageMigration } from "./migrate-storage.ts";
 import { recreate } from "./recreate.ts";
@@ -329,8 +330,9 @@ export async function dryRunRecord(
   known: { readonly desired: DesiredObject; readonly baseline: Baseline; readonly isAdopted: boolean },
   signal: AbortSignal,
 ): Promise<LiveRecord> {
-  const { client, identity } = cluster;
+  const { client } = cluster;
   const { desired, baseline, isAdopted } = known;
+  const identity = identityFor(cluster.identity, desired.manifest.package !== undefined);
   const { resource, ref } = desired;
   if (resource === undefined) throw new KeelsonError("NoMatch", `${describeRef(ref)}: its kind is not served`);
   const body = bodyOf(desiredTree(desired, identity, isAdopted), undefined);

@@ -4,11 +4,12 @@ import {
   type KubeObject,
   LAST_APPLIED_ANNOTATION,
   type ManagersMigration,
+  takeApplyEntry,
   takeOver,
 } from "../../object/index.ts";
-import type { SetIdentity } from "../set.ts";
+import type { ObjectIdentity } from "../set.ts";
 
-type Owning = Pick<SetIdentity, "manager" | "predecessors">;
+type Owning = Pick<ObjectIdentity, "manager" | "predecessors" | "sibling">;
 
 /**
  * What has to be folded into our Apply entry before an apply of ours may be relied on to drop what left the manifest:
@@ -17,16 +18,18 @@ type Owning = Pick<SetIdentity, "manager" | "predecessors">;
  * stay as they would under `kubectl apply`. Undefined where there is nothing to do.
  */
 export function takeoverOf(live: KubeObject, identity: Owning): ManagersMigration | undefined {
-  const { manager, predecessors = [] } = identity;
+  const { manager, predecessors = [], sibling = manager } = identity;
+  const moved = sibling === manager ? undefined : takeApplyEntry(live, { manager, from: sibling });
   const clientSide = hasLastApplied(live) ? CLIENT_SIDE_MANAGERS : [];
-  return takeOver(live, { manager, clientSideManagers: [...predecessors, ...clientSide] });
+  return moved ?? takeOver(live, { manager, clientSideManagers: [sibling, ...predecessors, ...clientSide] });
 }
 
 /** Whether {@link takeoverOf} finds something; cheap where it does not, as this is asked for every event. */
 export function needsTakeover(live: KubeObject, identity: Owning): boolean {
   const { manager, predecessors = [] } = identity;
   const hasEntry = [manager, ...predecessors].some((name) => entryOf(live, name, "Update") !== undefined);
-  if (!hasEntry && !hasLastApplied(live)) return false;
+  const hasMoved = live.metadata.managedFields?.some((entry) => entry.manager === identity.sibling) === true;
+  if (!hasEntry && !hasMoved && !hasLastApplied(live)) return false;
   return takeoverOf(live, identity) !== undefined;
 }
 

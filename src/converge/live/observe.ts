@@ -7,17 +7,18 @@ import {
   emptyLeavesOf,
   entryOf,
   explainDrift,
+  isPruneDisabled,
   type KubeObject,
   keepersOf,
   LAST_APPLIED_ANNOTATION,
   type ManagedFieldsEntry,
   matchesDesired,
+  mistypedMarks,
   type ObjectRef,
   type OwnerReference,
   ownedRecord,
   ownsLabel,
   PART_OF_LABEL,
-  PRUNE_ANNOTATION,
   parseApiVersion,
   refKey,
   refOf,
@@ -26,7 +27,8 @@ import {
 import { readinessOf } from "../../readiness/index.ts";
 import { needsTakeover } from "../actions/takeover.ts";
 import { type DesiredObject, desiredTree, placeMark } from "../desired.ts";
-import type { SetIdentity } from "../set.ts";
+import type { ObjectIdentity, SetIdentity } from "../set.ts";
+import { identityFor, packageOf } from "../set.ts";
 import { expiryOf } from "./finished-jobs.ts";
 import { type Baseline, equalsBaseline, type Keeper, type LiveRecord } from "./record.ts";
 
@@ -50,7 +52,9 @@ const NO_DRIFT: readonly DriftedField[] = [];
  * Reduces a live object to its {@link LiveRecord}. Runs for every watch event: where the record equals its baseline, the
  * desired object is not even parsed.
  */
-export function observe(object: KubeObject, context: ObserveContext): LiveRecord {
+export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
+  const of = given.desired?.mode === "Reconcile" ? given.desired.manifest.package : packageOf(object, given.identity);
+  const context = { ...given, identity: identityFor(given.identity, of !== undefined) };
   const { identity, desired, baseline } = context;
   const entry = entryOf(object, identity.manager, "Apply");
   const record = notCompared(object, entry, context);
@@ -150,7 +154,9 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
     keeper: keeperOf(object, identity, classLabels),
     isCopy: place !== undefined && place !== placeMark(ref),
     isAdopted: annotations[ADOPTED_ANNOTATION] === "true",
-    isPruneDisabled: annotations[PRUNE_ANNOTATION] === "disabled",
+    isPruneDisabled: isPruneDisabled(annotations),
+    mistypedMark: identity.modeLabel === undefined ? undefined : mistypedMarks(metadata)[0]?.message,
+    package: packageOf(object, identity),
     hasController: metadata.ownerReferences?.some((owner) => isForeignController(owner, identity)) ?? false,
     isKeelsonOwn: labels[PART_OF_LABEL] === "keelson",
     terminating: metadata.deletionTimestamp === undefined ? undefined : finalizersOf(object, ref),
@@ -170,8 +176,10 @@ function finalizersOf({ metadata: { finalizers = [] } }: KubeObject, { group, ki
   return group === "" && kind === "Namespace" ? [...finalizers, "kubernetes"] : finalizers;
 }
 
-function keeperOf(object: KubeObject, identity: SetIdentity, classLabels: readonly string[]): Keeper | undefined {
-  const keepers = keepersOf(object, { manager: identity.manager, classLabels });
+function keeperOf(object: KubeObject, identity: ObjectIdentity, classLabels: readonly string[]): Keeper | undefined {
+  const keepers = keepersOf(object, { manager: identity.manager, classLabels }).filter(
+    (name) => name !== identity.sibling,
+  );
   const set = keepers.find((manager) => identity.isOtherSet?.(manager) === true);
   const manager = set ?? keepers[0];
   return manager === undefined ? undefined : { manager, isOtherSet: set !== undefined };

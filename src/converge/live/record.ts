@@ -44,6 +44,10 @@ export interface LiveRecord {
   /** It was there before an add-on named it. */
   readonly isAdopted: boolean;
   readonly isPruneDisabled: boolean;
+  /** A label or annotation that may have been meant to protect it, in words. Only add-ons have such marks. */
+  readonly mistypedMark?: string | undefined;
+  /** The package of this set that it was written for. */
+  readonly package?: string | undefined;
   readonly hasController: boolean;
   /** Keelson's own object (`app.kubernetes.io/part-of: keelson`). */
   readonly isKeelsonOwn: boolean;

@@ -2,7 +2,6 @@ import { Limiter } from "../../async/index.ts";
 import { isAborted, isKeelsonError } from "../../errors/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
 import {
-  entryOf,
   fieldOf,
   groupKindKey,
   type KubeObject,
@@ -11,6 +10,7 @@ import {
   refKey,
 } from "../../object/index.ts";
 import type { Cluster } from "../cluster.ts";
+import { isAppliedBy } from "../set.ts";
 import type { ScopedKind } from "./scope.ts";
 
 /** What a search has found. */
@@ -86,5 +86,5 @@ function canBeApplied({ kind, verbs }: ApiResource): boolean {
 function isLeft(object: KubeObject, { identity }: Cluster): boolean {
   const { labels = {}, annotations = {} } = object.metadata;
   if (identity.classLabels(labels).length === 0) return false;
-  return entryOf(object, identity.manager, "Apply") !== undefined || annotations[LAST_APPLIED_ANNOTATION] !== undefined;
+  return isAppliedBy(object, identity) || annotations[LAST_APPLIED_ANNOTATION] !== undefined;
 }

@@ -1,4 +1,4 @@
-import { describeRef, groupKindKey, type ObjectRef } from "../../object/index.ts";
+import { describeRef, groupKindKey, type ObjectRef, SYSTEM_NAMESPACES } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { LiveRecord } from "../live/record.ts";
 import { declaredWithin, isContainer } from "./contents.ts";
@@ -57,7 +57,6 @@ export interface PruneFilter {
 
 /** Another set of files is judged at once; else it is looked again so often. */
 const INTERVAL_MS = 60_000;
-const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set(["kube-system", "kube-public", "kube-node-lease", "default"]);
 
 const keep = (reason: string, isConfirmable = false): Verdict => ({ kind: "keep", reason, isConfirmable });
 const leaveOver = (reason: string): Verdict => ({ kind: "keep", reason, isConfirmable: true, isLeftOver: true });

@@ -1,4 +1,4 @@
-import { addonOfFile } from "../../controllers/addon/index.ts";
+import { addonOfFile } from "../../manifest/index.ts";
 import {
   type Addon,
   type AddonFile,

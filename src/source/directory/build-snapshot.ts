@@ -30,6 +30,9 @@ export function buildSnapshot({ root, ledger, ignored, mounts, sequence }: Snaps
     lastChange: ledger.lastChange,
     unsettled: ledger.unsettled,
     oldestChange: ledger.takeOldestChange(),
+    nested: new Map(
+      files.flatMap(({ path, shown }) => (shown !== undefined && path.includes("/") ? [[path, shown]] : [])),
+    ),
   };
 }
 

@@ -32,3 +32,11 @@ export function ruleFor(name: string): NameRule {
   const warning = `the Kubernetes addon manager skips it: its ending is ${ending}, not ${ending.toLowerCase()}`;
   return { kind: "manifest", warning: ending === ending.toLowerCase() ? undefined : warning };
 }
+
+/** The name of a package's descriptor. */
+export const DESCRIPTOR_FILE = "keelson.yaml";
+
+/** Whether a file at this path, relative to the root, may be a descriptor: only sub-folders are packages. */
+export function isDescriptorPath(path: string): boolean {
+  return path.endsWith(`/${DESCRIPTOR_FILE}`);
+}

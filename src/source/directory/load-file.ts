@@ -1,6 +1,7 @@
 import { messageOf } from "../../errors/index.ts";
-import type { FileWarning, Interner, ManifestObject, Problem } from "../../manifest/index.ts";
+import type { FileWarning, Interner, SourceFile } from "../../manifest/index.ts";
 import { buildProblem, contentDigest, loadText, MAX_FILE_BYTES } from "../../manifest/index.ts";
+import { isDescriptorPath } from "./file-rules.ts";
 import { FileError, type FileSystem } from "./file-system.ts";
 import type { ScannedFile } from "./scan.ts";
 import type { TimeLimit } from "./time-limit.ts";
@@ -11,15 +12,12 @@ const RETRY_STARVED_MS = 20_000;
 const RETRY_SLOW_MS = 10 * 60_000;
 
 /** A file's content as snapshots show it. */
-export interface LoadedFile {
+export interface LoadedFile extends SourceFile {
   /** Of the file that was read. */
   readonly identity: string;
   /** Bytes; 0 where nothing could be read. */
   readonly size: number;
-  /** Of the bytes: a file that was only touched is not read anew. */
-  readonly digest: string;
-  readonly objects: readonly ManifestObject[];
-  readonly problems: readonly Problem[];
+
   readonly warnings: readonly FileWarning[];
   readonly isKustomization: boolean;
   /** Reading failed though the file is there: after so many milliseconds it may work without the file changing. */
@@ -43,11 +41,21 @@ export function loadFile(file: ScannedFile, options: LoadOptions): LoadedFile | 
     if (identity !== file.identity) return undefined;
     const digest = contentDigest(bytes);
     const { previous } = options;
-    if (previous?.digest === digest) return { ...previous, identity, warnings: warningsOf(file) };
+    if (previous?.digest === digest)
+      return { ...previous, identity, realPath: file.readPath, warnings: warningsOf(file) };
     const loaded = options.limit.run(() => loadText(bytes, file.path, options.interner));
     if (loaded.kind === "ended")
       return tooSlow(file, { identity, digest, retryMs: loaded.isStarved ? RETRY_STARVED_MS : RETRY_SLOW_MS });
-    return { identity, size: file.size, digest, ...loaded.value, warnings: warningsOf(file), retryMs: undefined };
+    const kept = { realPath: file.readPath, ...(isDescriptorPath(file.path) ? { bytes: Uint8Array.from(bytes) } : {}) };
+    return {
+      identity,
+      size: file.size,
+      digest,
+      ...loaded.value,
+      ...kept,
+      warnings: warningsOf(file),
+      retryMs: undefined,
+    };
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
     if (error.errno === "ENOENT" || error.errno === "ESTALE") return undefined;
@@ -60,7 +68,9 @@ export function reloadTouched(file: ScannedFile, shown: LoadedFile, fileSystem: 
   if (file.kind === "unreadable") return undefined;
   try {
     const { bytes, identity } = fileSystem.read(file.readPath, MAX_FILE_BYTES);
-    return identity === file.identity && contentDigest(bytes) === shown.digest ? { ...shown, identity } : undefined;
+    return identity === file.identity && contentDigest(bytes) === shown.digest
+      ? { ...shown, identity, realPath: file.readPath }
+      : undefined;
   } catch (error) {
     if (error instanceof FileError) return undefined;
     throw error;

@@ -1,6 +1,6 @@
 import type { Declared, DesiredInput, MentionedObject, Mode, RefusedObject } from "../../../converge/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
-import { CLUSTER_SERVICE_LABEL, MODE_LABEL } from "../../../object/index.ts";
+import { CLUSTER_SERVICE_LABEL, editDistance, MODE_LABEL } from "../../../object/index.ts";
 import { APPLYSET_PART_OF_LABEL } from "../identity.ts";
 
 /** What an object's labels say (spec of the addon manager: the label table). Values are case-sensitive. */
@@ -26,7 +26,7 @@ const MODES = ["Reconcile", "EnsureExists"] as const;
 function hintFor(labels: Readonly<Record<string, string>>): string | undefined {
   const value = labels[MODE_LABEL];
   if (value !== undefined) {
-    const near = MODES.find((mode) => distance(value.toLowerCase(), mode.toLowerCase()) <= 3);
+    const near = MODES.find((mode) => editDistance(value.toLowerCase(), mode.toLowerCase()) <= 3);
     const guess = near === undefined ? `use ${MODES.join(" or ")}` : `did you mean ${near}?`;
     return `label ${MODE_LABEL}=${JSON.stringify(value)} selects nothing: ${guess}`;
   }
@@ -34,23 +34,8 @@ function hintFor(labels: Readonly<Record<string, string>>): string | undefined {
   if (service !== undefined && service !== "false") {
     return `label ${CLUSTER_SERVICE_LABEL}=${JSON.stringify(service)} selects nothing: only "true" does`;
   }
-  const slip = Object.keys(labels).find((key) => key !== MODE_LABEL && distance(key, MODE_LABEL) <= 3);
+  const slip = Object.keys(labels).find((key) => key !== MODE_LABEL && editDistance(key, MODE_LABEL) <= 3);
   return slip === undefined ? undefined : `label ${JSON.stringify(slip)} selects nothing: did you mean ${MODE_LABEL}?`;
-}
-
-/** Levenshtein distance, for "did you mean". */
-function distance(a: string, b: string): number {
-  if (Math.abs(a.length - b.length) > 3) return 4;
-  let row = Array.from({ length: b.length + 1 }, (_, column) => column);
-  for (let i = 1; i <= a.length; i += 1) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j += 1) {
-      const substitution = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      next.push(Math.min(substitution, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[b.length] ?? 0;
 }
 
 /** An object without a label that selects it. */

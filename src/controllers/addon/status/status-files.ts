@@ -78,12 +78,6 @@ function stateOf({ objects, converged, ready, failed, problems, unready }: Tally
   return ready < objects ? "waiting" : "ready";
 }
 
-/** The add-on of a file: the folder of the directory that it is in (`dns/`), else the file itself. */
-export function addonOfFile(file: string): string {
-  const slash = file.indexOf("/");
-  return slash < 0 ? file : file.slice(0, slash + 1);
-}
-
 /** Files in the order of what a reader should see where not all can be shown: trouble first. */
 export function byUrgency(files: readonly FileStatus[]): readonly FileStatus[] {
   return [...files].sort((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state));

@@ -1,0 +1,37 @@
+import type { KubeObject } from "../object/index.ts";
+import { detach, digestOf, MODE_LABEL, PACKAGE_LABEL, parseJson } from "../object/index.ts";
+import type { ManifestObject, PackageRef } from "./snapshot.ts";
+
+/** An object as a member of a package. The body is shared with the original: release manifests have megabytes. */
+export function inPackage(manifest: ManifestObject, of: PackageRef): ManifestObject {
+  return withPackage({ ...manifest, digest: detach(digestOf([manifest.digest, of.name, of.mode])) }, of);
+}
+
+/** As {@link inPackage}, for a stored object, whose digest already covers its package. */
+export function withPackage(manifest: ManifestObject, of: PackageRef): ManifestObject {
+  return { ...manifest, package: of, labels: { [MODE_LABEL]: of.mode, ...manifest.labels, [PACKAGE_LABEL]: of.name } };
+}
+
+/** An object's body as a tree, with the labels that its package adds. */
+export function treeOf(manifest: ManifestObject): KubeObject {
+  const object = parseJson(manifest.body) as KubeObject;
+  return manifest.package === undefined
+    ? object
+    : { ...object, metadata: { ...object.metadata, labels: manifest.labels } };
+}
+
+/** The namespace that an object or its package names; undefined if the set's default applies. */
+export function namespaceOf(manifest: Pick<ManifestObject, "namespace" | "package">): string | undefined {
+  return manifest.namespace ?? manifest.package?.namespace;
+}
+
+/** The name of an object's add-on: its package (`calico`), else its top-level folder (`dns/`), else its file (`web.yaml`). */
+export function addonOf(manifest: Pick<ManifestObject, "origin" | "package">): string {
+  return manifest.package?.name ?? addonOfFile(manifest.origin.file);
+}
+
+/** The add-on of a plain file. */
+export function addonOfFile(file: string): string {
+  const slash = file.indexOf("/");
+  return slash < 0 ? file : file.slice(0, slash + 1);
+}

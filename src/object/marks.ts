@@ -1,0 +1,76 @@
+import { editDistance } from "./edit-distance.ts";
+import type { FieldPath } from "./field-path.ts";
+import { isJsonObject } from "./json.ts";
+import { fieldOf } from "./json-value.ts";
+import {
+  ADOPTED_ANNOTATION,
+  APPLIED_ANNOTATION,
+  IGNORE_FIELDS_ANNOTATION,
+  KEELSON_PREFIX,
+  PACKAGE_LABEL,
+  PRUNE_ANNOTATION,
+  RECREATE_ANNOTATION,
+} from "./well-known.ts";
+
+/** Helm's equivalent of `keelson.dev/prune: disabled`, with the value `keep`. */
+const RESOURCE_POLICY = "helm.sh/resource-policy";
+
+/** Annotations that users write, each with its only valid value; undefined: any text. */
+const USER_ANNOTATIONS: ReadonlyMap<string, string | undefined> = new Map([
+  [PRUNE_ANNOTATION, "disabled"],
+  [RECREATE_ANNOTATION, "allowed"],
+  [IGNORE_FIELDS_ANNOTATION, undefined],
+  [RESOURCE_POLICY, "keep"],
+]);
+
+/** Keys that Keelson writes itself. Exported manifests have them too. */
+const OWN_KEYS: ReadonlySet<string> = new Set([APPLIED_ANNOTATION, ADOPTED_ANNOTATION, PACKAGE_LABEL]);
+
+/** Rules out most keys at a glance: this runs for every object that is read. */
+const MAY_BE_MEANT = /^\s*(?:ke+l+s|helm)/i;
+
+/** A label or annotation that looks like an instruction to Keelson and is none. */
+export interface MistypedMark {
+  /** With a suggestion. */
+  readonly message: string;
+  readonly path: FieldPath;
+}
+
+/** Whether an annotation protects an object from being pruned. */
+export function isPruneDisabled(annotations: Readonly<Record<string, string>>): boolean {
+  return annotations[PRUNE_ANNOTATION] === "disabled" || isValid(RESOURCE_POLICY, annotations[RESOURCE_POLICY]);
+}
+
+/** Finds unknown `keelson.dev/*` keys and values, near misses, and annotations that were written as labels. */
+export function mistypedMarks(metadata: unknown): readonly MistypedMark[] {
+  const found: MistypedMark[] = [];
+  for (const field of ["annotations", "labels"] as const) {
+    const entries = fieldOf(metadata, field);
+    if (!isJsonObject(entries)) continue;
+    for (const key of Object.keys(entries)) {
+      if (OWN_KEYS.has(key) || !MAY_BE_MEANT.test(key)) continue;
+      const message = mistakeIn(field, key, String(entries[key]));
+      if (message !== undefined) found.push({ message, path: ["metadata", field, key] });
+    }
+  }
+  return found;
+}
+
+function mistakeIn(field: "annotations" | "labels", key: string, value: string): string | undefined {
+  if (field === "annotations" && USER_ANNOTATIONS.has(key) && isValid(key, value)) return undefined;
+  const lower = key.trim().toLowerCase();
+  const meant = [...USER_ANNOTATIONS.keys()].find(
+    (known) => editDistance(lower, known) <= 3 || lower.endsWith(known.slice(known.indexOf("/"))),
+  );
+  const written = `${field === "labels" ? "label" : "annotation"} ${key}: ${JSON.stringify(value)} has no effect`;
+  if (meant !== undefined)
+    return `${written}: did you mean the annotation ${meant}: ${USER_ANNOTATIONS.get(meant) ?? value}?`;
+  if (!lower.startsWith(KEELSON_PREFIX)) return undefined;
+  return `${written}: to protect the object, use the annotation ${PRUNE_ANNOTATION}: disabled`;
+}
+
+/** Helm trims and lowers the value of its own annotation. */
+function isValid(key: string, value: string | undefined): boolean {
+  const valid = USER_ANNOTATIONS.get(key);
+  return valid === undefined || valid === (key === RESOURCE_POLICY ? value?.trim().toLowerCase() : value);
+}

@@ -1,0 +1,159 @@
+import { posix } from "node:path";
+import type { ManifestSnapshot, Problem, SourceFile } from "../../manifest/index.ts";
+import { buildProblem, contentDigest } from "../../manifest/index.ts";
+import type { Digest } from "../../object/index.ts";
+import { digestOf } from "../../object/index.ts";
+import { DESCRIPTOR_FILE, isDescriptorPath } from "../directory/file-rules.ts";
+import type { Descriptor } from "./descriptor.ts";
+import { parseDescriptor } from "./descriptor.ts";
+
+/** A folder of the directory that is a package, with what its files say. */
+export type FoundPackage = ValidPackage | InvalidPackage;
+
+/** A package that can be rendered. */
+export interface ValidPackage {
+  readonly kind: "valid";
+  readonly name: string;
+  /** Relative to the root, without a trailing slash. */
+  readonly folder: string;
+  /** The input digest: it covers the descriptor and the files that the package is rendered from. */
+  readonly input: Digest;
+  readonly descriptor: Descriptor;
+  /** The files that the descriptor names, in its order. */
+  readonly files: readonly SourceFile[];
+}
+
+/** A package with an error in its descriptor or files. */
+export interface InvalidPackage {
+  readonly kind: "invalid";
+  /** Undefined if neither the descriptor nor a stored render tells it. */
+  readonly name: string | undefined;
+  readonly folder: string;
+  readonly input: Digest;
+  readonly problems: readonly Problem[];
+}
+
+/**
+ * Finds the packages of a snapshot, by folder. Pure.
+ *
+ * @param known names of the packages that have a stored render, by folder: such a folder remains a package for as long as it
+ *   has files, whatever happens to its descriptor
+ */
+export function findPackages(
+  snapshot: ManifestSnapshot,
+  known: ReadonlyMap<string, string> = new Map(),
+): readonly FoundPackage[] {
+  const described = [...(snapshot.nested?.keys() ?? [])].filter(isDescriptorPath).map((path) => posix.dirname(path));
+  const found: FoundPackage[] = [];
+  for (const folder of [...new Set([...described, ...known.keys()])].sort()) {
+    if (found.some((outer) => isInFolder(folder, outer.folder))) continue;
+    const each = packageIn(snapshot, folder, known.get(folder));
+    if (each !== undefined) found.push(each);
+  }
+  return found.map((each) => withoutTwin(each, found));
+}
+
+/** Whether a path is below a folder. */
+export function isInFolder(path: string, folder: string): boolean {
+  return path.startsWith(folder) && path[folder.length] === "/";
+}
+
+function packageIn(snapshot: ManifestSnapshot, folder: string, knownAs: string | undefined): FoundPackage | undefined {
+  const file = snapshot.nested?.get(`${folder}/${DESCRIPTOR_FILE}`);
+  const parsed = file?.bytes === undefined ? undefined : parseDescriptor(file.bytes);
+  if (parsed?.kind === "invalid")
+    return invalid(
+      folder,
+      knownAs ?? parsed.name,
+      parsed.errors.map((error) => packageProblem(folder, error)),
+    );
+  if (parsed?.kind !== "valid" || file === undefined) {
+    if (knownAs === undefined || !mayHaveFiles(snapshot, folder)) return undefined;
+    const state = file === undefined ? "is missing" : "is empty or has no Addon";
+    const message = `the descriptor of package ${knownAs} ${state}: restore it, or remove the whole folder to uninstall the package`;
+    return invalid(
+      folder,
+      knownAs,
+      file !== undefined && file.problems.length > 0 ? file.problems : [packageProblem(folder, { message })],
+    );
+  }
+  const { descriptor, lineOf } = parsed;
+  const { name } = descriptor.metadata;
+  const files = new Set<SourceFile>();
+  const problems: Problem[] = [];
+  const written = descriptor.spec.mode === "Unmanaged" ? [] : descriptor.spec.manifests;
+  for (const [at, path] of written.entries()) {
+    const named = namedFile(snapshot, { folder, descriptor: file }, path);
+    if (typeof named !== "string") files.add(named);
+    else
+      problems.push(
+        packageProblem(folder, {
+          line: lineOf(["spec", "manifests", at]),
+          message: `${JSON.stringify(path)} ${named}`,
+        }),
+      );
+  }
+  for (const each of files) problems.push(...each.problems);
+  if (problems.length > 0) return invalid(folder, name, problems);
+  const input = digestOf([descriptor, [...files].map(({ digest }) => digest)]);
+  return { kind: "valid", name, folder, input, descriptor, files: [...files] };
+}
+
+/** A folder that cannot be listed, or whose parent cannot, may have any. */
+function mayHaveFiles({ nested, ignored, problems, unsettled }: ManifestSnapshot, folder: string): boolean {
+  const paths = [...(nested?.keys() ?? []), ...ignored.map(({ file }) => file), ...unsettled];
+  return paths.some((path) => isInFolder(path, folder)) || problems.some(({ file }) => isInFolder(`${folder}/`, file));
+}
+
+/** The file that a descriptor names, or why it cannot be used. */
+function namedFile(
+  { nested, ignored }: ManifestSnapshot,
+  { folder, descriptor }: { readonly folder: string; readonly descriptor: SourceFile },
+  written: string,
+): SourceFile | string {
+  if (/^[a-z]+:\/\//i.test(written)) return "is a URL: download the file into the package's folder";
+  const path = posix.join(folder, written);
+  if (posix.isAbsolute(written) || !isInFolder(path, folder))
+    return "is not a file inside the package: copy the file into its folder";
+  const file = nested?.get(path);
+  if (file === undefined) {
+    const reason = ignored.find((each) => each.file === path)?.reason;
+    return reason === undefined
+      ? `is not a file in ${folder}/: add it, or correct the name`
+      : `is not read (${reason}): rename it`;
+  }
+  if (file === descriptor) return "is the descriptor itself: remove it from the list";
+  if (
+    file.realPath !== undefined &&
+    !isInFolder(unversioned(file.realPath), posix.dirname(unversioned(descriptor.realPath ?? "")))
+  )
+    return "is a link that leaves the package: copy the file into its folder";
+  return file.objects.length + file.problems.length === 0
+    ? "has no objects: restore it, or remove it from the list"
+    : file;
+}
+
+/** Two files of a ConfigMap volume may have been read from two of its `..TIMESTAMP` folders. */
+function unversioned(realPath: string): string {
+  return realPath.replaceAll(/\/\.\.[^/]+(?=\/)/g, "");
+}
+
+function withoutTwin(found: FoundPackage, all: readonly FoundPackage[]): FoundPackage {
+  const twin = all.find((other) => other !== found && other.name === found.name);
+  if (twin === undefined || found.kind === "invalid") return found;
+  const message = `the package in ${twin.folder}/ is also named ${found.name}: rename or remove one of them`;
+  return invalid(found.folder, found.name, [packageProblem(found.folder, { message })]);
+}
+
+function invalid(folder: string, name: string | undefined, problems: readonly Problem[]): InvalidPackage {
+  return { kind: "invalid", name, folder, input: digestOf(problems.map(({ key }) => key)), problems };
+}
+
+/** An error of a package, reported at its descriptor. */
+export function packageProblem(
+  folder: string,
+  { line, message }: { readonly line?: number; readonly message: string },
+): Problem {
+  const file = `${folder}/${DESCRIPTOR_FILE}`;
+  return buildProblem({ code: "InvalidManifest", message, file, line, holds: true, digest: contentDigest(message) });
+}

@@ -1,0 +1,66 @@
+import type { ManifestObject, ManifestSnapshot, PackageRef, Problem } from "../../manifest/index.ts";
+import { inPackage, loadText } from "../../manifest/index.ts";
+import { CLUSTER_SERVICE_LABEL, MODE_LABEL, SYSTEM_NAMESPACES } from "../../object/index.ts";
+import { DESCRIPTOR_FILE } from "../directory/file-rules.ts";
+import type { ValidPackage } from "./find-packages.ts";
+import { findPackages, isInFolder } from "./find-packages.ts";
+
+/** What a package contributes to a snapshot in place of its files. */
+export interface PackageContent {
+  readonly folder: string;
+  readonly objects: readonly ManifestObject[];
+  readonly problems: readonly Problem[];
+}
+
+/** The objects of a package of `manifests`; none if it is `Unmanaged`. Pure. */
+export function renderManifests({ descriptor: { metadata, spec }, files }: ValidPackage): readonly ManifestObject[] {
+  if (spec.mode === "Unmanaged") return [];
+  const ref: PackageRef = { name: metadata.name, namespace: metadata.namespace, mode: spec.mode };
+  return files.flatMap(({ objects }) => objects.map((manifest) => inPackage(manifest, ref)));
+}
+
+/** A snapshot in which no file of a package counts as a plain manifest. Pure. */
+export function withPackages(snapshot: ManifestSnapshot, packages: readonly PackageContent[]): ManifestSnapshot {
+  if (packages.length === 0) return snapshot;
+  const isPlain = (file: string): boolean => !packages.some(({ folder }) => isInFolder(file, folder));
+  const objects = [
+    ...snapshot.objects.filter(({ origin }) => isPlain(origin.file)),
+    ...packages.flatMap((each) => each.objects),
+  ];
+  return {
+    ...snapshot,
+    objects: [...objects, ...missingNamespaces(packages, objects)],
+    problems: [...snapshot.problems.filter(({ file }) => isPlain(file)), ...packages.flatMap((each) => each.problems)],
+    warnings: snapshot.warnings.filter(({ file }) => isPlain(file)),
+    ignored: snapshot.ignored.filter(({ file }) => isPlain(file)),
+    blank: new Set([...snapshot.blank].filter(isPlain)),
+  };
+}
+
+/** A snapshot with its packages rendered from their files alone: for commands that have no cluster. */
+export function expandPackages(snapshot: ManifestSnapshot): ManifestSnapshot {
+  const contents = findPackages(snapshot).map(
+    (found): PackageContent =>
+      found.kind === "valid" ? { ...found, objects: renderManifests(found), problems: [] } : { ...found, objects: [] },
+  );
+  return withPackages(snapshot, contents);
+}
+
+/** A package's namespace is created if it is missing, and never deleted: that is what EnsureExists does. */
+function missingNamespaces(
+  packages: readonly PackageContent[],
+  objects: readonly ManifestObject[],
+): readonly ManifestObject[] {
+  const declared = objects.filter(
+    ({ kind, labels }) => kind === "Namespace" && (MODE_LABEL in labels || CLUSTER_SERVICE_LABEL in labels),
+  );
+  const present = new Set([...SYSTEM_NAMESPACES, ...declared.map(({ name }) => name)]);
+  return packages.flatMap(({ folder, objects: [first] }) => {
+    const ref = first?.package;
+    if (ref === undefined || present.has(ref.namespace)) return [];
+    present.add(ref.namespace);
+    const metadata = { name: ref.namespace, labels: { [MODE_LABEL]: "EnsureExists" } };
+    const text = JSON.stringify({ apiVersion: "v1", kind: "Namespace", metadata });
+    return loadText(text, `${folder}/${DESCRIPTOR_FILE}`).objects.map((manifest) => inPackage(manifest, ref));
+  });
+}
