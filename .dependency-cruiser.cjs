@@ -3,7 +3,7 @@
 /** Folder: the folders that it may import, beside itself. */
 const layer0 = ["errors", "async", "loopback"];
 const layer1 = [...layer0, "object", "gotemplate", "log", "metrics"];
-const layer2 = [...layer1, "kube", "manifest", "source", "readiness"];
+const layer2 = [...layer1, "kube", "manifest", "source", "render", "readiness"];
 const layer3 = [...layer2, "converge", "history", "leader-election", "controller"];
 const sriov = ["api", "original", "config", "policies", "networks", "pools", "drain", "webhook", "simulation"].map(
   (part) => `controllers/sriov/${part}`,
@@ -24,6 +24,7 @@ const LAYERS = {
   kube: layer1,
   manifest: layer1,
   source: [...layer1, "manifest"],
+  render: [...layer1, "kube", "manifest", "source"],
   readiness: layer1,
   converge: layer2,
   history: layer2,
@@ -58,7 +59,7 @@ const LAYERS = {
 };
 
 // All npm packages are devDependencies: the published package needs none, as what the program uses is in its bundles.
-const BUNDLED = ["commander", "diff", "js-yaml", "picocolors", "pino", "prom-client", "valibot"];
+const BUNDLED = ["commander", "diff", "js-yaml", "picocolors", "pino", "prom-client", "re2js", "socks", "valibot"];
 
 const TESTS = "[.](test|case)[.]ts$";
 
