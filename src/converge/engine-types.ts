@@ -66,6 +66,8 @@ export interface EngineOptions {
   readonly source?: RemovalSource;
   /** Requests at once; default 16. */
   readonly concurrency?: number;
+  /** The longest wait before a failed request is retried, in milliseconds; default and upper limit: one minute. */
+  readonly maxRetryMs?: number;
   /** Milliseconds between two self-checks, each one dry-run apply; 0 switches them off. */
   readonly selfCheckMs?: number;
   /** Kinds whose objects are only ever read by name, once in every pass: never listed, watched or remembered. */

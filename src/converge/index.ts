@@ -22,6 +22,7 @@
  * It does not read files, know labels' meanings (the {@link SetIdentity} says), elect leaders, or keep whole objects.
  */
 
+export { droppedValues } from "./actions/dropped-values.ts";
 export { dropsStoredVersion, storageMigration } from "./actions/migrate-storage.ts";
 export { isRecreatable } from "./actions/recreate.ts";
 export type { Change, Executed, Outcome } from "./change-set.ts";

@@ -133,7 +133,8 @@ function notRewritten(ref: ObjectRef, migration: StorageMigration, refused: read
   return new KeelsonError(first?.error.code ?? "Invalid", message, { cause: first?.error });
 }
 
-function versionsOf({ spec }: KubeObject): readonly JsonObject[] {
+/** The entries of a CRD's `spec.versions`. */
+export function versionsOf({ spec }: KubeObject): readonly JsonObject[] {
   const versions = fieldOf(spec, "versions");
   return Array.isArray(versions) ? versions.filter(isJsonObject) : [];
 }
