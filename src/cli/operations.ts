@@ -3,7 +3,7 @@ export { run, sriovWebhook } from "../daemon/index.ts";
 export { openDashboard } from "../dashboard/index.ts";
 export {
   adopt,
-  applyOnce as apply,
+  apply,
   applyPlan,
   audit,
   configMaps,
@@ -17,8 +17,8 @@ export {
   kubeconfig,
   lint,
   pause,
+  plan,
   planOffline,
-  planOnce as plan,
   rbac,
   resume,
   rollback,

@@ -1,4 +1,5 @@
 import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
 import {
   APPLYSET_PART_OF_LABEL,
   ApplySetKeeper,
@@ -26,6 +27,8 @@ import {
   stringifyJson,
   takeApplyEntry,
 } from "../object/index.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { addonSource, toolingOf, withClient } from "../setup/index.ts";
 import type { Source } from "../source/index.ts";
 import { type ForeignSet, findForeignSet, listMembers, type Member } from "./adopt-source.ts";
 import type { AdoptedReport, AdoptReport } from "./reports.ts";
@@ -59,6 +62,21 @@ interface Planned {
 
 const MAX_ATTEMPTS = 4;
 
+/** Takes over the members of kubectl's ApplySet that the directory declares. */
+export async function adopt(
+  settings: Settings,
+  what: Pick<AdoptOptions, "parent" | "fieldManager" | "isDryRun">,
+  io: OperationIo,
+): Promise<AdoptReport> {
+  // `-n` is where the parent is, as kubectl has it; a manifest without a namespace means what it means to the daemon.
+  const { namespace, ...kubectl } = settings.kubectl;
+  return withClient({ ...settings, kubectl }, io, (client) => {
+    const ports = { client, log: io.log, source: addonSource(settings) };
+    const options = { ...what, namespace, set: settings.set, tooling: toolingOf(io) };
+    return adoptPass(ports, options, io.signal);
+  });
+}
+
 /**
  * Takes over the members of an ApplySet of kubectl's that the directory declares: the fields that kubectl applied become
  * ours, so that one that leaves the manifest leaves the object, and the label names our set. The parent names us as its
@@ -68,7 +86,7 @@ const MAX_ATTEMPTS = 4;
  * @throws KeelsonError `Refused`, with nothing written: it is not kubectl's, its id does not fit, its members cannot be
  * listed or were applied by another manager, or the directory declares none of them; `NotFound` where there is no parent
  */
-export async function adoptPass(ports: AdoptPorts, options: AdoptOptions, signal: AbortSignal): Promise<AdoptReport> {
+async function adoptPass(ports: AdoptPorts, options: AdoptOptions, signal: AbortSignal): Promise<AdoptReport> {
   const { client, log, source } = ports;
   const { set, tooling, isDryRun, fieldManager: from } = options;
   const names = namesOf(set);

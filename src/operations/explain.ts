@@ -1,3 +1,4 @@
+import type { Settings } from "../config/index.ts";
 import type { Place } from "../controllers/addon/index.ts";
 import { describeReason, type Step } from "../converge/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
@@ -5,11 +6,21 @@ import { matchesPattern, type ObjectPattern, parseObjectPattern } from "../histo
 import type { KubeClient } from "../kube/index.ts";
 import { describeRef, fieldPathsOf, type KubeObject, type ObjectRef, parseRefKey, refKey } from "../object/index.ts";
 import { readinessOf } from "../readiness/index.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { withClient } from "../setup/index.ts";
 import { type Looked, look, type PassOptions, type PassPorts } from "./pass.ts";
 import { omittedReport } from "./pass-report.ts";
+import { passOptions, passPorts } from "./pass-setup.ts";
 import { diffOfStep } from "./plan-diff.ts";
 import type { ExplainReport, FieldChange, OwnerReport } from "./reports.ts";
 import { asServed, servedKind } from "./served-kind.ts";
+
+/** One object: its document, what a pass would do about it, and who owns its fields. Writes nothing. */
+export async function explain(settings: Settings, object: string, io: OperationIo): Promise<ExplainReport> {
+  return withClient(settings, io, (client) =>
+    explainPass(passPorts(settings, io, client), { ...passOptions(settings, io), object }, io.signal),
+  );
+}
 
 /**
  * Tells of one object which document declares it, what a pass would do about it and why, and who owns which field.
@@ -17,7 +28,7 @@ import { asServed, servedKind } from "./served-kind.ts";
  *
  * @throws KeelsonError `NotFound` where neither directory nor cluster has it, `InvalidFlag` where several are meant
  */
-export async function explainPass(
+async function explainPass(
   ports: PassPorts,
   options: PassOptions & { readonly object: string },
   signal: AbortSignal,

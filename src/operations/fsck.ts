@@ -1,6 +1,7 @@
+import type { Settings } from "../config/index.ts";
 import type { ProblemReport } from "../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, messageOf } from "../errors/index.ts";
-import type { Revision, RevisionStore } from "../history/index.ts";
+import { type Revision, RevisionStore } from "../history/index.ts";
 import type { ApiResource, KubeClient } from "../kube/index.ts";
 import {
   APPLIED_ANNOTATION,
@@ -14,7 +15,10 @@ import {
   releasePatch,
   stringifyJson,
 } from "../object/index.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { withClient } from "../setup/index.ts";
 import { type Looked, look, type PassOptions, type PassPorts } from "./pass.ts";
+import { passOptions, passPorts } from "./pass-setup.ts";
 import type { FindingReport, FsckReport } from "./reports.ts";
 
 /** How a check works. */
@@ -46,11 +50,20 @@ interface Marked {
 /** Lists at once. */
 const PARALLEL = 8;
 
+/** What does not fit together between directory, cluster, ownership and history; with `isFixing` what is safe is mended. */
+export async function fsck(settings: Settings, isFixing: boolean, io: OperationIo): Promise<FsckReport> {
+  const { set, revisionNamespace: namespace } = settings;
+  return withClient(settings, io, (client) => {
+    const history = new RevisionStore({ client, set, namespace });
+    return fsckPass(passPorts(settings, io, client), { ...passOptions(settings, io), isFixing, history }, io.signal);
+  });
+}
+
 /**
  * Compares the directory, the whole cluster (the metadata of every kind), the ownership and the last revision. Writes
  * only with `isFixing`, and then only marks and entries: no value of an object, and no object, is created or deleted.
  */
-export async function fsckPass(ports: PassPorts, options: FsckOptions, signal: AbortSignal): Promise<FsckReport> {
+async function fsckPass(ports: PassPorts, options: FsckOptions, signal: AbortSignal): Promise<FsckReport> {
   const { client } = ports;
   const looked = await look(ports, options, signal);
   const { marked, problems, kinds } = await marksOf(client, looked, signal);

@@ -1,4 +1,10 @@
+import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
+import { NOTHING_SAID, namesOf, parseControl, readOwn } from "../controllers/addon/index.ts";
+import { RevisionStore } from "../history/index.ts";
 import type { KubeClient } from "../kube/index.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { whoAsks } from "../setup/index.ts";
 
 /** Of which cluster and set. */
 export interface HistoryPorts {
@@ -8,4 +14,40 @@ export interface HistoryPorts {
   /** Namespace of the revisions. */
   readonly revisionNamespace: string;
   readonly signal: AbortSignal;
+}
+
+/** Who asks, and when. */
+export interface Request {
+  /** As journal, history and status show it: `alice (alice@cp-1)`. */
+  readonly by: string;
+  /** Wall clock, milliseconds. */
+  readonly now: number;
+  readonly reason?: string | undefined;
+}
+
+/** The set that the settings name. */
+export function historyPorts(settings: Settings, client: KubeClient, io: OperationIo): HistoryPorts {
+  const { set, revisionNamespace } = settings;
+  return { client, set, revisionNamespace, signal: io.signal };
+}
+
+/** The current user and time. */
+export async function requestOf(client: KubeClient, io: OperationIo): Promise<Request> {
+  return { by: await whoAsks(client, io.environment, io.signal), now: systemClock.now() };
+}
+
+/** The rollbacks, pauses and confirmations in the control ConfigMap. */
+export async function controlOf({ client, set, signal }: HistoryPorts): Promise<ReturnType<typeof parseControl>> {
+  const own = await readOwn(client, namesOf(set).controlConfigMap, signal);
+  return own === undefined ? NOTHING_SAID : parseControl(own);
+}
+
+/** The set's revisions. */
+export function storeOf({ client, set, revisionNamespace }: HistoryPorts): RevisionStore {
+  return new RevisionStore({ client, set, namespace: revisionNamespace });
+}
+
+/** Milliseconds since the epoch as RFC 3339. */
+export function isoOf(time: number): string {
+  return new Date(time).toISOString();
 }

@@ -1,9 +1,18 @@
+import type { Settings } from "../config/index.ts";
 import { contestedFields, describeAbsence, type ProblemReport, treatmentOf } from "../controllers/addon/index.ts";
 import { type Declaration, describeDuplicates } from "../converge/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../manifest/index.ts";
 import { compareRefs, type ObjectRef, parseApiVersion, refKey } from "../object/index.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { addonSource } from "../setup/index.ts";
+import { expandPackages } from "../source/index.ts";
 import { comparePlaces } from "./compare-places.ts";
 import type { LintObject, LintReport } from "./reports.ts";
+
+/** Reads the directory; needs no cluster. */
+export async function lint(settings: Settings, io: OperationIo): Promise<LintReport> {
+  return lintReport(expandPackages(await addonSource(settings).load(io.signal)));
+}
 
 /** What the files say, without a cluster: every object with its treatment, every problem and warning with its place. Pure. */
 export function lintReport(snapshot: ManifestSnapshot): LintReport {

@@ -10,11 +10,24 @@ import type { OperationIo } from "../setup/index.ts";
 import { addonSource, admissionSource, clientOfServer, connect, startServer } from "../setup/index.ts";
 import { expandPackages } from "../source/index.ts";
 import { rbacObjects } from "./rbac-objects.ts";
-import type { RbacOptions } from "./rbac-options.ts";
 import type { RbacReport } from "./reports.ts";
 import { computeRights, declaredNamespaces, prunedKindsOf } from "./rights.ts";
 
 type Finder = Pick<Discovery, "find">;
+
+/** How rights are asked for. */
+export interface RbacOptions {
+  /** Name of roles and bindings; default keelson, with a set keelson-SET. */
+  readonly name: string | undefined;
+  /** Default: the name. */
+  readonly serviceAccount: string | undefined;
+  /** Of the ServiceAccount; default keelson-system. */
+  readonly namespace: string | undefined;
+  /** Whether the namespaces that the directory declares are printed, too, so that rights can stay within them. */
+  readonly hasNamespaces: boolean;
+  /** Whether the cluster is asked which kinds it serves; else those of a plain Kubernetes and of the directory's CRDs. */
+  readonly isOnline: boolean;
+}
 
 /** The least rights that a daemon with these settings needs for the directory. Writes nothing. */
 export async function rbac(settings: Settings, options: RbacOptions, io: OperationIo): Promise<RbacReport> {

@@ -1,10 +1,16 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
 import type { OperationIo } from "../setup/index.ts";
-import { addonSource, admissionSource, clientOfServer, readSnapshot, startServer } from "../setup/index.ts";
+import { addonSource, admissionSource, clientOfServer, readSnapshot, startServer, withClient } from "../setup/index.ts";
 import { planPass } from "./pass.ts";
+import { passOptions, passPorts } from "./pass-setup.ts";
 import type { PlanReport } from "./reports.ts";
-import { passOptions } from "./single-pass.ts";
+/** What one pass would do. Writes nothing. */
+export async function plan(settings: Settings, io: OperationIo): Promise<PlanReport> {
+  return withClient(settings, io, (client) =>
+    planPass(passPorts(settings, io, client), passOptions(settings, io), io.signal),
+  );
+}
 
 /**
  * What one pass would do to a saved cluster state, or to an empty cluster where `snapshot` is undefined. The API server

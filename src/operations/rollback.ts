@@ -1,0 +1,45 @@
+import type { Settings } from "../config/index.ts";
+import type { HoldReport } from "../controllers/addon/index.ts";
+import { holdReport, namesOf, writeHold } from "../controllers/addon/index.ts";
+import { KeelsonError } from "../errors/index.ts";
+import { unservedKinds } from "../history/index.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { withClient } from "../setup/index.ts";
+import type { HistoryPorts, Request } from "./history-ports.ts";
+import { historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
+/** Goes back to a revision, and holds it. */
+export function rollback(
+  settings: Settings,
+  to: { readonly revision: number; readonly reason?: string | undefined; readonly isAgreed?: boolean },
+  io: OperationIo,
+): Promise<HoldReport> {
+  return withClient(settings, io, async (client) =>
+    requestRollback(historyPorts(settings, client, io), { ...(await requestOf(client, io)), ...to }),
+  );
+}
+
+/**
+ * Asks the leader to go back to a revision and to hold it there. Rejects with `NotFound` where there is no such revision,
+ * and with `Refused` where its set cannot exist: the API server no longer serves a kind of it.
+ */
+export async function requestRollback(
+  ports: HistoryPorts,
+  request: Request & { readonly revision: number; readonly isAgreed?: boolean },
+): Promise<HoldReport> {
+  const { client, signal } = ports;
+  const { revision, by, now, reason } = request;
+  const { contents, unserved: never = [], isImported } = await storeOf(ports).load(revision, signal);
+  if (isImported && request.isAgreed !== true) {
+    const message = `revision ${revision} comes from a namespace where others may write: look at it (keelson show ${revision}), then say --yes`;
+    throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
+  }
+  const unserved = await unservedKinds(contents, client.discovery, signal);
+  // What was not served when the revision was applied does not make it another set now.
+  const lost = unserved.filter((kind) => !never.includes(kind));
+  if (lost.length > 0) {
+    const message = `rollback ${revision}: the API server no longer serves ${lost.join(", ")}: the set of that revision cannot exist; nothing was changed`;
+    throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
+  }
+  await writeHold(client, namesOf(ports.set), { revision, by, at: isoOf(now), reason, signal });
+  return holdReport({ revision, by, at: now, reason });
+}

@@ -1,0 +1,26 @@
+import type { Settings } from "../config/index.ts";
+import { contentOf } from "../history/index.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { withClient } from "../setup/index.ts";
+import type { HistoryPorts } from "./history-ports.ts";
+import { historyPorts, storeOf } from "./history-ports.ts";
+import type { RevisionReport } from "./reports.ts";
+/** One revision, with its objects. */
+export function showRevision(settings: Settings, revision: number, io: OperationIo): Promise<RevisionReport> {
+  return withClient(settings, io, (client) => readRevision(historyPorts(settings, client, io), revision));
+}
+
+/** A revision with its objects, Secrets masked. Rejects with `NotFound`, naming the revisions that there are. */
+async function readRevision(ports: HistoryPorts, revision: number): Promise<RevisionReport> {
+  const { contents, ...summary } = await storeOf(ports).load(revision, ports.signal);
+  return {
+    ...summary,
+    contents: contents.map((object) => ({
+      object: object.ref,
+      mode: object.mode,
+      digest: object.manifest.digest,
+      ...object.manifest.origin,
+      manifest: contentOf(object),
+    })),
+  };
+}

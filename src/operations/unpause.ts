@@ -1,0 +1,47 @@
+import { systemClock } from "../async/index.ts";
+import type { Settings } from "../config/index.ts";
+import type { PauseTarget } from "../controllers/addon/index.ts";
+import { namesOf, pauseReport, removePauses } from "../controllers/addon/index.ts";
+import { KeelsonError } from "../errors/index.ts";
+import type { ObjectPattern } from "../history/index.ts";
+import { matchesPattern, parseObjectPattern } from "../history/index.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { withClient } from "../setup/index.ts";
+import type { HistoryPorts, Request } from "./history-ports.ts";
+import { controlOf, historyPorts } from "./history-ports.ts";
+import { fileOf } from "./pause-target.ts";
+import type { UnpauseReport } from "./reports.ts";
+import { asServed } from "./served-kind.ts";
+/** Ends pauses; `what` undefined: all. */
+export function unpause(settings: Settings, what: string | undefined, io: OperationIo): Promise<UnpauseReport> {
+  const now = systemClock.now();
+  return withClient(settings, io, (client) => requestUnpause(historyPorts(settings, client, io), { what, now }));
+}
+
+/** Ends pauses before their time: of what is named, or all. Rejects with `NotFound` where what is named is not paused. */
+async function requestUnpause(
+  ports: HistoryPorts,
+  request: Pick<Request, "now"> & { readonly what: string | undefined },
+): Promise<UnpauseReport> {
+  const { client, signal, set } = ports;
+  const { pauses } = await controlOf(ports);
+  const { what, now } = request;
+  const file = what === undefined ? undefined : await fileOf(ports, what);
+  const named = what === undefined ? undefined : parseObjectPattern(what);
+  const pattern = named === undefined ? undefined : await asServed(client, named, signal);
+  const ended = what === undefined ? pauses : pauses.filter(({ target }) => isMeant(target, { file, pattern }));
+  if (what !== undefined && ended.length === 0) {
+    throw new KeelsonError("NotFound", `unpause ${what}: it is not paused`, { disposition: "user" });
+  }
+  if (ended.length > 0)
+    await removePauses(client, namesOf(set), { targets: ended.map(({ target }) => target), signal });
+  return { ended: ended.filter(({ until }) => until > now).map(pauseReport) };
+}
+
+function isMeant(
+  target: PauseTarget,
+  what: { readonly file: string | undefined; readonly pattern: ObjectPattern | undefined },
+): boolean {
+  if (target.kind === "file") return target.file === what.file;
+  return what.pattern !== undefined && matchesPattern(target.ref, what.pattern);
+}
