@@ -1,8 +1,9 @@
-import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { COMMANDS } from "./command-list.ts";
 import { runCli } from "./test-host.case.ts";
 
 let directory: string;
@@ -36,40 +37,7 @@ async function bashOffers(line: string, program = ""): Promise<readonly string[]
 describe.skipIf(!has("bash"))("bash completion (needs bash)", () => {
   it.each([
     ["keelson pl", ["plan"]],
-    [
-      "keelson ",
-      [
-        "run",
-        "plan",
-        "apply",
-        "lint",
-        "render",
-        "rbac",
-        "configmaps",
-        "kubeconfig",
-        "status",
-        "wait",
-        "dashboard",
-        "fsck",
-        "adopt",
-        "prune",
-        "history",
-        "show",
-        "diff",
-        "rollback",
-        "resume",
-        "pause",
-        "unpause",
-        "audit",
-        "sriov",
-        "sriov-webhook",
-        "sandbox",
-        "demo",
-        "version",
-        "completion",
-        "names",
-      ],
-    ],
+    ["keelson ", COMMANDS.map(({ name }) => name)],
     ["keelson plan --prune-l", ["--prune-list", "--prune-limit"]],
     ["keelson plan -o ", ["table", "json", "yaml", "markdown"]],
     ["keelson plan --output=y", ["yaml"]],
@@ -140,4 +108,47 @@ describe("every script", () => {
       for (const word of ["run", "plan", "status", "addon-path", "kubeconfig", "confirm"]) expect(out).toContain(word);
     },
   );
+});
+
+/** What is typed before Tab, and the only name that starts with it. */
+const TYPED = [
+  ["a", "a$(touch MARK).yaml"],
+  ["b", "b`touch MARK`;touch MARK"],
+  ["clusterrole//system:d", "clusterrole//system:dns"],
+  ["my\\ f", "my file (touch MARK) *.yaml"],
+  ["'it", "it's $(touch MARK)'"],
+  ['"q', 'q "$(touch MARK)" !! \\ `touch MARK`'],
+] as const;
+
+describe.each([
+  ["bash", "bash --norc -i", ""],
+  ["zsh", "zsh -f -i", "autoload -U compinit; compinit -u -D;"],
+  ["fish", "fish --no-config -i", ""],
+])("Tab and Enter in %s", (shell, start, prepare) => {
+  it.skipIf(!has(shell) || !has("bash") || process.platform !== "linux")("pass a name as text", async () => {
+    const cwd = mkdtempSync(join(directory, shell));
+    // Otherwise fish starts to index all manual pages in the background.
+    mkdirSync(join(cwd, ".local/share/fish/generated_completions"), { recursive: true });
+    const names = TYPED.map(([, name]) => `${name}\n`).join("");
+    writeFileSync(join(cwd, "names"), names);
+    const program = `#!/bin/bash
+if [[ $1 == names ]]; then while read -r name; do [[ $name != "$3"* ]] || echo "$name"; done <names
+else shift; printf '%s\\n' "$@" >>received; fi`;
+    writeFileSync(join(cwd, "keelson"), program, { mode: 0o755 });
+    const env = { PATH: `${cwd}:${process.env.PATH}`, HOME: cwd, TERM: "vt100" };
+    const lines = [`${prepare} source ${await script(shell)}`, ...TYPED.map(([typed]) => `keelson pause ${typed}\t`)];
+
+    // script(1) gives the shell a terminal.
+    const terminal = spawn("script", ["-qc", start, "/dev/null"], {
+      cwd,
+      env,
+      stdio: ["pipe", "ignore", "ignore"],
+      timeout: 25_000,
+    });
+    terminal.stdin.write(`${lines.join("\n")}\nexit\n`);
+    await new Promise((resolve) => terminal.on("exit", resolve));
+
+    expect(readFileSync(join(cwd, "received"), "utf8")).toBe(names);
+    expect(existsSync(join(cwd, "MARK"))).toBe(false);
+  });
 });

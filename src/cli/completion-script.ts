@@ -30,9 +30,13 @@ interface Completed {
 }
 
 /** Placeholders whose values are paths. */
-const PATHS: ReadonlySet<string | undefined> = new Set(["PATH", "DIR"]);
-/** Placeholders that stand for an object of the set. */
-const OBJECTS: ReadonlySet<string | undefined> = new Set(["OBJECT", "OBJECT|FILE"]);
+const PATHS: ReadonlySet<string | undefined> = new Set(["PATH", "DIR", "FILE", "FILE..."]);
+/** The arguments of `keelson` that list the values of a placeholder. */
+const LISTED: ReadonlyMap<string | undefined, string> = new Map([
+  ["OBJECT", "names"],
+  ["TARGET", "names"],
+  ["ADDON", "names --addons"],
+]);
 
 function spellings({ name, short }: CommandFlag): readonly string[] {
   return [`--${name}`, ...(short === undefined ? [] : [`-${short}`])];
@@ -45,52 +49,79 @@ function bashScript(completed: readonly Completed[]): string {
     flags.flatMap((flag) => {
       if (flag.value === undefined) return [];
       const patterns = spellings(flag).map((spelling) => `"${command.name} ${spelling}"`);
-      const words = OBJECTS.has(flag.value) ? BASH_NAMES : bashQuote((flag.words ?? []).join(" "));
-      const reply = PATHS.has(flag.value) ? "" : `_keelson_reply ${words}; `;
+      const reply = PATHS.has(flag.value) ? "" : `${bashReply(flag.value, flag.words)}; `;
       return [`    ${patterns.join("|")}) ${reply}return ;;`];
     }),
   );
   const rest = completed.map(({ command, flags }) => {
     const words = flags.flatMap(spellings).join(" ");
-    const operands = namesObject(command) ? `; [[ $cur == -* ]] || operands=${BASH_NAMES}` : "";
-    return `    ${command.name}) flags=${bashQuote(words)}; operands=${bashQuote(operandWords(command))}${operands} ;;`;
+    const operand = command.operands.find(({ name, words: fixed }) => fixed !== undefined || LISTED.has(name));
+    const otherwise = operand === undefined ? "" : `else ${bashReply(operand.name, operand.words)}; `;
+    return `    ${command.name}) if [[ $cur == -* ]]; then _keelson_reply ${words}; ${otherwise}fi ;;`;
   });
   return `# bash completion for keelson
-_keelson_reply() {
-  compopt +o default 2>/dev/null
-  mapfile -t COMPREPLY < <(compgen -W "$1" -- "$cur")
-}
+${BASH_FUNCTIONS}
 _keelson() {
-  local cur=\${COMP_WORDS[COMP_CWORD]} prev=\${COMP_WORDS[COMP_CWORD-1]} command=\${COMP_WORDS[1]} flags operands
+  local cur=\${COMP_WORDS[COMP_CWORD]} prev=\${COMP_WORDS[COMP_CWORD-1]} command=\${COMP_WORDS[1]} replaced=\${2-\${COMP_WORDS[COMP_CWORD]}}
   COMPREPLY=()
   # bash takes "--flag=value" for three words.
   if [[ $cur == "=" ]]; then cur=""; elif [[ $prev == "=" ]]; then prev=\${COMP_WORDS[COMP_CWORD-2]}; fi
-  if [[ $COMP_CWORD -eq 1 ]]; then _keelson_reply ${bashQuote(names)}; return; fi
+  if [[ $COMP_CWORD -eq 1 ]]; then _keelson_reply ${names}; return; fi
   case "$command $prev" in
 ${values.join("\n")}
   esac
   case $command in
 ${rest.join("\n")}
   esac
-  if [[ $cur == -* ]]; then _keelson_reply "$flags"; elif [[ -n $operands ]]; then _keelson_reply "$operands"; fi
 }
 complete -o default -F _keelson keelson kubectl-keelson
 `;
 }
 
-/** Who may not read the revisions gets no names, and no message in the middle of a line. */
-const BASH_NAMES = `"$("\${COMP_WORDS[0]}" names "$cur" 2>/dev/null)"`;
+/**
+ * Names come from the cluster. They never pass through `compgen -W`, which expands its words, and they are quoted because
+ * bash inserts a reply into the command line as it is.
+ */
+const BASH_FUNCTIONS = `_keelson_reply() {
+  local word
+  compopt +o default 2>/dev/null
+  for word; do [[ $word != "$cur"* ]] || COMPREPLY+=("$word"); done
+}
+_keelson_names() {
+  local line=\${COMP_LINE:0:COMP_POINT} typed= quote= kept=0 at char name
+  compopt +o default 2>/dev/null
+  [[ -n $line ]] || line=$cur
+  # typed: the last word without its quoting. kept: how much of it bash leaves in place (up to ":" or an open quote).
+  for ((at = 0; at < \${#line}; at++)); do
+    char=\${line:at:1}
+    if [[ $char == "$quote" ]]; then quote=
+    elif [[ $char == '\\' && $quote != "'" ]]; then at=$((at + 1)); typed+=\${line:at:1}
+    elif [[ -n $quote ]]; then typed+=$char
+    elif [[ $char == [\\"\\'] ]]; then quote=$char
+    elif [[ $char == [[:space:]] || $typed$char == --*= ]]; then typed=
+    else typed+=$char
+    fi
+    ((at >= \${#line} - \${#replaced})) || kept=\${#typed}
+  done
+  while IFS= read -r name; do
+    [[ $name == "$typed"* ]] || continue
+    name=\${name:kept}
+    case $quote in
+      "'") name=\${name//\\'/"'\\\\''"} ;;
+      '"') name=$(printf '%s\\n' "$name" | sed -e 's/[\\\\"$\`]/\\\\&/g' -e 's/!/"\\\\!"/g') ;;
+      *) [[ -z $name ]] || printf -v name %q "$name" ;;
+    esac
+    COMPREPLY+=("$name$quote")
+  done < <("\${COMP_WORDS[0]}" "$@" -- "$typed" 2>/dev/null)
+}`;
 
-function namesObject({ operands }: Command): boolean {
-  return operands.some(({ name }) => OBJECTS.has(name));
+function bashReply(placeholder: string, words: readonly string[] = []): string {
+  const listed = LISTED.get(placeholder);
+  return listed === undefined ? ["_keelson_reply", ...words.map(bashQuote)].join(" ") : `_keelson_names ${listed}`;
 }
 
 function bashQuote(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
-}
-
-function operandWords(command: Command): string {
-  return command.operands.flatMap(({ words }) => words ?? []).join(" ");
 }
 
 function zshScript(completed: readonly Completed[]): string {
@@ -128,13 +159,14 @@ function zshFlag(flag: CommandFlag): string {
 }
 
 function zshOperand(operand: Operand): string {
-  return `:${operand.name}:${zshValues(operand.name, operand.words)}`;
+  return `${operand.name.endsWith("...") ? "*" : ""}:${operand.name}:${zshValues(operand.name, operand.words)}`;
 }
 
 function zshValues(placeholder: string, words: readonly string[] | undefined): string {
   if (words !== undefined) return `(${words.join(" ")})`;
   if (placeholder === "DIR") return "_files -/";
-  if (OBJECTS.has(placeholder)) return `{compadd -- \${(f)"$(keelson names "$PREFIX" 2>/dev/null)"}}`;
+  if (LISTED.has(placeholder))
+    return `{compadd -- \${(f)"$(keelson ${LISTED.get(placeholder)} -- "\${(Q)PREFIX}" 2>/dev/null)"}}`;
   return PATHS.has(placeholder) ? "_files" : " ";
 }
 
@@ -163,14 +195,16 @@ function fishFlag(flag: CommandFlag): string {
 function fishValues({ value, words }: CommandFlag): string {
   if (value === undefined) return "";
   if (words !== undefined) return `-x -a ${fishQuote(words.join(" "))} `;
-  if (OBJECTS.has(value)) return `-x -a ${fishQuote(FISH_NAMES)} `;
+  if (LISTED.has(value)) return `-x -a ${fishNames(value)} `;
   return PATHS.has(value) ? "-r -F " : "-x ";
 }
 
-const FISH_NAMES = "(keelson names (commandline -ct) 2>/dev/null)";
+function fishNames(placeholder: string): string {
+  return fishQuote(`(keelson ${LISTED.get(placeholder)} -- (commandline -ct | string unescape) 2>/dev/null)`);
+}
 
 function fishOperand(operand: Operand): string {
-  if (OBJECTS.has(operand.name)) return `-a ${fishQuote(FISH_NAMES)}`;
+  if (LISTED.has(operand.name)) return `-a ${fishNames(operand.name)}`;
   return operand.words === undefined ? "-F" : `-a ${fishQuote(operand.words.join(" "))}`;
 }
 

@@ -17,7 +17,7 @@ export async function pauseTarget(ports: HistoryPorts, what: string): Promise<Pa
   const pattern = parseObjectPattern(what);
   if (pattern?.kind === undefined) {
     const message = `"${what}": accepted: an object as KIND/NAMESPACE/NAME or KIND/NAME, or a file of the directory (.yaml, .yml, .json)`;
-    throw new KeelsonError("InvalidFlag", message, { object: "OBJECT|FILE" });
+    throw new KeelsonError("InvalidFlag", message, { object: "TARGET" });
   }
   const { client, signal } = ports;
   const resource = await servedKind(client, pattern, signal);
@@ -55,7 +55,7 @@ function relativeTo(directory: string | undefined, path: string): string {
   const root = directory === undefined ? "" : `${directory.replace(/\/+$/, "")}/`;
   if (root !== "" && path.startsWith(root)) return path.slice(root.length);
   throw new KeelsonError("InvalidFlag", `"${path}": not below the daemon's directory ${root}`, {
-    object: "OBJECT|FILE",
+    object: "TARGET",
   });
 }
 

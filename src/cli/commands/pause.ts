@@ -10,9 +10,7 @@ export const pauseCommand: Command = {
   summary: "leave an object, or a file's objects, alone for a while",
   description:
     "Until the time is over nothing is written to the object (KIND/NAMESPACE/NAME, or KIND/NAME with -n, with kubectl's names of kinds), or to those that the file declares: drift and changes are reported, not repaired.",
-  operands: [
-    { name: "OBJECT|FILE", help: "an object, or a path of the directory (.yaml, .yml, .json)", required: true },
-  ],
+  operands: [{ name: "TARGET", help: "an object, or a path of the directory (.yaml, .yml, .json)", required: true }],
   options: [
     { name: "for", value: "DURATION", required: true, help: "how long: 30m, 2h, 1h30m; at most 24 days" },
     REASON_OPTION,

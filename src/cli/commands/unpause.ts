@@ -9,7 +9,7 @@ export const unpauseCommand: Command = {
   group: "act",
   summary: "end a pause before its time",
   description: "What has drifted or changed meanwhile is repaired and applied at once.",
-  operands: [{ name: "OBJECT|FILE", help: "what is paused, as it was named to pause, or as status lists it" }],
+  operands: [{ name: "TARGET", help: "what is paused, as it was named to pause, or as status lists it" }],
   options: [{ name: "all", help: "end every pause of the set" }, OUTPUT_OPTION],
   examples: [{ args: "unpause --all", does: "end every pause" }],
   exitCodes: [
@@ -22,7 +22,7 @@ export const unpauseCommand: Command = {
     const [what] = operands;
     if ((what === undefined) !== options.has("all")) {
       const message = "accepted: an object or a file, or --all for every pause";
-      throw new KeelsonError("InvalidFlag", `OBJECT|FILE="${what ?? ""}": ${message}`, { object: "OBJECT|FILE" });
+      throw new KeelsonError("InvalidFlag", `TARGET="${what ?? ""}": ${message}`, { object: "TARGET" });
     }
     const report = await operations.unpause(settings, what, io);
     const { printReport } = await import("../print-report.ts");
