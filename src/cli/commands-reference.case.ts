@@ -50,7 +50,7 @@ function examplesOf({ examples }: Command): readonly string[] {
 
 function rowsUnder(heading: string, rows: readonly (readonly [string, string])[]): readonly string[] {
   if (rows.length === 0) return [];
-  const cells = rows.map(([first, second]) => `| ${first} | ${second.replaceAll("|", "\\|")} |`);
+  const cells = rows.map((row) => `| ${row.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`);
   return [`| ${heading} | |`, "|---|---|", ...cells, ""];
 }
 

@@ -1,4 +1,5 @@
 import type { HeldReport, ProblemReport } from "../controllers/addon/index.ts";
+import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
 import type { OmittedReport } from "../operations/index.ts";
 import type { Paint } from "./print-report.ts";
@@ -27,7 +28,7 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
   const advice = isBroken
     ? `Mend the file first: what it still declares is not deleted then. To delete them all the same: ${command}`
     : `To delete them: ${command}`;
-  return `${table}  ${advice}\n`;
+  return `${table}  ${escapeControls(advice)}\n`;
 }
 
 /** What is wrong with the files. */

@@ -5,6 +5,7 @@ import { describeError } from "./describe-error.ts";
 import { EXIT, exitCodeOf } from "./exit-codes.ts";
 import type { CliHost } from "./host.ts";
 import { type GivenFlag, invokeCommand } from "./invoke.ts";
+import { escapingStream } from "./output-stream.ts";
 
 /** What {@link runProgram} needs. */
 export interface ProgramOptions {
@@ -27,14 +28,16 @@ const COMMON_EXIT_CODES =
 
 /** Reads the command line, runs its command and answers the exit code. Errors are printed, never thrown. */
 export async function runProgram(options: ProgramOptions): Promise<number> {
-  const { args, host, commands } = options;
+  const { commands } = options;
+  const host = { ...options.host, stderr: escapingStream(options.host.stderr) };
   try {
+    const { args } = options;
     // Options are built for the command that is asked for alone: the daemon's modules take longer to load than most
     // commands need to run.
     const asked = commands.find(({ name }) => name === (args[0] === "help" ? args[1] : args[0]));
     const backend = asked?.kind === "backed" ? await host.loadBackend() : undefined;
     let exitCode: number = EXIT.ok;
-    const program = buildProgram(options);
+    const program = buildProgram({ ...options, host });
     for (const command of commands) {
       addCommand(program, command, {
         flags: flagsOf(command, command === asked ? backend : undefined),

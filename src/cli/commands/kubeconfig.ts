@@ -1,6 +1,7 @@
 import { KeelsonError } from "../../errors/index.ts";
 import { type Command, DIRECTORY_OPERAND } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
+import { escapeLines } from "../output-stream.ts";
 
 const DAYS = "365";
 
@@ -42,7 +43,7 @@ export const kubeconfigCommand: Command = {
     const days = daysOf(options.get("days") ?? DAYS);
     const { account, expires, problems } = await operations.kubeconfig(settings, { path, days }, io);
     host.progress.clear();
-    host.stdout.write(`${path}: ServiceAccount ${account}, until ${expires}\n`);
+    host.stdout.write(escapeLines(`${path}: ServiceAccount ${account}, until ${expires}\n`));
     for (const { file, line, message } of problems) {
       host.stderr.write(`keelson: ${file}${line === 0 ? "" : `:${line}`}: ${message}\n`);
     }

@@ -5,6 +5,7 @@ import type { Problem } from "../../manifest/index.ts";
 import type { RenderOptions } from "../../source/index.ts";
 import type { Command } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
+import { escapeLines } from "../output-stream.ts";
 
 const FUNCTIONS = ["builtin", "sprig"] as const;
 const MISSING_KEYS = ["default", "zero", "error"] as const;
@@ -52,7 +53,8 @@ export const renderCommand: Command = {
     if (options.get("text") === "true") {
       if (isFolder) throw new KeelsonError("InvalidFlag", `--text: "${path}" is a folder; name one template of it`);
       const rendered = folder.renderText(basename(path), data);
-      if (rendered.kind === "text") host.stdout.write(rendered.text);
+      if (rendered.kind === "text")
+        host.stdout.write(host.stdout.isTerminal ? escapeLines(rendered.text) : rendered.text);
       else host.stderr.write(problemLine(rendered.problem));
       return rendered.kind === "text" ? EXIT.ok : EXIT.changes;
     }
