@@ -1,44 +1,114 @@
-import { describe, expect, it } from "vitest";
-import { configMapsOf } from "./config-maps.ts";
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, readdirSync, realpathSync, renameSync, symlinkSync, unlinkSync } from "node:fs";
+import { basename, join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import type { ManifestSnapshot } from "../manifest/index.ts";
+import { addonOf } from "../manifest/index.ts";
+import type { KubeObject } from "../object/index.ts";
+import { DirectorySource, expandPackages, nodeFileSystem, withBundles } from "../source/index.ts";
+import { configMaps } from "./config-maps.ts";
+import { descriptorOf, directoryWith, type Files, labelled, unlabelled, writeFiles } from "./files.case.ts";
 
 const names = { namespace: "addons", name: "set" };
-const file = (path: string, size = 3) => ({ path, text: "x".repeat(size) });
-const keysOf = (files: readonly ReturnType<typeof file>[]) =>
-  configMapsOf(files, names).map(({ data }) => Object.keys(data as object));
+const { signal } = new AbortController();
+const mapsOf = (files: Files) => configMaps(directoryWith(files), names);
+const keysOf = (files: Files) => mapsOf(files).map(({ data }) => Object.keys(data as object));
+const sourceOn = (root: string) => new DirectorySource({ root, settleMs: 0, fileSystem: withBundles(nodeFileSystem) });
+const release = (name: string): Files => ({
+  "cni/keelson.yaml": descriptorOf("cni"),
+  "cni/release.yaml": unlabelled(name),
+  "cni/charts/dé p.tgz": randomBytes(1_000_000),
+  "cni/.helmignore": "",
+  "dns/core.yaml": labelled("dns"),
+});
 
-describe("a directory as ConfigMaps", () => {
-  it("keeps the files of every folder", () => {
-    const [first, ...others] = keysOf([file("a.yaml"), file("dns/b.yaml"), file("dns/deep er/c.json")]);
+/** Updates a projected volume as the kubelet does. */
+function mount(maps: readonly KubeObject[], root = realpathSync(directoryWith({}))): string {
+  const version = mkdtempSync(join(root, "..version"));
+  for (const { data, binaryData = {} } of maps) {
+    writeFiles(version, data as Files);
+    for (const [key, text] of Object.entries(binaryData as object))
+      writeFiles(version, { [key]: Buffer.from(text, "base64") });
+  }
+  symlinkSync(basename(version), join(root, "..next"));
+  renameSync(join(root, "..next"), join(root, "..data"));
+  for (const key of readdirSync(root)) if (!key.startsWith("..")) unlinkSync(join(root, key));
+  for (const key of readdirSync(version)) symlinkSync(`..data/${key}`, join(root, key));
+  return root;
+}
 
-    expect(first).toEqual(["a.yaml", "dns_b.yaml", "dns_deep_er_c.json"]);
-    expect(others).toEqual(Array(7).fill([]));
+describe("a small directory without packages", () => {
+  it("has one key per manifest, and no key twice", () => {
+    const files = { "a/b.yaml": "x", "a_b.yaml": "x", "dns/deep er/c.json": "x", "README.md": "x" };
+
+    expect(keysOf(files)).toEqual([["a_b.yaml", "2_a_b.yaml", "dns_deep_er_c.json"], ...Array(7).fill([])]);
   });
 
-  it("loses no file to another's name", () => {
-    expect(keysOf([file("a/b.yaml"), file("a_b.yaml"), file("a b.yaml")])[0]).toEqual([
-      "a_b.yaml",
-      "2_a_b.yaml",
-      "3_a_b.yaml",
-    ]);
+  it("continues in the next ConfigMap when one is full", () => {
+    const text = "x".repeat(600_000);
+
+    expect(keysOf({ "a.yaml": text, "b.yaml": text }).slice(0, 3)).toEqual([["a.yaml"], ["b.yaml"], []]);
+  });
+});
+
+describe("a bundle", () => {
+  it.each<[string, Files]>([
+    ["a package", release("one")],
+    ["a file larger than a ConfigMap", { "crds/big.yaml": labelled("big", "x".repeat(1_400_000)) }],
+    ["UTF-16", { "a.yaml": Buffer.from(`\ufeff${labelled("a")}`, "utf16le") }],
+    ["a chart that lost its descriptor", { "a.yaml": labelled("a"), "dns/dns.tgz": randomBytes(9) }],
+  ])("carries %s byte for byte", (_, files) => {
+    const root = mount(mapsOf(files));
+    const fileSystem = withBundles(nodeFileSystem);
+
+    fileSystem.list(root);
+
+    for (const [path, content] of Object.entries(files))
+      expect(Buffer.from(content).equals(fileSystem.read(`${root}/${path}`, 2e6).bytes), path).toBe(true);
   });
 
-  it("goes on in another ConfigMap where one is full", () => {
-    const objects = configMapsOf([file("a", 600_000), file("b", 600_000)], names);
+  it("is followed through updates of the volume, from plain files and back", async () => {
+    const root = mount(mapsOf({ "a.yaml": labelled("a") }));
+    const stop = new AbortController();
+    onTestFinished(() => stop.abort());
+    let seen: string[] = [];
+    const onSnapshot = (snapshot: ManifestSnapshot): void => {
+      seen = expandPackages(snapshot).objects.map((each) => `${addonOf(each)} ${each.name}`);
+    };
+    void sourceOn(root).watch({ onSnapshot, onWarning: () => {} }, stop.signal);
 
-    expect(objects.slice(0, 3).map(({ metadata, data }) => [metadata.name, Object.keys(data as object)])).toEqual([
-      ["set", ["a"]],
-      ["set-2", ["b"]],
-      ["set-3", []],
-    ]);
+    for (const name of ["one", "two"]) {
+      mount(mapsOf(release(name)), root);
+      await expect.poll(() => seen, { timeout: 20_000 }).toEqual(["dns/ dns", `cni ${name}`]);
+    }
+    mount(mapsOf({ "b.yaml": labelled("b") }), root);
+    await expect.poll(() => seen, { timeout: 20_000 }).toEqual(["b.yaml b"]);
   });
 
-  it("says what does not fit, instead of leaving it out", () => {
-    expect(() => configMapsOf([file("big.yaml", 1_000_000)], names)).toThrow(/big\.yaml: .* divide the file/);
-    expect(() =>
-      configMapsOf(
-        Array.from({ length: 9 }, (_, i) => file(`${i}`, 800_000)),
-        names,
-      ),
-    ).toThrow(/9 ConfigMaps/);
+  it("makes the directory unreadable if a part is missing, outdated or damaged", async () => {
+    const [one, two] = [mapsOf(release("one")), mapsOf(release("two"))];
+    const cut = JSON.parse(JSON.stringify(one).replace(/(bundle\.2":".{400}).{4}/, "$1"));
+    const cases: [readonly KubeObject[], string][] = [
+      [one.slice(0, 1), "keelson-bundle.2 is missing"],
+      [[...mapsOf({ "a.yaml": labelled("a") }).slice(0, 7), ...one.slice(7)], "keelson-bundle.1 is missing"],
+      [[...two.slice(0, 1), ...one.slice(1)], "different versions"],
+      [cut, "damaged"],
+    ];
+
+    for (const [maps, why] of cases)
+      expect((await sourceOn(mount(maps)).load(signal)).state).toMatchObject({
+        kind: "missing",
+        message: expect.stringContaining(why),
+      });
   });
+});
+
+it("prints nothing rather than a part of the directory", () => {
+  const linked = directoryWith({ ...release("one"), "secret.txt": "x" });
+  symlinkSync("../secret.txt", join(linked, "cni/values.txt"));
+
+  expect(() => configMaps(linked, names)).toThrow(/values\.txt.* leaves the package/);
+  expect(() => configMaps(join(linked, "typo"), names)).toThrow(/typo: /);
+  expect(() => mapsOf({})).toThrow(/no manifest/);
+  expect(() => mapsOf({ "a.yaml": randomBytes(7_500_000) })).toThrow(/9 ConfigMaps/);
 });

@@ -1,7 +1,8 @@
+import { isUtf8 } from "node:buffer";
 import { KeelsonError } from "../errors/index.ts";
 import type { KubeObject } from "../object/index.ts";
-import type { ManifestFile } from "../source/index.ts";
-import { readManifestFiles } from "../source/index.ts";
+import type { DirectoryFile } from "../source/index.ts";
+import { packBundle, partName, readDirectory } from "../source/index.ts";
 
 /** Bytes of data in one ConfigMap: the API server takes 1 MiB, metadata included. */
 const BUDGET = 900_000;
@@ -16,35 +17,50 @@ export interface ConfigMapNames {
 }
 
 /**
- * A directory of manifests, folders and all, as the ConfigMaps that a Deployment of Keelson mounts. Pure.
+ * A directory as the ConfigMaps that a Deployment of Keelson mounts: one key per file if that is possible, else a bundle.
+ * A release that does not know bundles sees an empty directory, and prunes nothing.
  *
- * @throws KeelsonError Refused where it does not fit
+ * @throws KeelsonError `Refused` if it does not fit, `Unreadable` if a file cannot be read
  */
-export function configMapsOf(files: readonly ManifestFile[], names: ConfigMapNames): readonly KubeObject[] {
-  const maps: Record<string, string>[] = [{}];
-  const keys = new Set<string>();
-  let used = 0;
-  for (const { path, text } of files) {
-    const size = Buffer.byteLength(text) + path.length;
-    if (size > BUDGET) throw tooLarge(`${path}: ${size} bytes are more than a ConfigMap holds: divide the file`);
-    if (used + size > BUDGET) {
-      maps.push({});
-      used = 0;
-    }
-    used += size;
-    const map = maps.at(-1);
-    if (map !== undefined) map[keyFor(path, keys)] = text;
-  }
-  if (maps.length > COUNT) {
-    const message = `the manifests fill ${maps.length} ConfigMaps, and a Deployment mounts ${COUNT}: keep them on the nodes, with the static pod`;
-    throw tooLarge(message);
-  }
-  return Array.from({ length: COUNT }, (_, index) => ({
+export function configMaps(directory: string, { name, namespace }: ConfigMapNames): readonly KubeObject[] {
+  const { files, hasPackages } = readDirectory(directory);
+  const contents = (hasPackages ? undefined : asText(files)) ?? asBundle(files);
+  return contents.map((content, index) => ({
     apiVersion: "v1",
     kind: "ConfigMap",
-    metadata: { name: index === 0 ? names.name : `${names.name}-${index + 1}`, namespace: names.namespace },
-    data: maps[index] ?? {},
+    metadata: { name: index === 0 ? name : `${name}-${index + 1}`, namespace },
+    ...content,
   }));
+}
+
+interface Content {
+  readonly data: Record<string, string>;
+  readonly binaryData?: Record<string, string>;
+}
+
+/** Undefined if a file is not UTF-8, or if the files do not fit. */
+function asText(files: readonly DirectoryFile[]): readonly Content[] | undefined {
+  const contents = Array.from({ length: COUNT }, (): Content => ({ data: {} }));
+  const keys = new Set<string>();
+  let [index, used] = [0, 0];
+  for (const { path, bytes } of files) {
+    const size = bytes.length + path.length;
+    if (used + size > BUDGET) [index, used] = [index + 1, 0];
+    used += size;
+    const content = contents[index];
+    if (content === undefined || size > BUDGET || !isUtf8(bytes)) return undefined;
+    content.data[keyFor(path, keys)] = new TextDecoder().decode(bytes);
+  }
+  return contents;
+}
+
+function asBundle(files: readonly DirectoryFile[]): readonly Content[] {
+  const parts = packBundle(files, COUNT, BUDGET);
+  if (parts.length > COUNT) {
+    const message = `the compressed directory needs ${parts.length} ConfigMaps, but the Deployment mounts ${COUNT}: split it into sets (--set), or use the static Pod`;
+    throw new KeelsonError("Refused", message);
+  }
+  return parts.map((part, index) => ({ data: {}, binaryData: { [partName(index)]: part.toString("base64") } }));
 }
 
 /** A key has no folders: `dns/coredns.yaml` becomes `dns_coredns.yaml`. No two files get the same one. */
@@ -54,13 +70,4 @@ function keyFor(path: string, taken: Set<string>): string {
   for (let count = 2; taken.has(key); count += 1) key = `${count}_${plain}`;
   taken.add(key);
   return key;
-}
-
-function tooLarge(message: string): KeelsonError {
-  return new KeelsonError("Refused", message);
-}
-
-/** The ConfigMaps of a directory. Needs no cluster. */
-export function configMaps(directory: string, names: ConfigMapNames): readonly KubeObject[] {
-  return configMapsOf(readManifestFiles(directory), names);
 }

@@ -10,11 +10,13 @@
  * It does not talk to a cluster, and does not decide what happens to objects that were removed.
  */
 
+export type { DirectoryFile } from "./bundles/bundle.ts";
+export { packBundle, partName } from "./bundles/bundle.ts";
+export { readDirectory } from "./bundles/read-directory.ts";
+export { withBundles } from "./bundles/with-bundles.ts";
 export type { DirectorySourceOptions } from "./directory/directory-source.ts";
 export { DirectorySource, loadDirectoryOnce } from "./directory/directory-source.ts";
 export { nodeFileSystem } from "./directory/file-system.ts";
-export type { ManifestFile } from "./directory/read-files.ts";
-export { readManifestFiles } from "./directory/read-files.ts";
 export { expandPackages } from "./packages/with-packages.ts";
 export type { Source, SourceListener } from "./source.ts";
 export type { RenderedFolder, RenderOptions } from "./template-folder.ts";

@@ -1,0 +1,38 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { onTestFinished } from "vitest";
+
+/** Contents by relative path. */
+export type Files = Readonly<Record<string, string | Uint8Array>>;
+
+/** Writes files, and their folders. */
+export function writeFiles(root: string, files: Files): void {
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), content);
+  }
+}
+
+/** A directory that is removed after the test. */
+export function directoryWith(files: Files): string {
+  const root = mkdtempSync(join(tmpdir(), "keelson-files-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  writeFiles(root, files);
+  return root;
+}
+
+/** A ConfigMap without labels, as in a release manifest. */
+export function unlabelled(name: string, value = "1"): string {
+  return `---\napiVersion: v1\nkind: ConfigMap\ndata: {v: "${value}"}\nmetadata:\n  name: ${name}\n`;
+}
+
+/** A ConfigMap that Keelson reconciles. */
+export function labelled(name: string, value = "1"): string {
+  return `${unlabelled(name, value)}  labels: {addonmanager.kubernetes.io/mode: Reconcile}\n`;
+}
+
+/** The descriptor of a package with one file, `release.yaml`. */
+export function descriptorOf(name: string): string {
+  return `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}}\nspec:\n  manifests: [release.yaml]\n`;
+}

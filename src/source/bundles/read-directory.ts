@@ -1,0 +1,53 @@
+import { posix } from "node:path";
+import { isDescriptorPath } from "../directory/file-rules.ts";
+import { FileError, nodeFileSystem } from "../directory/file-system.ts";
+import { scanDirectory } from "../directory/scan.ts";
+import { type DirectoryFile, MAX_BUNDLED_BYTES } from "./bundle.ts";
+
+/** The files of an add-on directory, sorted by path. */
+export interface DirectoryContent {
+  /** Its manifests, and every file of its packages. */
+  readonly files: readonly DirectoryFile[];
+  /** Whether a folder is a package, or has a chart and may be a package that lost its descriptor. */
+  readonly hasPackages: boolean;
+}
+
+const CHART = /\/(?:Chart\.yaml|[^/]+\.tgz)$/;
+
+/**
+ * Reads an add-on directory completely.
+ *
+ * @throws FileError if any file cannot be read, or if there is no manifest: the result replaces what the cluster has
+ */
+export function readDirectory(root: string): DirectoryContent {
+  const scan = scanDirectory(nodeFileSystem, root);
+  if (scan.state.kind === "missing") throw new FileError(scan.state.error, `${root}: ${scan.state.message}`);
+  if (scan.files.size === 0) throw new FileError("ENOENT", `${root}: there is no manifest in it (.yaml, .yml, .json)`);
+  for (const file of scan.files.values())
+    if (file.kind === "unreadable") throw new FileError("EINVAL", `${root}/${file.path}: ${file.message}`);
+  const manifests = [...scan.files.keys()].filter((path) => !path.endsWith("/"));
+  const folders = manifests.filter(isDescriptorPath).map((path) => posix.dirname(path));
+  const charts = [...manifests, ...scan.ignored.map(({ file }) => file)].filter((path) => CHART.test(path));
+  const paths = new Set([...manifests, ...charts, ...folders.flatMap((folder) => packageFiles(root, folder))]);
+  const files = [...paths].sort().map((path) => {
+    const { bytes } = nodeFileSystem.read(`${root}/${path}`, MAX_BUNDLED_BYTES);
+    if (bytes.length > MAX_BUNDLED_BYTES) throw new FileError("EFBIG", `${root}/${path} is larger than 50 MiB`);
+    return { path, bytes };
+  });
+  return { files, hasPackages: folders.length + charts.length > 0 };
+}
+
+/** A bundle has no links, so the rule that links stay inside their package is checked here. */
+function packageFiles(root: string, folder: string): readonly string[] {
+  const inside = `${nodeFileSystem.realPath(`${root}/${folder}`)}/`;
+  const walk = (path: string, parents: readonly string[]): readonly string[] => {
+    const real = nodeFileSystem.realPath(`${root}/${path}`);
+    if (!`${real}/`.startsWith(inside))
+      throw new FileError("EINVAL", `${root}/${path} is a link that leaves the package: copy the file into its folder`);
+    if (nodeFileSystem.stat(real)?.kind !== "directory") return [path];
+    if (parents.includes(real)) return [];
+    const entries = nodeFileSystem.list(real).filter(({ name }) => !/^\.(?:[.#]|git$)/.test(name));
+    return entries.flatMap(({ name }) => walk(`${path}/${name}`, [...parents, real]));
+  };
+  return walk(folder, []);
+}
