@@ -1,18 +1,29 @@
-// Bundles the program into dist/: keelson.js, which only knows its version and loads program.cjs for everything else;
-// beside them the embedded API server (apiserver.cjs and the data of built-in kinds), which only sandbox, demo and offline
-// plans load, and the metrics (metrics.cjs), which only the daemon loads. None needs node_modules. What keelson.js loads is
-// CommonJS, as V8's compiled code of that can be kept between two runs. library.js is what other programs import;
-// third-party.json names the npm packages that the bundles contain, with their licences. ui/ holds the dashboard's pages.
+// Bundles the program into dist/. Nothing there needs node_modules.
+//   keelson.js        the entry: prints the version, or loads one of the next three (src/cli/bundle-for.ts)
+//   program.cjs       every command
+//   operator.cjs      only `run` and `sriov-webhook`
+//   daemon.cjs        only `run`, without the SR-IOV controllers
+//   APART, below      code that those three load on demand
+//   library.js        what other programs import
+//   ui/               the dashboard
+//   third-party.json  the bundled npm packages and their licences
+// The .cjs files are CommonJS because V8 can cache its compiled code between runs.
 //   node tools/build.mjs [--metafile]
 import { copyFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { buildPages } from "./build-pages.mjs";
 import { thirdParty } from "./third-party.mjs";
 
-// Nobody should come in unseen: a library that brings twice as much as it is used for, say.
-const MAX_BYTES = 1200 * 1024;
+// Limits that catch an unexpectedly large dependency. The daemon's bundle stays in memory, so its limit is the tightest.
+const MAX_KIB = { "daemon.cjs": 1000, other: 2000 };
+
+/** Modules that get a file of their own if they are loaded with import(). They must share no classes or state with the rest. */
+const APART = {
+  "src/apiserver/index.ts": "apiserver.cjs",
+  "src/metrics/index.ts": "metrics.cjs",
+};
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
@@ -22,11 +33,28 @@ const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
 const apart = {
   name: "apart",
   setup({ onResolve }) {
-    onResolve({ filter: /\/(apiserver|metrics)\/index\.ts$/ }, ({ kind, path }) =>
-      kind === "dynamic-import" ? { path: `./${basename(dirname(path))}.cjs`, external: true } : undefined,
-    );
+    onResolve({ filter: /^[.].*[.]ts$/ }, ({ kind, path, resolveDir }) => {
+      const file = resolve(resolveDir, path);
+      const bundle = kind === "dynamic-import" ? APART[relative(root, file)] : undefined;
+      // Our modules do nothing on import, so those that an index.ts re-exports and nobody uses can be dropped.
+      return bundle === undefined ? { path: file, sideEffects: false } : { path: `./${bundle}`, external: true };
+    });
   },
 };
+
+/** Options for the command line, with the text of some modules replaced in order to leave code out. */
+function commandLine(replaced = {}) {
+  const replace = {
+    name: "replace",
+    setup({ onLoad }) {
+      for (const [path, contents] of Object.entries(replaced)) {
+        statSync(join(root, path)); // Fails the build if the module has moved.
+        onLoad({ filter: new RegExp(`/${path}$`) }, () => ({ contents, loader: "ts" }));
+      }
+    },
+  };
+  return { ...commonJs, entryPoints: [join(root, "src/cli/start.ts")], plugins: [apart, replace] };
+}
 
 const common = {
   bundle: true,
@@ -63,13 +91,25 @@ const commonJs = {
 
 const outputs = {
   "keelson.js": { ...modules, entryPoints: [join(root, "src/cli/main.ts")] },
-  "program.cjs": { ...commonJs, entryPoints: [join(root, "src/cli/start.ts")], plugins: [apart] },
-  "apiserver.cjs": { ...commonJs, entryPoints: [join(root, "src/apiserver/index.ts")] },
-  "metrics.cjs": { ...commonJs, entryPoints: [join(root, "src/metrics/index.ts")] },
+  "program.cjs": commandLine(),
+  "operator.cjs": commandLine({
+    "src/cli/command-list.ts": `import { runCommand } from "./commands/run.ts";
+      import { sriovWebhookCommand } from "./commands/sriov-webhook.ts";
+      export const COMMANDS = [runCommand, sriovWebhookCommand];`,
+    "src/cli/operations.ts": 'export { run, sriovWebhook } from "../daemon/index.ts";',
+  }),
+  "daemon.cjs": commandLine({
+    "src/cli/command-list.ts": 'import { runCommand } from "./commands/run.ts"; export const COMMANDS = [runCommand];',
+    "src/cli/operations.ts": 'export { run } from "../daemon/run.ts";',
+    "src/daemon/sriov.ts": "module.exports = {};",
+  }),
+  ...Object.fromEntries(
+    Object.entries(APART).map(([path, name]) => [name, { ...commonJs, entryPoints: [join(root, path)] }]),
+  ),
   // With its names: stacks in other people's programs can be read, and errors are printed as what they are.
   "library.js": { ...modules, entryPoints: [join(root, "src/library/index.ts")], minifyIdentifiers: false },
 };
-let isTooLarge = false;
+const tooLarge = [];
 const wide = [];
 const inputs = [];
 for (const [name, options] of Object.entries(outputs)) {
@@ -79,7 +119,8 @@ for (const [name, options] of Object.entries(outputs)) {
   inputs.push(...Object.keys(metafile.inputs));
   const bytes = statSync(outfile).size;
   process.stdout.write(`dist/${name}: ${Math.ceil(bytes / 1024)} KiB, version ${version}\n`);
-  isTooLarge ||= bytes > MAX_BYTES;
+  const limit = MAX_KIB[name] ?? MAX_KIB.other;
+  if (bytes > limit * 1024) tooLarge.push(`${name} is larger than ${limit} KiB`);
   // One such character, and V8 keeps the whole source at two bytes each for as long as the program runs.
   if (/[^\0-\x7f]/.test(readFileSync(outfile, "utf8"))) wide.push(name);
 }
@@ -88,8 +129,8 @@ const pages = await buildPages(root, join(root, "dist/ui"));
 process.stdout.write(`dist/ui: ${Math.ceil(pages.bytes / 1024)} KiB packed\n`);
 inputs.push(...pages.inputs);
 writeFileSync(join(root, "dist/third-party.json"), thirdParty(root, inputs));
-if (isTooLarge) {
-  process.stderr.write(`a bundle is larger than ${MAX_BYTES / 1024} KiB: see what came in with --metafile\n`);
+if (tooLarge.length > 0) {
+  process.stderr.write(`${tooLarge.join(", ")}: see what came in with --metafile\n`);
   process.exit(1);
 }
 if (wide.length > 0) {

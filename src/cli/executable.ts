@@ -8,11 +8,11 @@ import { type PackedFiles, unpack } from "./unpack.ts";
  * The entry of the single executable (tools/executable): Node.js with the program inside. Its files are assets; the asset
  * `index.json` names them.
  */
-function locate(): string {
+function locate(bundle: string): string {
   const index: Pick<PackedFiles, "name" | "sizes"> = JSON.parse(getAsset("index.json", "utf8"));
   try {
     const folder = unpack({ ...index, read: (path) => new Uint8Array(getAsset(path)) }, process.env);
-    return join(folder, "dist/program.cjs");
+    return join(folder, "dist", bundle);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     const remedy = "name a folder that can be written in XDG_CACHE_HOME or TMPDIR";

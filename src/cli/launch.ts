@@ -1,9 +1,10 @@
+import { bundleFor } from "./bundle-for.ts";
 import { loadProgram } from "./load-program.ts";
 import { isLongLived, tuneEngine } from "./tune-engine.ts";
 import { versionLine } from "./version.ts";
 
-/** Runs the command line of this process; `locate` tells where the bundle `program.cjs` lies, and is asked only where it is needed. */
-export async function launch(locate: () => string): Promise<void> {
+/** Runs the command line of this process; `locate` returns the path of a bundle, and is called only if one is needed. */
+export async function launch(locate: (bundle: string) => string): Promise<void> {
   const [command, ...rest] = process.argv.slice(2);
   tuneEngine(command, process.versions);
   // Until the daemon listens, a SIGHUP asks for what it is about to do anyway.
@@ -15,6 +16,6 @@ export async function launch(locate: () => string): Promise<void> {
   }
   // Who only asks for help compiles next to nothing.
   const isCached = !isLongLived(command) && !rest.some((flag) => flag === "--help" || flag === "-h");
-  const program = loadProgram(locate(), { command, isCached });
+  const program = loadProgram(locate(bundleFor(process.argv.slice(2), process.env)), { command, isCached });
   await (program as typeof import("./start.ts")).start();
 }

@@ -1,4 +1,4 @@
 import { fileURLToPath } from "node:url";
 import { launch } from "./launch.ts";
 
-await launch(() => fileURLToPath(new URL("program.cjs", import.meta.url)));
+await launch((bundle) => fileURLToPath(new URL(bundle, import.meta.url)));

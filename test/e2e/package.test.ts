@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
-const MAX_PACKED = 1024 * 1024;
+const MAX_PACKED = 3 * 1024 * 1024;
 
 interface Packed {
   readonly filename: string;
@@ -72,6 +72,8 @@ describe("the package", () => {
       "bin/keelson",
       "dist/keelson.js",
       "dist/program.cjs",
+      "dist/daemon.cjs",
+      "dist/operator.cjs",
       "dist/library.js",
       "dist/types/library/index.d.ts",
       "dist/third-party.json",
