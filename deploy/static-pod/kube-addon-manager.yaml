@@ -19,7 +19,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: kube-addon-manager
-      image: localhost/keelson:v0.1.0
+      image: localhost/keelson:v0.2.0
       args:
         - run
       env:

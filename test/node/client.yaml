@@ -6,7 +6,7 @@ spec:
   terminationGracePeriodSeconds: 0
   containers:
     - name: client
-      image: localhost/keelson:v0.1.0
+      image: localhost/keelson:v0.2.0
       command:
         - /usr/bin/node
         - -e

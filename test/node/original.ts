@@ -14,7 +14,7 @@ export function originalFolder(): string {
 /** Its own manifest, with Keelson's image. */
 export function originalManifest(): string {
   return readFileSync(join(originalFolder(), "gce/manifests/kube-addon-manager.yaml"), "utf8")
-    .replace(/image: .*/, "image: localhost/kube-addon-manager:v0.1.0")
+    .replace(/image: .*/, "image: localhost/kube-addon-manager:v0.2.0")
     .replace(/\{\{runAs\w+\}\}/g, "2002")
     .replace(/\{\{\w+\}\}/g, '""');
 }
