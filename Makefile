@@ -11,8 +11,8 @@ export VERSION
 
 # Where vitest writes its counts, for .ci/run to sum up.
 RESULTS := test-logs/results
-# The older Kubernetes of test-skew: a folder of tools/control-plane.
-SKEW := v1.34
+# tools/programs links Helm and kustomize here.
+export PATH := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/keelson/programs/bin:$(PATH)
 REPORTERS = --reporter=default --reporter=json --outputFile=$(RESULTS)/$(1).json
 
 .PHONY: help demo demo-real test test-all test-faults test-node24 test-conformance test-crashes test-model test-skew test-soak test-images test-browser bench fuzz check control-plane control-plane-build build-program
@@ -49,9 +49,20 @@ demo: dist/keelson.js ## a tour of the daemon on the built-in API server: drift,
 demo-real: build-program control-plane-build ## the tour on a real control plane, with kubectl
 	tools/demo
 
-test: build-program control-plane-where-possible check-format check-types check-layers check-dead-code tests ## everything that is fast: checks and all tests
+test: build-program check-format check-types check-layers check-dead-code tests ## lint, types, unit tests, and end-to-end tests on the embedded API server; needs only Node.js
 
-test-all: test-faults test-node24 test-conformance test-crashes test-model test-skew test-images test-monitoring test-browser test-node ## what is slow: broken servers, clocks and disks, tests on the newest supported Node, 2,000 sequences on both API servers, 56 crashes, 120 random sequences of everything that happens to files, cluster and daemon, an older API server, images, monitoring, the dashboard in a browser, a real node
+test-all: test-cluster test-faults test-node24 test-conformance test-crashes test-model test-skew test-images test-monitoring test-browser test-node ## the slow suites, on real control planes; needs Go
+
+.PHONY: test-cluster test-programs
+test-cluster: build-program control-plane-where-possible test-programs ## integration and end-to-end tests on a real control plane
+	@mkdir -p $(RESULTS)
+	npm run test:cluster -- $(call REPORTERS,cluster)
+
+# Optional outside CI: tests that need a missing program are skipped.
+test-programs:
+	@tools/programs helm >/dev/null || [ $$? -eq 3 ] || [ "$$CI" != true ]
+	@tools/programs kustomize >/dev/null || [ $$? -eq 3 ] || [ "$$CI" != true ]
+	@tools/debian-packages "shell completion" zsh=zsh fish=fish || [ $$? -eq 3 ] || [ "$$CI" != true ]
 
 bench: build-program control-plane-build ## the measurements of bench/RESULTS.md
 	npm run bench --if-present
@@ -71,7 +82,7 @@ control-plane-build: ## build the control plane of the tests (6 to 8 minutes, on
 build-program: node_modules/.package-lock.json ## the bundle that bin/keelson runs
 	npm run build
 
-test-node24: build-program control-plane-where-possible ## unit tests on Node 24, and what talks to the API server
+test-node24: test-programs build-program control-plane-where-possible ## unit tests on Node 24, and what talks to the API server
 	@mkdir -p $(RESULTS)
 	tools/node24 node_modules/vitest/vitest.mjs run --project unit --project integration \
 	  src/ ui/ tools/ test/integration/engine test/integration/kube- test/integration/addon-daemon $(call REPORTERS,node24)
@@ -84,23 +95,22 @@ test-crashes: build-program control-plane-where-possible ## SIGKILL between appl
 	@mkdir -p $(RESULTS)
 	KEELSON_CRASH_RUNS=8 npx vitest run --project faults test/faults/history.test.ts $(call REPORTERS,crashes)
 
-test-model: build-program control-plane-where-possible ## random sequences of what happens to files, cluster and daemon, COUNT of them from SEED, against what users are promised
+test-model: test-programs build-program control-plane-where-possible ## random sequences of what happens to files, cluster and daemon, COUNT of them from SEED, against what users are promised
 	@mkdir -p $(RESULTS)
 	KEELSON_MODEL_SEQUENCES=$(or $(COUNT),120) KEELSON_SEED=$(SEED) npm run test:model -- $(call REPORTERS,model)
 
-# Three releases back. Without Go (exit code 3) the suites say that they are skipped.
 test-soak: build-program control-plane-where-possible ## half an hour of churn and trouble, or MINUTES of it: ends as declared, with flat memory; writes bench/RESULTS.md
 	KEELSON_SOAK_MINUTES=$(or $(MINUTES),30) npm run test:soak
 
-test-skew: build-program control-plane-where-possible ## the addon controller on an older API server (built in 6 to 8 minutes, once)
+# Without Go or micromamba (exit code 3) the suite is skipped.
+test-skew: build-program control-plane-where-possible test-programs ## the add-on manager on the oldest supported Kubernetes version
 	@mkdir -p $(RESULTS)
-	@unset KUBEBUILDER_ASSETS; code=0; tools/control-plane/build $(SKEW) || code=$$?; \
+	@code=0; assets=$$(tools/programs oldest-kubernetes) || code=$$?; \
 	case $$code in \
-	  0) export KUBEBUILDER_ASSETS=$$(tools/control-plane/build --where $(SKEW)) ;; \
-	  3) ;; \
+	  0) KUBEBUILDER_ASSETS=$$assets npm run test:skew -- $(call REPORTERS,skew) ;; \
+	  3) echo "test-skew needs micromamba and Go" | tee $(RESULTS)/skew.json.skipped ;; \
 	  *) exit $$code ;; \
-	esac; \
-	npm run test:skew -- $(call REPORTERS,skew)
+	esac
 
 test-conformance: build-program control-plane-where-possible ## the built-in API server against the real one
 	@mkdir -p $(RESULTS)
@@ -165,6 +175,6 @@ check-layers: node_modules/.package-lock.json
 	npm run layers
 check-dead-code: node_modules/.package-lock.json
 	npm run dead-code
-tests: build-program control-plane-where-possible
+tests: build-program test-programs
 	@mkdir -p $(RESULTS)
 	npm test -- $(call REPORTERS,test)

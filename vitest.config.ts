@@ -17,18 +17,13 @@ const config: ViteUserConfig = defineConfig({
       project("integration", ["test/integration/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
       project("conformance", ["test/conformance/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
       project("faults", ["test/faults/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000 }),
-      // Not with `npm test`: it builds images for five architectures.
       project("images", ["test/images/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000 }),
-      // Not with `npm test`: it needs Prometheus.
       project("monitoring", ["test/monitoring/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
-      // Not with `npm test`: its sequences wait for settle times.
       project("model", ["test/model/**/*.test.ts"], { hookTimeout: 120_000 }),
-      // Not with `npm test`: it takes half an hour.
       project("soak", ["test/soak/**/*.test.ts"], { hookTimeout: 120_000 }),
       project("e2e", ["test/e2e/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000 }),
-      // Not with `npm test`: it needs root, and builds what runs on a node.
       project("node", ["test/node/*.test.ts"], { ...withProcesses, testTimeout: 300_000 }),
-      // Not with `make test-all` either: leads take their time to move.
+      // Not with `make test-all`: leads take their time to move.
       project("nodes", ["test/node/many/*.test.ts"], { ...withProcesses, testTimeout: 300_000 }),
       project("browser", ["test/browser/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
     ],

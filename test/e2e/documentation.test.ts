@@ -180,28 +180,28 @@ function missing(output: string, expected: readonly string[]): readonly string[]
 }
 
 describe("documentation", () => {
-  it.each(PAGES)(
+  it.for(PAGES.filter((name) => blocksOf(readFileSync(join(repositoryRoot, name), "utf8")).length > 0))(
     "%s: each block of commands runs, and prints what the page says",
     { timeout: PAGE_TIMEOUT_MS + 20_000 },
-    async (name) => {
+    async (name, { skip }) => {
       const page = readFileSync(join(repositoryRoot, name), "utf8");
       const blocks = blocksOf(page);
       for (const { line, notRun } of blocks) {
         if (notRun !== undefined) process.stderr.write(`${name}:${line}: not run: ${notRun}\n`);
       }
       const runnable = blocks.filter(({ notRun }) => notRun === undefined);
-      if (runnable.length === 0) return;
+      if (runnable.length === 0) skip("no block of this page can run here");
       const needsKubectl = runnable.some(({ text }) => /\bkubectl\b/.test(text));
       if (needsKubectl && !hasKubectl()) {
         process.stderr.write(`\n*** ${name} is not executed: kubectl is not installed ***\n`);
         expect(process.env.CI).not.toBe("true");
-        return;
+        skip("kubectl is not installed");
       }
 
       const host = runnable.some(({ isOnHost }) => isOnHost);
       if (host && process.getuid?.() !== 0) {
         process.stderr.write(`\n*** ${name} is not executed: only root can give it folders of the host's ***\n`);
-        return;
+        skip("needs root");
       }
 
       const home = copyOfCheckout(name.replaceAll("/", "-"));
