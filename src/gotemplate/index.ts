@@ -10,8 +10,8 @@
  * never changed, whatever `set` and `merge` do. Strings are bytes in Go and are treated as such where it shows.
  *
  * Where it is not Go: `keys` and `values` come in the order of the keys instead of a random one; a recursion ends with
- * Go's own error, but at one or two thousand levels and not at 100,000; regular expressions are run by JavaScript's engine,
- * which may take exponential time where Go's does not; an address (`%p`) is a constant; Go's slices that grew by
+ * Go's own error, but at one or two thousand levels and not at 100,000; an
+ * address (`%p`) is a constant; Go's slices that grew by
  * `append` may be re-sliced beyond their length, ours may not. Output is all or nothing.
  *
  * Refused when called, because the same files must render to the same objects everywhere: `env` `expandenv`
@@ -20,6 +20,8 @@
  * `randAlpha` `randAlphaNum` `randAscii` `randBytes` `randInt` `randNumeric` `shuffle` `uuidv4` (randomness); `bcrypt`
  * `htpasswd` `derivePassword` `encryptAES` `decryptAES` `buildCustomCert` and all of `gen…` (secrets); `urlParse` and
  * `urlJoin` (not carried over).
+ *
+ * It is frozen: Helm itself renders charts (docs/adr/0007-go-templates.md).
  *
  * It does not read files, know Kubernetes, or parse YAML: `fromYaml` is the caller's to add, with the dialect it needs.
  */

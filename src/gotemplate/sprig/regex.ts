@@ -1,17 +1,14 @@
-import { isKeelsonError } from "../../errors/index.ts";
+import { RE2JS } from "re2js";
+import { isKeelsonError, messageOf } from "../../errors/index.ts";
 import { isAlphaNumeric } from "../go/characters.ts";
 import { failure } from "../go/failure.ts";
 import { canBackquote, quote } from "../go/quote.ts";
 import { type GoFunction, nilSlice, type Value } from "../go/values.ts";
-import { translateRegex } from "./regex-syntax.ts";
 import { bool, fn, int, strings, text, typed } from "./signature.ts";
 
 const stringList = typed("[]string");
 
-/**
- * sprig's functions on regular expressions, in Go's syntax. JavaScript's engine backtracks where Go's does not: a
- * pattern such as `(a+)+b` may take very long.
- */
+/** sprig's functions on regular expressions. re2js has Go's syntax and its linear running time. */
 export const REGEX_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   regexMatch: fn([text, text], bool, (pattern, str) => {
     try {
@@ -39,26 +36,30 @@ export const REGEX_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   regexQuoteMeta: fn([text], text, (str) => str.replace(/[\\.+*?()|[\]{}^$]/g, "\\$&")),
 };
 
-interface CompiledRegex {
-  readonly pattern: string;
-  /** Sticky-free and global, so that lastIndex says where to look. */
-  readonly regex: RegExp;
-  readonly groupNames: readonly (string | undefined)[];
+interface Match {
+  readonly index: number;
+  readonly text: string;
+  /** By number; null for a group that took no part. */
+  readonly groups: readonly (string | null)[];
 }
 
-type Compile = (pattern: string) => CompiledRegex;
+type Compile = (pattern: string) => RE2JS;
 
 /** The plain form panics on a bad pattern, which names the pattern; the `must` form returns the error. */
 function both(name: string, make: (compile: Compile) => GoFunction): Readonly<Record<string, GoFunction>> {
   return { [name]: make(compileOrPanic), [`must${name[0]?.toUpperCase()}${name.slice(1)}`]: make(compile) };
 }
 
-function compile(pattern: string): CompiledRegex {
-  const { source, groupNames } = translateRegex(pattern);
-  return { pattern, regex: new RegExp(source, "gsu"), groupNames };
+function compile(pattern: string): RE2JS {
+  try {
+    return RE2JS.compile(pattern);
+  } catch (error) {
+    // Go quotes the offending part even if it is empty.
+    throw failure(messageOf(error).replace(/[^`]$/, "$&: ``"));
+  }
 }
 
-function compileOrPanic(pattern: string): CompiledRegex {
+function compileOrPanic(pattern: string): RE2JS {
   try {
     return compile(pattern);
   } catch (error) {
@@ -69,20 +70,20 @@ function compileOrPanic(pattern: string): CompiledRegex {
 }
 
 function matches(pattern: string, str: string): boolean {
-  return compile(pattern).regex.test(str);
+  return compile(pattern).test(str);
 }
 
-function find(compiled: CompiledRegex, str: string): string {
-  return compiled.regex.exec(str)?.[0] ?? "";
+function find(compiled: RE2JS, str: string): string {
+  return execAt(compiled, str, 0)?.text ?? "";
 }
 
 /** Go's matches: an empty one right behind another match does not count. */
-function* allMatches(compiled: CompiledRegex, str: string): Generator<RegExpExecArray> {
+function* allMatches(compiled: RE2JS, str: string): Generator<Match> {
   let previousEnd = -1;
   for (let at = 0; at <= str.length; ) {
-    const match = execAt(compiled.regex, str, at);
+    const match = execAt(compiled, str, at);
     if (match === null) return;
-    const end = match.index + match[0].length;
+    const end = match.index + match.text.length;
     const isAccepted = end !== at || match.index !== previousEnd;
     at = end === at ? end + widthAt(str, end) : end;
     previousEnd = end;
@@ -90,22 +91,24 @@ function* allMatches(compiled: CompiledRegex, str: string): Generator<RegExpExec
   }
 }
 
-function execAt(regex: RegExp, str: string, at: number): RegExpExecArray | null {
-  regex.lastIndex = at;
-  return regex.exec(str);
+function execAt(regex: RE2JS, str: string, at: number): Match | null {
+  const matcher = regex.matcher(str);
+  if (!matcher.find(at)) return null;
+  const groups = Array.from({ length: regex.groupCount() + 1 }, (_, group) => matcher.group(group));
+  return { index: matcher.start(), text: groups[0] ?? "", groups };
 }
 
 function widthAt(str: string, at: number): number {
   return (str.codePointAt(at) ?? 0) > 0xffff ? 2 : 1;
 }
 
-function findAll(compiled: CompiledRegex, str: string, count: number): Value {
-  const found = limited(compiled, str, count).map((match) => match[0]);
+function findAll(compiled: RE2JS, str: string, count: number): Value {
+  const found = limited(compiled, str, count).map((match) => match.text);
   return found.length === 0 ? nilSlice("string") : strings.give(found);
 }
 
-function limited(compiled: CompiledRegex, str: string, count: number): readonly RegExpExecArray[] {
-  const found: RegExpExecArray[] = [];
+function limited(compiled: RE2JS, str: string, count: number): readonly Match[] {
+  const found: Match[] = [];
   for (const match of allMatches(compiled, str)) {
     if (count >= 0 && found.length >= count) break;
     found.push(match);
@@ -113,17 +116,13 @@ function limited(compiled: CompiledRegex, str: string, count: number): readonly 
   return found;
 }
 
-function replaceAll(
-  compiled: CompiledRegex,
-  str: string,
-  replacement: (match: RegExpExecArray, compiled: CompiledRegex) => string,
-): string {
+function replaceAll(compiled: RE2JS, str: string, replacement: (match: Match, compiled: RE2JS) => string): string {
   let result = "";
   let lastEnd = 0;
   for (let at = 0; at <= str.length; ) {
-    const match = execAt(compiled.regex, str, at);
+    const match = execAt(compiled, str, at);
     if (match === null) break;
-    const end = match.index + match[0].length;
+    const end = match.index + match.text.length;
     result += str.slice(lastEnd, match.index);
     if (end > lastEnd || match.index === 0) result += replacement(match, compiled);
     lastEnd = end;
@@ -133,16 +132,16 @@ function replaceAll(
   return result + str.slice(lastEnd);
 }
 
-function split(compiled: CompiledRegex, str: string, count: number): Value {
+function split(compiled: RE2JS, str: string, count: number): Value {
   if (count === 0) return nilSlice("string");
-  if (compiled.pattern !== "" && str === "") return strings.give([""]);
+  if (compiled.pattern() !== "" && str === "") return strings.give([""]);
   const parts: string[] = [];
   let from = 0;
   let end = 0;
   for (const match of limited(compiled, str, count)) {
     if (count > 0 && parts.length >= count - 1) break;
     end = match.index;
-    const matchEnd = match.index + match[0].length;
+    const matchEnd = match.index + match.text.length;
     if (matchEnd !== 0) parts.push(str.slice(from, end));
     from = matchEnd;
   }
@@ -151,7 +150,7 @@ function split(compiled: CompiledRegex, str: string, count: number): Value {
 }
 
 /** `$1`, `${1}`, `$name`, `$$`; a name takes all letters and digits it can get, and an unknown one is empty. */
-function expand(template: string, match: RegExpExecArray, compiled: CompiledRegex): string {
+function expand(template: string, match: Match, compiled: RE2JS): string {
   let result = "";
   for (let at = 0; at < template.length; ) {
     const dollar = template.indexOf("$", at);
@@ -181,7 +180,7 @@ function referenceAt(template: string, at: number): { readonly name: string; rea
   return { name: template.slice(from, end), end: isBraced ? end + 1 : end };
 }
 
-function groupText(name: string, match: RegExpExecArray, compiled: CompiledRegex): string {
+function groupText(name: string, match: Match, compiled: RE2JS): string {
   const isNumber = /^(?:0|[1-9][0-9]{0,8})$/.test(name);
-  return (isNumber ? match[Number(name)] : match[compiled.groupNames.indexOf(name)]) ?? "";
+  return match.groups[Number(isNumber ? name : compiled.namedGroups()[name])] ?? "";
 }

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { translateRegex } from "./regex-syntax.ts";
+import { parseTemplate } from "../index.ts";
 
-/** What the pattern finds in the text, with JavaScript's engine. */
 function found(pattern: string, text: string): readonly string[] {
-  return [...text.matchAll(new RegExp(translateRegex(pattern).source, "gsu"))].map((match) => match[0]);
+  const template = parseTemplate("t", "{{ mustRegexFindAll .pattern .text -1 | toJson }}", { functions: "sprig" });
+  return JSON.parse(template.execute({ pattern, text })) ?? [];
 }
 
-describe("translateRegex", () => {
+describe("regular expressions", () => {
   it.each([
     ["a.c", "abc a\nc", ["abc"]],
     ["(?s)a.c", "a\nc", ["a\nc"]],
@@ -36,8 +36,8 @@ describe("translateRegex", () => {
     expect(found(pattern, text)).toEqual(matches);
   });
 
-  it("numbers the groups and keeps their names", () => {
-    expect(translateRegex("(a)(?:b)(?P<n>c)").groupNames).toEqual([undefined, undefined, "n"]);
+  it("do not backtrack", () => {
+    expect(found("(a+)+$", `${"a".repeat(200)}b`)).toEqual([]);
   });
 
   it.each([
@@ -61,6 +61,6 @@ describe("translateRegex", () => {
     ["(?<!a)", "invalid named capture: `(?<!a)`"],
     ["(?P<a b>c)", "invalid named capture: `(?P<a b>`"],
   ])("refuses %s in Go's words", (pattern, message) => {
-    expect(() => translateRegex(pattern)).toThrow(`error parsing regexp: ${message}`);
+    expect(() => found(pattern, "")).toThrow(`error parsing regexp: ${message}`);
   });
 });
