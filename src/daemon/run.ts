@@ -94,11 +94,11 @@ async function runAll(
 
 /** Nothing of it is loaded where nothing is served. */
 async function loadMetrics(
-  { httpAddress }: Settings,
+  { httpAddress, clusterName }: Settings,
   { version }: OperationIo,
   figures: () => Figures,
 ): Promise<Metrics | undefined> {
   if (httpAddress === undefined) return undefined;
   const { Metrics } = await import("../metrics/index.ts");
-  return new Metrics({ version, figures, now: () => systemClock.now() });
+  return new Metrics({ version, cluster: clusterName, figures, now: () => systemClock.now() });
 }

@@ -9,6 +9,8 @@ import { MetricStore, type MetricsPage } from "./registry.ts";
 /** What metrics are made from. */
 export interface MetricsOptions {
   readonly version: string;
+  /** If not empty, every series has it as the label `cluster`. */
+  readonly cluster?: string;
   /** How things stand; asked at each scrape. */
   readonly figures: () => Figures;
   /** Wall clock, milliseconds. */
@@ -22,13 +24,14 @@ const MAX_KINDS = 200;
 /** Counters as things happen, gauges as they stand when somebody asks. */
 export class Metrics {
   readonly #options: MetricsOptions;
-  readonly #store: MetricStore = new MetricStore();
+  readonly #store: MetricStore;
   readonly #managers: BoundedLabel = new BoundedLabel(MAX_MANAGERS);
   readonly #kinds: BoundedLabel = new BoundedLabel(MAX_KINDS);
   readonly #leading: Set<string> = new Set();
 
   constructor(options: MetricsOptions) {
     this.#options = options;
+    this.#store = new MetricStore(options.cluster);
     this.#store.set("keelson_build_info", { version: options.version, node: process.version }, 1);
   }
 

@@ -30,7 +30,9 @@ export class MetricStore {
   /** Pages are made one at a time: the registry has one format. */
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor() {
+  /** @param cluster if not empty, the value of the label `cluster` on every series */
+  constructor(cluster = "") {
+    if (cluster !== "") this.#registry.setDefaultLabels({ cluster });
     const entries = Object.entries(METRICS) as [MetricName, MetricSpec][];
     this.#metrics = new Map(entries.map(([name, spec]) => [name, this.#create(name, spec)]));
   }

@@ -66,7 +66,7 @@ export interface FileSystem {
   read(path: string, limit: number): ReadFile;
   watch(directory: string, callbacks: WatchCallbacks): DirectoryWatch;
   /** Real paths on which something is mounted; none where the system does not tell. Never throws. */
-  mountPoints(): ReadonlySet<string>;
+  mountPoints?(): ReadonlySet<string>;
 }
 
 /** A system call failed. `errno` is its name: `EACCES`, `ENOSPC`. */

@@ -76,7 +76,7 @@ class Scan {
   constructor(fileSystem: FileSystem, root: string) {
     this.#fileSystem = fileSystem;
     this.#root = root;
-    this.#mountPoints = fileSystem.mountPoints();
+    this.#mountPoints = fileSystem.mountPoints?.() ?? new Set();
   }
 
   run(): ScanResult {
