@@ -6,6 +6,8 @@ export const REQUEST_ANNOTATION: string = `${SRIOV_GROUP}/state`;
 export const DESIRED_ANNOTATION: string = `${SRIOV_GROUP}/desired-state`;
 /** On a node state: the operator's answer, which the config daemon waits for. */
 export const CURRENT_ANNOTATION: string = `${SRIOV_GROUP}/current-state`;
+/** On a node state: `true` if another controller drains the node. */
+export const EXTERNAL_DRAINER_ANNOTATION: string = `${SRIOV_GROUP}/use-external-drainer`;
 
 /** Nothing is asked for, and nothing is done. */
 export const IDLE = "Idle";

@@ -2,7 +2,7 @@
  * # controllers/sriov/api: the words of the SR-IOV operator
  *
  * What its parts share: the operator's resources and names, its environment variables, the platform, feature gates,
- * policies and supported cards as they are read. Reads and parses; decides nothing and writes nothing.
+ * policies and supported cards as they are read. It writes only conditions and field ownership.
  */
 
 export {
@@ -17,6 +17,7 @@ export {
   DESIRED_ANNOTATION,
   DRAIN_COMPLETE,
   DRAINING,
+  EXTERNAL_DRAINER_ANNOTATION,
   IDLE,
   isUnavailable,
   REQUEST_ANNOTATION,
@@ -30,7 +31,7 @@ export {
 } from "./environment.ts";
 export { FeatureGates } from "./feature-gates.ts";
 export { numberOf, textOf } from "./fields.ts";
-export { matchLabelSelector } from "./label-selector.ts";
+export { faultOfLabels, matchLabelSelector } from "./label-selector.ts";
 export {
   interfacesOf,
   isEmptySelector,
@@ -39,11 +40,14 @@ export {
   type NicSelector,
   type NodeInterface,
   parseInterface,
+  resolveAltNames,
   selectsInterface,
 } from "./nic-selector.ts";
 export {
   ACCEPTED,
+  faultOfResourceName,
   type NodePolicy,
+  operatorNodeSelector,
   type PfEntry,
   type PolicyBridge,
   parsePfName,
@@ -61,6 +65,7 @@ export {
   parseNodePool,
   poolOf,
 } from "./pools.ts";
+export { findObject, listObjects } from "./read.ts";
 export {
   CONFIG_MAPS,
   CONFIG_NAME,
@@ -82,3 +87,14 @@ export {
   SUPPORTED_NICS,
 } from "./resources.ts";
 export { parseSupportedNics, type SupportedNics } from "./supported-nics.ts";
+export {
+  adopt,
+  adoptObject,
+  type Claim,
+  claimOnSpec,
+  type ManagedPath,
+  manages,
+  type ObjectChange,
+  type Preview,
+  UPSTREAM_MANAGER,
+} from "./takeover.ts";

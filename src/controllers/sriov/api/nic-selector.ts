@@ -5,6 +5,8 @@ import type { NodePolicy } from "./node-policy.ts";
 /** What identifies a network card in `status.interfaces` of a node state; what is absent is "". */
 export interface NodeInterface {
   readonly name: string;
+  /** Reported by config daemons newer than 1.6. */
+  readonly altNames?: readonly string[];
   readonly pciAddress: string;
   readonly vendor: string;
   readonly deviceID: string;
@@ -16,6 +18,7 @@ export interface NodeInterface {
 export function parseInterface(entry: JsonObject): NodeInterface {
   return {
     name: textOf(entry, "name"),
+    ...(Array.isArray(entry.altNames) && { altNames: entry.altNames.map(String) }),
     pciAddress: textOf(entry, "pciAddress"),
     vendor: textOf(entry, "vendor"),
     deviceID: textOf(entry, "deviceID"),
@@ -49,7 +52,21 @@ export function matchesIdentity(selector: NicSelector, card: NodeInterface): boo
   if (vendor !== "" && vendor !== card.vendor) return false;
   if (deviceID !== "" && deviceID !== card.deviceID) return false;
   if (rootDevices.length > 0 && !rootDevices.includes(card.pciAddress)) return false;
-  return pfNames.length === 0 || pfNames.some((text) => text.split("#")[0] === card.name);
+  return pfNames.length === 0 || pfNames.some((text) => hasName(card, text));
+}
+
+function hasName({ name, altNames }: NodeInterface, pfName: string): boolean {
+  const [wanted = ""] = pfName.split("#");
+  return wanted === name || altNames?.includes(wanted) === true;
+}
+
+/** The policy with primary names in `pfNames`: the device plugin does not know alternative names. Pure. */
+export function resolveAltNames(policy: NodePolicy, cards: readonly NodeInterface[]): NodePolicy {
+  const pfNames = policy.pfNames.map((text) => {
+    const card = cards.find((each) => each.altNames !== undefined && hasName(each, text));
+    return card === undefined ? text : text.replace(/^[^#]*/, () => card.name);
+  });
+  return { ...policy, pfNames };
 }
 
 /** Blanks around the colon do not count; the key may have colons of its own. */

@@ -1,5 +1,6 @@
 import { fieldOf, isJsonObject, type JsonObject, type KubeObject } from "../../../object/index.ts";
 import { type ConditionedRef, conditionedRefOf } from "./condition-writer.ts";
+import type { ConfigSpec } from "./config.ts";
 import { numberOf, textOf } from "./fields.ts";
 
 /** One entry of `nicSelector.pfNames`: `ens1f0`, or `ens1f0#2-5` for some of its virtual functions. */
@@ -24,6 +25,8 @@ export const ACCEPTED = "Accepted";
 /** A SriovNetworkNodePolicy as the rules read it, with its condition; what is absent is "", 0, false or empty. */
 export interface NodePolicy extends ConditionedRef {
   readonly namespace: string;
+  /** Its spec has changed since it was created, so an earlier version may have configured nodes. */
+  readonly isEdited: boolean;
   readonly resourceName: string;
   /** 0 is the strongest. */
   readonly priority: number;
@@ -53,6 +56,7 @@ export function parsePolicy(object: KubeObject): NodePolicy {
   return {
     ...conditionedRefOf(object, ACCEPTED),
     namespace: metadata.namespace ?? "",
+    isEdited: (metadata.generation ?? 1) > 1,
     resourceName: textOf(spec, "resourceName"),
     priority: numberOf(spec, "priority"),
     nodeSelector: textsOf(fieldOf(spec, "nodeSelector")),
@@ -107,6 +111,22 @@ export function selectsNode(
   labels: Readonly<Record<string, string>>,
 ): boolean {
   return Object.entries(selector).every(([key, value]) => labels[key] === value);
+}
+
+const WORKERS: Readonly<Record<string, string>> = { "kubernetes.io/os": "linux", "node-role.kubernetes.io/worker": "" };
+
+/** Selects the nodes that run a config daemon: Linux workers, unless the config has a selector. */
+export function operatorNodeSelector({ nodeSelector }: ConfigSpec): Readonly<Record<string, string>> {
+  return Object.keys(nodeSelector).length === 0 ? WORKERS : nodeSelector;
+}
+
+/** As in later versions of the upstream operator, dashes are allowed inside the name. */
+const RESOURCE_NAME = /^[a-zA-Z0-9_](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?$/;
+
+/** Why the device plugin would exit on a resource of this name; undefined if it is valid. */
+export function faultOfResourceName(name: string): string | undefined {
+  if (RESOURCE_NAME.test(name)) return undefined;
+  return `resourceName "${name}" is not made of letters, digits and underscores (dashes within), 63 at most`;
 }
 
 function listOf(value: unknown, field: string): readonly string[] {

@@ -12,6 +12,8 @@ export interface NodePool {
   readonly maxUnavailable: unknown;
   /** `shared`, `exclusive` or "": nothing is asked for. */
   readonly rdmaMode: string;
+  /** It has both `rdmaMode` and an offload name. No node is a member, but nodes that have its mode keep it. */
+  readonly isOffload?: true;
 }
 
 /** Which pool a node is in. */
@@ -34,8 +36,10 @@ const UNSELECTED: NodePool = { name: "", nodeSelector: undefined, maxUnavailable
 
 /** Reads a pool; undefined for one that only offloads OVS to hardware, which says nothing of nodes. Total. */
 export function parseNodePool({ metadata, spec }: KubeObject): NodePool | undefined {
-  if (textOf(fieldOf(spec, "ovsHardwareOffloadConfig"), "name") !== "") return undefined;
+  const isOffload = textOf(fieldOf(spec, "ovsHardwareOffloadConfig"), "name") !== "";
+  if (isOffload && textOf(spec, "rdmaMode") === "") return undefined;
   return {
+    ...(isOffload && { isOffload }),
     name: metadata.name ?? "",
     nodeSelector: fieldOf(spec, "nodeSelector"),
     maxUnavailable: fieldOf(spec, "maxUnavailable"),
@@ -45,7 +49,10 @@ export function parseNodePool({ metadata, spec }: KubeObject): NodePool | undefi
 
 /** The pool of a node with these labels. Pools that are being deleted still count. Pure. */
 export function poolOf(labels: Labels, pools: readonly NodePool[]): PoolMembership {
-  const selecting = pools.filter((pool) => selects(pool, labels) !== false);
+  const possible = pools.filter((pool) => selects(pool, labels) !== false);
+  // An invalid selector must not affect the members of valid pools.
+  const certain = possible.filter((pool) => selects(pool, labels) === true);
+  const selecting = certain.length > 0 ? certain : possible;
   const [pool = UNSELECTED, ...others] = selecting;
   if (others.length > 0) {
     const names = selecting.map(({ name }) => name).toSorted();
@@ -63,8 +70,8 @@ export function isInPool(labels: Labels, pool: NodePool, pools: readonly NodePoo
   return pools.every((other) => selects(other, labels) === false);
 }
 
-function selects({ nodeSelector }: NodePool, labels: Labels): Selected {
-  return matchLabelSelector(nodeSelector, labels);
+function selects({ nodeSelector, isOffload }: NodePool, labels: Labels): Selected {
+  return isOffload !== true && matchLabelSelector(nodeSelector, labels);
 }
 
 /** Reads `maxUnavailable`: absent, a number, or a percentage from 1% to 100%. Pure. */

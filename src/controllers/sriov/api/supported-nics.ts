@@ -10,8 +10,11 @@ interface NicIds {
 /** The network cards that the operator supports (ConfigMap `supported-nic-ids`). */
 export class SupportedNics {
   readonly #ids: readonly NicIds[];
+  /** The list is missing, empty or has a malformed entry: a NIC that it lacks may be supported all the same. */
+  readonly isIncomplete: boolean;
 
-  constructor(ids: readonly NicIds[]) {
+  constructor(ids: readonly NicIds[], isIncomplete: boolean) {
+    this.isIncomplete = isIncomplete;
     this.#ids = ids;
   }
 
@@ -42,10 +45,8 @@ export class SupportedNics {
 export function parseSupportedNics(data: unknown): SupportedNics {
   const entries = Object.entries(isJsonObject(data) ? data : {}).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const ids = entries.flatMap(([, value]) => {
-    const [vendor, pf, vf, ...rest] = String(value).trim().split(/\s+/);
-    return vendor !== undefined && pf !== undefined && vf !== undefined && rest.length === 0
-      ? [{ vendor, pf, vf }]
-      : [];
+    const [, vendor, pf, vf] = /^\s*([0-9a-f]{4})\s+([0-9a-f]{4})\s+([0-9a-f]{4})\s*$/i.exec(String(value)) ?? [];
+    return vendor !== undefined && pf !== undefined && vf !== undefined ? [{ vendor, pf, vf }] : [];
   });
-  return new SupportedNics(ids);
+  return new SupportedNics(ids, ids.length === 0 || ids.length < entries.length);
 }

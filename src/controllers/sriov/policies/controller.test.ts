@@ -19,7 +19,6 @@ import {
   SUPPORTED_NICS,
 } from "../api/index.ts";
 import { NAMESPACE, OperatorBed } from "../api/operator-bed.case.ts";
-import { confirmNodes } from "./confirm.ts";
 import { createPolicyController } from "./controller.ts";
 import { KEEP_ANNOTATION, PLUGIN_LABEL } from "./marks.ts";
 import { PLUGIN_MAP, projectPluginMap } from "./plugin-map.ts";
@@ -27,6 +26,7 @@ import { projectPolicyNode, projectPolicyNodeState } from "./records.ts";
 import { planReport } from "./reports.ts";
 import { INTERFACES } from "./samples.case.ts";
 import { surveyPolicies } from "./survey.ts";
+import { confirmNodes } from "./takeover.ts";
 
 const WORKER = { "kubernetes.io/os": "linux", "node-role.kubernetes.io/worker": "" };
 
@@ -179,7 +179,7 @@ describe("the policy controller", () => {
     await eventually(async () => expect(await condition()).toMatchObject([{ status: "True" }]));
   });
 
-  it("writes nothing where another program has told a node the same", async () => {
+  it("changes only field ownership if another program has written the same spec", async () => {
     const group = { resourceName: "a", deviceType: "netdevice", vfRange: "0-3", policyName: "a" };
     const card = { pciAddress: "0000:86:00.0", name: "ens0", numVfs: 4, vfGroups: [group] };
     const config = await bed.find(CONFIGS, "default");
@@ -192,7 +192,8 @@ describe("the policy controller", () => {
     run();
 
     await eventually(async () => expect(await pluginLabel()).toBe("Enabled"));
-    expect(await bed.find(NODE_STATES, "n1")).toEqual(before);
+    const metadata = { ...before?.metadata, managedFields: expect.anything(), resourceVersion: expect.anything() };
+    expect(await bed.find(NODE_STATES, "n1")).toEqual({ ...before, metadata });
   });
 
   it("keeps the state of a node that leaves for a while, and takes the label away", async () => {

@@ -1,5 +1,5 @@
 import type { Clock } from "../../../async/index.ts";
-import { Controller, type Informer, type Watch } from "../../../controller/index.ts";
+import { Controller, type Informer, type Watch, watch } from "../../../controller/index.ts";
 import type { EventRecorder } from "../../../kube/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import type { JsonObject } from "../../../object/index.ts";
@@ -51,22 +51,19 @@ export function createPolicyController(options: PolicyControllerOptions): Contro
   const { informers, clock, namespace } = options;
   const changes = new Changes(clock);
   const restarts = new PluginRestarts({ ...options, now: () => clock.monotonic() });
-  const pass = new PolicyPass({ ...options, restarts, reporter: new PolicyReporter(options) });
-  const controller: Controller = new Controller({
+  const pass = new PolicyPass({ ...options, reporter: new PolicyReporter(options) });
+  return new Controller({
     name: "sriov-policies",
     keys: [NODES],
     concurrency: 2,
     watches: watchesOf(informers, changes),
     async reconcile(key, term) {
-      if (key === PLUGINS) return restarts.look(term);
+      if (key === PLUGINS) return restarts.look(informers.pluginMaps.get({ namespace, name: PLUGIN_MAP }), term);
       await changes.quiet(term.signal);
       const cluster = clusterOf(informers, namespace);
-      const result = cluster === undefined ? undefined : await pass.run(cluster, term);
-      if (restarts.isDue) controller.enqueue(PLUGINS);
-      return result;
+      return cluster === undefined ? undefined : pass.run(cluster, term);
     },
   });
-  return controller;
 }
 
 function watchesOf(informers: PolicyInformers, changes: Changes): readonly Watch[] {
@@ -77,7 +74,8 @@ function watchesOf(informers: PolicyInformers, changes: Changes): readonly Watch
     changes.of(informers.policies, NODES),
     changes.of(informers.pools, NODES),
     changes.of(informers.supportedNics, NODES),
-    changes.of(informers.pluginMaps, NODES),
+    changes.of(informers.pluginMaps, NODES, ({ uid, owner, texts, claims }) => ({ uid, owner, texts, claims })),
+    watch(informers.pluginMaps, ({ after }) => (after?.restarts ? [PLUGINS] : [])),
   ];
 }
 

@@ -5,12 +5,13 @@
  * device plugin's configuration, a ConfigMap with a part for each node. `plan.ts` decides about all nodes in one pure look,
  * `pass.ts` writes what differs.
  *
- * Invariants: what does not differ is not written, as a new generation makes a daemon look at its cards; a malformed policy
- * keeps no node from the others; what another program wrote is not changed at the first look until somebody says yes.
+ * Invariants: only differences are written, because a new generation makes the config daemon check its NICs; an invalid
+ * policy keeps what it has given and blocks no other policy; changes to a node that another program configured wait for
+ * confirmation; every decision follows from the cluster, none from the memory of a process.
  *
  * It configures no cards and drains no nodes.
  */
-export { confirmNodes } from "./confirm.ts";
+
 export {
   createPolicyController,
   type PolicyControllerOptions,
@@ -27,3 +28,4 @@ export {
   statusReport,
 } from "./reports.ts";
 export { type PolicySurvey, surveyPolicies } from "./survey.ts";
+export { confirmNodes } from "./takeover.ts";

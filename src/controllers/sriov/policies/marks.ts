@@ -6,3 +6,5 @@ export const MANAGER = "keelson-sriov-policies";
 export const PLUGIN_LABEL: string = `${SRIOV_GROUP}/device-plugin`;
 /** On a node state whose node is no longer selected: when it may go. */
 export const KEEP_ANNOTATION: string = `${SRIOV_GROUP}/keep-state-until`;
+/** On the device plugin's ConfigMap, only while restarts are pending: `NODE=TOKEN,…`. A new token asks for a new restart. */
+export const RESTARTS_ANNOTATION = "keelson.dev/restart-device-plugins";

@@ -1,8 +1,9 @@
 import { describe, expect, it } from "vitest";
 import type { JsonObject } from "../../../object/index.ts";
 import type { NodePolicy } from "../api/index.ts";
-import { computeNodeSpec, faultOfPolicy } from "./node-spec.ts";
+import { computeNodeSpec } from "./node-spec.ts";
 import { CARDS, pf, policy } from "./samples.case.ts";
+import { faultOfPolicy } from "./validate.ts";
 
 const OVS: JsonObject = {
   ovs: {

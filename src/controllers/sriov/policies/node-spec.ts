@@ -1,6 +1,6 @@
 import type { JsonObject } from "../../../object/index.ts";
-import { type NodeInterface, type NodePolicy, parsePfName } from "../api/index.ts";
-import { computeBridges, faultOfBridge } from "./bridges.ts";
+import type { NodeInterface, NodePolicy } from "../api/index.ts";
+import { computeBridges } from "./bridges.ts";
 import { withoutEmptyContainers } from "./empty.ts";
 import { computeInterfaces } from "./interfaces.ts";
 
@@ -20,14 +20,4 @@ export function computeNodeSpec({ policies, cards, rdmaMode, managesBridges }: N
   const interfaces = computeInterfaces(policies, cards);
   const ovs = managesBridges ? computeBridges(policies, cards) : [];
   return withoutEmptyContainers({ interfaces, bridges: { ovs }, system: rdmaMode === "" ? {} : { rdmaMode } });
-}
-
-/**
- * Why a policy is malformed; undefined where it is not. Such a one is left out everywhere, so that it keeps no node from
- * the others. Pure.
- */
-export function faultOfPolicy(policy: NodePolicy, gates: Pick<NodeSpecInput, "managesBridges">): string | undefined {
-  const broken = policy.pfNames.find((text) => parsePfName(text) === undefined);
-  if (broken !== undefined) return `pfNames: "${broken}" is not of the form NAME#FIRST-LAST`;
-  return gates.managesBridges ? faultOfBridge(policy) : undefined;
 }

@@ -5,7 +5,15 @@ import type { PolicyNodeState } from "./records.ts";
 const NOW = Date.parse("2030-01-31T12:00:00Z");
 
 function state(keepUntil?: string): PolicyNodeState {
-  const rest = { applied: undefined, isDeleting: false, spec: {}, cards: undefined, owner: "", isOurs: false };
+  const rest = {
+    applied: undefined,
+    isDeleting: false,
+    spec: {},
+    cards: undefined,
+    owner: "",
+    claim: undefined,
+    resourceVersion: "1",
+  };
   return { name: "n1", uid: "u", keepUntil, ...rest };
 }
 

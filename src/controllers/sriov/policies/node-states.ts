@@ -29,7 +29,9 @@ export function nodeStatePatch(plan: NodePlan, config: OperatorConfig, isHeld: b
   const isSpecDue = !isHeld && isDifferent(plan);
   if (Object.keys(metadata).length === 0 && !isSpecDue) return undefined;
   const parts = Object.fromEntries(PARTS.map((part) => [part, spec[part] ?? null]));
-  return { metadata: { uid: state.uid, ...metadata }, ...(isSpecDue ? { spec: parts } : {}) };
+  // What is retained comes from the cached version, which may be stale.
+  const guard = plan.isRetaining ? { resourceVersion: state.resourceVersion } : {};
+  return { metadata: { uid: state.uid, ...guard, ...metadata }, ...(isSpecDue ? { spec: parts } : {}) };
 }
 
 /** Sends a patch of {@link nodeStatePatch} or {@link leavingStep}. */

@@ -1,22 +1,28 @@
 import { type Clock, Limiter } from "../../../async/index.ts";
 import type { Result, Term } from "../../../controller/index.ts";
-import { isKeelsonError } from "../../../errors/index.ts";
+import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import { stringifyJson } from "../../../object/index.ts";
 import { NODE_STATES, NODES, type OperatorConfig } from "../api/index.ts";
 import { MANAGER, PLUGIN_LABEL } from "./marks.ts";
 import { createNodeState, leavingStep, nodeStatePatch, patchNodeState } from "./node-states.ts";
-import { isDifferent, isHeldBack, type NodePlan, type PolicyCluster, type PolicyPlan, planPolicies } from "./plan.ts";
-import { isSamePluginConfig } from "./plugin-config.ts";
+import {
+  desiredLabel,
+  isDifferent,
+  isPluginDifferent,
+  type NodePlan,
+  type PolicyCluster,
+  type PolicyPlan,
+  planPolicies,
+} from "./plan.ts";
 import { pluginChanges, writePluginMap } from "./plugin-map.ts";
-import type { PluginRestarts } from "./plugin-restarts.ts";
-import { type PolicyNode, type PolicyNodeState, pluginLabelOf } from "./records.ts";
+import { type PolicyNodeState, pluginLabelOf } from "./records.ts";
 import type { PolicyReporter } from "./reporter.ts";
+import { adoptNodeState, adoptPluginEntries, heldNodes, isForeign } from "./takeover.ts";
 import { verdictsOf } from "./verdicts.ts";
 
 export interface PolicyPassOptions {
   readonly clock: Clock;
   readonly staleStateMinutes: number;
-  readonly restarts: PluginRestarts;
   readonly reporter: PolicyReporter;
 }
 
@@ -27,8 +33,6 @@ const CONCURRENCY = 16;
 export class PolicyPass {
   readonly #options: PolicyPassOptions;
   readonly #limiter: Limiter = new Limiter(CONCURRENCY);
-  /** uids of node states that we have seen, or made, as the policies want them: what differs later is no take-over. */
-  readonly #settled: Set<string> = new Set();
 
   constructor(options: PolicyPassOptions) {
     this.#options = options;
@@ -37,28 +41,36 @@ export class PolicyPass {
   async run(cluster: PolicyCluster, term: Term): Promise<Result | undefined> {
     const { reporter } = this.#options;
     const plan = planPolicies(cluster);
-    const held = new Set(plan.nodes.filter((node) => this.#isHeld(node)));
+    const held = new Set(heldNodes(plan));
     const verdicts = verdictsOf(plan);
-    reporter.told(plan, verdicts, held);
+    const { config } = cluster;
+    reporter.told(plan, { verdicts, held, config });
+    const failures: unknown[] = [];
     // First the plugins' configuration: a config daemon restarts its node's plugin as soon as it has done its part.
-    await this.#tellPlugins(cluster, { plan, held }, term);
-    const { config, nodes } = cluster;
-    const selected = new Set(plan.nodes.map(({ node }) => node.name));
-    const leaving = [...cluster.states.values()].filter(({ name, isDeleting }) => !selected.has(name) && !isDeleting);
-    const labels = new Map(plan.nodes.map(({ node, plugin }) => [node.name, plugin?.hasResources]));
-    const waits = await this.#all([
+    await this.#tellPlugins(cluster, { plan, held }, term).catch((error: unknown) => {
+      // The cache is stale, and the retry is immediate.
+      if (isKeelsonError(error, "Conflict", "AlreadyExists")) throw error;
+      failures.push(error);
+    });
+    const staying = new Set([...plan.nodes, ...held].map(({ node }) => node.name));
+    const leaving = [...cluster.states.values()].filter(({ name, isDeleting }) => !staying.has(name) && !isDeleting);
+    // A device plugin must not start before its configuration is written.
+    const canLabel = (node: NodePlan): boolean =>
+      !held.has(node) &&
+      (failures.length === 0 || node.plugin?.hasResources !== true || node.livePlugin === node.plugin.text);
+    const tasks: readonly (() => Promise<number | undefined>)[] = [
       ...plan.nodes.map((node) => () => this.#tellDaemon(node, { config, isHeld: held.has(node) }, term)),
-      ...nodes.map((node) => () => labelNode(node, labels.has(node.name) ? labels.get(node.name) : null, term)),
+      ...[...plan.nodes, ...plan.departing].filter(canLabel).map((node) => () => labelNode(node, term)),
       ...leaving.map((state) => () => this.#leave(state, config, term)),
       ...verdicts.map((verdict) => () => reporter.judged(verdict, term)),
-    ]);
+    ];
+    const waits = await Promise.all(
+      tasks.map((task) => this.#limiter.run(task).catch((error: unknown) => void failures.push(error))),
+    );
+    // The error decides when the pass is retried: a permanent one must not delay the others.
+    if (failures.length > 0) throw failures.find(isTransient) ?? failures[0];
     const next = Math.min(...waits.filter((ms) => ms !== undefined));
     return Number.isFinite(next) ? { requeueAfterMs: next } : undefined;
-  }
-
-  /** A difference at the first look, in what another program wrote, waits for somebody's yes. */
-  #isHeld(node: NodePlan): boolean {
-    return isHeldBack(node) && !this.#settled.has(node.state?.uid ?? "");
   }
 
   async #tellPlugins(
@@ -66,21 +78,20 @@ export class PolicyPass {
     { plan, held }: { readonly plan: PolicyPlan; readonly held: ReadonlySet<NodePlan> },
     term: Term,
   ): Promise<void> {
-    const known = new Map(Object.entries(pluginMap?.texts ?? {}));
     const wanted = new Map<string, string>();
-    for (const each of plan.nodes) {
-      const before = known.get(each.node.name);
-      const text = held.has(each) ? before : (each.plugin?.text ?? before);
+    for (const each of [...plan.nodes, ...held]) {
+      const text = held.has(each) ? each.livePlugin : (each.plugin?.text ?? each.livePlugin);
       if (text !== undefined) wanted.set(each.node.name, text);
     }
-    const changes = pluginChanges(wanted, known);
-    await writePluginMap(term, config, { map: pluginMap, changes });
-    for (const node of plan.nodes) {
-      const [before, after] = [known.get(node.node.name), changes.get(node.node.name)];
-      if (before === undefined || typeof after !== "string" || isSamePluginConfig(before, after)) continue;
-      // Where the node state changes, too, the daemon restarts the plugin; at take-over nobody does.
-      if (this.#settled.has(node.state?.uid ?? "") && !isDifferent(node)) this.#options.restarts.ask(node.node.name);
-    }
+    const changes = pluginChanges(wanted, new Map(Object.entries(pluginMap?.texts ?? {})));
+    const restarting = plan.nodes
+      .filter((each) => changes.has(each.node.name) && !held.has(each) && needsRestart(each))
+      .map(({ node }) => node.name);
+    await writePluginMap(term, config, { map: pluginMap, changes, restarting });
+    const inSync = plan.nodes.filter(
+      (each) => isForeign(each.pluginClaim) && isCompared(each) && !held.has(each) && !changes.has(each.node.name),
+    );
+    await adoptPluginEntries(term.client, config.namespace, inSync);
   }
 
   async #tellDaemon(
@@ -89,12 +100,14 @@ export class PolicyPass {
     term: Term,
   ): Promise<undefined> {
     const { state } = plan;
-    if (state === undefined) await createNodeState(term, plan, config);
+    if (state === undefined) await createNodeState(term, isHeld ? { ...plan, spec: {} } : plan, config);
     // One that is being deleted is created anew when it is gone.
     if (state === undefined || state.isDeleting) return;
     const patch = nodeStatePatch(plan, config, isHeld);
     if (patch !== undefined) await patchNodeState(term, config.namespace, { state, patch });
-    if (!isHeld && state.cards !== undefined) this.#settled.add(state.uid);
+    if (!isHeld && isForeign(state.claim) && isCompared(plan) && patch?.spec === undefined) {
+      await adoptNodeState(term.client, config.namespace, state);
+    }
     await this.#options.reporter.applied(plan, isHeld, term);
     if (patch?.spec !== undefined) this.#options.reporter.configured(plan);
   }
@@ -107,25 +120,34 @@ export class PolicyPass {
       await patchNodeState(term, namespace, { state, patch: step.patch });
       return staleStateMinutes * 60_000;
     }
-    this.#settled.delete(state.uid);
     const { name, uid } = state;
     await term.client.delete(NODE_STATES, { namespace, name }, { uid });
     return undefined;
   }
-
-  /** Runs all; one that fails keeps none of the others, and is tried again by a next look. */
-  async #all(tasks: readonly (() => Promise<number | undefined>)[]): Promise<readonly (number | undefined)[]> {
-    const results = await Promise.allSettled(tasks.map((task) => this.#limiter.run(task)));
-    const failed = results.find((result) => result.status === "rejected");
-    if (failed !== undefined) throw failed.reason;
-    return results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
-  }
 }
 
-/** `hasResources` null: the node is not selected. */
-async function labelNode(node: PolicyNode, hasResources: boolean | null | undefined, term: Term): Promise<undefined> {
-  if (hasResources === undefined) return;
-  const label = hasResources === null ? undefined : hasResources ? "Enabled" : "Disabled";
+function isTransient(error: unknown): boolean {
+  return error instanceof KeelsonError && error.disposition === "transient";
+}
+
+/** Until a node has reported its NICs, nothing shows that its spec is in sync. An empty spec has nothing to lose. */
+function isCompared({ state, spec }: NodePlan): boolean {
+  return state?.cards !== undefined || Object.keys(spec).length === 0;
+}
+
+/** If the node state changes too, the config daemon restarts the device plugin. */
+function needsRestart(plan: NodePlan): boolean {
+  return (
+    plan.state?.cards !== undefined &&
+    plan.plugin?.hasResources === true &&
+    !isDifferent(plan) &&
+    isPluginDifferent(plan)
+  );
+}
+
+async function labelNode(plan: NodePlan, term: Term): Promise<undefined> {
+  const { node } = plan;
+  const label = desiredLabel(plan);
   if (pluginLabelOf(node) === label) return;
   const body = stringifyJson({ metadata: { labels: { [PLUGIN_LABEL]: label ?? null } } });
   try {

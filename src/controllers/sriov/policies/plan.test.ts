@@ -1,9 +1,10 @@
 import { describe, expect, it } from "vitest";
 import type { JsonObject } from "../../../object/index.ts";
 import { type NodePolicy, type NodePool, parseConfig, parseSupportedNics } from "../api/index.ts";
-import { changedParts, isHeldBack, type PolicyCluster, planPolicies } from "./plan.ts";
+import { changedParts, type PolicyCluster, planPolicies } from "./plan.ts";
 import type { PolicyNode, PolicyNodeState } from "./records.ts";
 import { CARDS, policy } from "./samples.case.ts";
+import { isHeldBack } from "./takeover.ts";
 
 const WORKER = { "kubernetes.io/os": "linux", "node-role.kubernetes.io/worker": "" };
 
@@ -15,7 +16,8 @@ function state(name: string, parts: Partial<PolicyNodeState> = {}): PolicyNodeSt
     spec: {},
     cards: CARDS,
     owner: "config",
-    isOurs: false,
+    claim: undefined,
+    resourceVersion: "1",
   };
   return { name, keepUntil: undefined, ...known, ...parts };
 }
@@ -92,10 +94,14 @@ describe("planPolicies", () => {
   });
 
   it.each<{ name: string; state: Partial<PolicyNodeState>; isHeld: boolean }>([
-    { name: "what another program wrote", state: { spec: { system: { rdmaMode: "shared" } } }, isHeld: true },
+    {
+      name: "what another program wrote",
+      state: { spec: { system: { rdmaMode: "shared" } }, claim: "other" },
+      isHeld: true,
+    },
     {
       name: "what Keelson wrote",
-      state: { spec: { system: { rdmaMode: "shared" } }, isOurs: true },
+      state: { spec: { system: { rdmaMode: "shared" } }, claim: "ours" },
       isHeld: false,
     },
     { name: "an empty spec", state: {}, isHeld: false },

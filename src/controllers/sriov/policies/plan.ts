@@ -1,18 +1,27 @@
-import { equalJson, fieldOf, type JsonObject } from "../../../object/index.ts";
+import { editDistance, equalJson, fieldOf, type JsonObject } from "../../../object/index.ts";
 import {
+  type Claim,
+  faultOfLabels,
+  faultOfResourceName,
+  matchLabelSelector,
   type NodePolicy,
   type NodePool,
   type OperatorConfig,
+  operatorNodeSelector,
   poolOf,
+  resolveAltNames,
   type SupportedNics,
   selectsNode,
   sortPolicies,
   textOf,
 } from "../api/index.ts";
-import { computeNodeSpec, faultOfPolicy } from "./node-spec.ts";
-import { computePluginConfig, type PluginConfig, type PluginInput } from "./plugin-config.ts";
+import { computeNodeSpec } from "./node-spec.ts";
+import { computePluginConfig, isSamePluginConfig, type PluginConfig, type PluginInput } from "./plugin-config.ts";
 import type { PluginMap } from "./plugin-map.ts";
-import type { PolicyNode, PolicyNodeState } from "./records.ts";
+import { type PolicyNode, type PolicyNodeState, pluginLabelOf } from "./records.ts";
+import { retainResources } from "./retained-resources.ts";
+import { groupsOf, retainSpec } from "./retained-spec.ts";
+import { faultOfPolicy } from "./validate.ts";
 
 /** Everything that the decisions about nodes depend on. */
 export interface PolicyCluster {
@@ -38,9 +47,16 @@ export interface NodePlan {
   readonly plugin: PluginConfig | undefined;
   /** What keeps a part of it from being decided; that part stays as it is. */
   readonly problem: string | undefined;
+  /** Whether the config selects the node. If not, it loses its device plugin. */
+  readonly isSelected: boolean;
+  /** Part of `spec` is taken from the live node state, because an input is invalid. */
+  readonly isRetaining: boolean;
+  /** The node's entry in the device plugin's ConfigMap, and who manages it. */
+  readonly livePlugin: string | undefined;
+  readonly pluginClaim: Claim | undefined;
 }
 
-/** A policy that is left out, and why. */
+/** An invalid policy. */
 export interface PolicyFault {
   readonly policy: NodePolicy;
   readonly fault: string;
@@ -50,20 +66,25 @@ export interface PolicyFault {
 export interface PolicyPlan {
   /** Those that are selected. */
   readonly nodes: readonly NodePlan[];
+  /** Those that are not selected, but still have a device plugin label or configuration. */
+  readonly departing: readonly NodePlan[];
+  /** Settings of the config that are not applied, and why. */
+  readonly configFault: string | undefined;
+  /** Valid policies whose VF device ID cannot be looked up, because the NIC list is missing or malformed. */
+  readonly unresolved: readonly NodePolicy[];
   readonly faults: readonly PolicyFault[];
   /** Those that count, weakest first. */
   readonly policies: readonly NodePolicy[];
 }
 
-/** Nodes whose config daemon we tell what to do, where the config says nothing else. */
-const WORKERS: Readonly<Record<string, string>> = { "kubernetes.io/os": "linux", "node-role.kubernetes.io/worker": "" };
 /** A policy of this name is the operator's own, of former versions, and says nothing. */
 const IGNORED_POLICY = "default";
+const BRIDGE_GATE = "manageSoftwareBridges";
 
 /** Decides what each node is to be told. Costs no request. Pure. */
 export function planPolicies(cluster: PolicyCluster): PolicyPlan {
   const { featureGates, nodeSelector } = cluster.config.spec;
-  const managesBridges = featureGates.manageSoftwareBridges === true;
+  const managesBridges = featureGates[BRIDGE_GATE] === true;
   const faults: PolicyFault[] = [];
   const policies = sortPolicies(cluster.policies).filter((policy) => {
     if (policy.name === IGNORED_POLICY) return false;
@@ -71,11 +92,49 @@ export function planPolicies(cluster: PolicyCluster): PolicyPlan {
     if (fault !== undefined) faults.push({ policy, fault });
     return fault === undefined;
   });
-  const selector = Object.keys(nodeSelector).length === 0 ? WORKERS : nodeSelector;
-  const selected = cluster.nodes.filter(({ labels }) => selectsNode(selector, labels));
-  const told = toldOnce({ nics: cluster.nics, managesBridges });
-  const nodes = selected.map((node) => planNode(node, { ...cluster, policies }, told));
-  return { nodes, faults, policies };
+  const { nics, states } = cluster;
+  const unresolved = policies.filter(
+    ({ deviceID, numVfs }) => nics.isIncomplete && deviceID !== "" && numVfs > 0 && !nics.hasDevice(deviceID),
+  );
+  const selector = operatorNodeSelector(cluster.config.spec);
+  const selectorFault = faultOfLabels("configDaemonNodeSelector", nodeSelector);
+  const isSelected = ({ name, labels }: PolicyNode): boolean =>
+    selectorFault === undefined
+      ? selectsNode(selector, labels)
+      : states.has(name) && states.get(name)?.keepUntil === undefined;
+  const told = toldOnce({ nics, managesBridges });
+  const mistyped =
+    BRIDGE_GATE in featureGates
+      ? undefined
+      : Object.keys(featureGates).find((gate) => editDistance(gate.toLowerCase(), BRIDGE_GATE.toLowerCase()) <= 2);
+  const configFault =
+    [
+      ...(selectorFault === undefined ? [] : [`${selectorFault}, so the selected nodes stay as they are`]),
+      ...(mistyped === undefined
+        ? []
+        : [`featureGates: "${mistyped}" looks like a misspelling of ${BRIDGE_GATE}, so bridges stay as they are`]),
+    ].join("; ") || undefined;
+  const inputs = {
+    ...cluster,
+    keepsBridges: mistyped !== undefined,
+    policies,
+    unresolved,
+    managesBridges,
+    invalid: faults.map(({ policy }) => policy),
+  };
+  const nodes = cluster.nodes.filter(isSelected).map((node) => planNode(node, inputs, told));
+  const departing = cluster.nodes
+    .filter((node) => !isSelected(node))
+    .map((node) => unselected(node, cluster))
+    .filter(({ node, livePlugin }) => livePlugin !== undefined || pluginLabelOf(node) !== undefined);
+  return { nodes, departing, faults, policies, unresolved, configFault };
+}
+
+/** The cluster, with only the valid policies in `policies`. */
+interface Inputs extends PolicyCluster, Pick<PolicyPlan, "unresolved"> {
+  readonly invalid: readonly NodePolicy[];
+  readonly managesBridges: boolean;
+  readonly keepsBridges: boolean;
 }
 
 /** What follows from policies and cards. */
@@ -86,32 +145,82 @@ function toldOnce({ nics, managesBridges }: Pick<PluginInput, "nics"> & { readon
   const known = new Map<string, ReturnType<Told>>();
   return ({ policies, cards, rdmaMode }) => {
     const key = JSON.stringify([policies.map(({ name }) => name), cards, rdmaMode]);
-    const told = known.get(key) ?? {
-      spec: computeNodeSpec({ policies, cards: cards ?? [], rdmaMode, managesBridges }),
-      plugin: computePluginConfig({ policies, cards, nics }),
+    const cached = known.get(key);
+    if (cached !== undefined) return cached;
+    const resolved = policies.map((policy) => resolveAltNames(policy, cards ?? []));
+    const told = {
+      spec: computeNodeSpec({ policies: resolved, cards: cards ?? [], rdmaMode, managesBridges }),
+      plugin: computePluginConfig({ policies: resolved, cards, nics }),
     };
     known.set(key, told);
     return told;
   };
 }
 
-function planNode(node: PolicyNode, cluster: PolicyCluster, toldBy: Told): NodePlan {
-  const policies = cluster.policies.filter(({ nodeSelector }) => selectsNode(nodeSelector, node.labels));
-  const state = cluster.states.get(node.name);
-  const cards = state?.cards;
-  const membership = poolOf(node.labels, cluster.pools);
-  // Another mode reboots the node: a guess must not.
-  const current = textOf(fieldOf(state?.spec, "system"), "rdmaMode");
-  const rdmaMode = membership.kind === "member" ? membership.pool.rdmaMode : current;
-  const isUntold = state !== undefined && cards === undefined;
-  const told = toldBy({ policies, cards, rdmaMode });
+function unselected(node: PolicyNode, { states, pluginMap }: PolicyCluster): NodePlan {
+  const state = states.get(node.name);
+  const livePlugin = pluginMap?.texts[node.name];
+  const pluginClaim = livePlugin === undefined ? undefined : (pluginMap?.claims[node.name] ?? "ours");
   return {
     node,
     state,
-    spec: isUntold ? state.spec : told.spec,
-    plugin: told.plugin,
-    problem: membership.kind === "member" ? undefined : `its RDMA mode stays as it is: ${membership.reason}`,
+    livePlugin,
+    pluginClaim,
+    spec: state?.spec ?? {},
+    plugin: undefined,
+    problem: undefined,
+    isSelected: false,
+    isRetaining: false,
   };
+}
+
+function planNode(node: PolicyNode, inputs: Inputs, toldBy: Told): NodePlan {
+  const live = unselected(node, inputs);
+  const { state } = live;
+  const selects = ({ nodeSelector }: NodePolicy): boolean => selectsNode(nodeSelector, node.labels);
+  const policies = inputs.policies.filter(selects);
+  const cards = state?.cards;
+  const { rdmaMode, problem } = rdmaModeOf(live, inputs.pools);
+  let { spec, plugin } = toldBy({ policies, cards, rdmaMode });
+  const invalid = inputs.invalid.filter((policy) => mayHaveConfigured(policy, live));
+  const unresolved = inputs.unresolved.filter(selects);
+  if (invalid.length > 0 && cards !== undefined) {
+    const input = { policies, cards, rdmaMode, managesBridges: inputs.managesBridges };
+    spec = retainSpec(spec, { ...input, live: live.spec, invalid: new Set(invalid.map(({ name }) => name)) });
+  }
+  if (plugin !== undefined && invalid.length + unresolved.length > 0) {
+    plugin = retainResources(plugin, { live: live.livePlugin, groups: groupsOf(live.spec), invalid, unresolved });
+  }
+  if (plugin?.hasResources === false) {
+    // The device plugin does not run here, so an invalid name harms nothing and the entry can be the same as upstream's.
+    const misnamed = inputs.invalid.filter(
+      (each) => selects(each) && faultOfResourceName(each.resourceName) !== undefined,
+    );
+    plugin = { ...plugin, ...toldBy({ policies: misnamed, cards, rdmaMode }).plugin, hasResources: false };
+  }
+  if (inputs.keepsBridges && live.spec.bridges !== undefined) spec = { ...spec, bridges: live.spec.bridges };
+  if (state !== undefined && cards === undefined) spec = state.spec;
+  return { ...live, spec, plugin, problem, isSelected: true, isRetaining: invalid.length > 0 || problem !== undefined };
+}
+
+/** The invalid edit may have changed the policy's nodeSelector too. */
+function mayHaveConfigured({ name, isEdited, nodeSelector }: NodePolicy, { node, spec }: NodePlan): boolean {
+  if (isEdited && matchLabelSelector({ matchLabels: nodeSelector }, node.labels) !== false) return true;
+  return groupsOf(spec).some(({ policyName }) => policyName === name);
+}
+
+/** Another mode reboots the node, so the live one stays if the node's pool is ambiguous or invalid. */
+function rdmaModeOf(
+  { node, spec }: NodePlan,
+  pools: readonly NodePool[],
+): { readonly rdmaMode: string; readonly problem?: string } {
+  const current = textOf(fieldOf(spec, "system"), "rdmaMode");
+  const keep = (reason: string) => ({ rdmaMode: current, problem: `its RDMA mode stays as it is: ${reason}` });
+  const membership = poolOf(node.labels, pools);
+  if (membership.kind === "unclear") return keep(membership.reason);
+  const mixed = pools.find((pool) => pool.isOffload && matchLabelSelector(pool.nodeSelector, node.labels) !== false);
+  if (mixed === undefined || membership.pool.name !== "") return { rdmaMode: membership.pool.rdmaMode };
+  return keep(`SriovNetworkPoolConfig ${mixed.name} has both rdmaMode and ovsHardwareOffloadConfig: make two pools`);
 }
 
 /** Whether a node state does not say yet what it should. */
@@ -141,8 +250,19 @@ function interfacesIn(spec: JsonObject): readonly unknown[] {
   return Array.isArray(spec.interfaces) ? spec.interfaces : [];
 }
 
-/** Whether another program has told a node something that the policies do not say: at the first look, that waits. */
-export function isHeldBack(plan: NodePlan): boolean {
-  const { state } = plan;
-  return state !== undefined && Object.keys(state.spec).length > 0 && !state.isOurs && isDifferent(plan);
+/** Whether the node's existing device plugin configuration would change. */
+export function isPluginDifferent({ livePlugin, plugin }: NodePlan): boolean {
+  return livePlugin !== undefined && plugin !== undefined && !isSamePluginConfig(livePlugin, plugin.text);
+}
+
+/** The device plugin label that the node should have. */
+export function desiredLabel({ node, plugin, isSelected }: NodePlan): string | undefined {
+  if (!isSelected) return undefined;
+  if (plugin === undefined) return pluginLabelOf(node);
+  return plugin.hasResources ? "Enabled" : "Disabled";
+}
+
+/** Whether the node's device plugin Pod would be removed. */
+export function losesPlugin(plan: NodePlan): boolean {
+  return pluginLabelOf(plan.node) === "Enabled" && desiredLabel(plan) !== "Enabled";
 }

@@ -46,7 +46,11 @@ export function computePluginConfig(input: PluginInput): PluginConfig | undefine
     const known = resources.get(policy.resourceName);
     resources.set(policy.resourceName, known === undefined ? resource : joinResources(known, resource));
   }
-  const list = [...resources.values()].map(renderResource);
+  return pluginConfigOf([...resources.values()].map(renderResource));
+}
+
+/** The configuration with these resources. Pure. */
+export function pluginConfigOf(list: readonly JsonObject[]): PluginConfig {
   const text = escapeHtml(JSON.stringify({ resourceList: list.length === 0 ? null : list }));
   return { text, hasResources: list.length > 0 };
 }

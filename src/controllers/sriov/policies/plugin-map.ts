@@ -1,8 +1,15 @@
 import type { Term } from "../../../controller/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import { isJsonObject, type KubeObject, stringifyJson } from "../../../object/index.ts";
-import { CONFIG_MAPS, type OperatorConfig, ownerReferenceOf } from "../api/index.ts";
-import { MANAGER } from "./marks.ts";
+import {
+  type Claim,
+  CONFIG_MAPS,
+  manages,
+  type OperatorConfig,
+  ownerReferenceOf,
+  UPSTREAM_MANAGER,
+} from "../api/index.ts";
+import { MANAGER, RESTARTS_ANNOTATION } from "./marks.ts";
 import { compactPluginText } from "./plugin-config.ts";
 
 /** The ConfigMap that all device plugins read, each the part of its node. */
@@ -15,15 +22,46 @@ export interface PluginMap {
   readonly owner: string;
   /** By node. */
   readonly texts: Readonly<Record<string, string>>;
+  /** Who manages the entries that are not ours, by node. */
+  readonly claims: Readonly<Record<string, Claim>>;
+  /** The value of {@link RESTARTS_ANNOTATION}. */
+  readonly restarts: string;
+  readonly resourceVersion: string;
 }
 
 /** What of it is to change: the new text of a node, or null where the node has left. */
 export type PluginChanges = ReadonlyMap<string, string | null>;
 
-export function projectPluginMap({ metadata, data }: KubeObject): PluginMap {
+export function projectPluginMap(object: KubeObject): PluginMap {
+  const { metadata, data } = object;
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? "";
   const texts = Object.entries(isJsonObject(data) ? data : {}).map(([node, text]) => [node, String(text)]);
-  return { uid: metadata.uid ?? "", owner, texts: Object.fromEntries(texts) };
+  const claims = texts
+    .filter(([node]) => !manages(object, MANAGER, ["f:data", `f:${node}`]))
+    .map(([node]) => [node, manages(object, UPSTREAM_MANAGER, ["f:data", `f:${node}`]) ? "upstream" : "other"]);
+  const { uid = "", resourceVersion = "", annotations } = metadata;
+  const restarts = annotations?.[RESTARTS_ANNOTATION] ?? "";
+  return {
+    uid,
+    resourceVersion,
+    owner,
+    restarts,
+    texts: Object.fromEntries(texts),
+    claims: Object.fromEntries(claims),
+  };
+}
+
+/** The token of each node whose device plugin has to restart. */
+export function restartsOf(map: PluginMap | undefined): Map<string, string> {
+  return new Map(
+    [...(map?.restarts ?? "").matchAll(/([^,=]+)=([^,]*)/g)].map(([, node = "", token = ""]) => [node, token]),
+  );
+}
+
+/** The `metadata` of a merge patch that replaces the pending restarts of this version of the ConfigMap. */
+export function restartsPatch({ resourceVersion }: PluginMap, restarts: ReadonlyMap<string, string>): object {
+  const value = [...restarts].map((pair) => pair.join("=")).join(",");
+  return { resourceVersion, annotations: { [RESTARTS_ANNOTATION]: value === "" ? null : value } };
 }
 
 /** The API server accepts no more in one ConfigMap. */
@@ -57,11 +95,18 @@ function sizeOf(texts: ReadonlyMap<string, string>): number {
   return size;
 }
 
-/** Writes the changes, and nothing else of the ConfigMap but its owner. */
+interface PluginWrite {
+  readonly map: PluginMap | undefined;
+  readonly changes: PluginChanges;
+  /** Nodes whose device plugin has to restart. Recorded in the same write, so that a crash cannot lose them. */
+  readonly restarting: readonly string[];
+}
+
+/** Writes the changes and the owner reference. */
 export async function writePluginMap(
   { client }: Term,
   config: OperatorConfig,
-  { map, changes }: { readonly map: PluginMap | undefined; readonly changes: PluginChanges },
+  { map, changes, restarting }: PluginWrite,
 ): Promise<void> {
   const target = { namespace: config.namespace, name: PLUGIN_MAP };
   const data = Object.fromEntries(changes);
@@ -73,7 +118,12 @@ export async function writePluginMap(
   }
   const isOwned = map.owner === config.uid;
   if (isOwned && changes.size === 0) return;
-  const metadata = { uid: map.uid, ...(isOwned ? {} : { ownerReferences }) };
+  const { uid, resourceVersion } = map;
+  const restarts = restartsOf(map);
+  for (const node of restarting) restarts.set(node, resourceVersion);
+  // Retained resources come from the cached version, which may be stale.
+  const guard = restarting.length === 0 ? { resourceVersion } : restartsPatch(map, restarts);
+  const metadata = { uid, ...guard, ...(isOwned ? {} : { ownerReferences }) };
   const body = stringifyJson({ metadata, ...(changes.size === 0 ? {} : { data }) });
   await client.patch(CONFIG_MAPS, target, { type: "merge", body }, { fieldManager: MANAGER });
 }

@@ -1,8 +1,10 @@
 import type { Result, Term } from "../../../controller/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { Logger } from "../../../log/index.ts";
-import { fieldOf, type KubeObject } from "../../../object/index.ts";
-import { PODS, textOf } from "../api/index.ts";
+import { fieldOf, type KubeObject, stringifyJson } from "../../../object/index.ts";
+import { CONFIG_MAPS, PODS, textOf } from "../api/index.ts";
+import { MANAGER } from "./marks.ts";
+import { PLUGIN_MAP, type PluginMap, restartsOf, restartsPatch } from "./plugin-map.ts";
 
 /** As the DaemonSet of the device plugin labels its Pods. */
 const PLUGIN_PODS = "app=sriov-device-plugin";
@@ -16,6 +18,7 @@ interface Restart {
   /** Of the Pod that was deleted. */
   readonly uid: string;
   readonly since: number;
+  readonly token: string;
 }
 
 export interface PluginRestartsOptions {
@@ -27,39 +30,53 @@ export interface PluginRestartsOptions {
 
 /**
  * Restarts device plugins, which read their configuration only when they start
- * (k8snetworkplumbingwg/sriov-network-device-plugin#276).
+ * (k8snetworkplumbingwg/sriov-network-device-plugin#276). Pending restarts are listed on the ConfigMap; a new leader
+ * repeats those that were under way.
  */
 export class PluginRestarts {
   readonly #options: PluginRestartsOptions;
-  readonly #due: Set<string> = new Set();
-  readonly #underway: Map<string, Restart> = new Map();
+  readonly #restarted: Map<string, Restart> = new Map();
 
   constructor(options: PluginRestartsOptions) {
     this.#options = options;
   }
 
-  /** Asks for the restart of the plugin on a node. */
-  ask(node: string): void {
-    this.#due.add(node);
-  }
-
-  get isDue(): boolean {
-    return this.#due.size > 0;
-  }
-
-  /** Restarts as many as may be at once. */
-  async look(term: Term): Promise<Result | undefined> {
-    if (!this.isDue) return undefined;
+  /** Restarts as many as the limit allows. */
+  async look(map: PluginMap | undefined, term: Term): Promise<Result | undefined> {
+    const pending = restartsOf(map);
+    if (map === undefined || pending.size === 0) return undefined;
     const pods = await this.#listPods(term);
     const now = this.#options.now();
-    for (const [node, restart] of this.#underway) if (isOver(restart, pods.get(node), now)) this.#underway.delete(node);
-    const free = Math.max(1, Math.floor(pods.size / SHARE)) - this.#underway.size;
-    for (const node of [...this.#due].slice(0, Math.max(0, free))) {
+    const underway = new Set(
+      [...this.#restarted].filter(([node, restart]) => !isOver(restart, pods.get(node), now)).map(([node]) => node),
+    );
+    const due = [...pending].filter(([node, token]) => pods.has(node) && this.#restarted.get(node)?.token !== token);
+    const limit = Math.max(1, Math.floor(pods.size / SHARE));
+    const waiting = new Set(due.map(([node]) => node));
+    const failures: unknown[] = [];
+    for (const [node, token] of due) {
       const pod = pods.get(node);
-      if (pod !== undefined) await this.#restart(node, pod, term);
-      this.#due.delete(node);
+      if (pod === undefined || (underway.size >= limit && !underway.has(node))) continue;
+      try {
+        await this.#restart({ node, token }, pod, term);
+        underway.add(node);
+        waiting.delete(node);
+      } catch (error) {
+        failures.push(error);
+      }
     }
-    return this.isDue ? { requeueAfterMs: LOOK_MS } : undefined;
+    const left = waiting.size === 0 ? [] : [...pending].filter(([node]) => waiting.has(node) || underway.has(node));
+    if (left.length < pending.size) await this.#record(map, new Map(left), term);
+    for (const node of this.#restarted.keys())
+      if (!pending.has(node) && !underway.has(node)) this.#restarted.delete(node);
+    if (failures.length > 0) throw failures[0];
+    return left.length > 0 ? { requeueAfterMs: LOOK_MS } : undefined;
+  }
+
+  async #record(map: PluginMap, left: ReadonlyMap<string, string>, { client }: Term): Promise<void> {
+    const target = { namespace: this.#options.namespace, name: PLUGIN_MAP };
+    const body = stringifyJson({ metadata: restartsPatch(map, left) });
+    await client.patch(CONFIG_MAPS, target, { type: "merge", body }, { fieldManager: MANAGER });
   }
 
   async #listPods({ client }: Term): Promise<ReadonlyMap<string, KubeObject>> {
@@ -71,7 +88,11 @@ export class PluginRestarts {
     return pods;
   }
 
-  async #restart(node: string, { metadata }: KubeObject, { client }: Term): Promise<void> {
+  async #restart(
+    { node, token }: { readonly node: string; readonly token: string },
+    { metadata }: KubeObject,
+    { client }: Term,
+  ): Promise<void> {
     const { name = "", uid = "" } = metadata;
     try {
       await client.delete(PODS, { namespace: this.#options.namespace, name }, { uid });
@@ -79,7 +100,7 @@ export class PluginRestarts {
       // Whatever stands there now has started after the change.
       if (!isKeelsonError(error, "NotFound", "Conflict")) throw error;
     }
-    this.#underway.set(node, { uid, since: this.#options.now() });
+    this.#restarted.set(node, { uid, token, since: this.#options.now() });
     this.#options.log.info("Node {node}: its device plugin restarts to read its new configuration", { node });
   }
 }

@@ -1,12 +1,17 @@
-import { fieldOf, isJsonObject, type JsonObject, type KubeObject } from "../../../object/index.ts";
+import { isJsonObject, type JsonObject, type KubeObject } from "../../../object/index.ts";
 import {
+  type Claim,
   CONFIG_NAME,
   CONFIGS,
   type ConditionedRef,
+  claimOnSpec,
   conditionedRefOf,
   interfacesOf,
+  type ManagedPath,
+  manages,
   type NodeInterface,
   parseInterface,
+  UPSTREAM_MANAGER,
 } from "../api/index.ts";
 import { withoutEmptyContainers } from "./empty.ts";
 import { KEEP_ANNOTATION, MANAGER, PLUGIN_LABEL } from "./marks.ts";
@@ -35,8 +40,9 @@ export interface PolicyNodeState {
   readonly owner: string;
   /** When it may go, as written; undefined: its node is selected. */
   readonly keepUntil: string | undefined;
-  /** Keelson has written the spec, or was told to take it over. */
-  readonly isOurs: boolean;
+  /** Who manages the spec; undefined if no operator has written it. */
+  readonly claim: Claim | undefined;
+  readonly resourceVersion: string;
 }
 
 export function projectPolicyNode({ metadata }: KubeObject): PolicyNode {
@@ -57,14 +63,15 @@ export function projectPolicyNodeState(object: KubeObject): PolicyNodeState {
     cards: cards.length === 0 ? undefined : cards,
     owner: ownerOf(object),
     keepUntil: metadata.annotations?.[KEEP_ANNOTATION],
-    isOurs: isSpecOurs(object, spec),
+    claim: claimOf(object, spec),
+    resourceVersion: metadata.resourceVersion ?? "",
   };
 }
 
 /** What of a node state policies depend on, as JSON; a record may hold more for others. */
 export function relevantOfState(state: PolicyNodeState): JsonObject {
-  const { uid, isDeleting, spec, cards, owner, keepUntil, isOurs } = state;
-  return { uid, isDeleting, spec, cards, owner, keepUntil, isOurs };
+  const { uid, isDeleting, spec, cards, owner, keepUntil, claim } = state;
+  return { uid, isDeleting, spec, cards, owner, keepUntil, claim };
 }
 
 /** The node's label for the device plugin's DaemonSet. */
@@ -78,12 +85,19 @@ function ownerOf({ metadata: { ownerReferences = [] } }: KubeObject): string {
   return isConfig && others.length === 0 ? owner.uid : "";
 }
 
-/** Every part of the spec was last written by us. */
-function isSpecOurs({ metadata }: KubeObject, spec: JsonObject): boolean {
-  const entries = (metadata.managedFields ?? []).filter(
-    ({ manager, subresource = "" }) => manager === MANAGER && subresource === "",
-  );
-  return Object.keys(spec).every((part) =>
-    entries.some(({ fieldsV1 }) => fieldOf(fieldOf(fieldsV1, "f:spec"), `f:${part}`) !== undefined),
-  );
+const SPEC_FIELDS: Readonly<Record<string, ManagedPath>> = {
+  interfaces: ["f:spec", "f:interfaces"],
+  bridges: ["f:spec", "f:bridges", "f:ovs"],
+  system: ["f:spec", "f:system", "f:rdmaMode"],
+};
+
+/** The fields that a spec sets. */
+export function specFieldsOf(spec: JsonObject): readonly ManagedPath[] {
+  return Object.keys(spec).map((part) => SPEC_FIELDS[part] ?? ["f:spec", `f:${part}`]);
+}
+
+function claimOf(object: KubeObject, spec: JsonObject): Claim | undefined {
+  const fields = specFieldsOf(spec);
+  const claim = claimOnSpec(object, MANAGER, fields);
+  return claim === "other" && fields.length === 0 && !manages(object, UPSTREAM_MANAGER, ["f:spec"]) ? undefined : claim;
 }

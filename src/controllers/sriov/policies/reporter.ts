@@ -3,9 +3,18 @@ import type { Term } from "../../../controller/index.ts";
 import type { ApiResource, EventRecorder } from "../../../kube/index.ts";
 import { ChangeLog, type Logger } from "../../../log/index.ts";
 import { apiVersionOf } from "../../../object/index.ts";
-import { ACCEPTED, type ConditionText, ConditionWriter, NODE_STATES, type NodePolicy, POLICIES } from "../api/index.ts";
+import {
+  ACCEPTED,
+  CONFIGS,
+  type ConditionText,
+  ConditionWriter,
+  NODE_STATES,
+  type NodePolicy,
+  type OperatorConfig,
+  POLICIES,
+} from "../api/index.ts";
 import { MANAGER } from "./marks.ts";
-import { changedParts, type NodePlan, type PolicyPlan } from "./plan.ts";
+import { changedParts, isPluginDifferent, losesPlugin, type NodePlan, type PolicyPlan } from "./plan.ts";
 import { CONDITION } from "./records.ts";
 import { IDLE_REASONS, type PolicyVerdict } from "./verdicts.ts";
 
@@ -22,6 +31,12 @@ interface Regarding {
   readonly resource: ApiResource;
   readonly name: string;
   readonly uid?: string;
+}
+
+interface Decisions {
+  readonly verdicts: readonly PolicyVerdict[];
+  readonly held: ReadonlySet<NodePlan>;
+  readonly config: OperatorConfig;
 }
 
 /** Says what becomes of policies and nodes in log lines and Events, each thing once until it changes. */
@@ -42,7 +57,7 @@ export class PolicyReporter {
   }
 
   /** What was decided, before anything of it is done. */
-  told(plan: PolicyPlan, verdicts: readonly PolicyVerdict[], held: ReadonlySet<NodePlan>): void {
+  told(plan: PolicyPlan, { verdicts, held, config }: Decisions): void {
     const wrong = new Set<string>();
     const warn = (reason: string, about: Regarding, note: string): void => {
       wrong.add(this.#warn(reason, about, note));
@@ -52,7 +67,11 @@ export class PolicyReporter {
         warn(remark.reason, aboutPolicy(policy), remark.message);
     for (const node of plan.nodes) {
       if (node.problem !== undefined) warn("PoolUnclear", aboutState(node), node.problem);
-      if (held.has(node)) warn("AwaitsConfirmation", aboutState(node), confirmationNote(node));
+    }
+    for (const node of held) warn("AwaitsConfirmation", aboutState(node), confirmationNote(node));
+    if (plan.configFault !== undefined) {
+      const about = { resource: CONFIGS, name: config.name, uid: config.uid };
+      warn("UnsupportedConfiguration", about, plan.configFault);
     }
     for (const key of this.#wrong) if (!wrong.has(key)) this.#changeLog.clear(key);
     this.#wrong = wrong;
@@ -103,7 +122,12 @@ function unapplied(reason: string, message: string | undefined): ConditionText |
 
 function confirmationNote(node: NodePlan): string {
   const { name } = node.node;
-  return `${changedParts(node).join(", ")} would change, and another program wrote them: "keelson sriov plan" shows how, "keelson sriov confirm ${name}" lets it happen`;
+  const parts = [
+    ...changedParts(node),
+    ...(isPluginDifferent(node) ? ["device plugin configuration"] : []),
+    ...(losesPlugin(node) ? ["device plugin label"] : []),
+  ];
+  return `${parts.join(", ")} would change, and another program wrote them: "keelson sriov plan" shows how, "keelson sriov confirm ${name}" lets it happen`;
 }
 
 function aboutPolicy({ name, uid }: NodePolicy): Regarding {

@@ -80,5 +80,15 @@ it("lists policies that ask nothing of anybody, and cards that are asked for mor
 it("shows field by field what would change on a node", () => {
   const { nodes } = planReport(survey("Idle", "Idle"));
 
-  expect(nodes).toMatchObject([{ node: "n1", action: "configure", diff: [{ path: "spec.interfaces" }] }]);
+  expect(nodes).toMatchObject([
+    {
+      node: "n1",
+      action: "configure",
+      diff: [
+        { path: "spec.interfaces" },
+        { path: "devicePlugin.config" },
+        { path: "devicePlugin.label", after: "Enabled" },
+      ],
+    },
+  ]);
 });

@@ -10,6 +10,7 @@ import {
   CURRENT_ANNOTATION,
   DRAIN_COMPLETE,
   DRAINING,
+  EXTERNAL_DRAINER_ANNOTATION,
   IDLE,
   interfacesOf,
   NODE_STATES,
@@ -19,8 +20,10 @@ import {
   selectsNode,
   textOf,
 } from "../api/index.ts";
-import { isDifferent, isHeldBack, type NodePlan, type PolicyPlan, planPolicies } from "./plan.ts";
+import { desiredLabel, isPluginDifferent, type NodePlan, type PolicyPlan, planPolicies } from "./plan.ts";
+import { pluginLabelOf } from "./records.ts";
 import type { PolicySurvey } from "./survey.ts";
+import { isHeldBack } from "./takeover.ts";
 import { verdictsOf } from "./verdicts.ts";
 
 /** What policies would change now. */
@@ -33,7 +36,7 @@ export interface SriovNodeChange {
   readonly node: string;
   /** `confirm`: another program wrote it, and nothing happens before somebody says yes. */
   readonly action: "create" | "configure" | "confirm";
-  /** In the spec of its node state. */
+  /** In `spec` of its node state, `devicePlugin.config` and `devicePlugin.label`. */
   readonly diff: readonly FieldChange[];
 }
 
@@ -69,24 +72,40 @@ export interface SriovNodeStatus {
 
 export function planReport(survey: PolicySurvey): SriovPlanReport {
   const plan = planPolicies(survey.cluster);
-  const nodes = plan.nodes.filter((node) => node.state === undefined || isDifferent(node)).map(changeOf);
+  const nodes = [...plan.nodes, ...plan.departing]
+    .map(changeOf)
+    .filter(({ action, diff }) => action === "create" || diff.length > 0);
   return { nodes, problems: problemsOf(plan) };
 }
 
 function changeOf(plan: NodePlan): SriovNodeChange {
   const { node, state, spec } = plan;
-  const action = state === undefined ? "create" : isHeldBack(plan) ? "confirm" : "configure";
+  const action = isHeldBack(plan) ? "confirm" : state === undefined && plan.isSelected ? "create" : "configure";
   const withSpec = (content: JsonObject): KubeObject => ({
     apiVersion: apiVersionOf(NODE_STATES),
     kind: NODE_STATES.kind,
     metadata: {},
     spec: content,
   });
-  return { node: node.name, action, diff: fieldDiff(withSpec(state?.spec ?? {}), withSpec(spec)) };
+  return {
+    node: node.name,
+    action,
+    diff: [...fieldDiff(withSpec(state?.spec ?? {}), withSpec(spec)), ...pluginDiff(plan)],
+  };
+}
+
+function pluginDiff(plan: NodePlan): readonly FieldChange[] {
+  const { node, livePlugin, plugin, isSelected } = plan;
+  const isKept = isSelected && livePlugin !== undefined && !isPluginDifferent(plan);
+  return [
+    { path: "devicePlugin.config", before: livePlugin, after: isKept ? livePlugin : plugin?.text },
+    { path: "devicePlugin.label", before: pluginLabelOf(node), after: desiredLabel(plan) },
+  ].filter(({ before, after }) => before !== after);
 }
 
 function problemsOf(plan: PolicyPlan): readonly SriovProblem[] {
   return [
+    ...(plan.configFault === undefined ? [] : [{ object: "SriovOperatorConfig default", message: plan.configFault }]),
     ...verdictsOf(plan).flatMap(({ policy, remark }) =>
       remark === undefined ? [] : [{ object: `SriovNetworkNodePolicy ${policy.name}`, message: remark.message }],
     ),
@@ -104,7 +123,9 @@ export function statusReport(survey: PolicySurvey): SriovStatusReport {
   const states = new Map(survey.states.map((state) => [state.metadata.name, state]));
   return {
     policies: plan.policies.map((policy) => policyStatus(policy, plan)),
-    nodes: plan.nodes.map((node) => nodeStatus(node, states.get(node.node.name), requests.get(node.node.name))),
+    nodes: [...plan.nodes, ...plan.departing.filter(isHeldBack)].map((node) =>
+      nodeStatus(node, states.get(node.node.name), requests.get(node.node.name)),
+    ),
     problems: [...problemsOf(plan), ...plan.nodes.flatMap((node) => excessOf(node, states.get(node.node.name)))],
   };
 }
@@ -154,5 +175,6 @@ function drainNote(state: KubeObject | undefined, request: string): string {
   if (current === DRAINING) return why === "" ? "is being drained" : `is being drained: ${why}`;
   if (current === DRAIN_COMPLETE) return "is drained, its config daemon is at work";
   if (request === IDLE) return "";
+  if (state?.metadata.annotations?.[EXTERNAL_DRAINER_ANNOTATION] === "true") return "waits for an external drainer";
   return `waits to be drained: ${why === "" ? "for its turn in its pool" : why}`;
 }

@@ -5,6 +5,7 @@ import {
   CONFIG_MAPS,
   CONFIG_NAME,
   CONFIGS,
+  listObjects,
   NODE_STATES,
   NODES,
   POLICIES,
@@ -32,12 +33,8 @@ export async function surveyPolicies(
   namespace: string,
   options: RequestOptions,
 ): Promise<PolicySurvey> {
-  const list = async (resource: ApiResource): Promise<readonly KubeObject[]> => {
-    const objects: KubeObject[] = [];
-    const selection = resource.namespaced ? { namespace } : {};
-    for await (const page of client.list(resource, { ...selection, ...options })) objects.push(...page.objects);
-    return objects;
-  };
+  const list = (resource: ApiResource): Promise<readonly KubeObject[]> =>
+    listObjects(client, resource, resource.namespaced ? { namespace, ...options } : options);
   const find = (resource: ApiResource, name: string): Promise<KubeObject | undefined> =>
     client.get(resource, { namespace, name }, options).catch((error: unknown) => {
       if (isKeelsonError(error, "NotFound")) return undefined;

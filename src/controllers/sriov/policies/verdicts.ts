@@ -28,12 +28,13 @@ export function verdictsOf(plan: PolicyPlan): readonly PolicyVerdict[] {
   const remarkOn = (policy: NodePolicy): ConditionText | undefined => {
     const message = contradictions.get(policy);
     if (message !== undefined) return { status: "True", reason: "ContradictingPolicies", message };
+    if (plan.unresolved.includes(policy)) return unresolved(policy);
     const nodes = plan.nodes.filter(({ node }) => selectsNode(policy.nodeSelector, node.labels));
     if (nodes.length > 0) return remarkOnCards(policy, nodes);
     return { status: "True", reason: "NoNodeSelected", message: "its nodeSelector takes none of the operator's nodes" };
   };
   return [
-    ...plan.faults.map(({ policy, fault }) => ({ policy, remark: leftOut(fault) })),
+    ...plan.faults.map(({ policy, fault }) => ({ policy, remark: malformed(fault) })),
     ...plan.policies.map((policy) => ({ policy, remark: remarkOn(policy) })),
   ];
 }
@@ -60,6 +61,15 @@ function describeCards(cards: readonly NodeInterface[]): string {
   return [...named, ...more].join(", ");
 }
 
-function leftOut(fault: string): ConditionText {
-  return { status: "False", reason: "MalformedPolicy", message: `it is left out: ${fault}` };
+function malformed(fault: string): ConditionText {
+  return {
+    status: "False",
+    reason: "MalformedPolicy",
+    message: `${fault}; until the policy is fixed, nodes keep what it had configured`,
+  };
+}
+
+function unresolved({ deviceID }: NodePolicy): ConditionText {
+  const message = `deviceID ${deviceID} cannot be looked up: ConfigMap supported-nic-ids is missing, empty or has an entry that is not "VENDOR PF VF"; device plugins keep the resource as it is`;
+  return { status: "True", reason: "InvalidNicList", message };
 }

@@ -1,0 +1,28 @@
+import { isKeelsonError } from "../../../errors/index.ts";
+import type { ApiResource, KubeClient, Target } from "../../../kube/index.ts";
+import type { KubeObject } from "../../../object/index.ts";
+
+/** Every page of a list. */
+export async function listObjects(
+  client: KubeClient,
+  resource: ApiResource,
+  options: Parameters<KubeClient["list"]>[1] = {},
+): Promise<readonly KubeObject[]> {
+  const objects: KubeObject[] = [];
+  for await (const page of client.list(resource, options)) objects.push(...page.objects);
+  return objects;
+}
+
+/** One object; undefined if it or its CRD does not exist. */
+export async function findObject(
+  client: KubeClient,
+  resource: ApiResource,
+  target: Target,
+): Promise<KubeObject | undefined> {
+  try {
+    return await client.get(resource, target);
+  } catch (error) {
+    if (isKeelsonError(error, "NotFound", "NoMatch")) return undefined;
+    throw error;
+  }
+}

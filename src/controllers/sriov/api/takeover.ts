@@ -1,0 +1,122 @@
+// Migration from the upstream operator. Whether Keelson has adopted an object is recorded in its managedFields: that
+// survives restarts, and neither the config daemon nor the upstream operator reacts to it.
+import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
+import type { ApiResource, KubeClient, Target } from "../../../kube/index.ts";
+import {
+  entryOf,
+  type FieldChange,
+  fieldOf,
+  isJsonObject,
+  type JsonObject,
+  type KubeObject,
+  stringifyJson,
+} from "../../../object/index.ts";
+
+/** Field manager of the upstream operator. */
+export const UPSTREAM_MANAGER = "sriov-network-operator";
+
+/** Who manages a part of an object. */
+export type Claim = "ours" | "upstream" | "other";
+
+/** A path in `fieldsV1`, such as `["f:spec", "f:config"]`. */
+export type ManagedPath = readonly string[];
+
+/** A write that a controller would make. */
+export interface ObjectChange {
+  /** `NetworkAttachmentDefinition app1/net`. */
+  readonly object: string;
+  /** `confirm`: the write waits for `keelson sriov confirm`. */
+  readonly action: "create" | "configure" | "delete" | "confirm";
+  readonly diff: readonly FieldChange[];
+  /** A consequence that the diff does not show. */
+  readonly note?: string;
+}
+
+/** Everything that one controller would write now. */
+export interface Preview {
+  readonly changes: readonly ObjectChange[];
+  readonly problems: readonly { readonly object: string; readonly message: string }[];
+  /** Allows a change whose action is `confirm`. The operator does not have to be running. */
+  confirm(object: string): Promise<void>;
+}
+
+/** Whether a field manager owns the field at `path`, or anything below it. */
+export function manages({ metadata }: KubeObject, manager: string, path: ManagedPath): boolean {
+  return (metadata.managedFields ?? []).some(
+    (entry) => entry.manager === manager && path.reduce<unknown>(fieldOf, entry.fieldsV1) !== undefined,
+  );
+}
+
+/** Who manages `spec`. Another writer's edit is drift and leaves it ours; only upstream takes it back, after a rollback. */
+export function claimOnSpec(object: KubeObject, manager: string, fields: readonly ManagedPath[]): Claim {
+  if (fields.some((path) => manages(object, UPSTREAM_MANAGER, path) && !manages(object, manager, path)))
+    return "upstream";
+  return manages(object, manager, ["f:spec"]) ? "ours" : "other";
+}
+
+/** Which fields of which object {@link adopt} takes on. */
+export interface Adoption {
+  readonly resource: ApiResource;
+  readonly target: Target;
+  readonly fieldManager: string;
+  readonly fields: readonly ManagedPath[];
+  /** The verb that the operator's RBAC permissions allow for the kind. */
+  readonly verb: "patch" | "update";
+  /** Whether the live object still has the content that the decision was based on. */
+  readonly isUnchanged: (live: KubeObject) => boolean;
+}
+
+const ATTEMPTS = 4;
+
+/**
+ * Becomes a co-owner of fields without changing a value or the generation.
+ *
+ * @throws KeelsonError Conflict if the object has changed since it was compared
+ */
+export async function adopt(client: KubeClient, adoption: Adoption): Promise<void> {
+  const { resource, target, fieldManager, fields, isUnchanged } = adoption;
+  for (let attempt = 1; ; attempt += 1) {
+    const live = await client.get(resource, target);
+    if (fields.every((path) => manages(live, fieldManager, path))) return;
+    if (!isUnchanged(live)) {
+      const object = `${resource.kind} ${target.name}`;
+      throw new KeelsonError("Conflict", `${object} changed after it was compared; try again`, { object });
+    }
+    try {
+      return await adoptObject(client, live, adoption);
+    } catch (error) {
+      // Config daemons write their status at any moment.
+      if (attempt === ATTEMPTS || !isKeelsonError(error, "Conflict")) throw error;
+    }
+  }
+}
+
+/** Like {@link adopt}, for exactly this version of an object. */
+export async function adoptObject(
+  client: KubeClient,
+  live: KubeObject,
+  { resource, fieldManager, fields, verb }: Omit<Adoption, "target" | "isUnchanged">,
+): Promise<void> {
+  const { namespace = "", name = "", resourceVersion, managedFields: entries = [] } = live.metadata;
+  const own = entryOf(live, fieldManager, "Update");
+  const head = own ?? {
+    manager: fieldManager,
+    operation: "Update",
+    apiVersion: live.apiVersion,
+    fieldsType: "FieldsV1",
+  };
+  const fieldsV1 = fields.reduce<unknown>(withPath, own?.fieldsV1);
+  const managedFields = [...entries.filter((entry) => entry !== own), { ...head, fieldsV1 }];
+  if (verb === "update") {
+    const body = stringifyJson({ ...live, metadata: { ...live.metadata, managedFields } });
+    await client.update(resource, { namespace, name }, body, { fieldManager });
+  } else {
+    const body = stringifyJson({ metadata: { resourceVersion, managedFields } });
+    await client.patch(resource, { namespace, name }, { type: "merge", body }, { fieldManager });
+  }
+}
+
+function withPath(fields: unknown, [step, ...rest]: ManagedPath): JsonObject {
+  const known = isJsonObject(fields) ? fields : {};
+  return step === undefined ? known : { ...known, [step]: withPath(known[step], rest) };
+}

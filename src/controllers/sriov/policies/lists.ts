@@ -1,0 +1,17 @@
+import { isJsonObject, type JsonObject } from "../../../object/index.ts";
+
+/** The objects of a JSON list; none if the value is not a list. */
+export function objectsOf(value: unknown): readonly JsonObject[] {
+  return Array.isArray(value) ? value.filter(isJsonObject) : [];
+}
+
+/** Sorts items as in the live list, new ones last: another order alone would restart the device plugin. */
+export function inLiveOrder(
+  items: readonly JsonObject[],
+  live: readonly JsonObject[],
+  key: string,
+): readonly JsonObject[] {
+  const places = new Map(live.map((item, place) => [item[key], place]));
+  const placeOf = (item: JsonObject): number => places.get(item[key]) ?? live.length;
+  return items.toSorted((a, b) => placeOf(a) - placeOf(b));
+}

@@ -1,0 +1,80 @@
+// Device plugin resources that stay in a node's configuration while their policy or the NIC list is invalid.
+import { fieldOf, isJsonObject, type JsonObject } from "../../../object/index.ts";
+import { faultOfResourceName, type NodePolicy, textOf } from "../api/index.ts";
+import { withoutEmpty } from "./empty.ts";
+import { inLiveOrder, objectsOf } from "./lists.ts";
+import { type PluginConfig, pluginConfigOf } from "./plugin-config.ts";
+
+/** What {@link retainResources} needs beside the result of the valid policies. */
+export interface ResourceRetention {
+  /** The node's entry in the ConfigMap. */
+  readonly live: string | undefined;
+  /** The VF groups of the live node state. */
+  readonly groups: readonly JsonObject[];
+  /** Invalid policies that may have given the node something. */
+  readonly invalid: readonly NodePolicy[];
+  /** Valid policies whose VF device ID cannot be looked up. */
+  readonly unresolved: readonly NodePolicy[];
+}
+
+/** Adds the retained resources to the configuration that the valid policies ask for. Pure. */
+export function retainResources(desired: PluginConfig, retention: ResourceRetention): PluginConfig {
+  const { groups, invalid, unresolved } = retention;
+  const live = resourcesOf(retention.live);
+  const resources = new Map(resourcesOf(desired.text));
+  const unattributed = [...live.keys()].filter(
+    (name) => !resources.has(name) && !groups.some((group) => nameOf(group) === name),
+  );
+  const kept = invalid.flatMap(({ name, resourceName }) => {
+    const own = groups.filter(({ policyName }) => policyName === name).map(nameOf);
+    if (own.length > 0) return own;
+    // A policy without VF groups has a resource too, and the invalid edit may have renamed it.
+    return live.has(resourceName) ? [resourceName] : unattributed;
+  });
+  for (const { resourceName } of unresolved) {
+    const before = live.get(resourceName);
+    if (fieldOf(before?.selectors, "devices") !== undefined) kept.push(resourceName);
+  }
+  for (const name of new Set(kept.filter((each) => faultOfResourceName(each) === undefined))) {
+    const before = live.get(name) ?? resourceOfGroups(name, groups);
+    resources.set(name, widen(before, resources.get(name)));
+  }
+  return pluginConfigOf(inLiveOrder([...resources.values()], [...live.values()], "resourceName"));
+}
+
+function nameOf(item: JsonObject): string {
+  return textOf(item, "resourceName");
+}
+
+function resourcesOf(text: string | undefined): ReadonlyMap<string, JsonObject> {
+  try {
+    return new Map(objectsOf(fieldOf(JSON.parse(text ?? "{}"), "resourceList")).map((each) => [nameOf(each), each]));
+  } catch {
+    // The device plugin cannot read it either: there is nothing to keep.
+    return new Map();
+  }
+}
+
+/** Valid policies of the same resource extend its selector lists. A new list would narrow the selection. */
+function widen(kept: JsonObject, desired: JsonObject | undefined): JsonObject {
+  if (desired === undefined || !isJsonObject(kept.selectors)) return kept;
+  const selectors = Object.entries(kept.selectors).map(([key, value]) => {
+    const more = fieldOf(desired.selectors, key);
+    return [
+      key,
+      Array.isArray(value) && Array.isArray(more) ? [...value, ...more.filter((each) => !value.includes(each))] : value,
+    ];
+  });
+  return { ...kept, selectors: Object.fromEntries(selectors) };
+}
+
+/** If the ConfigMap has lost a resource, the node state still says which VFs belong to it. */
+function resourceOfGroups(resourceName: string, all: readonly JsonObject[]): JsonObject {
+  const groups = all.filter((group) => nameOf(group) === resourceName);
+  const pfNames = groups.map(({ pfName, vfRange }) => `${pfName}#${vfRange}`);
+  const [first] = groups;
+  return {
+    resourceName,
+    selectors: withoutEmpty({ pfNames, IsRdma: first?.isRdma === true, vdpaType: textOf(first, "vdpaType") }),
+  };
+}

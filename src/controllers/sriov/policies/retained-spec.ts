@@ -1,0 +1,79 @@
+// An invalid policy keeps what it has given a node. Each VF group of the live node state names its policy, so this needs
+// no memory, and also works for node states that the upstream operator wrote.
+import { equalJson, fieldOf, type JsonObject } from "../../../object/index.ts";
+import { type NodePolicy, numberOf, selectsInterface, textOf } from "../api/index.ts";
+import { withoutEmpty, withoutEmptyContainers } from "./empty.ts";
+import { inLiveOrder, objectsOf } from "./lists.ts";
+import type { NodeSpecInput } from "./node-spec.ts";
+
+/** What {@link retainSpec} needs beside the result of the valid policies. */
+export interface SpecRetention extends NodeSpecInput {
+  readonly live: JsonObject;
+  /** Names of the invalid policies. */
+  readonly invalid: ReadonlySet<string>;
+}
+
+/** The VF groups of a spec, each with the name of its NIC as `pfName`. */
+export function groupsOf(spec: JsonObject): readonly JsonObject[] {
+  return objectsOf(spec.interfaces).flatMap((nic) =>
+    objectsOf(nic.vfGroups).map((group) => ({ ...group, pfName: nic.name })),
+  );
+}
+
+/** Adds the VF groups and bridges of invalid policies to the spec that the valid ones ask for. Pure. */
+export function retainSpec(desired: JsonObject, retention: SpecRetention): JsonObject {
+  const live = objectsOf(retention.live.interfaces);
+  const nics = new Map(objectsOf(desired.interfaces).map((nic) => [nic.pciAddress, nic]));
+  for (const nic of live) {
+    const retained = retainInterface(nic, nics.get(nic.pciAddress), retention);
+    if (retained !== undefined) nics.set(nic.pciAddress, retained);
+  }
+  const interfaces = inLiveOrder([...nics.values()], live, "pciAddress");
+  const ovs = retention.managesBridges ? retainBridges(desired, retention) : [];
+  return withoutEmptyContainers({ ...desired, interfaces, bridges: { ovs } });
+}
+
+function retainInterface(
+  live: JsonObject,
+  desired: JsonObject | undefined,
+  { invalid, policies }: SpecRetention,
+): JsonObject | undefined {
+  const kept = keptGroups(live, invalid);
+  if (kept.length === 0) {
+    // A policy without a group of its own still raises numVfs and mtu for one of equal priority.
+    return desired !== undefined && equalJson(live.vfGroups, desired.vfGroups) ? atLeast(desired, [live]) : desired;
+  }
+  const beside = objectsOf(desired?.vfGroups).filter((group) => kept.every((other) => isBeside(group, other)));
+  const vfGroups = inLiveOrder([...kept, ...beside], objectsOf(live.vfGroups), "policyName");
+  const sharing = policies.filter(({ name }) => beside.some(({ policyName }) => policyName === name));
+  return atLeast({ ...live, vfGroups }, sharing);
+}
+
+function keptGroups(nic: JsonObject, invalid: ReadonlySet<string>): readonly JsonObject[] {
+  return objectsOf(nic.vfGroups).filter((group) => invalid.has(textOf(group, "policyName")));
+}
+
+function atLeast(nic: JsonObject, others: readonly (JsonObject | NodePolicy)[]): JsonObject {
+  const most = (field: string): number => Math.max(...[nic, ...others].map((each) => numberOf(each, field)));
+  return withoutEmpty({ ...nic, numVfs: most("numVfs"), mtu: most("mtu") });
+}
+
+function isBeside(one: JsonObject, other: JsonObject): boolean {
+  const [first = 0, last = 0, otherFirst = 0, otherLast = 0] = `${one.vfRange}-${other.vfRange}`.split("-").map(Number);
+  return one.resourceName !== other.resourceName && (last < otherFirst || otherLast < first);
+}
+
+/** Bridges do not name their policy: one follows the valid policies only if they alone configure its uplink. */
+function retainBridges(desired: JsonObject, { live, invalid, policies, cards }: SpecRetention): readonly JsonObject[] {
+  const isKept = (bridge: JsonObject): boolean => {
+    const address = objectsOf(bridge.uplinks)[0]?.pciAddress;
+    const nic = objectsOf(live.interfaces).find(({ pciAddress }) => pciAddress === address);
+    if (nic !== undefined) return keptGroups(nic, invalid).length > 0;
+    return !cards.some(
+      (card) => card.pciAddress === address && policies.some((policy) => selectsInterface(policy, card)),
+    );
+  };
+  const bridgesOf = (spec: JsonObject): readonly JsonObject[] => objectsOf(fieldOf(spec.bridges, "ovs"));
+  const bridges = [...bridgesOf(live).filter(isKept), ...bridgesOf(desired).filter((bridge) => !isKept(bridge))];
+  return inLiveOrder(bridges, bridgesOf(live), "name");
+}

@@ -1,0 +1,89 @@
+// The confirmation gate for nodes. A node's state, device plugin configuration and label are held or adopted together.
+import { KeelsonError } from "../../../errors/index.ts";
+import { fencedClient, type KubeClient, type RequestOptions } from "../../../kube/index.ts";
+import { equalJson, fieldOf } from "../../../object/index.ts";
+import { adopt, type Claim, CONFIG_MAPS, NODE_STATES } from "../api/index.ts";
+import { MANAGER } from "./marks.ts";
+import { isDifferent, isPluginDifferent, losesPlugin, type NodePlan, type PolicyPlan, planPolicies } from "./plan.ts";
+import { PLUGIN_MAP } from "./plugin-map.ts";
+import { type PolicyNodeState, projectPolicyNodeState, specFieldsOf } from "./records.ts";
+import type { PolicySurvey } from "./survey.ts";
+
+/** Whether a part of a node's configuration exists and is not ours yet. */
+export function isForeign(claim: Claim | undefined): boolean {
+  return claim === "upstream" || claim === "other";
+}
+
+/** Whether the policies would change a node that another program configured. That waits for `keelson sriov confirm`. */
+export function isHeldBack(plan: NodePlan): boolean {
+  const claims = [plan.state?.claim, plan.pluginClaim];
+  // Once a part is ours, another writer's edit of the other part is drift.
+  if (claims.includes("ours") && !claims.includes("upstream")) return false;
+  if (!claims.some(isForeign)) return plan.isSelected && plan.state !== undefined && losesPlugin(plan);
+  return isDifferent(plan) || isPluginDifferent(plan) || losesPlugin(plan);
+}
+
+/** The nodes that wait for confirmation, selected or not. */
+export function heldNodes({ nodes, departing }: PolicyPlan): readonly NodePlan[] {
+  return [...nodes, ...departing].filter(isHeldBack);
+}
+
+/** Adopts the spec of a node state as it is. */
+export function adoptNodeState(client: KubeClient, namespace: string, { name, spec }: PolicyNodeState): Promise<void> {
+  return adopt(client, {
+    resource: NODE_STATES,
+    target: { namespace, name },
+    fieldManager: MANAGER,
+    fields: [["f:spec", "."], ...specFieldsOf(spec)],
+    verb: "patch",
+    isUnchanged: (live) => equalJson(projectPolicyNodeState(live).spec, spec),
+  });
+}
+
+/** Adopts the entries of these nodes in the device plugin's ConfigMap as they are, in one write. */
+export async function adoptPluginEntries(
+  client: KubeClient,
+  namespace: string,
+  nodes: readonly NodePlan[],
+): Promise<void> {
+  if (nodes.length === 0) return;
+  await adopt(client, {
+    resource: CONFIG_MAPS,
+    target: { namespace, name: PLUGIN_MAP },
+    fieldManager: MANAGER,
+    fields: nodes.map(({ node }) => ["f:data", `f:${node.name}`]),
+    verb: "patch",
+    isUnchanged: ({ data }) => nodes.every(({ node, livePlugin }) => fieldOf(data, node.name) === livePlugin),
+  });
+}
+
+/**
+ * Allows the held changes of these nodes, or of all if none is named. It only adopts; the controller makes the changes.
+ *
+ * @throws KeelsonError NotFound, before any write, if a named node is not held
+ */
+export async function confirmNodes(
+  client: KubeClient,
+  { cluster }: PolicySurvey,
+  { nodes, signal }: RequestOptions & { readonly nodes: readonly string[] },
+): Promise<readonly string[]> {
+  const held = heldNodes(planPolicies(cluster));
+  const names = held.map(({ node }) => node.name);
+  const unknown = nodes.find((name) => !names.includes(name));
+  if (unknown !== undefined) {
+    const message = `Node ${unknown} waits for no confirmation; those that do: ${names.join(", ") || "none does"}`;
+    throw new KeelsonError("NotFound", message, { object: `Node ${unknown}`, disposition: "user" });
+  }
+  const confirmed = held.filter(({ node }) => nodes.length === 0 || nodes.includes(node.name));
+  const writer = fencedClient(client, () => {}, signal);
+  const { namespace } = cluster.config;
+  // Only the adoptions that lift the hold: a running controller starts to write as soon as it is lifted.
+  const entries = confirmed.filter(({ state, pluginClaim }) => pluginClaim === "upstream" || state === undefined);
+  await adoptPluginEntries(writer, namespace, entries);
+  for (const plan of confirmed) {
+    const { state } = plan;
+    if (state !== undefined && (state.claim === "upstream" || !entries.includes(plan)))
+      await adoptNodeState(writer, namespace, state);
+  }
+  return confirmed.map(({ node }) => node.name);
+}

@@ -1,0 +1,44 @@
+import {
+  faultOfLabels,
+  faultOfResourceName,
+  isEmptySelector,
+  matchesNetFilter,
+  type NodePolicy,
+  parsePfName,
+} from "../api/index.ts";
+import { faultOfBridge } from "./bridges.ts";
+
+const PCI_ID = /^[0-9a-f]{4}$/;
+const PCI_ADDRESS = /^[0-9a-f]{4,}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$/;
+/** Linux allows none of these characters in the name of an interface. */
+const INTERFACE_NAME = /^[^\s/:]+$/;
+
+/** Why a policy is invalid; undefined if it is valid. The admission webhook may be off. Pure. */
+export function faultOfPolicy(policy: NodePolicy, gates: { readonly managesBridges: boolean }): string | undefined {
+  const broken = policy.pfNames.find((text) => parsePfName(text) === undefined);
+  if (broken !== undefined) return `pfNames: "${broken}" is not of the form NAME#FIRST-LAST`;
+  return (
+    faultOfResourceName(policy.resourceName) ??
+    faultOfLabels("nodeSelector", policy.nodeSelector) ??
+    (gates.managesBridges ? faultOfBridge(policy) : undefined) ??
+    // In a new policy these remove nothing, and upstream accepts them.
+    (policy.isEdited ? faultOfNicSelector(policy) : undefined)
+  );
+}
+
+/** Parts of a selector that no NIC or VF can ever match. */
+function faultOfNicSelector(policy: NodePolicy): string | undefined {
+  const { rootDevices, pfNames, netFilter } = policy;
+  if (isEmptySelector(policy)) return "nicSelector is empty";
+  const id = (["vendor", "deviceID"] as const).find((field) => policy[field] !== "" && !PCI_ID.test(policy[field]));
+  if (id !== undefined) return `${id}: "${policy[id]}" is not four lower-case hexadecimal digits`;
+  const address = rootDevices.find((text) => !PCI_ADDRESS.test(text));
+  if (address !== undefined) return `rootDevices: "${address}" is not a PCI address such as 0000:3b:00.0`;
+  if (netFilter !== "" && !matchesNetFilter(netFilter, netFilter))
+    return `netFilter: "${netFilter}" is not of the form KEY:VALUE`;
+  for (const { name, first, last } of pfNames.flatMap((text) => parsePfName(text) ?? [])) {
+    if (!INTERFACE_NAME.test(name)) return `pfNames: "${name}" is not an interface name`;
+    if (last < first) return `pfNames: "${name}#${first}-${last}" ends before it begins`;
+  }
+  return undefined;
+}
