@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
+import { systemClock } from "../../../async/index.ts";
 import { eventually } from "../../../controller/frame-bed.case.ts";
 import { silentLogger } from "../../../log/index.ts";
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
@@ -17,7 +18,13 @@ beforeEach(async () => {
 
 function run(): void {
   const { recorder } = bed;
-  const options = { log: silentLogger, recorder, namespace: NAMESPACE, resourcePrefix: "example.test" };
+  const options = {
+    clock: systemClock,
+    log: silentLogger,
+    recorder,
+    namespace: NAMESPACE,
+    resourcePrefix: "example.test",
+  };
   bed.frame.run([createNetworkController(options)]);
 }
 

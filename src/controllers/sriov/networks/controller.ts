@@ -1,24 +1,28 @@
-import { Controller, Informer, type Term, type Watch, watch } from "../../../controller/index.ts";
-import { type ApiResource, defineResource, type EventRecorder } from "../../../kube/index.ts";
+import type { Clock } from "../../../async/index.ts";
+import { Controller, Informer, type Term, watch } from "../../../controller/index.ts";
+import { type ApiResource, defineResource, type EventRecorder, type KubeClient } from "../../../kube/index.ts";
 import type { Logger } from "../../../log/index.ts";
-import { SRIOV_NETWORKS } from "../api/index.ts";
+import { listObjects, SRIOV_NETWORKS } from "../api/index.ts";
 import { DEFINITIONS, type Definition, managerOf, parseDefinition } from "./definition.ts";
 import { DefinitionIndex } from "./definitions.ts";
 import { NETWORK_KINDS, type Network, parseNetwork } from "./network.ts";
-import { type PlanOptions, planNetworks } from "./plan.ts";
+import { type PlanOptions, planNetworks, unsupportedNamespace } from "./plan.ts";
 import { renderDefinition } from "./render.ts";
 import { NetworkReporter } from "./reporter.ts";
 import { releaseNetwork, writeStep } from "./write.ts";
 
 export interface NetworkControllerOptions {
+  readonly clock: Clock;
   readonly log: Logger;
   readonly recorder: EventRecorder;
-  /** The operator's: networks elsewhere are nobody's. */
+  /** The operator's: networks elsewhere are only reported. */
   readonly namespace: string;
   /** Of the device plugin's resources. */
   readonly resourcePrefix: string;
 }
 
+/** A key beside the names of networks. */
+const ELSEWHERE = "";
 const AT_ONCE = 16;
 /** Watched for networks whose namespace comes later. */
 export const NAMESPACES: ApiResource = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
@@ -35,13 +39,15 @@ export function createNetworkController(options: NetworkControllerOptions): Cont
     name: "sriov-networks",
     concurrency: AT_ONCE,
     watches: [
-      ...networks.map((informer) => watchNetworks(informer, keeper.edits)),
+      ...networks.map((informer) => watch(informer, ({ target }) => [target.name])),
       watch(definitions, ({ target }) => [target.name]),
       watch(namespaces, ({ target, after }) =>
         after === true ? networks.flatMap((informer) => targeting(informer, target.name)) : [],
       ),
     ],
-    reconcile: (name, term) => keeper.reconcile(name, term),
+    keys: [ELSEWHERE],
+    reconcile: async (name, term) =>
+      name === ELSEWHERE ? keeper.reportOtherNamespaces(term) : keeper.reconcile(name, term),
     onStop: (term) => keeper.releaseAll(term),
   });
 }
@@ -70,13 +76,12 @@ function networkCaches(namespace: string): NetworkCaches {
 }
 
 class NetworkKeeper {
-  /** Networks whose spec somebody has changed since we look, by uid. */
-  readonly edits: Set<string> = new Set();
   readonly #options: NetworkControllerOptions;
   readonly #networks: NetworkCaches["networks"];
   readonly #definitions: DefinitionIndex;
   readonly #reporter: NetworkReporter;
   readonly #planOptions: PlanOptions;
+  #reportingTerm: Term | undefined;
 
   constructor(options: NetworkControllerOptions, { networks, definitions, namespaces }: NetworkCaches) {
     this.#options = options;
@@ -86,7 +91,6 @@ class NetworkKeeper {
     this.#planOptions = {
       render: (network) => renderDefinition(network, options.resourcePrefix),
       isReady: (name) => namespaces.get({ namespace: "", name }) === true,
-      isEdited: ({ uid }) => this.edits.has(uid),
     };
   }
 
@@ -96,9 +100,33 @@ class NetworkKeeper {
     const namesakes = { networks, definitions: this.#definitions.named(name) };
     const { steps, complaints } = planNetworks(namesakes, this.#planOptions);
     this.#reporter.told(name, complaints);
+    if (networks.length === 0 && steps.length > 0 && (await this.#exists(name, client))) return;
     for (const step of steps) {
       await writeStep(step, { client, fieldManager: managerOf(namespace) });
       this.#reporter.done(step);
+    }
+  }
+
+  /** A watch that lags behind is no evidence that a network was deleted. */
+  async #exists(name: string, client: KubeClient): Promise<boolean> {
+    const selection = { namespace: this.#options.namespace, fieldSelector: `metadata.name=${name}` };
+    const lists = await Promise.all(NETWORK_KINDS.map((resource) => listObjects(client, resource, selection)));
+    return lists.flat().length > 0;
+  }
+
+  /** These watches need cluster-wide permissions, so reconciling and readiness do not wait for them. */
+  reportOtherNamespaces(term: Term): void {
+    if (this.#reportingTerm === term) return;
+    this.#reportingTerm = term;
+    const { namespace, log, clock } = this.#options;
+    const fieldSelector = `metadata.namespace!=${namespace}`;
+    for (const resource of NETWORK_KINDS) {
+      const informer = new Informer({ resource, fieldSelector, project: (object) => parseNetwork(resource, object) });
+      informer.follow(({ target, after }) => {
+        const complaints = after === undefined ? [] : [unsupportedNamespace(after, namespace)];
+        this.#reporter.told(`${resource.kind} ${target.namespace}/${target.name}`, complaints);
+      });
+      informer.start({ client: term.client, clock, log }, term.signal);
     }
   }
 
@@ -111,16 +139,6 @@ class NetworkKeeper {
     this.#options.log.info("Taking the finalizers of SriovNetworks away, as the operator stops");
     await Promise.allSettled(held.map((network) => releaseNetwork(network, writer)));
   }
-}
-
-/** Remembers, beside, whose spec somebody has changed since we look. */
-function watchNetworks(informer: Informer<Network>, edits: Set<string>): Watch {
-  informer.follow(({ before, after }) => {
-    if (after === undefined) edits.delete(before?.uid ?? "");
-    else if (before !== undefined && before.uid === after.uid && before.generation !== after.generation)
-      edits.add(after.uid);
-  });
-  return watch(informer, ({ target }) => [target.name]);
 }
 
 function targeting(informer: Informer<Network>, namespace: string): readonly string[] {

@@ -1,6 +1,6 @@
 import { type ApiResource, defineResource } from "../../../kube/index.ts";
 import { fieldOf, type KubeObject } from "../../../object/index.ts";
-import { textOf } from "../api/index.ts";
+import { type Claim, claimOnSpec, type ManagedPath, manages, textOf } from "../api/index.ts";
 
 /** Multus reads them: how a Pod's interface is made. */
 export const DEFINITIONS: ApiResource = defineResource(
@@ -12,6 +12,12 @@ export const DEFINITIONS: ApiResource = defineResource(
 /** On a definition: the resource that the device plugin hands out for it. */
 export const RESOURCE_NAME = "k8s.v1.cni.cncf.io/resourceName";
 
+const SPEC: ManagedPath = ["f:spec", "."];
+const CONFIG: ManagedPath = ["f:spec", "f:config"];
+const CONTENT_FIELDS: readonly ManagedPath[] = [CONFIG, ["f:metadata", "f:annotations", `f:${RESOURCE_NAME}`]];
+/** The fields that we own in a NetworkAttachmentDefinition that we have created. */
+export const OWNED_FIELDS: readonly ManagedPath[] = [SPEC, ...CONTENT_FIELDS];
+
 /** A NetworkAttachmentDefinition as far as it is compared. */
 export interface Definition {
   readonly namespace: string;
@@ -20,8 +26,11 @@ export interface Definition {
   readonly resourceVersion: string;
   readonly resourceName: string;
   readonly config: string;
-  /** We have written it: the API server says so. */
-  readonly isOurs: boolean;
+  readonly claim: Claim;
+  /** We have created or adopted it, not just overwritten it. */
+  readonly isAdopted: boolean;
+  /** When another program wrote the config that it still has (RFC 3339); undefined if we did, or if it is drift. */
+  readonly inheritedAt: string | undefined;
 }
 
 /** Who writes the definitions of an operator: of two operators in a cluster neither takes the other's for its own. */
@@ -30,7 +39,13 @@ export function managerOf(operatorNamespace: string): string {
 }
 
 /** Reads a definition. Total. */
-export function parseDefinition({ metadata, spec }: KubeObject, manager: string): Definition {
+export function parseDefinition(object: KubeObject, manager: string): Definition {
+  const { metadata, spec } = object;
+  const claim = claimOnSpec(object, manager, CONTENT_FIELDS);
+  const writer = metadata.managedFields?.find(
+    (entry) => entry.manager !== manager && CONFIG.reduce<unknown>(fieldOf, entry.fieldsV1) !== undefined,
+  );
+  const isDrift = claim === "ours" && !manages(object, manager, CONFIG);
   return {
     namespace: metadata.namespace ?? "",
     name: metadata.name ?? "",
@@ -38,8 +53,8 @@ export function parseDefinition({ metadata, spec }: KubeObject, manager: string)
     resourceVersion: metadata.resourceVersion ?? "",
     resourceName: metadata.annotations?.[RESOURCE_NAME] ?? "",
     config: textOf(spec, "config"),
-    isOurs: (metadata.managedFields ?? []).some(
-      (entry) => entry.manager === manager && fieldOf(entry.fieldsV1, "f:spec") !== undefined,
-    ),
+    claim,
+    isAdopted: manages(object, manager, SPEC),
+    inheritedAt: isDrift ? undefined : writer?.time,
   };
 }

@@ -8,3 +8,4 @@
  * written; what others add to one stays; only definitions that a network has left behind are deleted.
  */
 export { createNetworkController, type NetworkControllerOptions } from "./controller.ts";
+export { previewNetworks } from "./preview.ts";

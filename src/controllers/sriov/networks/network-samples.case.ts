@@ -38,6 +38,12 @@ export function network(setting: NetworkSetting = {}): Network {
 
 /** A definition that we have made, as {@link network} asks for it where nothing else is said. */
 export function definition(namespace: string, parts: Partial<Definition> = {}): Definition {
-  const own = { resourceName: "p/r", config: "as rendered", isOurs: true };
+  const own = {
+    resourceName: "p/r",
+    config: "as rendered",
+    claim: "ours",
+    isAdopted: true,
+    inheritedAt: undefined,
+  } as const;
   return { namespace, name: "net", uid: `in-${namespace}`, resourceVersion: "1", ...own, ...parts };
 }

@@ -1,6 +1,7 @@
 import type { ApiResource } from "../../../kube/index.ts";
-import { isJsonObject, type JsonObject, type KubeObject } from "../../../object/index.ts";
-import { IB_NETWORKS, OVS_NETWORKS, SRIOV_NETWORKS, textOf } from "../api/index.ts";
+import { fieldOf, isJsonObject, type JsonObject, type KubeObject } from "../../../object/index.ts";
+import { IB_NETWORKS, manages, OVS_NETWORKS, SRIOV_NETWORKS, textOf, UPSTREAM_MANAGER } from "../api/index.ts";
+import { managerOf } from "./definition.ts";
 
 /** Keeps a network until its definition is gone. */
 export const FINALIZER = "netattdef.finalizers.sriovnetwork.openshift.io";
@@ -17,32 +18,44 @@ export interface Network {
   readonly name: string;
   readonly uid: string;
   readonly resourceVersion: string;
-  readonly generation: number;
+  /** When a user last changed the spec (RFC 3339). */
+  readonly editedAt: string;
   /** RFC 3339: two of them compare as texts. */
   readonly created: string;
   readonly isDeleting: boolean;
   readonly finalizers: readonly string[];
   /** The namespace that {@link LAST_NAMESPACE} names; "" without it. */
   readonly lastNamespace: string;
+  /** We have written that annotation, not an operator before us. */
+  readonly isNotedByUs: boolean;
   /** Where its definition belongs. */
   readonly target: string;
   readonly spec: JsonObject;
 }
 
 /** Reads a network of one of the kinds. Total. */
-export function parseNetwork(resource: ApiResource, { metadata, spec }: KubeObject): Network {
-  const { namespace = "", name = "", uid = "", resourceVersion = "", generation = 0 } = metadata;
+export function parseNetwork(resource: ApiResource, object: KubeObject): Network {
+  const { metadata, spec } = object;
+  const edits = (metadata.managedFields ?? []).filter(
+    ({ manager, fieldsV1 }) => manager !== UPSTREAM_MANAGER && fieldOf(fieldsV1, "f:spec") !== undefined,
+  );
+  const { namespace = "", name = "", uid = "", resourceVersion = "" } = metadata;
   return {
     resource,
     namespace,
     name,
     uid,
     resourceVersion,
-    generation,
+    editedAt:
+      edits
+        .map(({ time = "" }) => time)
+        .toSorted()
+        .at(-1) ?? "",
     created: metadata.creationTimestamp ?? "",
     isDeleting: metadata.deletionTimestamp !== undefined,
     finalizers: metadata.finalizers ?? [],
     lastNamespace: metadata.annotations?.[LAST_NAMESPACE] ?? "",
+    isNotedByUs: manages(object, managerOf(namespace), ["f:metadata", "f:annotations", `f:${LAST_NAMESPACE}`]),
     target: textOf(spec, "networkNamespace") || namespace,
     spec: isJsonObject(spec) ? spec : {},
   };

@@ -7,11 +7,10 @@ import { type NetworkStep, type PlanOptions, planNetworks } from "./plan.ts";
 const OPTIONS: PlanOptions = {
   render: () => ({ kind: "rendered", resourceName: "p/r", config: "as rendered" }),
   isReady: (namespace) => namespace !== "late",
-  isEdited: () => false,
 };
 
 function describeStep(step: NetworkStep): string {
-  if (step.kind === "delete") return `delete in ${step.definition.namespace}`;
+  if (step.kind === "delete" || step.kind === "adopt") return `${step.kind} in ${step.definition.namespace}`;
   if (step.kind === "correct") return `${step.keeps ? "correct" : "replace"} in ${step.definition.namespace}`;
   return `${step.kind} ${step.network.resource.kind} in ${step.network.target}`;
 }
@@ -26,7 +25,11 @@ interface Case {
 }
 
 const INVALID: Partial<PlanOptions> = { render: () => ({ kind: "invalid", fault: "no JSON" }) };
-const OF_ORIGINAL = { isOurs: false, config: "asrendered" };
+const OF_ORIGINAL: Partial<Definition> = {
+  claim: "upstream",
+  inheritedAt: "2030-01-01T00:00:00Z",
+  config: "asrendered",
+};
 
 describe("planNetworks", () => {
   it.each<Case>([
@@ -55,7 +58,7 @@ describe("planNetworks", () => {
     {
       name: "takes over one of others as a whole",
       networks: [network({ to: "a" })],
-      definitions: [definition("a", { config: "{}", isOurs: false })],
+      definitions: [definition("a", { config: "{}", claim: "other" })],
       steps: ["replace in a"],
     },
     {
@@ -79,7 +82,7 @@ describe("planNetworks", () => {
     {
       name: "finds one that it had taken over, after its network has moved",
       networks: [network({ to: "b" })],
-      definitions: [definition("a"), definition("c", { isOurs: false })],
+      definitions: [definition("a"), definition("c", { claim: "other" })],
       steps: ["delete in a", "create SriovNetwork in b", "note SriovNetwork in b"],
     },
     {
@@ -131,23 +134,36 @@ describe("planNetworks", () => {
       steps: [],
     },
     {
-      name: "leaves the original's text that lacks blanks alone",
+      name: "adopts upstream's text that lacks blanks as it is",
       networks: [network({ to: "a", last: "a" })],
       definitions: [definition("a", OF_ORIGINAL)],
-      steps: [],
+      steps: ["adopt in a"],
     },
     {
       name: "brings the blanks back when the network is edited",
-      networks: [network({ to: "a", last: "a" })],
-      definitions: [definition("a", OF_ORIGINAL)],
-      options: { isEdited: () => true },
+      networks: [{ ...network({ to: "a", last: "a" }), editedAt: "2030-01-02T00:00:00Z" }],
+      definitions: [definition("a", { ...OF_ORIGINAL, claim: "ours" })],
       steps: ["correct in a"],
     },
     {
-      name: "leaves definitions alone that no network has the name of",
-      networks: [],
-      definitions: [definition("a")],
+      name: "holds a move that would delete upstream's definition",
+      networks: [network({ to: "b", last: "a" })],
+      definitions: [definition("a", OF_ORIGINAL)],
       steps: [],
+      complaints: ["AwaitsConfirmation"],
+    },
+    {
+      name: "keeps the definition of a network that moves to a name that is taken",
+      networks: [network({ to: "b", last: "a" }), network({ kind: "OVSNetwork", to: "b", last: "b" })],
+      definitions: [definition("a"), definition("b")],
+      steps: [],
+      complaints: ["NameTaken"],
+    },
+    {
+      name: "deletes only its own definition if there is no network of that name",
+      networks: [],
+      definitions: [definition("a"), definition("b", OF_ORIGINAL), definition("c", { claim: "other" })],
+      steps: ["delete in a"],
     },
   ])("$name", ({ networks, definitions = [], options, steps, complaints = [] }) => {
     const plan = planNetworks({ networks, definitions }, { ...OPTIONS, ...options });

@@ -13,14 +13,13 @@ export interface PlanOptions {
   readonly render: (network: Network) => Rendering;
   /** A definition can be made in this namespace: it is there, and not on its way out. */
   readonly isReady: (namespace: string) => boolean;
-  /** Somebody has edited the network while we looked. */
-  readonly isEdited: (network: Network) => boolean;
 }
 
 /** One write. */
 export type NetworkStep =
   | { readonly kind: "hold" | "release"; readonly network: Network }
   | { readonly kind: "delete"; readonly definition: Definition }
+  | { readonly kind: "adopt"; readonly definition: Definition }
   | { readonly kind: "create"; readonly network: Network; readonly content: Content }
   /** `keeps`: what others have added to the definition stays. */
   | {
@@ -32,12 +31,15 @@ export type NetworkStep =
   /** Notes on the network where its definition is. */
   | { readonly kind: "note"; readonly network: Network };
 
+/** A step that changes or deletes an existing definition. */
+export type Overwrite = Extract<NetworkStep, { kind: "correct" | "delete" }>;
+
 export type Content = Extract<Rendering, { kind: "rendered" }>;
 
 /** Why a network has no definition. */
 export interface Complaint {
   readonly network: Network;
-  readonly reason: "InvalidNetwork" | "NameTaken" | "NamespaceMissing";
+  readonly reason: "InvalidNetwork" | "NameTaken" | "NamespaceMissing" | "AwaitsConfirmation" | "UnsupportedNamespace";
   readonly note: string;
 }
 
@@ -45,16 +47,18 @@ export interface NetworkPlan {
   /** In this order, one after the other. */
   readonly steps: readonly NetworkStep[];
   readonly complaints: readonly Complaint[];
+  /** Changes to the work of another program, which wait for `keelson sriov confirm`. */
+  readonly unconfirmed: readonly Overwrite[];
 }
 
 /** Decides what becomes of the networks of one name and of their definitions. Pure. */
 export function planNetworks(same: Namesakes, options: PlanOptions): NetworkPlan {
   const live = same.networks.filter(({ isDeleting }) => !isDeleting);
   const dying = same.networks.filter((network) => network.isDeleting && isHeld(network));
-  const plans = live.map((network) => planNetwork(network, same, options));
+  const plans = live.map((network) => gate(network, planNetwork(network, same, options), same));
   const stale = staleDefinitions(same, [
-    ...live.map((network, index) => ({ network, isInvalid: plans[index]?.complaint?.reason === "InvalidNetwork" })),
-    ...dying.map((network) => ({ network, isInvalid: false })),
+    ...live.map((network, index) => ({ network, isBlocked: isBlocking(plans[index]?.complaint) })),
+    ...dying.map((network) => ({ network, isBlocked: false })),
   ]);
   return {
     steps: [
@@ -64,6 +68,7 @@ export function planNetworks(same: Namesakes, options: PlanOptions): NetworkPlan
       ...dying.map((network) => ({ kind: "release", network }) as const),
     ],
     complaints: plans.flatMap(({ complaint }) => complaint ?? []),
+    unconfirmed: plans.flatMap(({ unconfirmed = [] }) => unconfirmed),
   };
 }
 
@@ -73,29 +78,56 @@ function isHeld({ finalizers }: Network): boolean {
 
 interface Leaving {
   readonly network: Network;
-  /** It cannot be rendered: what it had stays until it is repaired. */
-  readonly isInvalid: boolean;
+  /** Its spec cannot be applied: the definition that it has stays. */
+  readonly isBlocked: boolean;
+}
+
+function isBlocking(complaint: Complaint | undefined): boolean {
+  return complaint !== undefined && complaint.reason !== "NamespaceMissing";
 }
 
 /**
  * Definitions that these networks have left behind: that of a network which goes, one in the namespace from which a network
- * has moved, and any that we have written and no network asks for.
+ * has moved, and any that we have written and no network asks for: a SriovNetwork has no finalizer while the operator is
+ * stopped.
  */
 function staleDefinitions({ definitions }: Namesakes, all: readonly Leaving[]): readonly Definition[] {
   const wanted = new Set<string>();
   const left = new Set<string>();
-  for (const { network, isInvalid } of all) {
+  for (const { network, isBlocked } of all) {
     (network.isDeleting ? left : wanted).add(network.target);
-    (isInvalid ? wanted : left).add(network.lastNamespace);
+    (isBlocked ? wanted : left).add(network.lastNamespace);
   }
+  // A blocked network may not have noted where its definition is.
+  const isCertain = all.every(({ isBlocked }) => !isBlocked);
   return definitions.filter(
-    ({ namespace, isOurs }) => !wanted.has(namespace) && (left.has(namespace) || (isOurs && all.length > 0)),
+    ({ namespace, claim }) => !wanted.has(namespace) && (left.has(namespace) || (claim === "ours" && isCertain)),
   );
 }
 
 interface NetworkDecision {
   readonly steps: readonly NetworkStep[];
   readonly complaint?: Complaint;
+  readonly unconfirmed?: readonly Overwrite[];
+}
+
+/** Holds all steps of a network if one would change or delete a definition that the previous operator wrote. */
+function gate(network: Network, decision: NetworkDecision, same: Namesakes): NetworkDecision {
+  if (isBlocking(decision.complaint)) return decision;
+  const { lastNamespace, isNotedByUs } = network;
+  const isLeft = !same.networks.some(({ target }) => target === lastNamespace);
+  const left = same.definitions.filter(({ namespace }) => isLeft && namespace === lastNamespace);
+  const unconfirmed = [
+    ...left.map((definition) => ({ kind: "delete", definition }) as const),
+    ...decision.steps.filter((step) => step.kind === "correct"),
+  ].filter(
+    ({ definition: { claim, namespace } }) =>
+      claim === "upstream" || (claim === "other" && namespace === lastNamespace && !isNotedByUs),
+  );
+  if (unconfirmed.length === 0) return decision;
+  const names = unconfirmed.map(({ definition }) => `${definition.namespace}/${definition.name}`).join(", ");
+  const note = `NetworkAttachmentDefinition ${names} was written by another program and would change: run "keelson sriov plan", then "keelson sriov confirm"`;
+  return { steps: [], unconfirmed, complaint: { network, reason: "AwaitsConfirmation", note } };
 }
 
 function planNetwork(network: Network, same: Namesakes, options: PlanOptions): NetworkDecision {
@@ -107,7 +139,7 @@ function planNetwork(network: Network, same: Namesakes, options: PlanOptions): N
     return { steps: [], complaint: { network, reason: "InvalidNetwork", note: content.fault } };
   }
   const definition = same.definitions.find(({ namespace }) => namespace === target);
-  if (definition !== undefined) return { steps: correction({ network, definition, content }, options) };
+  if (definition !== undefined) return { steps: correction({ network, definition, content }) };
   if (!options.isReady(target)) {
     const note = `namespace ${target} is not there: the NetworkAttachmentDefinition is made as soon as it is`;
     return { steps: [], complaint: { network, reason: "NamespaceMissing", note } };
@@ -141,19 +173,28 @@ interface Comparison {
   readonly content: Content;
 }
 
-function correction({ network, definition, content }: Comparison, options: PlanOptions): readonly NetworkStep[] {
-  const isItsOwn = definition.isOurs || network.lastNamespace === network.target;
-  const isSame = definition.config === content.config || isOnlyRespaced({ network, definition, content }, options);
-  if (isSame && definition.resourceName === content.resourceName) return [];
-  return [{ kind: "correct", definition, content, keeps: isItsOwn }];
+function correction({ network, definition, content }: Comparison): readonly NetworkStep[] {
+  const isNoted = network.lastNamespace === network.target;
+  const isSame = definition.config === content.config || isOnlyRespaced({ network, definition, content });
+  if (!isSame || definition.resourceName !== content.resourceName) {
+    return [{ kind: "correct", definition, content, keeps: definition.claim === "ours" || isNoted }];
+  }
+  if (definition.claim !== "ours") return [{ kind: "adopt", definition }];
+  // The process may have ended between the creation and the note.
+  return !isNoted && (definition.isAdopted || network.lastNamespace !== "") ? [{ kind: "note", network }] : [];
 }
 
-/**
- * The original operator takes the blanks out of ipam's texts. What it has left is not rewritten for that alone, until
- * somebody edits the network: nothing has asked for a change.
- */
-function isOnlyRespaced({ network, definition, content }: Comparison, { isEdited }: PlanOptions): boolean {
+/** The upstream operator removes all blanks from `ipam`. That alone is not corrected until the network is edited. */
+function isOnlyRespaced({ network, definition, content }: Comparison): boolean {
   const withoutBlanks = (text: string): string => text.replace(/\s/g, "");
-  if (definition.isOurs || network.lastNamespace !== network.target || isEdited(network)) return false;
+  const { inheritedAt } = definition;
+  if (inheritedAt === undefined || network.lastNamespace !== network.target || network.editedAt > inheritedAt)
+    return false;
   return withoutBlanks(definition.config) === withoutBlanks(content.config);
+}
+
+/** Reports a network outside the operator's namespace, which only upstream versions after 1.6 reconcile. */
+export function unsupportedNamespace(network: Network, operatorNamespace: string): Complaint {
+  const note = `networks outside ${operatorNamespace} are not reconciled: create ${network.name} there, with networkNamespace: ${network.target}`;
+  return { network, reason: "UnsupportedNamespace", note };
 }

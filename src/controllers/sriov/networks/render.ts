@@ -1,4 +1,4 @@
-import { fieldOf } from "../../../object/index.ts";
+import { fieldOf, isJsonObject, type JsonObject } from "../../../object/index.ts";
 import { IB_NETWORKS, OVS_NETWORKS, SRIOV_NETWORKS, textOf } from "../api/index.ts";
 import { jsonFault, layOutJson } from "./json-layout.ts";
 import type { Network } from "./network.ts";
@@ -6,7 +6,7 @@ import type { Network } from "./network.ts";
 /** What a network's NetworkAttachmentDefinition says. */
 export type Rendering =
   | { readonly kind: "rendered"; readonly resourceName: string; readonly config: string }
-  /** One of the user's texts is no JSON. */
+  /** A field of the network is invalid. */
   | { readonly kind: "invalid"; readonly fault: string };
 
 /** JSON text of a field's value; undefined: the key is left out. */
@@ -75,9 +75,9 @@ const PLUGINS: Readonly<Record<string, Plugin>> = {
 /** Renders the definition that a network asks for; `prefix` is that of the device plugin's resources. Pure. */
 export function renderDefinition({ resource, name, spec }: Network, prefix: string): Rendering {
   const metaPlugins = textOf(spec, "metaPlugins");
-  const fault = faultOf(textOf(spec, "capabilities"), "capabilities") ?? faultOf(textOf(spec, "ipam"), "ipam");
-  const listFault = metaPlugins === "" ? undefined : faultOf(`[${metaPlugins}]`, "metaPlugins");
-  if (fault !== undefined || listFault !== undefined) return { kind: "invalid", fault: `${fault ?? listFault}` };
+  const fault =
+    faultOfNames(spec) ?? faultOf(spec, "capabilities") ?? faultOf(spec, "ipam") ?? faultOf(spec, "metaPlugins");
+  if (fault !== undefined) return { kind: "invalid", fault };
   const { type, keys } = PLUGINS[resource.kind] ?? { type: "", keys: [] };
   const values = keys.map(([key, field, form]) => [key, form(fieldOf(spec, field))] as const);
   const written = values.flatMap(([key, value]) => (value === undefined ? [] : [`"${key}":${value}`]));
@@ -90,7 +90,25 @@ export function renderDefinition({ resource, name, spec }: Network, prefix: stri
   };
 }
 
-function faultOf(value: string, field: string): string | undefined {
-  const fault = value === "" ? undefined : jsonFault(value);
-  return fault === undefined ? undefined : `spec.${field} is no JSON: ${fault}`;
+const NAMESPACE_NAME = /^(?:[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?)?$/;
+/** Wider than for policies: the resource may be another device plugin's. */
+const RESOURCE = /^[-\w.]{1,63}$/;
+
+function faultOfNames(spec: JsonObject): string | undefined {
+  const namespace = textOf(spec, "networkNamespace");
+  if (!NAMESPACE_NAME.test(namespace)) return `spec.networkNamespace "${namespace}" is not a valid namespace name`;
+  const { resourceName } = spec;
+  if (typeof resourceName !== "string" || RESOURCE.test(resourceName)) return undefined;
+  return `spec.resourceName "${resourceName}" is not a resource name without its prefix`;
+}
+
+function faultOf(spec: JsonObject, field: string): string | undefined {
+  const value = textOf(spec, field);
+  if (value === "") return undefined;
+  const fault = jsonFault(field === "metaPlugins" ? `[${value}]` : value);
+  if (fault !== undefined) return `spec.${field} is no JSON: ${fault}`;
+  const items: readonly unknown[] = JSON.parse(`[${value}]`);
+  return items.length > 0 && items.every((item) => item === null || isJsonObject(item))
+    ? undefined
+    : `spec.${field} is not a JSON object`;
 }

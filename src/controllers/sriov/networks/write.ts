@@ -2,7 +2,8 @@ import { addFinalizer, removeFinalizer } from "../../../controller/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import { apiVersionOf, isJsonObject, stringifyJson } from "../../../object/index.ts";
-import { DEFINITIONS, RESOURCE_NAME } from "./definition.ts";
+import { adopt } from "../api/index.ts";
+import { DEFINITIONS, type Definition, OWNED_FIELDS, parseDefinition, RESOURCE_NAME } from "./definition.ts";
 import { FINALIZER, LAST_NAMESPACE, type Network } from "./network.ts";
 import type { Content, NetworkStep } from "./plan.ts";
 
@@ -22,6 +23,8 @@ export async function writeStep(step: NetworkStep, writer: NetworkWriter): Promi
       return releaseNetwork(step.network, writer);
     case "delete":
       return deleteDefinition(step, writer);
+    case "adopt":
+      return adoptDefinition(step.definition, writer);
     case "create":
       return createDefinition(step, writer);
     case "correct":
@@ -29,6 +32,21 @@ export async function writeStep(step: NetworkStep, writer: NetworkWriter): Promi
     case "note":
       return noteNamespace(step.network, writer);
   }
+}
+
+/** Adopts a definition as it is: later changes to it need no confirmation. */
+export function adoptDefinition(definition: Definition, { client, fieldManager }: NetworkWriter): Promise<void> {
+  return adopt(client, {
+    resource: DEFINITIONS,
+    target: definition,
+    fieldManager,
+    fields: OWNED_FIELDS,
+    verb: "update",
+    isUnchanged(live) {
+      const { config, resourceName } = parseDefinition(live, fieldManager);
+      return config === definition.config && resourceName === definition.resourceName;
+    },
+  });
 }
 
 /** Lets a network go. */

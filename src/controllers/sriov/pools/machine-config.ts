@@ -47,11 +47,6 @@ export function differenceOf(pool: string, { metadata, spec }: KubeObject): stri
   return equalJson(fieldOf(config, "systemd"), SYSTEMD) ? undefined : "spec.config.systemd";
 }
 
-/** We have written it. */
-export function isOurs({ metadata }: KubeObject): boolean {
-  return (metadata.managedFields ?? []).some(({ manager }) => manager === MANAGER);
-}
-
 function objectIn(value: unknown, field: string): JsonObject {
   const found = fieldOf(value, field);
   return isJsonObject(found) ? found : {};

@@ -1,0 +1,112 @@
+import { isKeelsonError } from "../../../errors/index.ts";
+import {
+  type ApiResource,
+  fencedClient,
+  type KubeClient,
+  type RequestOptions,
+  type Target,
+} from "../../../kube/index.ts";
+import type { FieldChange, KubeObject } from "../../../object/index.ts";
+import { listObjects, type ObjectChange, type Preview } from "../api/index.ts";
+import { NAMESPACES, type NetworkControllerOptions } from "./controller.ts";
+import { DEFINITIONS, type Definition, managerOf, parseDefinition } from "./definition.ts";
+import { NETWORK_KINDS, type Network, parseNetwork } from "./network.ts";
+import { type Content, type NetworkStep, type PlanOptions, planNetworks, unsupportedNamespace } from "./plan.ts";
+import { renderDefinition } from "./render.ts";
+import { adoptDefinition } from "./write.ts";
+
+/** The NetworkAttachmentDefinitions that the controller would write now. */
+export async function previewNetworks(
+  base: KubeClient,
+  {
+    namespace,
+    resourcePrefix,
+    signal,
+  }: RequestOptions & Pick<NetworkControllerOptions, "namespace" | "resourcePrefix">,
+): Promise<Preview> {
+  const client = fencedClient(base, () => {}, signal);
+  const fieldManager = managerOf(namespace);
+  const [all, live, namespaces] = await Promise.all([
+    listNetworks(client, namespace),
+    listServed(client, DEFINITIONS),
+    listObjects(client, NAMESPACES, { metadataOnly: true }),
+  ]);
+  const networks = live === undefined ? [] : all.filter((network) => network.namespace === namespace);
+  const definitions = (live ?? []).map((object) => parseDefinition(object, fieldManager));
+  const options: PlanOptions = {
+    render: (network) => renderDefinition(network, resourcePrefix),
+    isReady: (name) =>
+      namespaces.some(({ metadata }) => metadata.name === name && metadata.deletionTimestamp === undefined),
+  };
+  const plans = [...new Set([...networks, ...definitions].map(({ name }) => name))].map((name) => {
+    const isNamed = (each: Target): boolean => each.name === name;
+    return planNetworks({ networks: networks.filter(isNamed), definitions: definitions.filter(isNamed) }, options);
+  });
+  const unconfirmed = plans.flatMap((plan) => plan.unconfirmed);
+  const complaints = [
+    ...plans.flatMap((plan) => plan.complaints).filter(({ reason }) => reason !== "AwaitsConfirmation"),
+    ...all
+      .filter((network) => network.namespace !== namespace)
+      .map((network) => unsupportedNamespace(network, namespace)),
+  ];
+  return {
+    changes: [
+      ...plans.flatMap(({ steps }) => steps.flatMap(changesOf)),
+      ...unconfirmed.flatMap(changesOf).map((change) => ({ ...change, action: "confirm" as const })),
+    ],
+    problems: complaints.map(({ network, note }) => ({ object: titleOf(network, network.resource), message: note })),
+    async confirm(object) {
+      for (const { definition } of unconfirmed)
+        if (titleOf(definition) === object) await adoptDefinition(definition, { client, fieldManager });
+    },
+  };
+}
+
+/** In all namespaces, or in the operator's if the caller may not list others. */
+async function listNetworks(client: KubeClient, namespace: string): Promise<readonly Network[]> {
+  const lists = NETWORK_KINDS.map(async (resource) => {
+    const objects = await listServed(client, resource).catch((error: unknown) => {
+      if (!isKeelsonError(error, "Forbidden")) throw error;
+      return listObjects(client, resource, { namespace });
+    });
+    return (objects ?? []).map((object) => parseNetwork(resource, object));
+  });
+  return (await Promise.all(lists)).flat();
+}
+
+/** Undefined if the CRD is not installed. */
+function listServed(client: KubeClient, resource: ApiResource): Promise<readonly KubeObject[] | undefined> {
+  return listObjects(client, resource).catch((error: unknown) => {
+    if (!isKeelsonError(error, "NoMatch")) throw error;
+    return undefined;
+  });
+}
+
+function changesOf(step: NetworkStep): readonly ObjectChange[] {
+  if (step.kind === "create") {
+    const object = titleOf({ namespace: step.network.target, name: step.network.name });
+    return [{ object, action: "create", diff: diffOf(undefined, step.content) }];
+  }
+  if (step.kind === "correct")
+    return [{ object: titleOf(step.definition), action: "configure", diff: diffOf(step.definition, step.content) }];
+  if (step.kind !== "delete") return [];
+  return [
+    {
+      object: titleOf(step.definition),
+      action: "delete",
+      diff: [],
+      note: "it is deleted, because its network was deleted or has another networkNamespace",
+    },
+  ];
+}
+
+function diffOf(live: Definition | undefined, desired: Content): readonly FieldChange[] {
+  return [
+    { path: "resourceName", before: live?.resourceName, after: desired.resourceName },
+    { path: "spec.config", before: live?.config, after: desired.config },
+  ].filter(({ before, after }) => before !== after);
+}
+
+function titleOf({ namespace, name }: Target, { kind }: ApiResource = DEFINITIONS): string {
+  return `${kind} ${namespace}/${name}`;
+}

@@ -1,0 +1,132 @@
+import type { Finalizable, FinalizerOptions } from "../../../controller/index.ts";
+import type { KubeClient } from "../../../kube/index.ts";
+import { fieldOf, type KubeObject } from "../../../object/index.ts";
+import {
+  adoptObject,
+  claimOnSpec,
+  findObject,
+  MACHINE_CONFIG_POOLS,
+  MACHINE_CONFIGS,
+  type ManagedPath,
+  manages,
+  POOLS,
+  textOf,
+} from "../api/index.ts";
+import { differenceOf, MANAGER, machineConfigName, withOffload } from "./machine-config.ts";
+
+/** Keeps a pool config until its MachineConfig is deleted. */
+export const FINALIZER: FinalizerOptions = {
+  resource: POOLS,
+  finalizer: "poolconfig.finalizers.sriovnetwork.openshift.io",
+  fieldManager: MANAGER,
+};
+const FINALIZER_FIELD: ManagedPath = ["f:metadata", "f:finalizers", `v:"${FINALIZER.finalizer}"`];
+const CONFIG_FIELDS: readonly ManagedPath[] = [
+  ["f:spec", "f:config", "f:ignition", "f:version"],
+  ["f:spec", "f:config", "f:systemd", "f:units"],
+];
+/** The operator never reboots the control plane. */
+const MASTERS = "master";
+
+/** A SriovNetworkPoolConfig as far as it offloads. */
+export interface OffloadPool extends Finalizable {
+  readonly isDeleting: boolean;
+  /** The MachineConfigPool; "" if it does not offload. */
+  readonly machineConfigPool: string;
+  /** The whole object, if its finalizer shows that the previous operator reconciled it and we have not adopted it. */
+  readonly inherited: KubeObject | undefined;
+}
+
+/** What becomes of the MachineConfig of a pool config. */
+export type OffloadStep =
+  | { readonly kind: "none" }
+  | { readonly kind: "blocked"; readonly reason: string; readonly note: string }
+  | { readonly kind: "in-sync"; readonly live: KubeObject }
+  | OffloadWrite;
+
+/** A write that reboots the pool's nodes. */
+export interface OffloadWrite {
+  readonly kind: "write";
+  readonly live: KubeObject | undefined;
+  /** undefined: delete it. */
+  readonly desired: KubeObject | undefined;
+  /** The previous operator left it undone, so it waits for `keelson sriov confirm`. */
+  readonly isHeld: boolean;
+}
+
+/** Reads a pool config. Total. */
+export function parseOffloadPool(object: KubeObject): OffloadPool {
+  const {
+    namespace = "",
+    name = "",
+    uid = "",
+    resourceVersion = "",
+    finalizers = [],
+    deletionTimestamp,
+  } = object.metadata;
+  const isInherited = finalizers.includes(FINALIZER.finalizer) && !manages(object, MANAGER, FINALIZER_FIELD);
+  return {
+    namespace,
+    name,
+    uid,
+    resourceVersion,
+    finalizers,
+    isDeleting: deletionTimestamp !== undefined,
+    machineConfigPool: textOf(fieldOf(object.spec, "ovsHardwareOffloadConfig"), "name"),
+    inherited: isInherited ? object : undefined,
+  };
+}
+
+/** Reads the MachineConfig of one of the pool configs, and decides about it. Writes nothing. */
+export async function planOffload(
+  client: KubeClient,
+  pool: OffloadPool,
+  all: readonly OffloadPool[],
+): Promise<OffloadStep> {
+  const { machineConfigPool: name, isDeleting, finalizers } = pool;
+  if (name === "" || name === MASTERS || !/^[-a-z0-9.]+$/.test(name)) {
+    const note = `ovsHardwareOffloadConfig.name "${name}" must name a MachineConfigPool other than ${MASTERS}`;
+    return name === "" || isDeleting ? { kind: "none" } : { kind: "blocked", reason: "MachineConfigPoolMissing", note };
+  }
+  if (!isDeleting && (await findObject(client, MACHINE_CONFIG_POOLS, { namespace: "", name })) === undefined) {
+    return { kind: "blocked", reason: "MachineConfigPoolMissing", note: `there is no MachineConfigPool ${name}` };
+  }
+  const live = await findObject(client, MACHINE_CONFIGS, { namespace: "", name: machineConfigName(name) });
+  const isHeld = live === undefined ? pool.inherited !== undefined : !isOurs(live);
+  if (isDeleting) {
+    const isWanted = all.some((other) => !other.isDeleting && other.machineConfigPool === name);
+    if (live === undefined || isWanted || !finalizers.includes(FINALIZER.finalizer)) return { kind: "none" };
+    return { kind: "write", live, desired: undefined, isHeld };
+  }
+  if (live !== undefined && differenceOf(name, live) === undefined) return { kind: "in-sync", live };
+  return { kind: "write", live, desired: withOffload(name, live), isHeld };
+}
+
+/** Adopts a pool config and its MachineConfig as they are: later changes need no confirmation. */
+export async function adoptOffload(
+  client: KubeClient,
+  { inherited }: OffloadPool,
+  live: KubeObject | undefined,
+): Promise<void> {
+  if (live !== undefined && !isOurs(live)) {
+    const fields = [["f:spec", "."], ...CONFIG_FIELDS];
+    await adoptObject(client, live, { resource: MACHINE_CONFIGS, fieldManager: MANAGER, fields, verb: "update" });
+  }
+  if (inherited === undefined) return;
+  await adoptObject(client, inherited, {
+    resource: POOLS,
+    fieldManager: MANAGER,
+    fields: [FINALIZER_FIELD],
+    verb: "patch",
+  });
+}
+
+/** What a write does, for Events and the plan. */
+export function describeWrite({ machineConfigPool }: OffloadPool, { live, desired }: OffloadWrite): string {
+  const verb = live === undefined ? "creating" : desired === undefined ? "deleting" : "changing";
+  return `${verb} MachineConfig ${machineConfigName(machineConfigPool)} reboots the nodes of ${machineConfigPool}`;
+}
+
+function isOurs(machineConfig: KubeObject): boolean {
+  return claimOnSpec(machineConfig, MANAGER, CONFIG_FIELDS) === "ours";
+}

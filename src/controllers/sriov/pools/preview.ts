@@ -1,0 +1,53 @@
+import { fencedClient, type KubeClient, type RequestOptions } from "../../../kube/index.ts";
+import { fieldDiff } from "../../../object/index.ts";
+import { listObjects, type ObjectChange, POOLS, type Preview } from "../api/index.ts";
+import type { OffloadControllerOptions } from "./controller.ts";
+import { machineConfigName } from "./machine-config.ts";
+import {
+  adoptOffload,
+  describeWrite,
+  type OffloadPool,
+  type OffloadWrite,
+  parseOffloadPool,
+  planOffload,
+} from "./plan.ts";
+
+/** The MachineConfigs that the controller would write now. */
+export async function previewOffload(
+  base: KubeClient,
+  {
+    namespace,
+    hasMachineConfigs,
+    signal,
+  }: RequestOptions & Pick<OffloadControllerOptions, "namespace" | "hasMachineConfigs">,
+): Promise<Preview> {
+  const client = fencedClient(base, () => {}, signal);
+  const pools = hasMachineConfigs ? (await listObjects(client, POOLS, { namespace })).map(parseOffloadPool) : [];
+  const problems: Preview["problems"][number][] = [];
+  const writes = new Map<string, { readonly pool: OffloadPool; readonly step: OffloadWrite }>();
+  for (const pool of pools) {
+    const step = await planOffload(client, pool, pools);
+    const object = `MachineConfig ${machineConfigName(pool.machineConfigPool)}`;
+    if (step.kind === "blocked") problems.push({ object: `${POOLS.kind} ${pool.name}`, message: step.note });
+    // Several pool configs may ask for one MachineConfig; one that is not held decides.
+    if (step.kind === "write" && writes.get(object)?.step.isHeld !== false) writes.set(object, { pool, step });
+  }
+  return {
+    changes: [...writes].map(([object, { pool, step }]) => ({
+      object,
+      ...changeOf(step),
+      note: describeWrite(pool, step),
+    })),
+    problems,
+    async confirm(object) {
+      const write = writes.get(object);
+      if (write !== undefined) await adoptOffload(client, write.pool, write.step.live);
+    },
+  };
+}
+
+function changeOf({ live, desired, isHeld }: OffloadWrite): Pick<ObjectChange, "action" | "diff"> {
+  const action = live === undefined ? "create" : desired === undefined ? "delete" : "configure";
+  const diff = desired === undefined ? [] : fieldDiff(live ?? { ...desired, spec: {} }, desired);
+  return { action: isHeld ? "confirm" : action, diff };
+}
