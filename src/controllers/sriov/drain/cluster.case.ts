@@ -203,6 +203,7 @@ export class Cluster {
       state: (name) => states.get(name),
       pools: () => pools,
       isDisabled: () => false,
+      hasDaemon: () => true,
     });
     const client = fencedClient(this.client, () => {
       writes -= 1;

@@ -3,7 +3,15 @@ import { Controller, type Informer, type Term, watch } from "../../../controller
 import type { EventRecorder } from "../../../kube/index.ts";
 import { ChangeLog, type Logger } from "../../../log/index.ts";
 import { equalJson } from "../../../object/index.ts";
-import { CONFIG_NAME, IDLE, isUnavailable, type NodePool, type OperatorConfig } from "../api/index.ts";
+import {
+  CONFIG_NAME,
+  IDLE,
+  isUnavailable,
+  matchLabelSelector,
+  type NodePool,
+  type OperatorConfig,
+  operatorNodeSelector,
+} from "../api/index.ts";
 import { DrainingCondition } from "./condition.ts";
 import { Drainer } from "./drainer.ts";
 import { DrainReporter } from "./reporter.ts";
@@ -44,7 +52,11 @@ export function createDrainController(options: DrainControllerOptions): Controll
     concurrency: CONCURRENCY,
     watches: [
       watch(nodes, ({ target, before, after }) => {
-        if (equalJson(before?.labels, after?.labels)) return [target.name];
+        const isFreed =
+          before?.isCordoned === true &&
+          after?.isCordoned !== true &&
+          !isUnavailable(view.recordOf(target.name)?.current);
+        if (equalJson(before?.labels, after?.labels)) return isFreed ? [target.name, SLOTS] : [target.name];
         view.regroup();
         return [target.name, SLOTS];
       }),
@@ -61,7 +73,7 @@ export function createDrainController(options: DrainControllerOptions): Controll
     async reconcile(key, term) {
       if (key !== SLOTS) return drainerOf(term).look(key);
       for (const name of namesOfWaiting(options.informers)) controller.enqueue(name);
-      return undefined;
+      return drainerOf(term).recover();
     },
   });
   return controller;
@@ -75,6 +87,12 @@ function viewOf({ informers, namespace }: DrainControllerOptions): DrainView {
     state: (name) => nodeStates.get({ namespace, name }),
     pools: () => [...pools.values()].filter((pool) => pool !== undefined),
     isDisabled: () => configs.get({ namespace, name: CONFIG_NAME })?.spec.disableDrain === true,
+    hasDaemon: ({ labels }) => {
+      const config = configs.get({ namespace, name: CONFIG_NAME });
+      return (
+        config !== undefined && matchLabelSelector({ matchLabels: operatorNodeSelector(config.spec) }, labels) !== false
+      );
+    },
   });
 }
 

@@ -1,7 +1,16 @@
 import { type Clock, Limiter } from "../../../async/index.ts";
 import type { Term } from "../../../controller/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
-import { CURRENT_ANNOTATION, DRAIN_COMPLETE, DRAINING, IDLE, NODE_STATES } from "../api/index.ts";
+import {
+  CURRENT_ANNOTATION,
+  DRAIN_COMPLETE,
+  DRAINING,
+  findObject,
+  IDLE,
+  NODE_STATES,
+  NODES,
+  REQUEST_ANNOTATION,
+} from "../api/index.ts";
 import { annotate, DRAIN_MANAGER, writerOf } from "./annotate.ts";
 import { Answers } from "./answers.ts";
 import { stateRefOf } from "./condition.ts";
@@ -38,6 +47,8 @@ interface Running {
   readonly since: number;
 }
 
+/** A node that we have cordoned keeps its slot, even if its node state was recreated. */
+const FREE: Slot = { kind: "free" };
 const BUSY: NextLook = { requeueAfterMs: 5_000 };
 
 /**
@@ -50,10 +61,20 @@ export class Drainer {
   readonly #lock: Limiter = new Limiter(1);
   readonly #running: Map<string, Running> = new Map();
   readonly #answers: Answers;
+  /** Nodes that have a slot in this term. If a node state is deleted, the watch may not show our cordon yet. */
+  readonly #holders: Set<string> = new Set();
+  #isRecovered = false;
 
   constructor(options: DrainerOptions) {
     this.#options = options;
     this.#answers = new Answers(options.clock);
+  }
+
+  /** Once per term: resumes MachineConfigPools whose last draining node was deleted while there was no leader. */
+  async recover(): Promise<undefined> {
+    if (this.#isRecovered) return;
+    await this.#resumePools();
+    this.#isRecovered = true;
   }
 
   /** Does what is next for a node. No request is made where nothing is. */
@@ -64,11 +85,17 @@ export class Drainer {
     this.#answers.confirm(record);
     const step = nextStep(record, view.settings());
     if (step.kind === "rest") {
+      if (record.current === IDLE && this.#holders.has(name)) return this.#advance(name);
       await reporter.clear(record);
       return undefined;
     }
     if (step.kind === "claim") {
-      const slot = judgeSlot(name, view.groupOf(name), (other) => view.recordOf(other)?.current);
+      const slot =
+        record.isCordoned || this.#holders.has(name)
+          ? FREE
+          : judgeSlot(name, view.groupOf(name), (other) =>
+              view.nodeOf(other)?.isCordoned ? DRAINING : view.recordOf(other)?.current,
+            );
       if (slot.kind !== "free") {
         // Its turn comes with a change of the others: until then it costs nothing.
         await reporter.waits(record, slot);
@@ -106,6 +133,8 @@ export class Drainer {
   async #take(step: DrainStep, subject: Subject): Promise<NextLook | undefined> {
     switch (step.kind) {
       case "rest":
+        // Its node state was recreated before the cordon.
+        if (marksOf(subject).current === IDLE && this.#holders.delete(subject.name)) await this.#resumePools();
         return undefined;
       case "initialise":
         await initialise(subject, this.#options);
@@ -141,9 +170,16 @@ export class Drainer {
     const [subject] = await Promise.all([readSubject(name, this.#options), this.#answers.load(this.#options)]);
     if (subject === undefined) return undefined;
     const step = this.#stepOf(subject);
+    if (step.kind === "claim" && !isRaised(subject.node, CORDON)) this.#holders.delete(name);
     // Its daemon asks for something else by now, or it has a slot.
-    if (step.kind !== "claim") return { subject, slot: { kind: "free" } };
-    const slot = judgeSlot(name, view.groupOf(name), (other) => this.#answers.currentOf(other, view.recordOf(other)));
+    if (step.kind !== "claim") return { subject, slot: FREE };
+    const slot = isRaised(subject.node, CORDON)
+      ? FREE
+      : judgeSlot(name, view.groupOf(name), (other) =>
+          this.#holders.has(other) || view.nodeOf(other)?.isCordoned
+            ? DRAINING
+            : this.#answers.currentOf(other, view.recordOf(other)),
+        );
     if (slot.kind !== "free") return { subject, slot };
     const state = await this.#reporting(subject, step, () => this.#answer(subject.state, DRAINING));
     return { subject: { ...subject, state }, slot };
@@ -152,6 +188,7 @@ export class Drainer {
   async #drain(subject: Subject, scope: DrainScope): Promise<NextLook | undefined> {
     const { hasMachineConfigs, signal, reporter, clock } = this.#options;
     const { node, state } = subject;
+    this.#holders.add(subject.name);
     if (hasMachineConfigs && !(await this.#lock.run(() => pausePoolOf(node, this.#options), signal))) {
       await reporter.waitsForMachineConfigs(stateRefOf(state));
       return BUSY;
@@ -187,21 +224,44 @@ export class Drainer {
   }
 
   async #undo({ name, node, state }: Subject): Promise<undefined> {
-    const { hasMachineConfigs, signal, reporter } = this.#options;
+    const { reporter } = this.#options;
     this.#running.delete(name);
+    this.#holders.delete(name);
     await lowerFlag(node, CORDON, { ...this.#options, raisedBy: writerOf(state, CURRENT_ANNOTATION) });
-    if (hasMachineConfigs) await this.#lock.run(() => resumePools(this.#options), signal);
+    await this.#resumePools();
     await this.#answer(state, IDLE);
     await reporter.restored(stateRefOf(state));
   }
 
-  /** A node that was deleted in the middle of its drain holds no slot, but maybe a paused pool. */
+  /** The Node or its node state is gone. A drain continues only if a config daemon still asks for it. */
   async #forget(name: string): Promise<undefined> {
-    const { hasMachineConfigs, signal, view } = this.#options;
+    const { view } = this.#options;
     this.#running.delete(name);
     this.#answers.forget(name);
-    if (!hasMachineConfigs || view.hasNode(name)) return;
-    await this.#lock.run(() => resumePools(this.#options), signal);
+    const node = view.nodeOf(name);
+    if (node === undefined) {
+      this.#holders.delete(name);
+      await this.#resumePools();
+    } else if ((node.isCordoned || this.#holders.has(name)) && (node.request === IDLE || !view.hasDaemon(node))) {
+      await this.#abandon(name, node.request);
+    }
+  }
+
+  /** Ends a drain without a node state. The cordon goes last: it is the only record of the drain. */
+  async #abandon(name: string, request: string | undefined): Promise<void> {
+    const node = await findObject(this.#options.client, NODES, { namespace: "", name });
+    if (node === undefined || node.metadata.annotations?.[REQUEST_ANNOTATION] !== request) return;
+    // No config daemon is left to withdraw the request, which would keep the MachineConfigPool paused.
+    if (request !== IDLE)
+      await annotate(node, { key: REQUEST_ANNOTATION, value: IDLE }, { ...this.#options, resource: NODES });
+    await this.#resumePools();
+    this.#holders.delete(name);
+    await lowerFlag(node, CORDON, { ...this.#options, raisedBy: DRAIN_MANAGER });
+  }
+
+  async #resumePools(): Promise<void> {
+    const { hasMachineConfigs, signal } = this.#options;
+    if (hasMachineConfigs) await this.#lock.run(() => resumePools(this.#options), signal);
   }
 
   async #answer(state: KubeObject, value: string, manager: string = DRAIN_MANAGER): Promise<KubeObject> {

@@ -31,6 +31,8 @@ export class Eviction {
   readonly #verdicts: Map<string, boolean> = new Map();
   /** All that was there when the node had been cordoned is known. */
   #isComplete = false;
+  /** Pods whose eviction has had a conflict, by uid. */
+  readonly #conflicts: Set<string | undefined> = new Set();
 
   constructor(options: EvictionOptions) {
     this.#options = options;
@@ -61,7 +63,7 @@ export class Eviction {
     if (!this.#isComplete) await this.#judge(pods, term);
     this.#isComplete ||= isCordoned;
     const remaining = pods.filter(({ metadata }) => this.#verdicts.get(metadata.uid ?? "") === true);
-    const results = await Promise.all(remaining.map((pod) => evict(pod, term)));
+    const results = await Promise.all(remaining.map((pod) => evict(pod, this.#conflicts, term)));
     return results.filter((result) => result !== undefined);
   }
 
@@ -111,8 +113,12 @@ async function isOfLiveDaemonSet(pod: KubeObject, { client, signal }: Term): Pro
   }
 }
 
-/** Undefined where the Pod is gone already. */
-async function evict({ metadata }: KubeObject, { client, signal }: Term): Promise<RemainingPod | undefined> {
+/** Undefined if the Pod is gone. As for `kubectl drain`, only a 404 says so. */
+async function evict(
+  { metadata }: KubeObject,
+  conflicts: Set<string | undefined>,
+  { client, signal }: Term,
+): Promise<RemainingPod | undefined> {
   const { namespace = "", name = "", uid, deletionTimestamp } = metadata;
   const pod = `${namespace}/${name}`;
   if (deletionTimestamp !== undefined) return { pod, heldBy: undefined };
@@ -127,7 +133,12 @@ async function evict({ metadata }: KubeObject, { client, signal }: Term): Promis
     await client.raw("POST", path, { body, signal });
     return { pod, heldBy: undefined };
   } catch (error) {
-    if (isKeelsonError(error, "NotFound", "Conflict")) return undefined;
+    if (isKeelsonError(error, "NotFound")) return undefined;
+    if (isKeelsonError(error, "Conflict") && !conflicts.has(uid)) {
+      // The Pod was replaced, or it or its PodDisruptionBudget was updated meanwhile. The next list shows which.
+      conflicts.add(uid);
+      return { pod, heldBy: undefined };
+    }
     if (error instanceof KeelsonError && error.disposition !== "terminal") return { pod, heldBy: reasonOf(error) };
     throw error;
   }

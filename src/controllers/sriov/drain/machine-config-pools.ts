@@ -1,9 +1,9 @@
 import type { Term } from "../../../controller/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
-import type { ApiResource } from "../../../kube/index.ts";
 import { fieldOf, type KubeObject } from "../../../object/index.ts";
 import {
   IDLE,
+  listObjects,
   MACHINE_CONFIG_POOLS,
   MACHINE_CONFIGS,
   matchLabelSelector,
@@ -41,10 +41,10 @@ export async function pausePoolOf(node: KubeObject, term: Term): Promise<boolean
 
 /** Unpauses every pool that was paused for drains of which none is left, also those of nodes that are gone. */
 export async function resumePools(term: Term): Promise<void> {
-  const pools = await list(MACHINE_CONFIG_POOLS, term);
+  const pools = await listObjects(term.client, MACHINE_CONFIG_POOLS, { signal: term.signal });
   const paused = pools.filter(({ metadata }) => metadata.annotations?.[REQUEST_ANNOTATION] === PAUSED);
   if (paused.length === 0) return;
-  const nodes = await list(NODES, { ...term, metadataOnly: true });
+  const nodes = await listObjects(term.client, NODES, { signal: term.signal, metadataOnly: true });
   const busy = nodes.filter(({ metadata }) => (metadata.annotations?.[REQUEST_ANNOTATION] ?? IDLE) !== IDLE);
   for (const pool of paused) {
     const selector = fieldOf(pool.spec, "nodeSelector");
@@ -89,13 +89,4 @@ async function poolOfNode({ metadata }: KubeObject, { client, signal }: Term): P
 
 function lacksPool(why: string): KeelsonError {
   return new KeelsonError("NotFound", `its MachineConfigPool cannot be found: ${why}`);
-}
-
-async function list(
-  resource: ApiResource,
-  { client, signal, metadataOnly }: Term & { readonly metadataOnly?: boolean },
-): Promise<readonly KubeObject[]> {
-  const objects: KubeObject[] = [];
-  for await (const page of client.list(resource, { signal, metadataOnly })) objects.push(...page.objects);
-  return objects;
 }

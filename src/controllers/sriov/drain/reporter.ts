@@ -30,6 +30,8 @@ const HELD_UP: Words = { type: "Warning", note: "node drain operation was not co
 const FAILED: Words = { type: "Warning", note: "failed to drain node" };
 const NOT_RESTORED: Words = { type: "Warning", note: "node complete drain was not completed" };
 
+const LOG_LINE = "Node {node}: {progress}";
+
 /** Pods that are named; of the others only the number is told. */
 const MAX_NAMED = 5;
 
@@ -94,14 +96,24 @@ export class DrainReporter {
   }
 
   async #end(state: ConditionedRef, words: Words): Promise<void> {
-    this.#options.changeLog.report({ key: state.name, level: "info", message: `Node ${state.name}: ${words.note}` });
+    this.#options.changeLog.report({
+      key: state.name,
+      level: "info",
+      message: LOG_LINE,
+      fields: { node: state.name, progress: words.note },
+    });
     this.#record(NODE_STATES, state, words);
     await this.#options.condition.clear(state, this.#options);
   }
 
   async #tell(state: ConditionedRef, progress: ConditionText): Promise<void> {
     const level = progress.status === "True" ? "warn" : "info";
-    this.#options.changeLog.report({ key: state.name, level, message: `Node ${state.name}: ${progress.message}` });
+    this.#options.changeLog.report({
+      key: state.name,
+      level,
+      message: LOG_LINE,
+      fields: { node: state.name, progress: progress.message },
+    });
     await this.#options.condition.set(state, progress, this.#options);
   }
 

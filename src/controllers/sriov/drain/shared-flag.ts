@@ -1,7 +1,7 @@
 import type { Term } from "../../../controller/index.ts";
 import type { ApiResource } from "../../../kube/index.ts";
 import { apiVersionOf, fieldOf, type KubeObject, managersOf, stringifyJson } from "../../../object/index.ts";
-import { MACHINE_CONFIG_POOLS, NODES } from "../api/index.ts";
+import { MACHINE_CONFIG_POOLS, NODES, UPSTREAM_MANAGER } from "../api/index.ts";
 import { DRAIN_MANAGER } from "./annotate.ts";
 
 /**
@@ -39,7 +39,8 @@ export async function lowerFlag(
 ): Promise<void> {
   const owners = managersOf(object, ["spec", flag.field]);
   if (fieldOf(object.spec, flag.field) !== true) return;
-  if (raisedBy !== DRAIN_MANAGER && owners.includes(raisedBy)) await clearFlag(object, flag, term);
+  const isInherited = owners.includes(UPSTREAM_MANAGER) || (raisedBy !== DRAIN_MANAGER && owners.includes(raisedBy));
+  if (isInherited) await clearFlag(object, flag, term);
   else if (owners.includes(DRAIN_MANAGER)) await applyFlag(object, flag, term);
 }
 

@@ -8,6 +8,10 @@ export interface DrainMarks {
   readonly desired: string | undefined;
   /** Our answer. */
   readonly current: string | undefined;
+  /** We have cordoned the Node. Unlike the answer, this survives the deletion of the node state. */
+  readonly isCordoned?: boolean;
+  /** Another controller drains the node. */
+  readonly isExternal?: boolean;
 }
 
 /** What else the next step depends on. */
@@ -47,9 +51,11 @@ const SCOPES: ReadonlyMap<string, DrainScope> = new Map([
 
 /** The state machine of a drain: a table of what the config daemon asks for and what was answered. Pure. */
 export function nextStep(marks: DrainMarks, { isDisabled, isOnlyNode }: DrainSettings): DrainStep {
-  const { request, desired, current } = marks;
+  const { request, desired, current, isCordoned = false, isExternal = false } = marks;
   if (request === undefined || desired === undefined || current === undefined) return { kind: "initialise" };
-  if (request === IDLE) return { kind: current === IDLE ? "rest" : "undo" };
+  // A drain that we began is ours to end.
+  if (isExternal && !isCordoned) return { kind: "rest" };
+  if (request === IDLE) return { kind: current === IDLE && !isCordoned ? "rest" : "undo" };
   const scope = SCOPES.get(request);
   if (scope === undefined) return { kind: "unknown", request };
   if (current === DRAIN_COMPLETE) return { kind: "rest" };

@@ -4,6 +4,7 @@ import type { KubeObject } from "../../../object/index.ts";
 import { CURRENT_ANNOTATION, DESIRED_ANNOTATION, IDLE, NODE_STATES, NODES, REQUEST_ANNOTATION } from "../api/index.ts";
 import { annotate } from "./annotate.ts";
 import type { DrainMarks } from "./state-machine.ts";
+import { projectNode, projectNodeState } from "./view.ts";
 
 /** A Node and its node state, as the API server has them now. */
 export interface Subject {
@@ -31,8 +32,7 @@ export async function readSubject(
 
 /** What the two say of the drain. */
 export function marksOf({ node, state }: Pick<Subject, "node" | "state">): DrainMarks {
-  const { [DESIRED_ANNOTATION]: desired, [CURRENT_ANNOTATION]: current } = state.metadata.annotations ?? {};
-  return { request: node.metadata.annotations?.[REQUEST_ANNOTATION], desired, current };
+  return { ...projectNodeState(state), ...projectNode(node) };
 }
 
 /** Adds what is missing; the config daemon waits for all three. */

@@ -3,10 +3,12 @@ import {
   type ConditionedRef,
   CURRENT_ANNOTATION,
   DESIRED_ANNOTATION,
+  EXTERNAL_DRAINER_ANNOTATION,
   type NodePool,
   REQUEST_ANNOTATION,
 } from "../api/index.ts";
 import { stateRefOf } from "./condition.ts";
+import { CORDON, isRaised } from "./shared-flag.ts";
 import { groupNodes, type SlotGroup } from "./slots.ts";
 import type { DrainMarks, DrainSettings } from "./state-machine.ts";
 
@@ -16,10 +18,12 @@ export interface DrainNode {
   readonly labels: Readonly<Record<string, string>>;
   /** What its config daemon asks for. */
   readonly request: string | undefined;
+  /** By us. */
+  readonly isCordoned: boolean;
 }
 
 /** What is kept of a node state. */
-export interface DrainNodeState extends ConditionedRef, Omit<DrainMarks, "request"> {
+export interface DrainNodeState extends ConditionedRef, Omit<DrainMarks, "request" | "isCordoned"> {
   readonly resourceVersion: string;
 }
 
@@ -34,16 +38,25 @@ export interface DrainSources {
   readonly pools: () => Iterable<NodePool>;
   /** `disableDrain` of the config. */
   readonly isDisabled: () => boolean;
+  /** Whether the config runs a config daemon on the node. */
+  readonly hasDaemon: (node: DrainNode) => boolean;
 }
 
-export function projectNode({ metadata }: KubeObject): DrainNode {
-  const { name = "", labels = {}, annotations } = metadata;
-  return { name, labels, request: annotations?.[REQUEST_ANNOTATION] };
+export function projectNode(node: KubeObject): DrainNode {
+  const { name = "", labels = {}, annotations } = node.metadata;
+  return { name, labels, request: annotations?.[REQUEST_ANNOTATION], isCordoned: isRaised(node, CORDON) };
 }
 
 export function projectNodeState(object: KubeObject): DrainNodeState {
   const { [DESIRED_ANNOTATION]: desired, [CURRENT_ANNOTATION]: current } = object.metadata.annotations ?? {};
-  return { ...stateRefOf(object), resourceVersion: object.metadata.resourceVersion ?? "", desired, current };
+  const isExternal = object.metadata.annotations?.[EXTERNAL_DRAINER_ANNOTATION] === "true";
+  return {
+    ...stateRefOf(object),
+    resourceVersion: object.metadata.resourceVersion ?? "",
+    desired,
+    current,
+    isExternal,
+  };
 }
 
 /** What is known of the cluster without a request; it may lag behind. */
@@ -64,11 +77,17 @@ export class DrainView {
   recordOf(name: string): DrainRecord | undefined {
     const { node, state } = this.#sources;
     const [known, answer] = [node(name), state(name)];
-    return known === undefined || answer === undefined ? undefined : { ...answer, request: known.request };
+    return known === undefined || answer === undefined
+      ? undefined
+      : { ...answer, request: known.request, isCordoned: known.isCordoned };
   }
 
-  hasNode(name: string): boolean {
-    return this.#sources.node(name) !== undefined;
+  nodeOf(name: string): DrainNode | undefined {
+    return this.#sources.node(name);
+  }
+
+  hasDaemon(node: DrainNode): boolean {
+    return this.#sources.hasDaemon(node);
   }
 
   /** Those that the node shares a limit with. */
