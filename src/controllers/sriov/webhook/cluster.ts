@@ -1,10 +1,12 @@
-import { isKeelsonError } from "../../../errors/index.ts";
+import { KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { ApiResource, KubeClient } from "../../../kube/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
 import {
   CONFIG_MAPS,
   CONFIG_NAME,
   CONFIGS,
+  findObject,
+  listObjects,
   NODE_STATES,
   NODES,
   POLICIES,
@@ -24,28 +26,33 @@ export interface AdmissionCluster {
 
 /** Reads the cluster anew for each question: reviews are rare, and must not judge by what was. */
 export function admissionCluster(client: KubeClient, namespace: string): AdmissionCluster {
-  const list = async (resource: ApiResource): Promise<readonly KubeObject[]> => {
-    const objects: KubeObject[] = [];
-    const selection = resource.namespaced ? { namespace } : {};
-    for await (const page of client.list(resource, selection)) objects.push(...page.objects);
-    return objects;
-  };
+  const list = (resource: ApiResource): Promise<readonly KubeObject[]> =>
+    listObjects(client, resource, resource.namespaced ? { namespace } : {});
   return {
-    async config() {
-      try {
-        return await client.get(CONFIGS, { namespace, name: CONFIG_NAME });
-      } catch (error) {
-        if (isKeelsonError(error, "NotFound")) return undefined;
-        throw error;
-      }
-    },
+    config: () => findObject(client, CONFIGS, { namespace, name: CONFIG_NAME }),
     policies: () => list(POLICIES),
     nodeStates: () => list(NODE_STATES),
     nodes: () => list(NODES),
   };
 }
 
-/** The network cards that the operator supports. @throws where the ConfigMap is not there. */
-export async function readSupportedNics(client: KubeClient, namespace: string): Promise<SupportedNics> {
-  return parseSupportedNics((await client.get(CONFIG_MAPS, { namespace, name: SUPPORTED_NICS })).data);
+/**
+ * Returns a function that reads the supported NICs, and falls back to the last list if they cannot be read.
+ *
+ * @throws KeelsonError NotFound if the first read fails
+ */
+export async function supportedNicsReader(
+  client: KubeClient,
+  namespace: string,
+): Promise<() => Promise<SupportedNics>> {
+  const read = async (): Promise<SupportedNics> =>
+    parseSupportedNics((await client.get(CONFIG_MAPS, { namespace, name: SUPPORTED_NICS })).data);
+  let last = await read().catch((error: unknown) => {
+    const message = `the supported network cards cannot be read: ${messageOf(error)}`;
+    throw new KeelsonError("NotFound", message, { cause: error, object: `ConfigMap ${namespace}/${SUPPORTED_NICS}` });
+  });
+  return async () => {
+    last = await read().catch(() => last);
+    return last;
+  };
 }

@@ -12,7 +12,6 @@ export async function reviewConfig(
   namespace: string,
   cluster: Pick<AdmissionCluster, "config" | "nodeStates">,
 ): Promise<AdmissionVerdict> {
-  if (request.operation === "DELETE") return ALLOWED;
   const { metadata, spec } = request.object;
   if (metadata.name !== CONFIG_NAME || metadata.namespace !== namespace) {
     return { kind: "denied", reason: `only default SriovOperatorConfig in ${namespace} namespace is used` };

@@ -2,17 +2,20 @@ import type { JsonObject, KubeObject } from "../../../object/index.ts";
 import {
   interfacesOf,
   matchesIdentity,
+  type NodeInterface,
   type NodePolicy,
   numberOf,
   type PfEntry,
   parseInterface,
   parsePfName,
   parsePolicy,
+  resolveAltNames,
   selectsInterface,
   selectsNode,
   textOf,
 } from "../api/index.ts";
 import type { AdmissionCluster } from "./cluster.ts";
+import { explainMismatch } from "./mismatch.ts";
 import type { PolicyRules } from "./policy.ts";
 
 const INTEL = "8086";
@@ -32,9 +35,12 @@ export async function faultOnNodes(
     .map(parsePolicy)
     .filter(({ name, namespace }) => name !== policy.name && name !== "default" && namespace === policy.namespace);
   let isMatched = false;
+  const reported = new Map<string, readonly NodeInterface[]>();
   for (const node of selected) {
     const state = states.find(({ metadata }) => metadata.name === node.metadata.name);
     const cards = state === undefined ? [] : interfacesOf(state);
+    const nics = cards.map(parseInterface);
+    reported.set(node.metadata.name ?? "", nics);
     for (const card of cards.filter((each) => matches(policy, each, { node, rules }))) {
       isMatched = true;
       const fault = faultOnCard(policy, card);
@@ -42,11 +48,12 @@ export async function faultOnNodes(
     }
     for (const other of others) {
       if (!selectsNode(other.nodeSelector, node.metadata.labels ?? {})) continue;
-      const fault = conflictOf(policy, other);
+      const fault = conflictOf(resolveAltNames(policy, nics), resolveAltNames(other, nics));
       if (fault !== undefined) return fault;
     }
   }
-  return isMatched ? undefined : "nicSelector matches no supported network card on any selected node";
+  if (isMatched) return undefined;
+  return `nicSelector matches no supported network card on any selected node: ${explainMismatch(policy, reported)}`;
 }
 
 interface Place {

@@ -1,5 +1,11 @@
 import { fieldOf, type KubeObject } from "../../../object/index.ts";
-import { isEmptySelector, type NodePolicy, parsePfName, type SupportedNics } from "../api/index.ts";
+import {
+  faultOfResourceName,
+  isEmptySelector,
+  type NodePolicy,
+  parsePfName,
+  type SupportedNics,
+} from "../api/index.ts";
 import type { MutationOperation } from "./review.ts";
 
 const LOWEST_PRIORITY = 99;
@@ -27,20 +33,12 @@ export interface PolicyRules {
 /** The first rule that a policy violates by itself, in words. Pure. */
 export function faultOfPolicy(policy: NodePolicy, rules: PolicyRules): string | undefined {
   return (
-    faultOfName(policy) ??
+    faultOfResourceName(policy.resourceName) ??
     faultOfSelector(policy) ??
     (rules.isDevMode ? undefined : faultOfModel(policy, rules.nics)) ??
     faultOfPfNames(policy) ??
     faultOfMode(policy)
   );
-}
-
-/** As in later versions of the operator, dashes may stand within the name. */
-const RESOURCE_NAME = /^[a-zA-Z0-9_](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?$/;
-
-function faultOfName({ resourceName }: NodePolicy): string | undefined {
-  if (RESOURCE_NAME.test(resourceName)) return undefined;
-  return `resourceName "${resourceName}" is not made of letters, digits and underscores (dashes within), 63 at most`;
 }
 
 function faultOfSelector(policy: NodePolicy): string | undefined {

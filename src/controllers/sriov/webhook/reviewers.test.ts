@@ -54,7 +54,7 @@ function context({
   const node = { ...object("Node", "n1", { providerID }), metadata: { name: "n1", labels: { role: "worker" } } };
   return {
     namespace: "sriov",
-    nics: NICS,
+    readNics: async () => NICS,
     isDevMode,
     cluster: {
       config: async () => (stored === undefined ? undefined : object("SriovOperatorConfig", "default", stored)),
@@ -140,9 +140,12 @@ describe("SriovNetworkPoolConfig", () => {
     { spec: { ovsHardwareOffloadConfig: { name: "x" }, maxUnavailable: 1 }, allowed: false },
     { spec: { ovsHardwareOffloadConfig: { name: "x" }, nodeSelector: {} }, allowed: false },
   ])("judges $spec: $allowed", async ({ spec, allowed }) => {
-    expect((await review(object("SriovNetworkPoolConfig", "p", spec), {}, "DELETE")).kind).toBe(
-      allowed ? "allowed" : "denied",
-    );
+    const pool = object("SriovNetworkPoolConfig", "p", spec);
+    const terminating = { ...pool, metadata: { ...pool.metadata, deletionTimestamp: "2030-01-01T00:00:00Z" } };
+
+    expect((await review(pool)).kind).toBe(allowed ? "allowed" : "denied");
+    expect((await review(pool, {}, "DELETE")).kind).toBe("allowed");
+    expect((await review(terminating)).kind).toBe("allowed");
   });
 });
 
@@ -202,6 +205,11 @@ describe("SriovNetworkNodePolicy", () => {
       says: "does not go together",
     },
     { name: "no node", spec: { nodeSelector: { role: "none" } }, says: "selects no node" },
+    {
+      name: "parts that select different NICs",
+      spec: { nicSelector: { pfNames: ["ens1f0"], rootDevices: ["0000:99:00.0"] } },
+      says: 'ens1f0 on n1: rootDevices does not match "0000:86:00.0"',
+    },
     { name: "no card", spec: pf("ens9f0"), says: "matches no supported network card" },
     { name: "another's card", spec: { externallyManaged: true } },
     { name: "more than another made", spec: { externallyManaged: true, numVfs: 5 }, says: "more than the 4" },

@@ -7,7 +7,9 @@ import { reviewPool } from "./pool.ts";
 import { type AdmissionRequest, type AdmissionVerdict, ALLOWED, type Reviewer } from "./review.ts";
 
 /** What the rules depend on. */
-export interface AdmissionContext extends PolicyRules {
+export interface AdmissionContext extends Omit<PolicyRules, "nics"> {
+  /** The supported NICs as they are now. */
+  readonly readNics: () => Promise<PolicyRules["nics"]>;
   /** The operator's namespace. */
   readonly namespace: string;
   readonly cluster: AdmissionCluster;
@@ -25,6 +27,12 @@ export function reviewers(context: AdmissionContext): Readonly<Record<string, Re
 }
 
 async function validate(request: AdmissionRequest, context: AdmissionContext): Promise<AdmissionVerdict> {
+  // An invalid object must be deletable, which includes the update that removes its finalizer.
+  if (
+    request.operation === "DELETE" ||
+    (request.operation === "UPDATE" && request.object.metadata.deletionTimestamp !== undefined)
+  )
+    return ALLOWED;
   switch (request.kind) {
     case "SriovOperatorConfig":
       return reviewConfig(request, context.namespace, context.cluster);
@@ -40,11 +48,12 @@ async function validate(request: AdmissionRequest, context: AdmissionContext): P
 async function reviewPolicy(request: AdmissionRequest, context: AdmissionContext): Promise<AdmissionVerdict> {
   const policy = parsePolicy(request.object);
   const { namespace, cluster } = context;
-  if (request.operation === "DELETE" || (policy.name === "default" && policy.namespace === namespace)) return ALLOWED;
+  if (policy.name === "default" && policy.namespace === namespace) return ALLOWED;
   const warnings =
     policy.namespace === namespace
       ? []
       : [`it is created in namespace ${policy.namespace}, and has an effect in ${namespace} only`];
-  const reason = faultOfPolicy(policy, context) ?? (await faultOnNodes(policy, context, cluster));
+  const rules = { nics: await context.readNics(), isDevMode: context.isDevMode };
+  const reason = faultOfPolicy(policy, rules) ?? (await faultOnNodes(policy, rules, cluster));
   return reason === undefined ? { kind: "allowed", warnings } : { kind: "denied", reason, warnings };
 }

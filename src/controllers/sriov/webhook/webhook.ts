@@ -1,7 +1,7 @@
-import { KeelsonError, messageOf } from "../../../errors/index.ts";
+import { KeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import type { Environment } from "../api/index.ts";
-import { admissionCluster, readSupportedNics } from "./cluster.ts";
+import { admissionCluster, supportedNicsReader } from "./cluster.ts";
 import { reviewers } from "./reviewers.ts";
 import { type AdmissionServerOptions, serveAdmission } from "./server.ts";
 
@@ -25,11 +25,8 @@ export async function runAdmissionWebhook(options: WebhookOptions, signal: Abort
       object: "NAMESPACE",
     });
   }
-  const nics = await readSupportedNics(client, namespace).catch((error: unknown) => {
-    const message = `the supported network cards cannot be read: ${messageOf(error)}`;
-    throw new KeelsonError("NotFound", message, { cause: error, object: `ConfigMap ${namespace}/supported-nic-ids` });
-  });
+  const readNics = await supportedNicsReader(client, namespace);
   const isDevMode = environment.DEV_MODE === "TRUE";
   const cluster = admissionCluster(client, namespace);
-  await serveAdmission({ ...options, reviewers: reviewers({ namespace, cluster, nics, isDevMode }) }, signal);
+  await serveAdmission({ ...options, reviewers: reviewers({ namespace, cluster, readNics, isDevMode }) }, signal);
 }

@@ -1,0 +1,42 @@
+import {
+  isEmptySelector,
+  type NicSelector,
+  type NodeInterface,
+  SUPPORTED_NICS,
+  selectsInterface,
+} from "../api/index.ts";
+
+const MAX_NAMED = 3;
+const EMPTY: NicSelector = { vendor: "", deviceID: "", pfNames: [], rootDevices: [], netFilter: "" };
+/** Each part of a selector, and the field of a NIC that it is compared with. */
+const PARTS = [
+  ["vendor", "vendor"],
+  ["deviceID", "deviceID"],
+  ["pfNames", "name"],
+  ["rootDevices", "pciAddress"],
+  ["netFilter", "netFilter"],
+] as const;
+
+/** Says for the closest NICs why a selector does not match them. `reported`: the NICs of each selected node. Pure. */
+export function explainMismatch(
+  selector: NicSelector,
+  reported: ReadonlyMap<string, readonly NodeInterface[]>,
+): string {
+  const nics = [...reported].flatMap(([node, cards]) =>
+    cards.map((card) => ({ node, card, misses: missesOf(selector, card) })),
+  );
+  if (nics.length === 0) return "none has reported a NIC; check that the config daemon runs there";
+  const closest = nics.toSorted((a, b) => a.misses.length - b.misses.length).slice(0, MAX_NAMED);
+  const lines = closest.map(({ node, card, misses }) => {
+    const unsupported = `model ${card.vendor} ${card.deviceID} is not in ConfigMap ${SUPPORTED_NICS}`;
+    return `${card.name} on ${node}: ${misses.join(", ") || unsupported}`;
+  });
+  return [...lines, ...(nics.length > MAX_NAMED ? [`${nics.length - MAX_NAMED} more`] : [])].join("; ");
+}
+
+function missesOf(selector: NicSelector, card: NodeInterface): readonly string[] {
+  return PARTS.flatMap(([part, field]) => {
+    const alone = { ...EMPTY, [part]: selector[part] };
+    return isEmptySelector(alone) || selectsInterface(alone, card) ? [] : [`${part} does not match "${card[field]}"`];
+  });
+}
