@@ -1,4 +1,5 @@
 import type { Command } from "./command.ts";
+import { addCommand } from "./commands/add.ts";
 import { adoptCommand } from "./commands/adopt.ts";
 import { applyCommand } from "./commands/apply.ts";
 import { auditCommand } from "./commands/audit.ts";
@@ -34,6 +35,7 @@ export const COMMANDS: readonly Command[] = [
   runCommand,
   planCommand,
   applyCommand,
+  addCommand,
   lintCommand,
   renderCommand,
   rbacCommand,

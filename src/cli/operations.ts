@@ -2,6 +2,7 @@
 export { run, sriovWebhook } from "../daemon/index.ts";
 export { openDashboard } from "../dashboard/index.ts";
 export {
+  add,
   adopt,
   apply,
   applyPlan,

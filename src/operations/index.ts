@@ -9,6 +9,9 @@
  *
  * It does not parse arguments or print.
  */
+
+export type { AddReport } from "./add.ts";
+export { add } from "./add.ts";
 export type { AdoptOptions } from "./adopt.ts";
 export { adopt } from "./adopt.ts";
 export { apply, applyPlan } from "./apply.ts";

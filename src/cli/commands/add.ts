@@ -1,0 +1,65 @@
+import type { AddReport } from "../../operations/index.ts";
+import { type Command, OUTPUT_OPTION } from "../command.ts";
+import { EXIT } from "../exit-codes.ts";
+import { formatTable } from "../table.ts";
+
+/** Creates or upgrades a package. */
+export const addCommand: Command = {
+  kind: "backed",
+  name: "add",
+  group: "keep",
+  summary: "create or upgrade a package from release manifests",
+  description:
+    "Copies the files, unmodified, into the folder NAME of the add-on directory and writes its descriptor, keelson.yaml. The objects need no labels. To upgrade, run it again with the next release: the files are replaced and the rest of the descriptor is kept. Needs no cluster.",
+  operands: [
+    { name: "NAME", help: "name of the package", required: true },
+    { name: "FILE...", help: "manifests (- for standard input), or one Helm chart archive (.tgz)", required: true },
+  ],
+  options: [
+    {
+      name: "namespace",
+      short: "n",
+      value: "NAMESPACE",
+      help: "for objects that name none (default for a new package: kube-system)",
+    },
+    {
+      name: "mode",
+      value: "MODE",
+      words: ["Reconcile", "EnsureExists"],
+      help: "for objects without a mode label (default for a new package: Reconcile)",
+    },
+    { name: "replace", help: "also replace a file that has no object in common with the new files" },
+    OUTPUT_OPTION,
+  ],
+  examples: [
+    { args: "add argocd install.yaml -n argocd --addon-path addons/", does: "create or upgrade addons/argocd" },
+  ],
+  exitCodes: [
+    { code: EXIT.user, meaning: "a file is invalid, or the folder is not this package; nothing was written" },
+  ],
+  settings: "lint",
+  takesDirectory: false,
+  async run({ operations, settings, io, host, options, operands: [name = "", ...files] }) {
+    const asked = {
+      name,
+      files,
+      namespace: options.get("namespace"),
+      mode: options.get("mode"),
+      replace: options.has("replace"),
+    };
+    const report = await operations.add(settings, asked, io);
+    const { printReport } = await import("../print-report.ts");
+    printReport(host, options, { report, print: printAdded });
+    return EXIT.ok;
+  },
+};
+
+function printAdded({ name, outcome, folder, namespace, files, removed }: AddReport): string {
+  const rows = [
+    ["Folder:", folder],
+    ["Namespace:", namespace],
+    ["Files:", files.join(", ")],
+  ];
+  if (removed.length > 0) rows.push(["Removed:", removed.join(", ")]);
+  return `Package ${name} ${outcome}.\n${formatTable(rows, 2)}`;
+}
