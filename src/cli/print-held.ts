@@ -1,7 +1,6 @@
 import type { HeldReport, ProblemReport } from "../controllers/addon/index.ts";
 import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
-import type { OmittedReport } from "../operations/index.ts";
 import type { Paint } from "./print-report.ts";
 import { formatPlace, formatTitledTable } from "./table.ts";
 
@@ -35,10 +34,4 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
 export function printProblems(problems: readonly ProblemReport[], paint: Paint): string {
   const rows = problems.map(({ message, ...place }) => [formatPlace(place), message]);
   return formatTitledTable(paint.removed("Problems:"), ["PLACE", "PROBLEM"], rows);
-}
-
-/** Documents that are not applied because no label selects them; a hint where that looks like a slip. */
-export function printOmitted(omitted: readonly OmittedReport[], paint: Paint): string {
-  const rows = omitted.map(({ object, hint, ...place }) => [formatPlace(place), describeRef(object), hint ?? ""]);
-  return formatTitledTable(paint.warned("Left out, as no label selects them:"), ["PLACE", "OBJECT", "HINT"], rows);
 }

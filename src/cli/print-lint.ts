@@ -1,16 +1,21 @@
 import { describeRef } from "../object/index.ts";
 import type { LintReport } from "../operations/index.ts";
 import { printProblems } from "./print-held.ts";
+import { printOmitted } from "./print-omitted.ts";
 import type { Paint } from "./print-report.ts";
 import { countOf, formatPlace, formatTitledTable } from "./table.ts";
 
 /** What the files hold, and what is wrong with them. */
 export function printLint(report: LintReport, paint: Paint): string {
-  const rows = report.objects.map(({ mode, object, ...place }) => [formatPlace(place), mode, describeRef(object)]);
+  const rows = report.objects
+    .filter(({ mode }) => mode !== "omitted")
+    .map(({ mode, object, ...place }) => [formatPlace(place), mode, describeRef(object)]);
   const objects = formatTitledTable(paint.strong("Objects:"), ["PLACE", "MODE", "OBJECT"], rows);
   const leftOut = (report.ignored ?? []).map(({ file, reason }) => [file, reason]);
   const ignored = formatTitledTable(paint.strong("No manifests:"), ["FILE", "WHY"], leftOut);
-  const omitted = report.objects.filter(({ mode }) => mode === "omitted").length;
-  const sum = `${countOf(report.objects.length, "object")}, ${omitted} of them omitted; ${countOf(report.problems.length, "problem")}\n`;
-  return [objects, ignored, printProblems(report.problems, paint), sum].filter((part) => part !== "").join("\n");
+  const omitted = report.objects.filter(({ mode }) => mode === "omitted");
+  const sum = `${countOf(report.objects.length, "object")}, ${omitted.length} of them omitted; ${countOf(report.problems.length, "problem")}\n`;
+  return [objects, ignored, printOmitted(omitted, paint), printProblems(report.problems, paint), sum]
+    .filter((part) => part !== "")
+    .join("\n");
 }

@@ -2,8 +2,9 @@ import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
 import type { PlanReport, StepAction, StepReport } from "../operations/index.ts";
 import { printFieldChange } from "./print-field-change.ts";
-import { printHeld, printOmitted, printProblems } from "./print-held.ts";
+import { printHeld, printProblems } from "./print-held.ts";
 import { describeHold } from "./print-hold.ts";
+import { printOmitted } from "./print-omitted.ts";
 import type { Paint } from "./print-report.ts";
 import { countOf, formatPlace, formatSummary } from "./table.ts";
 

@@ -54,6 +54,7 @@ export type { RemovalEvidence, RemovalSource } from "./prune/removal-source.ts";
 export type { PausedUntil, PruneLimit } from "./prune/removals.ts";
 export { isMounted, ROLLOUT_KINDS } from "./prune/rollouts.ts";
 export type { SetIdentity } from "./set.ts";
+export { identityFor, isAppliedBy } from "./set.ts";
 export type { Standing } from "./standing.ts";
 export {
   type Decision,

@@ -3,6 +3,7 @@ import type { Settings } from "../config/index.ts";
 import {
   APPLYSET_PART_OF_LABEL,
   ApplySetKeeper,
+  addonIdentity,
   describeAbsence,
   desiredAddons,
   inventoryOf,
@@ -11,7 +12,8 @@ import {
   parentRefOf,
   TOOLING_ANNOTATION,
 } from "../controllers/addon/index.ts";
-import { type DesiredObject, type DesiredSet, resolveDesired } from "../converge/index.ts";
+import type { SetIdentity } from "../converge/index.ts";
+import { type DesiredObject, type DesiredSet, identityFor, resolveDesired } from "../converge/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import { ChangeLog, type Logger } from "../log/index.ts";
@@ -30,6 +32,7 @@ import {
 import type { OperationIo } from "../setup/index.ts";
 import { addonSource, toolingOf, withClient } from "../setup/index.ts";
 import type { Source } from "../source/index.ts";
+import { expandPackages } from "../source/index.ts";
 import { type ForeignSet, findForeignSet, listMembers, type Member } from "./adopt-source.ts";
 import type { AdoptedReport, AdoptReport } from "./reports.ts";
 
@@ -58,6 +61,7 @@ export interface AdoptOptions {
 interface Planned {
   readonly member: Member;
   readonly report: AdoptedReport;
+  readonly isPackaged?: boolean;
 }
 
 const MAX_ATTEMPTS = 4;
@@ -101,7 +105,7 @@ async function adoptPass(ports: AdoptPorts, options: AdoptOptions, signal: Abort
   if (planned.every(({ report }) => report.action === "leave")) throw nothingDeclared(foreign, members.length);
   const done = isDryRun
     ? planned.map(({ report }) => report)
-    : await takeAll(planned, { client, keeper, foreign, tooling, from, manager: names.manager, signal });
+    : await takeAll(planned, { client, keeper, foreign, tooling, from, identity: addonIdentity(names), signal });
   return {
     parent: foreign.ref,
     id: foreign.id,
@@ -118,7 +122,7 @@ async function declaredBy(
   of: { readonly client: KubeClient; readonly applySet: string; readonly signal: AbortSignal },
 ): Promise<{ readonly desired: DesiredSet; readonly problems: readonly ProblemReport[] }> {
   const { client, applySet, signal } = of;
-  const snapshot = await source.load(signal);
+  const snapshot = expandPackages(await source.load(signal));
   const absence = describeAbsence(snapshot);
   if (absence !== undefined) throw new KeelsonError("Unreadable", absence);
   const { discovery, defaultNamespace } = client;
@@ -137,7 +141,11 @@ function plannedOf(member: Member, desired: DesiredSet): Planned {
     return { member, report: { object, action: "leave", ...(reason === undefined ? {} : { reason }) } };
   }
   const action = declared.mode === "EnsureExists" ? "relabel" : "adopt";
-  return { member, report: { object, action, ...declared.origin } };
+  return {
+    member,
+    report: { object, action, ...declared.origin },
+    isPackaged: declared.manifest.package !== undefined,
+  };
 }
 
 function reasonToLeave({ object }: Member, declared: DesiredObject | undefined): string | undefined {
@@ -168,7 +176,7 @@ interface Taking {
   readonly foreign: ForeignSet;
   readonly tooling: string;
   readonly from: string;
-  readonly manager: string;
+  readonly identity: SetIdentity;
   readonly signal: AbortSignal;
 }
 
@@ -188,7 +196,7 @@ async function takeAll(planned: readonly Planned[], taking: Taking): Promise<rea
 }
 
 /** Guarded by the version whose id and tooling were looked at. */
-async function takeParent({ client, foreign, tooling, manager, signal }: Taking): Promise<void> {
+async function takeParent({ client, foreign, tooling, identity: { manager }, signal }: Taking): Promise<void> {
   const { object, resource, ref } = foreign;
   if (foreign.tooling === tooling) return;
   const path = jsonPointer(["metadata", "annotations", TOOLING_ANNOTATION]);
@@ -196,8 +204,9 @@ async function takeParent({ client, foreign, tooling, manager, signal }: Taking)
   await client.patch(resource, ref, { type: "json", body }, { fieldManager: manager, signal });
 }
 
-async function takeMember({ member, report }: Planned, taking: Taking): Promise<AdoptedReport> {
-  const { client, keeper, from, manager, signal } = taking;
+async function takeMember({ member, report, isPackaged = false }: Planned, taking: Taking): Promise<AdoptedReport> {
+  const { client, keeper, from, signal } = taking;
+  const { manager } = identityFor(taking.identity, isPackaged);
   const { resource } = member;
   const { uid } = member.object.metadata;
   let live = member.object;

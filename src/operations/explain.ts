@@ -1,5 +1,6 @@
 import type { Settings } from "../config/index.ts";
 import type { Place } from "../controllers/addon/index.ts";
+import type { SetIdentity } from "../converge/index.ts";
 import { describeReason, type Step } from "../converge/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import { matchesPattern, type ObjectPattern, parseObjectPattern } from "../history/index.ts";
@@ -36,7 +37,7 @@ async function explainPass(
   const looked = await look(ports, options, signal);
   const ref = await find(looked, options.object, { client: ports.client, signal });
   const live = await liveObject(ref, looked, { client: ports.client, signal });
-  const { engine, names, directory } = looked;
+  const { engine, identity, directory } = looked;
   const key = refKey(ref);
   const desired = engine.desired.objects.get(key);
   const omitted = omittedReport(directory.addons).find(({ object }) => isSame(object, ref));
@@ -46,7 +47,7 @@ async function explainPass(
   }
   const { decision, diff } = await decisionOf(key, { looked, ports, signal });
   const place = desired?.origin ?? placeOf(omitted);
-  const owners = live === undefined ? [] : ownersOf(live, names.manager);
+  const owners = live === undefined ? [] : ownersOf(live, identity);
   const mode = desired !== undefined && desired.mode !== "Absent" ? desired.mode : omitted ? "omitted" : "undeclared";
   const { kind, message } = readinessOf(live);
   const { uid = "", resourceVersion = "" } = live?.metadata ?? {};
@@ -171,10 +172,10 @@ function isSame(written: ObjectRef, ref: ObjectRef): boolean {
   );
 }
 
-function ownersOf(live: KubeObject, manager: string): readonly OwnerReport[] {
+function ownersOf(live: KubeObject, { manager, packageManager }: SetIdentity): readonly OwnerReport[] {
   const owners = (live.metadata.managedFields ?? []).map((entry): OwnerReport => {
     const { manager: name = "", operation = "Update", subresource = "", time, fieldsV1 = {} } = entry;
-    const isOurs = name === manager && operation === "Apply" && subresource === "";
+    const isOurs = (name === manager || name === packageManager) && operation === "Apply" && subresource === "";
     const at = time === undefined ? {} : { time };
     return { manager: name, operation, subresource, ...at, isOurs, fields: fieldPathsOf(fieldsV1) };
   });

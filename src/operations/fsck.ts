@@ -1,5 +1,7 @@
 import type { Settings } from "../config/index.ts";
 import type { ProblemReport } from "../controllers/addon/index.ts";
+import type { SetIdentity } from "../converge/index.ts";
+import { identityFor, isAppliedBy } from "../converge/index.ts";
 import { isAborted, isKeelsonError, messageOf } from "../errors/index.ts";
 import { type Revision, RevisionStore } from "../history/index.ts";
 import type { ApiResource, KubeClient } from "../kube/index.ts";
@@ -105,7 +107,7 @@ async function lastRevision({ history }: FsckOptions, signal: AbortSignal): Prom
 
 async function marksOf(
   client: KubeClient,
-  { names }: Looked,
+  { identity }: Looked,
   signal: AbortSignal,
 ): Promise<{
   readonly marked: ReadonlyMap<string, Marked>;
@@ -119,7 +121,7 @@ async function marksOf(
     try {
       for await (const { objects } of client.list(resource, { metadataOnly: true, signal })) {
         for (const object of objects)
-          if (isMarked(object, names.manager)) marked.set(refKey(refOf(object)), { object, resource });
+          if (isMarked(object, identity)) marked.set(refKey(refOf(object)), { object, resource });
       }
     } catch (error) {
       if (isAborted(error)) throw error;
@@ -141,10 +143,10 @@ async function preferredKinds(client: KubeClient, signal: AbortSignal): Promise<
   return [...kinds.values()];
 }
 
-function isMarked({ metadata }: KubeObject, manager: string): boolean {
-  const { labels = {}, annotations = {}, managedFields = [] } = metadata;
+function isMarked(object: KubeObject, identity: SetIdentity): boolean {
+  const { labels = {}, annotations = {} } = object.metadata;
   if (labels[MODE_LABEL] !== undefined || annotations[APPLIED_ANNOTATION] !== undefined) return true;
-  return managedFields.some((entry) => entry.manager === manager && entry.operation === "Apply");
+  return isAppliedBy(object, identity);
 }
 
 function duplicates({ engine }: Looked): readonly Finding[] {
@@ -158,7 +160,7 @@ function duplicates({ engine }: Looked): readonly Finding[] {
 }
 
 function declaredFindings({ client, looked, marked }: Compared): readonly Finding[] {
-  const { engine, names } = looked;
+  const { engine, names, identity } = looked;
   return [...engine.desired.objects.values()].flatMap(({ key, ref, mode, origin, resource }): readonly Finding[] => {
     const { live, decision } = engine.object(key) ?? {};
     if (live === undefined) {
@@ -167,7 +169,7 @@ function declaredFindings({ client, looked, marked }: Compared): readonly Findin
       return [{ report: { kind: "missing", object: ref, message, advice: "the next pass creates it", ...origin } }];
     }
     const found = marked.get(key);
-    const others = found === undefined ? [] : otherSets(found.object, names.manager);
+    const others = found === undefined ? [] : otherSets(found.object, identity);
     if (others.length > 0) {
       const message = `declared here, and applied by ${others.join(", ")} as well`;
       const advice = "declare it in one set only: each takes the other's changes back";
@@ -181,10 +183,10 @@ function declaredFindings({ client, looked, marked }: Compared): readonly Findin
 }
 
 /** Managers that are Keelson's, for other sets. */
-function otherSets({ metadata }: KubeObject, manager: string): readonly string[] {
+function otherSets({ metadata }: KubeObject, { manager, packageManager, isOtherSet }: SetIdentity): readonly string[] {
   const entries = metadata.managedFields ?? [];
   const names = entries.filter(({ operation }) => operation === "Apply").map((entry) => entry.manager ?? "");
-  return names.filter((name) => name !== manager && (name === "keelson" || name.startsWith("keelson.")));
+  return names.filter((name) => name !== manager && name !== packageManager && isOtherSet?.(name) === true);
 }
 
 function untracked(
@@ -224,14 +226,13 @@ async function patchLive(
 function strayFindings({ client, looked, marked }: Compared, { prune }: FsckOptions): readonly Finding[] {
   const { engine, names, identity } = looked;
   const plan = engine.plan();
-  const steps = new Set(plan.steps.map(({ key }) => key));
+  const steps = new Set([...plan.steps.map(({ key }) => key), ...plan.waiting.map(({ live }) => live.key)]);
   const kept = new Set(plan.kept.map(({ live }) => live.key));
   return [...marked].flatMap(([key, { object, resource }]): readonly Finding[] => {
     const ref = refOf(object);
     if (engine.desired.objects.has(key) || engine.desired.mentioned.has(key) || steps.has(key)) return [];
-    const isOurs = entryOf(object, names.manager, "Apply") !== undefined;
     const labels = object.metadata.labels ?? {};
-    if (isOurs) {
+    if (isAppliedBy(object, identity)) {
       if (identity.classLabels(labels).length > 0 && (kept.has(key) || prune.allKinds)) {
         const message = "applied by this set and not declared any more; a pass keeps it";
         return [{ report: { kind: "leaked", object: ref, message, advice: "see keelson plan for the reason" } }];
@@ -239,14 +240,13 @@ function strayFindings({ client, looked, marked }: Compared, { prune }: FsckOpti
       const message = "applied by this set and not declared any more, and no pass looks at it";
       const advice = `delete it (kubectl delete ${describeForKubectl(ref)}), or let go of it with --fix`;
       const fix = "take this set's marks and entries off; the object stays";
-      const work = { client, resource, manager: names.manager, object: ref };
+      const { manager } = identityFor(identity, entryOf(object, names.manager, "Apply") === undefined);
+      const work = { client, resource, manager, object: ref };
       const mend = (signal: AbortSignal): Promise<void> =>
-        patchLive({ ...work, signal }, (live) =>
-          releasePatch(live, { manager: names.manager, classLabels: identity.releasedLabels }),
-        );
+        patchLive({ ...work, signal }, (live) => releasePatch(live, { manager, classLabels: identity.releasedLabels }));
       return [{ report: { kind: "leaked", object: ref, message, advice, fix }, mend }];
     }
-    if (identity.classLabels(labels).length === 0 || otherSets(object, names.manager).length > 0) return [];
+    if (identity.classLabels(labels).length === 0 || otherSets(object, identity).length > 0) return [];
     if ((object.metadata.ownerReferences ?? []).some(({ controller }) => controller === true)) return [];
     // The Endpoints controller copies a Service's labels.
     if (ref.kind === "Endpoints" && marked.has(refKey({ ...ref, kind: "Service" }))) return [];

@@ -2,6 +2,7 @@ import type { Settings } from "../config/index.ts";
 import { contestedFields, describeAbsence, type ProblemReport, treatmentOf } from "../controllers/addon/index.ts";
 import { type Declaration, describeDuplicates } from "../converge/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../manifest/index.ts";
+import { namespaceOf } from "../manifest/index.ts";
 import { compareRefs, type ObjectRef, parseApiVersion, refKey } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { addonSource } from "../setup/index.ts";
@@ -25,7 +26,12 @@ export function lintReport(snapshot: ManifestSnapshot): LintReport {
     const { origin, warnings, labels } = manifest;
     const treatment = treatmentOf(labels);
     const mode = treatment.kind === "declared" ? treatment.mode : "omitted";
-    objects.push({ ...origin, mode, object: refAsWritten(manifest) });
+    objects.push({
+      ...origin,
+      mode,
+      object: refAsWritten(manifest),
+      ...(manifest.package && { package: manifest.package.name }),
+    });
     for (const { line, message } of warnings) problems.push(problemOf(manifest, message, line));
     if (treatment.kind === "omitted" && treatment.hint !== undefined)
       problems.push(problemOf(manifest, treatment.hint));
@@ -39,7 +45,13 @@ export function lintReport(snapshot: ManifestSnapshot): LintReport {
   return ignored.length === 0 ? { objects, problems } : { objects, problems, ignored };
 }
 
-function refAsWritten({ apiVersion, kind, namespace = "", name }: ManifestObject): ObjectRef {
+/** Kinds that get no namespace from their package, as far as that is known without a cluster. */
+const CLUSTER_SCOPED =
+  /^(?:Cluster.+|.+Class|(?:Mutating|Validating).+|Namespace|Node|PersistentVolume|CustomResourceDefinition|APIService|CSIDriver|FlowSchema|PriorityLevelConfiguration)$/;
+
+function refAsWritten(manifest: ManifestObject): ObjectRef {
+  const { apiVersion, kind, name } = manifest;
+  const namespace = (CLUSTER_SCOPED.test(kind) ? manifest.namespace : namespaceOf(manifest)) ?? "";
   return { group: parseApiVersion(apiVersion).group, kind, namespace, name };
 }
 

@@ -190,6 +190,8 @@ export interface LintObject {
   readonly line: number;
   readonly mode: LintMode;
   readonly object: ObjectRef;
+  /** The name of its package. */
+  readonly package?: string;
 }
 
 /** What the files say, without a cluster. */

@@ -61,6 +61,11 @@ export async function computeRights(input: RightsInput): Promise<readonly Right[
   const declared = new Set(input.hasNamespaces ? [] : declaredNamespaces(desired));
   const place = (namespace: string): string => (declared.has(namespace) ? "" : namespace);
   const rights: Right[] = [...ownRights(input)];
+  // Renders of packages are stored as Secrets, also if no revisions are kept.
+  if ([...desired.objects.values()].some(({ manifest }) => manifest.package !== undefined))
+    rights.push(
+      ...rightsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, ["get", "list", "create", "patch", "delete"]),
+    );
   for (const object of desired.objects.values()) {
     const { resource } = object;
     if (resource === undefined) continue;

@@ -1,15 +1,9 @@
 import { dump } from "js-yaml";
-import type { DesiredObject, LiveRecord } from "../../converge/index.ts";
+import type { DesiredObject, LiveRecord, SetIdentity } from "../../converge/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
-import {
-  fieldOwners,
-  type KubeObject,
-  maskSecret,
-  type OwnedField,
-  parseJson,
-  parseRefKey,
-} from "../../object/index.ts";
+import { treeOf } from "../../manifest/index.ts";
+import { fieldOwners, type KubeObject, maskSecret, type OwnedField, parseRefKey } from "../../object/index.ts";
 import { workloadResource } from "../../operations/index.ts";
 import type { FieldView, ManifestView, ObjectDetail, ObjectRowView, PauseView, TimelineEntry } from "../api/types.ts";
 import { shortText, valueText } from "./texts.ts";
@@ -29,7 +23,7 @@ export interface KnownObject {
 /** Reads the live object (one request) and puts it beside what is known of it. */
 export async function readDetail(
   known: KnownObject,
-  from: { readonly client: KubeClient; readonly manager: string; readonly signal: AbortSignal },
+  from: { readonly client: KubeClient; readonly identity: SetIdentity; readonly signal: AbortSignal },
 ): Promise<ObjectDetail> {
   const { row, desired, timeline, pause } = known;
   const live = await readLive(known, from.client, from.signal);
@@ -44,7 +38,7 @@ export async function readDetail(
     ...(creationTimestamp === undefined ? {} : { created: creationTimestamp }),
     live: live.kind,
     ...(live.kind === "present" ? {} : { liveMessage: shortText(live.message) }),
-    fields: fields.map((field) => fieldView(field, from.manager)),
+    fields: fields.map((field) => fieldView(field, from.identity)),
     moreFields: more,
     ...(desired === undefined ? {} : { manifest: manifestOf(desired) }),
     hasPods: workloadResource(row) !== undefined,
@@ -71,13 +65,13 @@ async function readLive({ row, desired }: KnownObject, client: KubeClient, signa
   }
 }
 
-function fieldView({ path, value, owners }: OwnedField, manager: string): FieldView {
+function fieldView({ path, value, owners }: OwnedField, { manager, packageManager }: SetIdentity): FieldView {
   const views = owners.map(({ manager: name, operation, subresource, time }) => ({
     manager: shortText(name, 128),
     operation,
     ...(subresource === "" ? {} : { subresource }),
     ...(time === undefined ? {} : { time }),
-    isUs: name === manager && operation === "Apply",
+    isUs: (name === manager || name === packageManager) && operation === "Apply",
   }));
   return {
     path: shortText(path),
@@ -89,7 +83,7 @@ function fieldView({ path, value, owners }: OwnedField, manager: string): FieldV
 
 /** The document as it is applied, Secrets masked: comments and order of the file are not kept. */
 function manifestOf({ manifest, origin }: DesiredObject): ManifestView {
-  const object = maskSecret(parseJson(manifest.body) as KubeObject);
+  const object = maskSecret(treeOf(manifest));
   return {
     file: origin.file,
     line: origin.line,

@@ -1,5 +1,6 @@
 import { type Clock, withTimeout } from "../../async/index.ts";
 import type { AddonView, Spectator, StatusReport } from "../../controllers/addon/index.ts";
+import { addonIdentity } from "../../controllers/addon/index.ts";
 import type { Change } from "../../converge/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
@@ -145,7 +146,7 @@ export class DashboardData implements DashboardSource, Spectator {
       timeline: this.#timeline.newest(OF_ONE_OBJECT, key),
       pause: desired === undefined ? undefined : pauseOf(this.#control(view), desired),
     };
-    return readDetail(known, { client: this.#ports.client, manager: view.names.manager, signal });
+    return readDetail(known, { client: this.#ports.client, identity: addonIdentity(view.names), signal });
   }
 
   async pods(key: string, { token, signal }: Viewer): Promise<WorkloadPods> {
