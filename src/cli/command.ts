@@ -21,6 +21,8 @@ export interface CommandOption {
   readonly help: string;
   readonly words?: readonly string[];
   readonly fallback?: string;
+  /** Every occurrence is collected, instead of only the last. */
+  readonly repeated?: boolean;
   readonly required?: boolean;
 }
 
@@ -44,6 +46,8 @@ export interface Invocation {
 /** What a handler of a command with settings is called with. */
 export interface BackedInvocation extends Invocation {
   readonly settings: Settings;
+  /** The flags of the settings that the command line gave; DIR and `-f` count as `--addon-path`. */
+  readonly givenFlags: ReadonlySet<string>;
   readonly operations: Operations;
   readonly io: OperationIo;
   /** Reads the text of an option that is a duration (`30s`), in milliseconds. Throws `InvalidFlag` with `flag` and the text. */
@@ -74,6 +78,8 @@ interface CommandBase {
   readonly summary: string;
   /** For the command's own help. */
   readonly description: string;
+  /** Printed after a usage error. */
+  readonly hint?: string;
   readonly operands: readonly Operand[];
   readonly options: readonly CommandOption[];
   readonly examples: readonly Example[];
@@ -106,3 +112,18 @@ export const OUTPUT_OPTION: CommandOption = {
 
 /** The directory that `plan`, `apply` and `lint` take. */
 export const DIRECTORY_OPERAND: Operand = { name: "DIR", help: "directory of manifests, in place of --addon-path" };
+
+/** kubectl's way to name the directory or file. */
+export const FILENAME_OPTIONS: readonly CommandOption[] = [
+  { name: "filename", short: "f", value: "PATH", repeated: true, help: "the same as DIR, as with kubectl" },
+  { name: "recursive", short: "R", help: "accepted as with kubectl; sub-folders are always read" },
+];
+
+/** What `pause` and `unpause` act on. */
+export const TARGET_OPERAND: Operand = {
+  name: "TARGET",
+  help: "an add-on, a file of the directory, KIND/NAMESPACE/NAME, KIND/NAME, or KIND",
+};
+
+/** Follows {@link TARGET_OPERAND} in kubectl's form `deploy web`. */
+export const NAME_OPERAND: Operand = { name: "NAME", help: "the object's name, if TARGET is a kind" };

@@ -1,6 +1,7 @@
-import type { KubectlFlagInput, Settings } from "../config/index.ts";
+import type { KubectlFlagInput } from "../config/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import type { OperationIo } from "../setup/index.ts";
+import type { BackedInvocation } from "./command.ts";
 import { type Command, DIRECTORY_OPERAND, type Invocation } from "./command.ts";
 import type { CommandFlag } from "./command-flags.ts";
 import type { Backend, CliHost } from "./host.ts";
@@ -31,7 +32,7 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
   const invocation: Invocation = { host, operands, options: own, commands };
   if (command.kind === "plain") return command.run(invocation);
   if (backend === undefined) throw new KeelsonError("Internal", `${command.name} was not given its backend`);
-  const settings = readSettings(options, command, backend);
+  const { settings, givenFlags } = readSettings(options, command, backend);
   const log = await (command.settings === "run"
     ? host.openDaemonLog(settings)
     : host.openCommandLog(settings.logLevel));
@@ -45,7 +46,7 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
   };
   try {
     const { operations, durationMs } = backend;
-    return await command.run({ ...invocation, settings, operations, io, durationMs });
+    return await command.run({ ...invocation, settings, givenFlags, operations, io, durationMs });
   } catch (error) {
     // Whoever reads the daemon's log must find there why it ended; its stderr is often nobody's.
     if (command.settings === "run") log.error(messageOf(error));
@@ -55,7 +56,11 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
   }
 }
 
-function readSettings(options: InvokeOptions, command: Command & { kind: "backed" }, backend: Backend): Settings {
+function readSettings(
+  options: InvokeOptions,
+  command: Command & { kind: "backed" },
+  backend: Backend,
+): Pick<BackedInvocation, "settings" | "givenFlags"> {
   const { host, operands } = options;
   const flags = new Map<string, string | true>();
   const kubectlFlags: KubectlFlagInput[] = [];
@@ -63,19 +68,20 @@ function readSettings(options: InvokeOptions, command: Command & { kind: "backed
     if (flag.target === "setting") flags.set(`--${flag.name}`, text);
     if (flag.target === "kubectl") kubectlFlags.push({ name: flag.name, value: text });
   }
-  const directory = operands[command.operands.indexOf(DIRECTORY_OPERAND)];
-  if (command.takesDirectory && directory !== undefined) {
-    if (flags.has("--addon-path")) {
-      throw new KeelsonError(
-        "InvalidFlag",
-        `DIR="${directory}": --addon-path names a directory too; give one of them`,
-        {
-          object: "DIR",
-        },
-      );
+  if (command.takesDirectory) {
+    const named = options.flags.filter(({ flag }) => flag.name === "filename" || flag.name === "addon-path");
+    const operand = operands[command.operands.indexOf(DIRECTORY_OPERAND)];
+    const [path, second] = [...(operand === undefined ? [] : [operand]), ...named.map(({ text }) => text)];
+    if (second !== undefined || path === "-") {
+      const why =
+        second === undefined
+          ? "standard input is not supported; save it to a file"
+          : `"${second}" is given too; use only one of DIR, -f and --addon-path`;
+      throw new KeelsonError("InvalidFlag", `DIR="${path}": ${why}`, { object: "DIR" });
     }
-    flags.set("--addon-path", directory);
+    if (path !== undefined) flags.set("--addon-path", path);
   }
   const { environment, facts } = host;
-  return backend.loadSettings({ command: command.settings, flags, kubectlFlags, environment, facts });
+  const settings = backend.loadSettings({ command: command.settings, flags, kubectlFlags, environment, facts });
+  return { settings, givenFlags: new Set(flags.keys()) };
 }

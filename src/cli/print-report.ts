@@ -11,6 +11,7 @@ export interface Paint {
   readonly removed: (text: string) => string;
   readonly changed: (text: string) => string;
   readonly warned: (text: string) => string;
+  readonly busy: (text: string) => string;
   readonly faint: (text: string) => string;
   readonly strong: (text: string) => string;
 }
@@ -52,6 +53,7 @@ export function createPaint(coloured: boolean): Paint {
     removed: colours.red,
     changed: colours.yellow,
     warned: colours.magenta,
+    busy: colours.blue,
     faint: colours.dim,
     strong: colours.bold,
   };

@@ -8,12 +8,16 @@ import {
   type StatusReport,
 } from "../controllers/addon/index.ts";
 import { addonOfFile } from "../manifest/index.ts";
-import { describeRef } from "../object/index.ts";
+import { describeRef, refKey } from "../object/index.ts";
+import type { OmittedReport } from "../operations/index.ts";
 import { formatAge } from "./format-age.ts";
 import { printHeld, printProblems } from "./print-held.ts";
 import { describeHold, printPauses, printWaiting } from "./print-hold.ts";
+import { printOmitted } from "./print-omitted.ts";
 import type { Paint } from "./print-report.ts";
-import { countOf, formatPlace, formatSummary, formatTable, formatTitledTable } from "./table.ts";
+import { stateCell } from "./print-state.ts";
+import type { TableRow } from "./table.ts";
+import { countOf, formatPlace, formatReasonTable, formatSummary, formatTable, formatTitledTable } from "./table.ts";
 
 /** A status, with or without what became of its writer. */
 type Shown = StatusReport & { readonly daemon?: DaemonReport };
@@ -30,24 +34,34 @@ export interface PrintStatusOptions {
 export function printStatus(report: Shown, paint: Paint, view: PrintStatusOptions = {}): string {
   const { files = [], objects, held, problems, set } = report;
   const { now = Date.now(), isWhole = false } = view;
-  const unready = files.flatMap((file) => file.unready ?? []);
+  const listed = new Set(objects.map(({ object }) => refKey(object)));
+  const unready = files
+    .flatMap((file) => file.unready ?? [])
+    .filter(({ object, readiness }) => readiness !== "NotFound" || !listed.has(refKey(object)));
   return [
     printHead(report, paint, now),
     printProblems(problems, paint),
-    formatTitledTable(
-      paint.changed("Not as declared:"),
-      ["OBJECT", "STATE", "SINCE", "NEXT TRY", "PLACE", "WHY"],
-      objects.map((object) => objectRow(object, now)),
-    ),
-    formatTitledTable(
+    // Causes first: a workload that does not run is often why other objects cannot be applied.
+    formatReasonTable(
       paint.changed("Not ready:"),
-      ["OBJECT", "READINESS", "WHY"],
-      unready.map(({ object, readiness, message, why }) => [describeRef(object), readiness, why ?? message]),
+      ["OBJECT", "STATE"],
+      unready.map(({ object, readiness, message, why }) => ({
+        cells: [describeRef(object), stateCell("readiness", readiness, paint)],
+        reason: why ?? message,
+      })),
     ),
+    formatReasonTable(
+      paint.changed("Out of sync:"),
+      ["OBJECT", "STATE", "SINCE", "RETRY IN", "FILE"],
+      objects
+        .filter(({ state }) => state !== "omitted")
+        .map((object) => ({ cells: objectRow(object, now, paint), reason: object.message })),
+    ),
+    printOmitted(objects.filter(({ state }) => state === "omitted").map(withHint), paint, report.summary.omitted),
     printHeld(held, paint, set),
     report.hold === undefined ? "" : printWaiting(report.hold, paint),
     printPauses(report.pauses ?? [], paint),
-    printAddons(files, { now, isWhole }),
+    printAddons(files, paint, { now, isWhole }),
     printLeftOut(report),
   ]
     .filter((part) => part !== "")
@@ -55,10 +69,14 @@ export function printStatus(report: Shown, paint: Paint, view: PrintStatusOption
 }
 
 /** The add-ons that something is the matter with, and how many are well. */
-function printAddons(files: readonly FileStatus[], { now, isWhole }: Required<PrintStatusOptions>): string {
+function printAddons(
+  files: readonly FileStatus[],
+  paint: Paint,
+  { now, isWhole }: Required<PrintStatusOptions>,
+): string {
   const addons = addonsOf(files);
   const shown = isWhole ? addons : addons.filter(({ state }) => state !== "ready");
-  const rows = shown.map((addon) => fileRow(addon, now));
+  const rows = shown.map((addon) => fileRow(addon, now, paint));
   const headings = ["ADD-ON", "STATE", "AS DECLARED", "READY", "LAST CHANGE", "LAST DRIFT"];
   const well = addons.length - shown.length;
   const rest = well === 0 ? "" : `${countOf(well, "add-on")} as declared and ready\n`;
@@ -97,7 +115,7 @@ function latest(a: ChangeNote | undefined, b: ChangeNote | undefined): ChangeNot
 function printHead(report: Shown, paint: Paint, now: number): string {
   const { daemon, lastChange, lastDrift } = report;
   const rows = [
-    ["Phase:", phaseText(report)],
+    ["Phase:", { ...stateCell("phase", report.phase, paint), text: phaseText(report) }],
     ["As declared:", factText(report.asDeclared, report.summary, "converged")],
     ["Healthy:", factText(report.healthy, report.summary, "ready")],
     ...(report.set === "" ? [] : [["Set:", report.set]]),
@@ -116,7 +134,17 @@ function printHead(report: Shown, paint: Paint, now: number): string {
 
 /** `yes, 12 of 12 objects`; `no, 11 of 12 objects (1 failed)`. */
 function factText(isSo: boolean, summary: StatusReport["summary"], counted: "converged" | "ready"): string {
-  const { desired = 0, converged: _, ready: __, kept: ___, leftOver: ____, ...others } = summary;
+  const {
+    desired = 0,
+    converged: _,
+    ready: __,
+    kept: ___,
+    leftOver: ____,
+    fighting = 0,
+    blocked = 0,
+    ...rest
+  } = summary;
+  const others = { "in conflict": fighting, waiting: blocked, ...rest };
   const trouble = counted === "converged" && Object.values(others).some((count) => count > 0);
   const more = trouble ? ` (${formatSummary(others, ["failed"])})` : "";
   return `${isSo ? "yes" : "no"}, ${summary[counted] ?? 0} of ${countOf(desired, "object")}${more}`;
@@ -143,14 +171,26 @@ function noteText({ at, object, text }: ChangeNote, now: number): string {
   return `${formatAge(at, now)} ago: ${describeRef(object)} ${text}`;
 }
 
-function fileRow(addon: FileStatus, now: number): readonly string[] {
+function fileRow(addon: FileStatus, now: number, paint: Paint): TableRow {
   const { file, state, objects, converged, ready, lastChange, lastDrift } = addon;
   const ages = [lastChange, lastDrift].map((note) => formatAge(note?.at, now));
-  return [file, state, `${converged}/${objects}`, `${ready}/${objects}`, ...ages];
+  return [file, stateCell("addon", state, paint), `${converged}/${objects}`, `${ready}/${objects}`, ...ages];
 }
 
-function objectRow({ object, state, since, retry, message, ...place }: StatusObject, now: number): readonly string[] {
-  return [describeRef(object), state, formatAge(since, now), formatAge(retry, now), formatPlace(place), message];
+function objectRow({ object, state, since, retry, ...place }: StatusObject, now: number, paint: Paint): TableRow {
+  return [
+    describeRef(object),
+    stateCell("object", state, paint),
+    formatAge(since, now),
+    formatAge(retry, now),
+    formatPlace(place),
+  ];
+}
+
+/** In the status, the hint about a mistyped label is the end of the message. */
+function withHint(omitted: StatusObject): OmittedReport {
+  const hint = /; (label .*)/.exec(omitted.message)?.[1];
+  return hint === undefined ? omitted : { ...omitted, hint };
 }
 
 function printLeftOut({ leftOut }: StatusReport): string {
@@ -169,7 +209,8 @@ export function statusLines(before: StatusReport | undefined, now: StatusReport)
   for (const file of now.files ?? []) {
     const was = files.get(file.file);
     const isNews = was === undefined ? BAD.has(file.state) : was.state !== file.state;
-    if (isNews) lines.push(`${file.file}: ${file.state} (${file.ready} of ${file.objects} ready)`);
+    if (isNews)
+      lines.push(`${file.file}: ${stateCell("addon", file.state).text} (${file.ready} of ${file.objects} ready)`);
     if (file.lastChange !== undefined && file.lastChange.at !== was?.lastChange?.at && before !== undefined)
       lines.push(`${describeRef(file.lastChange.object)} ${file.lastChange.text}`);
   }
@@ -187,5 +228,5 @@ export function statusLines(before: StatusReport | undefined, now: StatusReport)
 }
 
 function textOf({ object, state, message }: StatusObject): string {
-  return `${describeRef(object)} ${state}: ${message}`;
+  return `${describeRef(object)} ${stateCell("object", state).text}: ${message}`;
 }

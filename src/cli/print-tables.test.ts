@@ -6,7 +6,7 @@ import { printConfirm } from "./print-confirm.ts";
 import { printLint } from "./print-lint.ts";
 import { createPaint } from "./print-report.ts";
 import { printStatus } from "./print-status.ts";
-import { cutLines, formatPlace, formatSummary, formatTable } from "./table.ts";
+import { formatPlace, formatSummary, formatTable } from "./table.ts";
 
 const plain = createPaint(false);
 const dns = { group: "", kind: "ConfigMap", namespace: "kube-system", name: "dns" };
@@ -160,10 +160,6 @@ describe("printConfirm", () => {
 });
 
 describe("tables", () => {
-  it("fit the terminal", () => {
-    expect(cutLines("short\nmuch too long\n", 8)).toBe("short\nmuch to…\n");
-  });
-
   it("align columns and end lines without blanks", () => {
     expect(formatTable([["a", "bb", ""], ["ccc", "d", "e"], ["f"]])).toBe("a    bb\nccc  d   e\nf\n");
   });

@@ -31,7 +31,7 @@ export async function runProgram(options: ProgramOptions): Promise<number> {
   const { commands } = options;
   const host = { ...options.host, stderr: escapingStream(options.host.stderr) };
   try {
-    const { args } = options;
+    const args = await commandFirst(options);
     // Options are built for the command that is asked for alone: the daemon's modules take longer to load than most
     // commands need to run.
     const asked = commands.find(({ name }) => name === (args[0] === "help" ? args[1] : args[0]));
@@ -54,6 +54,18 @@ export async function runProgram(options: ProgramOptions): Promise<number> {
     host.stderr.write(describeError(error));
     return exitCodeOf(error);
   }
+}
+
+/** As with kubectl, flags may come before the command: `-n x status` is `status -n x`. */
+async function commandFirst({ args, host, commands }: ProgramOptions): Promise<readonly string[]> {
+  if (!args[0]?.startsWith("-") || ["-h", "--help", "--version"].includes(args[0])) return args;
+  const backend = await host.loadBackend();
+  const valued = commands.flatMap((command) => flagsOf(command, backend)).filter(({ value }) => value !== undefined);
+  const takesValue = (arg = ""): boolean =>
+    valued.some(({ name, short }) => arg === `--${name}` || arg === `-${short}`);
+  let at = 0;
+  while (args[at]?.startsWith("-")) at += takesValue(args[at]) ? 2 : 1;
+  return [...args.slice(at, at + 1), ...args.toSpliced(at, 1)];
 }
 
 /** A mistyped flag may be followed by what the right one would have kept secret. */
@@ -90,7 +102,7 @@ function addCommand(program: Commander, command: Command, { flags, act }: Wiring
   const name = program.name();
   // A wrong flag is answered by what is right here, not by the way to the help.
   sub.showHelpAfterError(
-    `Usage: ${name} ${command.name} ${sub.usage()}\nRun "${name} ${command.name} --help" for its flags.`,
+    `Usage: ${name} ${command.name} ${sub.usage()}\nRun "${name} ${command.name} --help" for its flags.${command.hint === undefined ? "" : `\n${command.hint}`}`,
   );
   if (command.examples.length > 0) sub.addHelpText("after", exampleHelp(command, name));
   if (command.exitCodes.length > 0) sub.addHelpText("after", exitCodeHelp(command));

@@ -1,27 +1,49 @@
 import { escapeControls } from "../log/index.ts";
 
+/** A table cell in colour. */
+export interface PaintedCell {
+  readonly text: string;
+  readonly paint: (text: string) => string;
+}
+
+/** The cells of a table row. */
+export type TableRow = readonly (string | PaintedCell)[];
+
 /** Rows as aligned columns, two blanks apart, without blanks at line ends; `indent` blanks before each line. */
-export function formatTable(rows: readonly (readonly string[])[], indent = 0): string {
-  const cells = rows.map((row) => row.map(escapeControls));
+export function formatTable(rows: readonly TableRow[], indent = 0): string {
+  const cells = rows.map((row) =>
+    row.map((cell) =>
+      typeof cell === "string"
+        ? { text: escapeControls(cell), paint: String }
+        : { ...cell, text: escapeControls(cell.text) },
+    ),
+  );
   const widths: number[] = [];
   for (const row of cells) {
-    for (const [column, cell] of row.entries()) widths[column] = Math.max(widths[column] ?? 0, cell.length);
+    for (const [column, { text }] of row.entries()) widths[column] = Math.max(widths[column] ?? 0, text.length);
   }
   const lines = cells.map((row) =>
     row
-      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .map(({ text, paint }, column) => paint(text) + " ".repeat((widths[column] ?? 0) - text.length))
       .join("  ")
       .trimEnd(),
   );
   return lines.map((line) => `${" ".repeat(indent)}${line}\n`).join("");
 }
 
-/** A table below a line of headings; nothing where there are no rows. */
-export function formatTitledTable(
+/** A titled table in which each row is followed by its reason on a line of its own. */
+export function formatReasonTable(
   title: string,
   headings: readonly string[],
-  rows: readonly (readonly string[])[],
+  rows: readonly { readonly cells: TableRow; readonly reason: string }[],
 ): string {
+  if (rows.length === 0) return "";
+  const [head, ...lines] = formatTable([headings, ...rows.map(({ cells }) => cells)], 2).split("\n");
+  return `${title}\n${head}\n${rows.map(({ reason }, at) => `${lines[at]}\n    ${escapeControls(reason)}\n`).join("")}`;
+}
+
+/** A table below a line of headings; nothing where there are no rows. */
+export function formatTitledTable(title: string, headings: readonly string[], rows: readonly TableRow[]): string {
   return rows.length === 0 ? "" : `${title}\n${formatTable([headings, ...rows], 2)}`;
 }
 
@@ -44,12 +66,4 @@ export function formatSummary(summary: Readonly<Record<string, number>>, order: 
 /** `1 object`, `2 objects`. */
 export function countOf(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
-}
-
-/** Text whose lines fit a terminal of so many characters; undefined: they are left as they are. */
-export function cutLines(text: string, columns: number | undefined): string {
-  if (columns === undefined) return text;
-  // A painted line is a title, and short.
-  const isCut = (line: string): boolean => line.length > columns && !line.includes("\u001b");
-  return text.replace(/.+/g, (line) => (isCut(line) ? `${line.slice(0, columns - 1)}…` : line));
 }

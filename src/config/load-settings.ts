@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { KeelsonError } from "../errors/index.ts";
 import type { Facts, Setting, SettingsCommand } from "./setting.ts";
 import type { Settings } from "./settings.ts";
@@ -39,12 +40,18 @@ function readSetting<T>(setting: Setting<T>, source: SettingsSource): T {
   const given = setting.commands.includes(source.command) ? givenText(setting, source) : undefined;
   if (given === undefined && setting.fallback !== undefined) return setting.fallback(source.facts, source.command);
   const { from, text } = given ?? { from: "default", text: setting.default };
-  const parsed = setting.parse(text);
+  const parsed = setting.parse(trimmed(text));
   if (parsed.kind === "ok") return parsed.value;
   const shown = setting.secret === true ? "" : `="${text}"`;
   throw new KeelsonError("InvalidFlag", `${from}${shown}: ${parsed.why}; accepted: ${setting.accepts}`, {
     object: from,
   });
+}
+
+/** Surrounding spaces come from unit files and YAML block scalars. A path that really has them keeps them. */
+function trimmed(text: string): string {
+  const short = text.trim();
+  return short === text || short === "" || existsSync(text) ? text : short;
 }
 
 function givenText<T>(setting: Setting<T>, source: SettingsSource): { from: string; text: string } | undefined {

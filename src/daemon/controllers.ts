@@ -11,6 +11,7 @@ import {
   ownLeaseName,
 } from "../leader-election/index.ts";
 import { startMessage } from "../log/index.ts";
+import { isLoopbackName } from "../loopback/index.ts";
 import type { Metrics } from "../metrics/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { addonSource, admissionSource, buildElector, setOptions } from "../setup/index.ts";
@@ -83,7 +84,7 @@ function buildAddon(settings: Settings, shared: SharedPorts): AddonController {
       ...setOptions(settings, instance, io),
       node: nodeOf(settings),
       intervalMs: settings.intervalMs,
-      leader: leaderOf(settings),
+      leader: { ...leaderOf(settings), ...dashboardOf(settings) },
     },
   );
 }
@@ -92,6 +93,14 @@ function buildAddon(settings: Settings, shared: SharedPorts): AddonController {
 function nodeOf({ leaderElect, hostname: name }: Settings): string | undefined {
   if (leaderElect !== "follow") return undefined;
   return name === "" ? hostname() : name;
+}
+
+/** The dashboard's URL on this host, for `keelson dashboard`. */
+function dashboardOf({ httpAddress, httpTlsCert }: Settings): { readonly dashboard?: string } {
+  if (httpAddress === undefined) return {};
+  const { host, port } = httpAddress;
+  const scheme = httpTlsCert === undefined && isLoopbackName(host) ? "http" : "https";
+  return { dashboard: `${scheme}://${host.includes(":") ? `[${host}]` : host}:${port}` };
 }
 
 /** How this instance comes to act, for those who read the status. */

@@ -12,6 +12,7 @@
  * It does not know what the work is, and does not keep two instances apart that both act always (election off).
  */
 export { alwaysLeader } from "./always.ts";
+export { isHolder } from "./holder.ts";
 export { type KubeLeaseOptions, kubeLease } from "./kube-lease.ts";
 export type { LeaderElector, LeaderState } from "./leader-elector.ts";
 export {

@@ -1,46 +1,74 @@
 import { readFile } from "node:fs/promises";
 import type { Settings } from "../config/index.ts";
-import { KeelsonError, messageOf } from "../errors/index.ts";
-import type { Journal } from "../history/index.ts";
+import { isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
+import type { KubeClient } from "../kube/index.ts";
+import { defineResource } from "../kube/index.ts";
+import { isHolder } from "../leader-election/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { openJournal, withClient } from "../setup/index.ts";
 import { parseBoundPlan } from "./bound-plan.ts";
+import type { PassOptions, PassPorts } from "./pass.ts";
 import { applyPass, applyPlannedPass } from "./pass.ts";
 import { passOptions, passPorts } from "./pass-setup.ts";
 import type { ApplyReport } from "./reports.ts";
-/** One pass. */
-export async function apply(settings: Settings, io: OperationIo): Promise<ApplyReport> {
-  return withClient(settings, io, (client) => {
-    const options = passOptions(settings, io);
-    return withJournal(openJournal(settings, io.log, options.instance), (journal) =>
-      applyPass({ ...passPorts(settings, io, client), journal }, options, io.signal),
-    );
-  });
+import { rejectOlderDaemon } from "./stored-status.ts";
+/** How `keelson apply` was called. */
+export interface ApplyOptions {
+  /** The user named the files and configured no election: a host outside the control plane does not need leadership. */
+  readonly maySkipElection?: boolean;
 }
 
-/** The steps of a plan, and no others; from its own directory unless `settings` name the one that was asked for. */
+/** Runs a single pass. */
+export function apply(settings: Settings, io: OperationIo, how: ApplyOptions = {}): Promise<ApplyReport> {
+  return withPass(settings, { ...how, io }, (ports, options) => applyPass(ports, options, io.signal));
+}
+
+/** Executes exactly the steps of a saved plan, from the plan's own directory unless another one is given. */
 export async function applyPlan(
   settings: Settings,
-  source: { readonly plan: string; readonly isDirectoryGiven: boolean },
+  how: ApplyOptions & { readonly plan: string; readonly isDirectoryGiven: boolean },
   io: OperationIo,
 ): Promise<ApplyReport> {
-  const plan = parseBoundPlan(await readPlan(source.plan), source.plan);
-  const placed = source.isDirectoryGiven ? settings : { ...settings, addonPath: plan.path };
-  return withClient(placed, io, (client) => {
-    const options = { ...passOptions(placed, io), plan, planFrom: source.plan };
-    return withJournal(openJournal(placed, io.log, options.instance), (journal) =>
-      applyPlannedPass({ ...passPorts(placed, io, client), journal }, options, io.signal),
-    );
+  const plan = parseBoundPlan(await readPlan(how.plan), how.plan);
+  const placed = how.isDirectoryGiven ? settings : { ...settings, addonPath: plan.path };
+  return withPass(placed, { ...how, io }, (ports, options) =>
+    applyPlannedPass(ports, { ...options, plan, planFrom: how.plan }, io.signal),
+  );
+}
+
+function withPass(
+  settings: Settings,
+  { io, maySkipElection = false }: ApplyOptions & { readonly io: OperationIo },
+  work: (ports: PassPorts, options: PassOptions) => Promise<ApplyReport>,
+): Promise<ApplyReport> {
+  return withClient(settings, io, async (client) => {
+    const isWorkstation =
+      maySkipElection && !settings.forceLeader && !(await isControlPlaneNode(client, settings.hostname, io.signal));
+    // Without an election the pass still challenges a running daemon, but an older release does not respond to that.
+    if (isWorkstation) await rejectOlderDaemon({ client, set: settings.set, signal: io.signal });
+    const used: Settings = isWorkstation ? { ...settings, leaderElect: "always" } : settings;
+    const options = passOptions(used, io);
+    const journal = openJournal(used, io.log, options.instance);
+    try {
+      return await work({ ...passPorts(used, io, client), journal }, options);
+    } finally {
+      journal.close();
+    }
   });
 }
 
-/** Calls `work` with the journal of this process, which is written and closed afterwards. */
-async function withJournal<T>(journal: Journal, work: (journal: Journal) => Promise<T>): Promise<T> {
+/** False, too, for a user who may not list Nodes: the credentials on a control-plane node may. */
+async function isControlPlaneNode(client: KubeClient, hostname: string, signal: AbortSignal): Promise<boolean> {
+  const nodes = defineResource("v1", "Node", "nodes", { namespaced: false });
+  const query = { labelSelector: "node-role.kubernetes.io/control-plane", metadataOnly: true, signal };
   try {
-    return await work(journal);
-  } finally {
-    journal.close();
+    for await (const { objects } of client.list(nodes, query))
+      if (objects.some(({ metadata: { name = "" } }) => isHolder(name, hostname) || isHolder(hostname, name)))
+        return true;
+  } catch (error) {
+    if (!isKeelsonError(error, "Forbidden", "NotFound")) throw error;
   }
+  return false;
 }
 
 async function readPlan(path: string): Promise<string> {

@@ -2,7 +2,7 @@ import type { Settings } from "../config/index.ts";
 import type { ProblemReport } from "../controllers/addon/index.ts";
 import type { SetIdentity } from "../converge/index.ts";
 import { identityFor, isAppliedBy } from "../converge/index.ts";
-import { isAborted, isKeelsonError, messageOf } from "../errors/index.ts";
+import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import { type Revision, RevisionStore } from "../history/index.ts";
 import type { ApiResource, KubeClient } from "../kube/index.ts";
 import {
@@ -18,7 +18,7 @@ import {
   stringifyJson,
 } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
-import { withClient } from "../setup/index.ts";
+import { isSingleFile, withClient } from "../setup/index.ts";
 import { type Looked, look, type PassOptions, type PassPorts } from "./pass.ts";
 import { passOptions, passPorts } from "./pass-setup.ts";
 import type { FindingReport, FsckReport } from "./reports.ts";
@@ -54,6 +54,8 @@ const PARALLEL = 8;
 
 /** What does not fit together between directory, cluster, ownership and history; with `isFixing` what is safe is mended. */
 export async function fsck(settings: Settings, isFixing: boolean, io: OperationIo): Promise<FsckReport> {
+  if (isSingleFile(settings))
+    throw new KeelsonError("Unreadable", `${settings.addonPath} is a file: fsck needs the whole directory`);
   const { set, revisionNamespace: namespace } = settings;
   return withClient(settings, io, (client) => {
     const history = new RevisionStore({ client, set, namespace });

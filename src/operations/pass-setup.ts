@@ -2,7 +2,14 @@ import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import type { OperationIo } from "../setup/index.ts";
-import { addonSource, admissionSource, buildElector, instanceName, setOptions } from "../setup/index.ts";
+import {
+  admissionSource,
+  buildElector,
+  commandSource,
+  instanceName,
+  isSingleFile,
+  setOptions,
+} from "../setup/index.ts";
 import type { PassOptions, PassPorts } from "./pass.ts";
 /** The sources and the elector of a single pass. */
 export function passPorts(settings: Settings, io: OperationIo, client: KubeClient): PassPorts {
@@ -10,13 +17,15 @@ export function passPorts(settings: Settings, io: OperationIo, client: KubeClien
     client,
     clock: systemClock,
     log: io.log,
-    source: addonSource(settings),
+    source: commandSource(settings),
     admission: admissionSource(settings),
     elector: settings.leaderElect === "always" ? undefined : buildElector(settings, client, io.log),
   };
 }
 
-/** How a single pass works. */
+/** The options of a single pass. One file is only a part of the set: nothing is pruned, and it is not a revision. */
 export function passOptions(settings: Settings, io: OperationIo): PassOptions {
-  return { ...setOptions(settings, instanceName(settings), io), isForced: settings.forceLeader };
+  const isPartial = isSingleFile(settings);
+  const used = isPartial ? { ...settings, prune: false, revisions: 0 } : settings;
+  return { ...setOptions(used, instanceName(settings), io), isForced: settings.forceLeader, ...{ isPartial } };
 }

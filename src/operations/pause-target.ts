@@ -6,7 +6,7 @@ import { describeRef, type ObjectRef, refKey } from "../object/index.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { servedKind } from "./served-kind.ts";
 
-const MANIFEST_NAME = /\.(?:ya?ml|json)$/;
+const MANIFEST_NAME = /\.(?:ya?ml|json)$/i;
 
 /**
  * The object or file that a person names. Rejects with `InvalidFlag` where it is neither, `NoMatch` where its kind is not

@@ -1,7 +1,14 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
 import type { OperationIo } from "../setup/index.ts";
-import { addonSource, admissionSource, clientOfServer, readSnapshot, startServer, withClient } from "../setup/index.ts";
+import {
+  admissionSource,
+  clientOfServer,
+  commandSource,
+  readSnapshot,
+  startServer,
+  withClient,
+} from "../setup/index.ts";
 import { planPass } from "./pass.ts";
 import { passOptions, passPorts } from "./pass-setup.ts";
 import type { PlanReport } from "./reports.ts";
@@ -29,7 +36,7 @@ export async function planOffline(
     client,
     clock: systemClock,
     log: io.log,
-    source: addonSource(settings),
+    source: commandSource(settings),
     admission: admissionSource(settings),
     elector: undefined,
   };

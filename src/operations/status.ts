@@ -1,10 +1,10 @@
 import { type Clock, systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
+import type { SetNames } from "../controllers/addon/index.ts";
 import {
   askForAnswer,
   type DaemonReport,
   namesOf,
-  readOwn,
   STATUS_KEY,
   type StatusReport,
   type StatusView,
@@ -16,6 +16,8 @@ import type { KubeClient } from "../kube/index.ts";
 import { kubeLease, type StoredLease } from "../leader-election/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
+import type { StoredStatus } from "./stored-status.ts";
+import { findStatus, parseStatus } from "./stored-status.ts";
 import { explainUnready } from "./why-unready.ts";
 
 /** A status that was written just now needs no further proof of life. */
@@ -26,10 +28,11 @@ const RENEWED_WITHIN_MS = 5_000;
 /** The daemon's own record in the cluster, and whether the daemon still runs. */
 export async function status(settings: Settings, io: OperationIo): Promise<StatusView> {
   return withClient(settings, io, async (client) => {
-    const report = await readStatus(client, settings, io);
+    const stored = await findStatus({ client, set: settings.set, signal: io.signal });
+    const report = required(stored);
     const [explained, daemon] = await Promise.all([
       explainUnready(client, report, io.signal),
-      daemonReport(client, { settings, report, signal: io.signal }),
+      daemonReport(client, { names: stored.names, report, signal: io.signal }),
     ]);
     return { ...explained, daemon };
   });
@@ -40,24 +43,19 @@ export function explainStatus(settings: Settings, report: StatusReport, io: Oper
   return withClient(settings, io, (client) => explainUnready(client, report, io.signal));
 }
 
-/** The record alone. Throws `NotFound` where there is none. */
-export async function readStatus(client: KubeClient, settings: Settings, io: OperationIo): Promise<StatusReport> {
-  const { statusConfigMap } = namesOf(settings.set);
-  return parseStatus((await readOwn(client, statusConfigMap, io.signal))?.data[STATUS_KEY], statusConfigMap);
+/** The stored status alone. Throws `NotFound` if there is none. */
+export async function readStatus(
+  client: KubeClient,
+  { set }: Settings,
+  { signal }: OperationIo,
+): Promise<StatusReport> {
+  return required(await findStatus({ client, set, signal }));
 }
 
-function parseStatus(text: string | undefined, name: string): StatusReport {
-  if (text === undefined) {
-    const message = `ConfigMap ${SYSTEM_NAMESPACE}/${name} is not there: no daemon has written a status for this set yet: start keelson run (for the SR-IOV operator alone there is keelson sriov status)`;
-    throw new KeelsonError("NotFound", message);
-  }
-  try {
-    return JSON.parse(text) as StatusReport;
-  } catch (cause) {
-    throw new KeelsonError("InvalidManifest", `ConfigMap ${SYSTEM_NAMESPACE}/${name}: ${STATUS_KEY} is no JSON`, {
-      cause,
-    });
-  }
+function required({ names, report }: StoredStatus): StatusReport {
+  if (report !== undefined) return report;
+  const message = `ConfigMap ${SYSTEM_NAMESPACE}/${names.statusConfigMap} not found: no daemon has written a status for this set yet: start keelson run (for the SR-IOV operator, use keelson sriov status)`;
+  throw new KeelsonError("NotFound", message);
 }
 
 /**
@@ -72,15 +70,22 @@ export async function watchStatus(
   return withClient(settings, io, async (client) => {
     const end = new AbortController();
     const signal = AbortSignal.any([io.signal, end.signal]);
-    const names = namesOf(settings.set);
-    // Said at once where the server does not answer, or does not let us: a watch would try again for ever.
-    await readOwn(client, names.statusConfigMap, io.signal);
-    const look = (text: string | undefined): void => {
-      const report = text === undefined ? undefined : parseStatus(text, names.statusConfigMap);
-      if (onStatus(report)) end.abort();
-    };
-    const ports = { client, clock: systemClock, names };
-    await watchStatusText(ports, (own) => look(own?.data[STATUS_KEY]), signal).catch((error: unknown) => {
+    // This fails at once without permission or a server; a watch would retry for ever.
+    const found = await findStatus({ client, set: settings.set, signal });
+    const current = namesOf(settings.set);
+    let shown = found.isOlder ? found.names : current;
+    const follow = (names: SetNames): Promise<void> =>
+      watchStatusText(
+        { client, clock: systemClock, names },
+        (own) => {
+          const text = own?.data[STATUS_KEY];
+          // An older daemon may be upgraded while it is watched.
+          if (names === current && text !== undefined) shown = current;
+          if (names === shown && onStatus(text === undefined ? undefined : parseStatus(text, names))) end.abort();
+        },
+        signal,
+      );
+    await Promise.all([...new Set([shown, current])].map(follow)).catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });
     return end.signal.aborted;
@@ -88,12 +93,12 @@ export async function watchStatus(
 }
 
 interface Asked {
-  readonly settings: Settings;
+  readonly names: SetNames;
   readonly report: StatusReport;
   readonly signal: AbortSignal;
 }
 
-async function daemonReport(client: KubeClient, { settings, report, signal }: Asked): Promise<DaemonReport> {
+async function daemonReport(client: KubeClient, { names, report, signal }: Asked): Promise<DaemonReport> {
   const clock = systemClock;
   const { leader, updated, instance } = report;
   const age = clock.now() - Date.parse(updated);
@@ -102,7 +107,7 @@ async function daemonReport(client: KubeClient, { settings, report, signal }: As
   if (age >= 0 && age < FRESH_MS) return { state: "running", message: `${instance} wrote this just now` };
   if (leader.election === "lease" && leader.lease !== undefined)
     return leaseReport(client, { name: leader.lease, instance, clock, signal });
-  const answer = await askForAnswer({ client, clock, names: namesOf(settings.set) }, signal);
+  const answer = await askForAnswer({ client, clock, names }, signal);
   if (answer === undefined)
     return { state: "unknown", message: "it cannot be asked: patching the status ConfigMap is not allowed" };
   return answer

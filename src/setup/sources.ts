@@ -1,6 +1,18 @@
+import { statSync } from "node:fs";
+import { basename, dirname, resolve } from "node:path";
 import { type Clock, type Heart, systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import { DirectorySource, nodeFileSystem, withBundles } from "../source/index.ts";
+import { KeelsonError } from "../errors/index.ts";
+import { MAX_FILE_BYTES } from "../manifest/index.ts";
+import type { FileSystem } from "../source/index.ts";
+import {
+  DirectorySource,
+  isDescriptorPath,
+  nodeFileSystem,
+  parseDescriptor,
+  ruleFor,
+  withBundles,
+} from "../source/index.ts";
 
 /** The directory of add-ons. */
 export function addonSource(settings: Settings, clock: Clock = systemClock, heart?: Heart): DirectorySource {
@@ -11,4 +23,32 @@ export function addonSource(settings: Settings, clock: Clock = systemClock, hear
 /** The directory of admission controls; read on demand, never watched. */
 export function admissionSource(settings: Settings, clock: Clock = systemClock): DirectorySource {
   return new DirectorySource({ root: settings.admissionControlsPath, clock, settleMs: settings.settleMs });
+}
+
+/** Whether a command was given one file instead of the directory. */
+export function isSingleFile({ addonPath }: Settings): boolean {
+  try {
+    return statSync(addonPath).isFile();
+  } catch {
+    // The source reports why the path cannot be read.
+    return false;
+  }
+}
+
+/** As {@link addonSource}, but the path may also be one manifest, or the descriptor of one package. */
+export function commandSource(settings: Settings): DirectorySource {
+  if (!isSingleFile(settings)) return addonSource(settings);
+  const file = resolve(settings.addonPath);
+  if (ruleFor(basename(file)).kind !== "manifest")
+    throw new KeelsonError(
+      "Unreadable",
+      `${settings.addonPath} is neither a directory nor a manifest (.yaml, .yml, .json)`,
+    );
+  const isPackage =
+    isDescriptorPath(file) && parseDescriptor(nodeFileSystem.read(file, MAX_FILE_BYTES).bytes).kind !== "other";
+  const path = isPackage ? dirname(file) : file;
+  const root = nodeFileSystem.realPath(dirname(path));
+  const list: FileSystem["list"] = (directory) =>
+    nodeFileSystem.list(directory).filter(({ name }) => directory !== root || name === basename(path));
+  return new DirectorySource({ root, fileSystem: { ...nodeFileSystem, list }, settleMs: settings.settleMs });
 }

@@ -1,5 +1,5 @@
 import { isAgreed, isInteractive, YES_OPTION } from "../ask.ts";
-import { type BackedInvocation, type Command, DIRECTORY_OPERAND, OUTPUT_OPTION } from "../command.ts";
+import { type BackedInvocation, type Command, DIRECTORY_OPERAND, FILENAME_OPTIONS, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { countOf } from "../table.ts";
 import { changesIn } from "./plan.ts";
@@ -14,6 +14,7 @@ export const applyCommand: Command = {
     "Makes one pass as the daemon does: admission controls, add-ons, prune, with its holds and its leadership. Where another instance leads, nothing is written. With --plan exactly the steps of a reviewed plan are taken (without the admission controls), each on the very version of the object that was planned for. On a terminal the plan is shown first, and it asks.",
   operands: [DIRECTORY_OPERAND],
   options: [
+    ...FILENAME_OPTIONS,
     {
       name: "plan",
       value: "FILE",
@@ -38,12 +39,16 @@ export const applyCommand: Command = {
   settings: "apply",
   takesDirectory: true,
   async run(invocation) {
-    const { operations, settings, io, host, options, operands } = invocation;
+    const { operations, settings, io, host, options, givenFlags } = invocation;
     const plan = options.get("plan");
     if (plan === undefined && isInteractive(invocation) && !(await isPlanAgreed(invocation))) return EXIT.changes;
+    const isDirectoryGiven = givenFlags.has("--addon-path");
+    const isElectionConfigured =
+      givenFlags.has("--leader-elect") || Boolean(host.environment.ADDON_MANAGER_LEADER_ELECTION);
+    const maySkipElection = (isDirectoryGiven || plan !== undefined) && !isElectionConfigured;
     const report = await (plan === undefined
-      ? operations.apply(settings, io)
-      : operations.applyPlan(settings, { plan, isDirectoryGiven: operands.length > 0 }, io));
+      ? operations.apply(settings, io, { maySkipElection })
+      : operations.applyPlan(settings, { plan, isDirectoryGiven, maySkipElection }, io));
     const { printReport } = await import("../print-report.ts");
     const { printApply } = await import("../print-apply.ts");
     const isShort = host.stdout.isTerminal;

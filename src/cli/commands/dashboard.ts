@@ -36,8 +36,13 @@ export const dashboardCommand: Command = {
       if (opens) openBrowser(signIn ?? url);
       else if (signIn !== undefined) host.stdout.write(`${signIn} signs in whoever opens it first\n`);
     };
+    const onDirections = (text: string): void => host.stdout.write(`${text}\n`);
     const account = accountOf(options.get("account"));
-    await operations.openDashboard(settings, { port, isSriov: options.has("sriov"), account, onReady }, io);
+    await operations.openDashboard(
+      settings,
+      { port, isSriov: options.has("sriov"), account, onReady, onDirections },
+      io,
+    );
     return EXIT.ok;
   },
 };

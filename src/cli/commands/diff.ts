@@ -1,3 +1,4 @@
+import { KeelsonError } from "../../errors/index.ts";
 import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { parseRevision } from "../revision-operand.ts";
@@ -9,6 +10,7 @@ export const diffCommand: Command = {
   group: "look",
   summary: "show what differs between two revisions",
   description: "Shows, field by field, what changed from revision A to revision B. Values of Secrets are masked.",
+  hint: "To compare files with the cluster, run: keelson plan DIR",
   operands: [
     { name: "A", help: "number of the earlier revision", required: true },
     { name: "B", help: "number of the later revision; default: the newest" },
@@ -22,6 +24,11 @@ export const diffCommand: Command = {
   settings: "history",
   takesDirectory: false,
   async run({ operations, settings, io, host, options, operands }) {
+    const [first = ""] = operands;
+    if (!/^\d+$/.test(first)) {
+      const message = `A="${first}": diff compares two revisions by number; to compare files with the cluster, run: keelson plan ${first}`;
+      throw new KeelsonError("InvalidFlag", message, { object: "A" });
+    }
     const from = parseRevision(operands[0], "A");
     const to = operands[1] === undefined ? undefined : parseRevision(operands[1], "B");
     const report = await operations.diffRevisions(settings, { from, to }, io);

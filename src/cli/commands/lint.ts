@@ -1,5 +1,5 @@
 import type { LintReport } from "../../operations/index.ts";
-import { type Command, DIRECTORY_OPERAND, OUTPUT_OPTION } from "../command.ts";
+import { type Command, DIRECTORY_OPERAND, FILENAME_OPTIONS, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
 /** The files alone. */
@@ -12,6 +12,7 @@ export const lintCommand: Command = {
     "Reads the directory as the daemon would and tells every problem with its file and line. With --templates it is a folder of Go templates, as for --manifests of keelson run.",
   operands: [DIRECTORY_OPERAND],
   options: [
+    ...FILENAME_OPTIONS,
     { name: "templates", help: "the directory holds Go templates: check their syntax and their functions" },
     OUTPUT_OPTION,
   ],

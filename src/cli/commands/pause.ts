@@ -1,4 +1,4 @@
-import { type Command, OUTPUT_OPTION } from "../command.ts";
+import { type Command, NAME_OPERAND, OUTPUT_OPTION, TARGET_OPERAND } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { REASON_OPTION } from "./rollback.ts";
 
@@ -10,9 +10,9 @@ export const pauseCommand: Command = {
   summary: "leave an object, or a file's objects, alone for a while",
   description:
     "Until the time is over nothing is written to the object (KIND/NAMESPACE/NAME, or KIND/NAME with -n, with kubectl's names of kinds), or to those that the file declares: drift and changes are reported, not repaired.",
-  operands: [{ name: "TARGET", help: "an object, or a path of the directory (.yaml, .yml, .json)", required: true }],
+  operands: [{ ...TARGET_OPERAND, required: true }, NAME_OPERAND],
   options: [
-    { name: "for", value: "DURATION", required: true, help: "how long: 30m, 2h, 1h30m; at most 24 days" },
+    { name: "for", value: "DURATION", fallback: "1h", help: "how long: 30m, 2h, 1h30m; at most 24 days" },
     REASON_OPTION,
     OUTPUT_OPTION,
   ],
@@ -21,7 +21,7 @@ export const pauseCommand: Command = {
   settings: "history",
   takesDirectory: false,
   async run({ operations, settings, io, host, options, operands }) {
-    const asked = { what: operands[0] ?? "", lasting: options.get("for") ?? "", reason: options.get("reason") };
+    const asked = { what: operands.join("/"), lasting: options.get("for") ?? "", reason: options.get("reason") };
     const report = await operations.pause(settings, asked, io);
     const { printReport } = await import("../print-report.ts");
     const { printPause } = await import("../print-hold.ts");

@@ -5,6 +5,7 @@ import {
   type Command,
   type CommandOption,
   DIRECTORY_OPERAND,
+  FILENAME_OPTIONS,
   OUTPUT_OPTION,
 } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -25,6 +26,7 @@ export const planCommand: Command = {
     "Reads the directory and the cluster and shows what a pass would do, with the reason of each step and the fields that differ. Writes nothing. With --offline the cluster is a saved state (keelson sandbox --save), or an empty one.",
   operands: [DIRECTORY_OPERAND],
   options: [
+    ...FILENAME_OPTIONS,
     { name: "offline", help: "plan without a cluster: against --snapshot, or against an empty cluster" },
     { name: "snapshot", value: "PATH", help: "with --offline: the saved state to plan against" },
     {

@@ -1,8 +1,9 @@
+import { stripVTControlCharacters } from "node:util";
 import type { StatusReport } from "../../controllers/addon/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { cutLines } from "../table.ts";
+import type { OutputStream } from "../output-stream.ts";
 
 /** What the daemon says of itself. */
 export const statusCommand: Command = {
@@ -78,8 +79,7 @@ async function viewOf({
     if (format === "json") return `${escapeControls(JSON.stringify(report))}\n`;
     if (format === "yaml") return `---\n${formatYaml(report)}`;
     if (host.stdout.isTerminal) {
-      const { rows, columns } = host.stdout;
-      return CLEAR + fitted(cutLines(printStatus(report, paintFor(host), { isWhole }), columns), rows);
+      return CLEAR + fitted(printStatus(report, paintFor(host), { isWhole }), host.stdout);
     }
     return statusLines(before, report)
       .map((line) => `${escapeControls(line)}\n`)
@@ -87,9 +87,14 @@ async function viewOf({
   };
 }
 
-/** A view that is longer than the screen loses its end, not its head. */
-function fitted(text: string, rows: number | undefined): string {
-  const lines = text.split("\n");
-  if (rows === undefined || lines.length <= rows) return text;
-  return `${lines.slice(0, rows - 2).join("\n")}\n… ${lines.length - rows + 1} more lines\n`;
+/** Long lines wrap. A view that is higher than the screen loses its last lines, not its first. */
+function fitted(text: string, { rows, columns }: OutputStream): string {
+  if (!rows || !columns) return text;
+  const lines = text.trimEnd().split("\n");
+  let height = 0;
+  const shown = lines.filter((line) => {
+    height += Math.ceil(stripVTControlCharacters(line).length / columns) || 1;
+    return height <= rows - 2;
+  });
+  return height < rows ? text : `${shown.join("\n")}\n… ${lines.length - shown.length} more lines\n`;
 }

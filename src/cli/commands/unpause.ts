@@ -1,5 +1,5 @@
 import { KeelsonError } from "../../errors/index.ts";
-import { type Command, OUTPUT_OPTION } from "../command.ts";
+import { type Command, NAME_OPERAND, OUTPUT_OPTION, TARGET_OPERAND } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
 /** Ends a pause before its time. */
@@ -9,7 +9,7 @@ export const unpauseCommand: Command = {
   group: "act",
   summary: "end a pause before its time",
   description: "What has drifted or changed meanwhile is repaired and applied at once.",
-  operands: [{ name: "TARGET", help: "what is paused, as it was named to pause, or as status lists it" }],
+  operands: [TARGET_OPERAND, NAME_OPERAND],
   options: [{ name: "all", help: "end every pause of the set" }, OUTPUT_OPTION],
   examples: [{ args: "unpause --all", does: "end every pause" }],
   exitCodes: [
@@ -19,7 +19,7 @@ export const unpauseCommand: Command = {
   settings: "history",
   takesDirectory: false,
   async run({ operations, settings, io, host, options, operands }) {
-    const [what] = operands;
+    const what = operands.length === 0 ? undefined : operands.join("/");
     if ((what === undefined) !== options.has("all")) {
       const message = "accepted: an object or a file, or --all for every pause";
       throw new KeelsonError("InvalidFlag", `TARGET="${what ?? ""}": ${message}`, { object: "TARGET" });

@@ -214,7 +214,7 @@ export interface Overview {
   readonly counts: Counts;
   readonly problems: readonly ProblemView[];
   readonly held: HeldList;
-  /** Objects that need a look: failed, fighting, blocked, then those that are not ready; the first 20. */
+  /** Workloads that are not ready, objects that are out of sync, then other unready objects; the first 20. */
   readonly attention: readonly AttentionRow[];
   /** Newest first; the last 12. */
   readonly recent: readonly TimelineEntry[];

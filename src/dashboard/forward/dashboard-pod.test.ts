@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { loadAll } from "js-yaml";
 import { describe, expect, it } from "vitest";
 import { fieldOf, type KubeObject, PART_OF_LABEL } from "../../object/index.ts";
-import { dashboardPod } from "./dashboard-pod.ts";
+import { dashboardPod, directionsTo } from "./dashboard-pod.ts";
 
 const pod = (name: string, nodeName: string, container: object): KubeObject => ({
   apiVersion: "v1",
@@ -50,7 +50,16 @@ describe("the Pod that serves the dashboard", () => {
     expect(dashboardPod([deployed], ["laptop_7_x", "keelson-abc_1_x"])).toMatchObject({ name: "keelson-abc" });
   });
 
-  it("is none where the leader runs outside of the cluster, and says where to look", () => {
-    expect(() => dashboardPod([deployed], ["laptop_7_x"])).toThrow(/on laptop, which leads: .* at its --http-address/);
+  it("is none if the leader runs outside the cluster", () => {
+    expect(dashboardPod([deployed], ["laptop_7_x"])).toBeUndefined();
   });
+});
+
+it.each([
+  ["Laptop_7_x", "http://127.0.0.1:9000", /at http:..127.0.0.1:9000.$/],
+  ["cp-1_7_x", undefined, /ssh -N -L 10270:127.0.0.1:10270 cp-1$/],
+  ["cp-1_7_x", "https://0.0.0.0:8443", /at https:..cp-1:8443.$/],
+  ["$(id)_7_x", "http://$(id):1", /ssh -N -L 10270:127.0.0.1:10270 HOST$/],
+])("gives directions to %s at %s", (leader, address, expected) => {
+  expect(directionsTo(leader, address, { hostname: "laptop", port: 0 })).toMatch(expected);
 });

@@ -1,5 +1,5 @@
 import { hostOf } from "../../controllers/addon/index.ts";
-import { KeelsonError } from "../../errors/index.ts";
+import { isLoopbackName } from "../../loopback/index.ts";
 import { fieldOf, isJsonObject, type KubeObject } from "../../object/index.ts";
 
 /** Where a daemon serves its dashboard. */
@@ -12,11 +12,9 @@ export interface DashboardPod {
 
 /**
  * The Pod of the first of these leading instances (`HOST_…`) that has one among Keelson's. Port and scheme are those of its
- * readiness probe. Pure.
- *
- * @throws KeelsonError NotFound where they run outside of the cluster
+ * readiness probe. Undefined if they all run outside the cluster. Pure.
  */
-export function dashboardPod(pods: readonly KubeObject[], leaders: readonly string[]): DashboardPod {
+export function dashboardPod(pods: readonly KubeObject[], leaders: readonly string[]): DashboardPod | undefined {
   const hosts = [...new Set(leaders.map(hostOf))];
   for (const host of hosts) {
     const pod = podOn(pods, host);
@@ -24,8 +22,29 @@ export function dashboardPod(pods: readonly KubeObject[], leaders: readonly stri
     if (pod === undefined || probe === undefined) continue;
     return { namespace: pod.metadata.namespace ?? "", name: pod.metadata.name ?? "", ...probe };
   }
-  const message = `no Pod of Keelson's runs on ${hosts.join(" or ")}, which leads: the dashboard is on that machine, at its --http-address`;
-  throw new KeelsonError("NotFound", message);
+  return undefined;
+}
+
+/**
+ * How to reach the dashboard of a leader that runs outside a Pod: its URL, or an SSH tunnel if it listens on another host's
+ * loopback. `address` is the URL on that host; older releases do not report it. Pure.
+ */
+export function directionsTo(
+  leader: string,
+  address: string | undefined,
+  here: { readonly hostname: string; readonly port: number },
+): string {
+  // The name comes from the cluster, and the command is meant to be pasted into a shell.
+  const host = /^[a-z0-9][-a-z0-9.]*$/i.test(hostOf(leader)) ? hostOf(leader) : "HOST";
+  const [known, scheme = "http", bound = "127.0.0.1", port = "10270"] =
+    /^(https?):\/\/([-\w.]*|\[[\da-f:]+\]):(\d+)$/i.exec(address ?? "") ?? [];
+  const start = `The leader runs on ${host}, not in a Pod. ${known === undefined ? "If it has the default --http-address, its" : "Its"} dashboard is at`;
+  if (["", "0.0.0.0", "[::]"].includes(bound)) return `${start} ${scheme}://${host}:${port}/`;
+  const isReachable =
+    !isLoopbackName(bound.replace(/[[\]]/g, "")) || host.toLowerCase() === here.hostname.toLowerCase();
+  if (isReachable) return `${start} ${scheme}://${bound}:${port}/`;
+  const local = here.port || port;
+  return `${start} ${scheme}://127.0.0.1:${local}/ while this runs:\n  ssh -N -L ${local}:${bound}:${port} ${host}`;
 }
 
 /** A Deployment's Pod has the host's name, a static Pod runs on the node of that name. */

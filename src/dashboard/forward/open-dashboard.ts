@@ -5,13 +5,13 @@ import { SRIOV_LEASE } from "../../controllers/sriov/api/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import { defineResource, type KubeClient, type KubeconfigFlags, ownToken } from "../../kube/index.ts";
 import { kubeLease } from "../../leader-election/index.ts";
-import { type KubeObject, PART_OF_LABEL } from "../../object/index.ts";
+import { fieldOf, type KubeObject, PART_OF_LABEL } from "../../object/index.ts";
 import { readStatus, requestToken, sriovNamespace } from "../../operations/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { loadCluster, withClient } from "../../setup/index.ts";
 import type { DashboardAddress } from "./dashboard-front.ts";
 import { startFront } from "./dashboard-front.ts";
-import { type DashboardPod, dashboardPod } from "./dashboard-pod.ts";
+import { type DashboardPod, dashboardPod, directionsTo } from "./dashboard-pod.ts";
 
 /** How the dashboard is reached from here. */
 export interface OpenDashboardOptions {
@@ -21,6 +21,8 @@ export interface OpenDashboardOptions {
   readonly isSriov: boolean;
   /** ServiceAccount to sign in as; undefined: as the kubeconfig's user, where that has a token. */
   readonly account: { readonly namespace: string; readonly name: string } | undefined;
+  /** Called instead of `onReady` if there is no Pod to forward a port to. */
+  readonly onDirections?: (text: string) => void;
   /** Called once it answers. */
   readonly onReady: (address: DashboardAddress) => void;
 }
@@ -35,14 +37,25 @@ export async function openDashboard(settings: Settings, options: OpenDashboardOp
   const config = await loadCluster(settings, io);
   const { pod, token } = await withClient(settings, io, async (client) => {
     const leaders = await findLeaders(client, settings, { isSriov: options.isSriov, io });
+    const found = dashboardPod(await keelsonPods(client, io.signal), leaders);
+    if (found === undefined) {
+      const [leader = ""] = leaders;
+      const status = await readStatus(client, settings, io).catch(() => undefined);
+      const address = status?.instance === leader ? fieldOf(status.leader, "dashboard") : undefined;
+      options.onDirections?.(
+        directionsTo(leader, address?.toString(), { hostname: settings.hostname, port: options.port }),
+      );
+      return {};
+    }
     return {
-      pod: dashboardPod(await keelsonPods(client, io.signal), leaders),
+      pod: found,
       token:
         options.account === undefined
           ? await ownToken(config, systemClock)
           : (await requestToken(client, { ...options.account, seconds: TOKEN_SECONDS, signal: io.signal })).token,
     };
   });
+  if (pod === undefined) return;
   const { context } = config;
   const { signal } = io;
   const onForwarded = async (port: number): Promise<void> =>

@@ -79,13 +79,14 @@ export function overviewOf(input: OverviewInput): Overview {
   };
 }
 
-/** Not as declared, the worst first; then as declared and not healthy. */
+/** Causes first: a workload that does not run, such as a webhook, is often why other objects cannot be applied. */
 function attentionOf(rows: readonly ObjectRowView[], { objects }: StatusReport): readonly AttentionRow[] {
   const troubled = rows
     .filter(({ state }) => NEEDS_A_LOOK.has(state))
     .sort((a, b) => OBJECT_STATES.indexOf(a.state) - OBJECT_STATES.indexOf(b.state));
   const unhealthy = rows.filter((row) => !NEEDS_A_LOOK.has(row.state) && isUnhealthy(row));
-  const shown = [...troubled, ...unhealthy].slice(0, MAX_ATTENTION);
+  const workloads = unhealthy.filter((row) => workloadResource(row) !== undefined).slice(0, MAX_ATTENTION / 2);
+  const shown = [...new Set([...workloads, ...troubled, ...unhealthy])].slice(0, MAX_ATTENTION);
   const beginnings = new Map(objects.map(({ object, since }) => [refKey(object), since]));
   return shown.map((row) => {
     const since = beginnings.get(row.key);

@@ -63,14 +63,14 @@ type Part = readonly [count: keyof Counts & string, tone: Tone, label: string, f
 
 const DECLARED: readonly Part[] = [
   ["failed", "bad", "failed", "failed"],
-  ["fighting", "bad", "fighting", "fighting"],
-  ["blocked", "warn", "blocked", "blocked"],
+  ["fighting", "bad", "in conflict", "fighting"],
+  ["blocked", "warn", "waiting", "blocked"],
   ["pending", "busy", "pending", "pending"],
   ["paused", "hold", "paused", "paused"],
   ["held", "hold", "held", "held"],
   ["kept", "quiet", "kept", "kept"],
 ];
-const HEALTHY: readonly Part[] = [["notReady", "bad", "not ready", "not-ready"]];
+const HEALTHY: readonly Part[] = [["notReady", "warn", "not ready", "not-ready"]];
 
 /** One fact: how many of all, as a number and a bar, and what the others are. */
 function Fact(props: {

@@ -3,7 +3,7 @@ import type { AttentionRow, HeldList, Overview, ProblemView } from "../../../src
 import { useLoaded } from "../api/loaded.ts";
 import { kindOf, nameOf, oneLine } from "../format.ts";
 import { Empty, Panel } from "../parts/panel.tsx";
-import { type Look, lookOfRow, STATES, Status } from "../parts/status.tsx";
+import { lookOfRow, STATES, Status } from "../parts/status.tsx";
 import { Ago } from "../parts/time.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
@@ -32,11 +32,11 @@ export function Trouble({ overview }: { readonly overview: Overview }): JSX.Elem
     <>
       <Panel title="Needs a look">
         <ul class="rows">
-          {attention.map((row) => (
-            <TroubledObject key={row.key} row={row} isAsked={asked.has(row)} />
-          ))}
           {problems.slice(0, SHOWN).map((problem) => (
             <TroubledFile key={`${problem.file}:${problem.line}:${problem.message}`} problem={problem} />
+          ))}
+          {attention.map((row) => (
+            <TroubledObject key={row.key} row={row} isAsked={asked.has(row)} />
           ))}
         </ul>
       </Panel>
@@ -45,15 +45,13 @@ export function Trouble({ overview }: { readonly overview: Overview }): JSX.Elem
   );
 }
 
-const NOT_RUNNING: Look = { tone: "bad", label: "Not healthy" };
-
 /** As declared, and does not run: what its Pods say is the cause. */
 function asksForCause({ hasPods, state, readiness }: AttentionRow): boolean {
   return hasPods && state === "converged" && readiness !== "Current";
 }
 
 function TroubledObject({ row, isAsked }: { readonly row: AttentionRow; readonly isAsked: boolean }): JSX.Element {
-  const look = asksForCause(row) ? NOT_RUNNING : lookOfRow(row);
+  const look = lookOfRow(row);
   return (
     <li class={`trouble tone-${look.tone}`}>
       <Status look={look} small />

@@ -53,7 +53,7 @@ function Addons({ addons, isAll }: { readonly addons: readonly Addon[]; readonly
       <Empty title="No add-on fits" icon="search" />
     );
   }
-  const troubled = addons.filter((addon) => !isWell(addon)).sort((a, b) => rankOf(a.state) - rankOf(b.state));
+  const troubled = addons.filter((addon) => !isWell(addon)).sort((a, b) => urgencyOf(a) - urgencyOf(b));
   const well = addons.filter(isWell);
   return (
     <>
@@ -78,6 +78,12 @@ function Addons({ addons, isAll }: { readonly addons: readonly Addon[]; readonly
 }
 
 const SHOWN = 500;
+
+/** Causes first, as on the overview: invalid files, then add-ons that are applied but do not run. */
+function urgencyOf({ problems, state }: Addon): number {
+  if (problems.length > 0) return -2;
+  return state === "converged" ? -1 : rankOf(state);
+}
 
 /** Nothing that anybody should look at: of what the cluster tells nothing, nothing is said. */
 function isWell({ state, readiness }: AddonFile): boolean {
