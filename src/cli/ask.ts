@@ -1,7 +1,7 @@
 import type { CommandOption, Invocation } from "./command.ts";
 
 /** `--yes`, of every command that asks on a terminal. */
-export const YES_OPTION: CommandOption = { name: "yes", short: "y", help: "do not ask, also on a terminal" };
+export const YES_OPTION: CommandOption = { name: "yes", short: "y", help: "do not ask for confirmation" };
 
 /** Whether somebody sits there who can be asked: a script has said what it wants by calling. */
 export function isInteractive({ host, options }: Pick<Invocation, "host" | "options">): boolean {

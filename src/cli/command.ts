@@ -63,9 +63,9 @@ export interface Example {
 
 /** Groups of commands, in the order of the help, with their headings. */
 export const COMMAND_GROUPS = {
-  keep: "Keep a directory true:",
-  look: "See how things stand:",
-  act: "Step in:",
+  keep: "Manage add-ons:",
+  look: "Inspect:",
+  act: "Roll back, pause and prune:",
   sriov: "SR-IOV Network Operator:",
   try: "Try it without a cluster:",
   more: "More:",
@@ -107,7 +107,7 @@ export const OUTPUT_OPTION: CommandOption = {
   value: "FORMAT",
   words: ["table", "json", "yaml"],
   fallback: "table",
-  help: "how to print",
+  help: "output format",
 };
 
 /** The directory that `plan`, `apply` and `lint` take. */

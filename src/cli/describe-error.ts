@@ -9,5 +9,5 @@ export function describeError(error: unknown): string {
   const line = `keelson: ${withoutCredentials(messageOf(error)).split("\n").map(escapeControls).join("\n  ")}\n`;
   if (isKeelsonError(error) && error.disposition !== "internal") return line;
   const stack = error instanceof Error && error.stack !== undefined ? `${error.stack}\n` : "";
-  return `${line}This is a fault of Keelson; please report it with what follows.\n${stack}`;
+  return `${line}This is a bug in Keelson; please report it with the following details.\n${stack}`;
 }

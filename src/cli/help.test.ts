@@ -14,9 +14,7 @@ describe("help", () => {
   });
 
   it("lists the commands in groups", async () => {
-    expect((await runCli(["--help"])).out).toMatch(
-      /^Keep a directory true:\n +run [\s\S]*^See how things stand:\n +status /m,
-    );
+    expect((await runCli(["--help"])).out).toMatch(/^Manage add-ons:\n +run [\s\S]*^Inspect:\n +status /m);
   });
 
   it("answers a wrong flag with the usage of its command", async () => {

@@ -11,11 +11,11 @@ export function printAdopt(report: AdoptReport, paint: Paint): string {
   const rows = members.map((member) => [describeRef(member.object), member.action, formatPlace(member), whyOf(member)]);
   const taken = members.filter(({ action, error }) => action !== "leave" && error === undefined).length;
   const title = paint.strong(`Members of ${escapeControls(describeRef(parent))} (${escapeControls(tooling)}):`);
-  const table = formatTitledTable(title, ["OBJECT", "ACTION", "PLACE", "WHY"], rows);
+  const table = formatTitledTable(title, ["OBJECT", "ACTION", "FILE", "REASON"], rows);
   const to = `${describeRef(into.parent)} (${into.id})`;
   const sum = isDryRun
     ? `Would move ${taken} of ${members.length} members to ${to}; nothing was written`
-    : `Moved ${taken} of ${members.length} members to ${to}; kubectl refuses ${describeRef(parent)} now`;
+    : `Moved ${taken} of ${members.length} members to ${to}; kubectl can no longer apply ${describeRef(parent)}`;
   return [table, printProblems(problems, paint), `${escapeControls(sum)}\n`].filter((part) => part !== "").join("\n");
 }
 

@@ -9,7 +9,7 @@ const HEADINGS = ["TIME", "ACTION", "RESULT", "OBJECT", "CAUSE"];
 
 /** Lines of the journal, oldest first. */
 export function printAudit({ lines }: AuditReport): string {
-  if (lines.length === 0) return "No such lines.\n";
+  if (lines.length === 0) return "No matching entries.\n";
   return formatTable([HEADINGS, ...lines.map(cellsOf)]);
 }
 
@@ -29,7 +29,7 @@ function cellsOf({ time, action, result, object, cause, error }: JournalLine): r
 export function printAuditCheck(check: JournalCheck, paint: Paint): string {
   const { path, lines, first, last, gaps, lost, faults } = check;
   const sum = `${path}: ${countOf(lines, "line")}, from ${first} to ${last}; ${countOf(gaps, "recorded gap")} (${countOf(lost, "line")} lost)\n`;
-  if (faults.length === 0) return `${sum}${paint.added("Whole: no line was changed, none is missing.")}\n`;
+  if (faults.length === 0) return `${sum}${paint.added("Intact: no line was changed or removed.")}\n`;
   const rows = faults.map(({ file, line, message }) => [`${file}:${line}`, message]);
-  return `${sum}${paint.removed("Not whole:")}\n${formatTable(rows, 2)}`;
+  return `${sum}${paint.removed("Damaged:")}\n${formatTable(rows, 2)}`;
 }

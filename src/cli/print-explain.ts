@@ -11,13 +11,13 @@ export function printExplain(report: ExplainReport, paint: Paint): string {
   const head = formatTable([
     ["Object:", describeRef(object)],
     ["Declared:", mode === "undeclared" ? "nowhere" : `${formatPlace(place)}, ${mode}`],
-    ["A pass:", decision],
-    ["Live:", live === undefined ? "not there" : `uid ${live.uid}, resourceVersion ${live.resourceVersion}`],
+    ["Action:", decision],
+    ["Live:", live === undefined ? "not found" : `uid ${live.uid}, resourceVersion ${live.resourceVersion}`],
     ...(live === undefined ? [] : [["Ready:", live.readiness]]),
   ]);
   const changes = diff.map((change) => printFieldChange(change, paint)).join("");
   const table = formatTitledTable(
-    paint.changed("Owned by others too, so that they stay when they leave the manifest:"),
+    paint.changed("Shared with other field managers (these stay if removed from the manifest):"),
     ["FIELD", "ALSO BY"],
     shared.map(({ field, managers }) => [field, managers.join(", ")]),
   );

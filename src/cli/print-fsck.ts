@@ -16,8 +16,8 @@ export function printFsck(report: FsckReport, paint: Paint): string {
   ]);
   const { declared = 0, live = 0, kinds = 0, revision } = checked;
   const against = revision === undefined ? "" : `, and revision ${revision}`;
-  const sum = `Compared ${declared} declared objects with ${live} that carry marks, in ${kinds} kinds${against}: ${findings.length === 0 ? "all fits" : countOf(findings.length, "finding")}\n`;
-  const table = formatTitledTable(paint.changed("Findings:"), ["WHAT", "OBJECT", "PLACE", "WHY", "DO"], rows);
+  const sum = `Compared ${declared} declared objects with ${live} in the cluster, in ${kinds} kinds${against}: ${findings.length === 0 ? "no findings" : countOf(findings.length, "finding")}\n`;
+  const table = formatTitledTable(paint.changed("Findings:"), ["FINDING", "OBJECT", "FILE", "REASON", "REMEDY"], rows);
   return [table, printProblems(problems, paint), sum].filter((part) => part !== "").join("\n");
 }
 

@@ -17,8 +17,8 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
         confirmable ? reason : `${reason} (cannot be confirmed)`,
       ]);
   const tables = [
-    formatTitledTable(paint.warned("Held, not deleted:"), ["OBJECT", "WHY"], rowsOf(false)),
-    formatTitledTable("Left over, and no trouble:", ["OBJECT", "WHY"], rowsOf(true)),
+    formatTitledTable(paint.warned("Held, not deleted:"), ["OBJECT", "REASON"], rowsOf(false)),
+    formatTitledTable("Left over, and no trouble:", ["OBJECT", "REASON"], rowsOf(true)),
   ];
   const table = tables.filter((each) => each !== "").join("\n");
   if (held.digest === undefined) return table;
@@ -33,5 +33,5 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
 /** What is wrong with the files. */
 export function printProblems(problems: readonly ProblemReport[], paint: Paint): string {
   const rows = problems.map(({ message, ...place }) => [formatPlace(place), message]);
-  return formatTitledTable(paint.removed("Problems:"), ["PLACE", "PROBLEM"], rows);
+  return formatTitledTable(paint.removed("Problems:"), ["FILE", "PROBLEM"], rows);
 }

@@ -11,7 +11,7 @@ const HEADINGS = ["REVISION", "TIME", "OBJECTS", "ADDED", "CHANGED", "REMOVED", 
 
 /** The revisions, oldest first. */
 export function printHistory({ revisions, hold }: HistoryReport, paint: Paint): string {
-  if (revisions.length === 0) return "No revision yet: the first is made when a set has been applied.\n";
+  if (revisions.length === 0) return "No revisions yet: the first is stored after the directory has been applied.\n";
   const rows = revisions.map((each) => [
     String(each.revision),
     each.time,
@@ -45,14 +45,14 @@ export function printRevision(report: RevisionReport, paint: Paint): string {
     digest,
   ]);
   const title = paint.strong(`${countOf(report.objects, "object")}:`);
-  return `${head}\n${formatTitledTable(title, ["OBJECT", "MODE", "PLACE", "DIGEST"], rows)}`;
+  return `${head}\n${formatTitledTable(title, ["OBJECT", "MODE", "FILE", "DIGEST"], rows)}`;
 }
 
 const SIGN = { added: "+", changed: "~", removed: "-" } as const;
 
 /** What differs between two revisions. */
 export function printRevisionDiff({ from, to, changes }: RevisionDiffReport, paint: Paint): string {
-  if (changes.length === 0) return `Revisions ${from} and ${to} hold the same.\n`;
+  if (changes.length === 0) return `Revisions ${from} and ${to} are identical.\n`;
   const parts = changes.map(({ action, object, diff, ...place }) => {
     const head = `${SIGN[action]} ${action} ${escapeControls(describeRef(object))}`;
     const at = paint.faint(` (${escapeControls(formatPlace(place))})`);

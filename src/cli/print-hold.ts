@@ -21,13 +21,13 @@ export function printWaiting({ waiting }: HoldReport, paint: Paint): string {
   if (added + changed + removed === 0) return "";
   const rows = objects.map(({ object, action, ...place }) => [describeRef(object), action, formatPlace(place)]);
   const title = `Waiting for keelson resume (${added} added, ${changed} changed, ${removed} removed):`;
-  return formatTitledTable(paint.changed(title), ["OBJECT", "IN THE DIRECTORY", "PLACE"], rows);
+  return formatTitledTable(paint.changed(title), ["OBJECT", "IN THE DIRECTORY", "FILE"], rows);
 }
 
 /** What is paused. */
 export function printPauses(pauses: readonly PauseReport[], paint: Paint): string {
   const rows = pauses.map((pause) => [targetOf(pause), pause.until, pause.by, pause.reason ?? "-"]);
-  return formatTitledTable(paint.warned("Paused:"), ["WHAT", "UNTIL", "BY", "WHY"], rows);
+  return formatTitledTable(paint.warned("Paused:"), ["WHAT", "UNTIL", "BY", "REASON"], rows);
 }
 
 function targetOf({ object, file }: PauseReport): string {

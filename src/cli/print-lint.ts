@@ -10,9 +10,9 @@ export function printLint(report: LintReport, paint: Paint): string {
   const rows = report.objects
     .filter(({ mode }) => mode !== "omitted")
     .map(({ mode, object, ...place }) => [formatPlace(place), mode, describeRef(object)]);
-  const objects = formatTitledTable(paint.strong("Objects:"), ["PLACE", "MODE", "OBJECT"], rows);
+  const objects = formatTitledTable(paint.strong("Objects:"), ["FILE", "MODE", "OBJECT"], rows);
   const leftOut = (report.ignored ?? []).map(({ file, reason }) => [file, reason]);
-  const ignored = formatTitledTable(paint.strong("No manifests:"), ["FILE", "WHY"], leftOut);
+  const ignored = formatTitledTable(paint.strong("Ignored files:"), ["FILE", "REASON"], leftOut);
   const omitted = report.objects.filter(({ mode }) => mode === "omitted");
   const sum = `${countOf(report.objects.length, "object")}, ${omitted.length} of them omitted; ${countOf(report.problems.length, "problem")}\n`;
   return [objects, ignored, printOmitted(omitted, paint), printProblems(report.problems, paint), sum]

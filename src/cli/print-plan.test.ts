@@ -128,7 +128,7 @@ describe("printPlan", () => {
       { kind: "Secret", count: 3 },
     ];
 
-    expect(printedStep({ action: "delete", takes })).toContain("    takes with it: 12 Pod, 3 Secret\n");
+    expect(printedStep({ action: "delete", takes })).toContain("    also deletes: 12 Pod, 3 Secret\n");
   });
 
   it("lists what is held, and how to release it", () => {
@@ -141,7 +141,7 @@ describe("printPlan", () => {
     expect(printed({ steps: [{ ...step, action: "hold" }], held: { digest: "d1", objects } })).toBe(
       [
         "Held, not deleted:",
-        "  OBJECT         WHY",
+        "  OBJECT         REASON",
         "  ConfigMap a/b  the directory was empty",
         "  ConfigMap a/c  its label is mistyped (cannot be confirmed)",
         "  To delete them: keelson prune --confirm d1",
@@ -159,7 +159,7 @@ describe("printPlan", () => {
     ];
 
     expect(printed({ problems })).toContain(
-      "Problems:\n  PLACE     PROBLEM\n  a.yaml:3  not YAML\n  b.yaml    unreadable\n",
+      "Problems:\n  FILE      PROBLEM\n  a.yaml:3  not YAML\n  b.yaml    unreadable\n",
     );
   });
 

@@ -72,7 +72,7 @@ function printStep(step: StepReport, paint: Paint, view: PlanView): string {
   const lines = [`${painted(step.action, paint)(head)}${place} ${escapeControls(step.reason)}${restarts}\n`];
   if (step.takes !== undefined && step.takes.length > 0) {
     const taken = step.takes.map(({ kind, count }) => `${count} ${kind}`).join(", ");
-    lines.push(`    ${paint.warned("takes with it:")} ${escapeControls(taken)}\n`);
+    lines.push(`    ${paint.warned("also deletes:")} ${escapeControls(taken)}\n`);
   }
   const isNew = step.action === "create" || step.action === "ensure";
   if (!isNew || view.isWhole) for (const change of step.diff) lines.push(printFieldChange(change, paint));

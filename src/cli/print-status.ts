@@ -77,9 +77,9 @@ function printAddons(
   const addons = addonsOf(files);
   const shown = isWhole ? addons : addons.filter(({ state }) => state !== "ready");
   const rows = shown.map((addon) => fileRow(addon, now, paint));
-  const headings = ["ADD-ON", "STATE", "AS DECLARED", "READY", "LAST CHANGE", "LAST DRIFT"];
+  const headings = ["ADD-ON", "STATE", "IN SYNC", "READY", "LAST CHANGE", "LAST DRIFT"];
   const well = addons.length - shown.length;
-  const rest = well === 0 ? "" : `${countOf(well, "add-on")} as declared and ready\n`;
+  const rest = well === 0 ? "" : `${countOf(well, "add-on")} in sync and ready\n`;
   return `${formatTitledTable("Add-ons:", headings, rows)}${rest}`;
 }
 
@@ -116,7 +116,7 @@ function printHead(report: Shown, paint: Paint, now: number): string {
   const { daemon, lastChange, lastDrift } = report;
   const rows = [
     ["Phase:", { ...stateCell("phase", report.phase, paint), text: phaseText(report) }],
-    ["As declared:", factText(report.asDeclared, report.summary, "converged")],
+    ["In sync:", factText(report.asDeclared, report.summary, "converged")],
     ["Healthy:", factText(report.healthy, report.summary, "ready")],
     ...(report.set === "" ? [] : [["Set:", report.set]]),
     ["Directory:", report.path],
@@ -129,7 +129,7 @@ function printHead(report: Shown, paint: Paint, now: number): string {
   ];
   const table = formatTable(rows);
   if (daemon?.state !== "stopped") return table;
-  return `${paint.removed("The daemon does not run:")} ${formatTable([[daemon.message]])}\n${table}`;
+  return `${paint.removed("The daemon is not running:")} ${formatTable([[daemon.message]])}\n${table}`;
 }
 
 /** `yes, 12 of 12 objects`; `no, 11 of 12 objects (1 failed)`. */
@@ -195,7 +195,7 @@ function withHint(omitted: StatusObject): OmittedReport {
 
 function printLeftOut({ leftOut }: StatusReport): string {
   if (leftOut === undefined) return "";
-  return `Left out for want of room: ${formatSummary({ ...leftOut }, ["files", "objects", "held", "problems"])}\n`;
+  return `Not shown (status size limit): ${formatSummary({ ...leftOut }, ["files", "objects", "held", "problems"])}\n`;
 }
 
 const BAD: ReadonlySet<FileState> = new Set(["broken", "failed"]);

@@ -24,7 +24,7 @@ const GROUP: Readonly<Record<CommandFlag["target"], string>> = {
 };
 
 const COMMON_EXIT_CODES =
-  "Exit codes: 0 done, 2 wrong usage, 3 an input to mend, 4 try again later, 5 refused, 70 a fault of Keelson.";
+  "Exit codes: 0 success, 2 usage error, 3 invalid input or missing permission, 4 temporary failure, 5 another instance is active, 70 internal error.";
 
 /** Reads the command line, runs its command and answers the exit code. Errors are printed, never thrown. */
 export async function runProgram(options: ProgramOptions): Promise<number> {
@@ -80,7 +80,7 @@ interface Wiring {
 
 function buildProgram({ host, version }: ProgramOptions): Commander {
   return new Commander(host.programName)
-    .description("Keeps a Kubernetes cluster's add-ons as declared.")
+    .description("Reconciles the add-ons of a Kubernetes cluster.")
     .version(`keelson ${version}`, "--version", "print the version")
     .exitOverride()
     .helpOption("-h, --help", "show this help")
@@ -89,7 +89,7 @@ function buildProgram({ host, version }: ProgramOptions): Commander {
       writeErr: (text) => host.stderr.write(text),
       outputError: (text, write) => write(withoutValue(text).replace(/^error: /, "keelson: ")),
     })
-    .showHelpAfterError(`Run "${host.programName} --help" for what there is.`)
+    .showHelpAfterError(`Run "${host.programName} --help" for a list of commands.`)
     .addHelpText("after", `\n${COMMON_EXIT_CODES}`);
 }
 

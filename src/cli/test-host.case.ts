@@ -27,7 +27,9 @@ export interface RunOptions {
   readonly onLoad?: () => void;
 }
 
-const unexpected = (): Promise<never> => Promise.reject(new KeelsonError("Internal", "not expected to be called"));
+const unexpected = (): never => {
+  throw new KeelsonError("Internal", "not expected to be called");
+};
 
 /** Runs the command line in this process, with the real settings and commands and the operations given. */
 export async function runCli(args: readonly string[], options: RunOptions = {}): Promise<Ran> {

@@ -84,7 +84,7 @@ export const KUBECTL_FLAGS: readonly KubectlFlagSpec[] = [
     name: "v",
     short: "v",
     value: "LEVEL",
-    help: "accepted for kubectl's sake",
+    help: "ignored; accepted for compatibility with kubectl",
     set: (flags, value) => (/^\d{1,2}$/.test(value) ? ok(flags) : malformed(`"${value}" is no level`)),
   },
 ];
@@ -139,7 +139,7 @@ export function parseKubectlFlags(inputs: readonly KubectlFlagInput[]): Kubeconf
 /** Reads one flag; takes its value from `rest` where it is a word of its own. */
 function readFlag(flags: KubeconfigFlags, word: string, rest: string[]): Parsed<KubeconfigFlags> {
   const given = splitFlag(word);
-  if (given === undefined) return malformed("only flags are understood, but there is a word that is none");
+  if (given === undefined) return malformed("contains an argument that is not a flag");
   const { spec, label, value } = given;
   const ignored = IGNORED.get(label);
   if (spec === undefined && ignored !== undefined) {

@@ -68,7 +68,7 @@ export class SettingsTable {
     parse: values.parseLeaderElect,
     default: "true",
     accepts: `${TRUTH}, lease`,
-    help: "true: act where the controller manager leads; lease: hold a Lease of our own; false: act always",
+    help: "true: lead on the node whose kube-controller-manager leads; lease: use a separate Lease; false: no election",
   };
   /** What the Lease's holderIdentity is compared with. */
   readonly hostname: Setting<string> = {
@@ -80,7 +80,7 @@ export class SettingsTable {
     fallback: (facts) => facts.hostname,
     default: "the host's name",
     accepts: "a host name",
-    help: "leader where the Lease's holder is NAME or starts with NAME_ or NAME.",
+    help: "this instance leads if the Lease's holder is NAME, or starts with NAME_ or NAME.",
   };
   readonly pruneList: Setting<readonly GroupVersionKind[]> = {
     flag: "--prune-list",
@@ -89,7 +89,7 @@ export class SettingsTable {
     commands: PRUNING,
     parse: parseOverride,
     fallback: defaultPruneList,
-    default: "the original's 16 kinds",
+    default: "kube-addon-manager's 16 kinds",
     accepts: KINDS,
     help: "kinds that are pruned, instead of the default list",
   };
@@ -121,7 +121,7 @@ export class SettingsTable {
     // More than any real add-on has: a net for what nobody thought of, which no normal release touches.
     default: "250",
     accepts: "a count such as 10, a percentage such as 25%, or off",
-    help: "hold a prune that is larger, as a whole",
+    help: "hold the whole prune if it would delete more objects than this",
   };
   readonly legacyPrune: Setting<values.LegacyPruneMode> = {
     flag: "--legacy-prune",
@@ -162,7 +162,7 @@ export class SettingsTable {
     commands: [...LEADING, "rbac"],
     ...PATH,
     default: "/etc/kubernetes/admission-controls",
-    help: "directory of what is applied once, before any add-on",
+    help: "directory of manifests that are applied once, before any add-on",
   };
   readonly admissionWait: Setting<boolean> = {
     flag: "--admission-wait",
@@ -178,7 +178,7 @@ export class SettingsTable {
     commands: PASS,
     ...DURATION,
     default: "250ms",
-    help: "how long changed files must be quiet before they are read",
+    help: "how long a file must be unchanged before it is read",
   };
   readonly pruneSettleMs: Setting<number> = {
     flag: "--prune-settle",
@@ -187,7 +187,7 @@ export class SettingsTable {
     commands: PASS,
     ...DURATION,
     default: "2s",
-    help: "how long no manifest of the whole directory may have changed before anything that left it is deleted",
+    help: "how long all manifests must be unchanged before a removed object is pruned",
   };
   readonly source: Setting<string | undefined> = {
     flag: "--source",
@@ -198,7 +198,7 @@ export class SettingsTable {
     fallback: () => undefined,
     default: "the directory's path",
     accepts: "any text",
-    help: "what the directory is known by: for pipelines, whose checkouts have a new path each time",
+    help: "a stable name for the directory, for pipelines whose checkout path changes",
   };
   /** Name of the set, "" for the only one. */
   readonly set: Setting<string> = {
@@ -210,14 +210,14 @@ export class SettingsTable {
     fallback: () => "",
     default: "none",
     accepts: "lower-case letters, digits and dashes, at most 63",
-    help: "name of a set of add-ons beside others, with its own owner, guard and history",
+    help: "name of an independent set of add-ons, with its own field manager, leader and history",
   };
   readonly applySet: Setting<boolean> = {
     flag: "--applyset",
     environment: ["KEELSON_APPLYSET"],
     commands: PRUNING,
     ...SWITCH,
-    help: "keep the set as an ApplySet too: a parent ConfigMap and a label on each member, for kubectl to read",
+    help: "also maintain an ApplySet for kubectl: a parent ConfigMap and a label on each member",
   };
   readonly revisions: Setting<number> = {
     flag: "--revisions",
@@ -237,7 +237,7 @@ export class SettingsTable {
     parse: values.parseNamespace,
     default: "keelson-system",
     accepts: "the name of a namespace",
-    help: "where the revisions are kept, as Secrets",
+    help: "namespace of the Secrets that store revisions",
   };
   /** The state directory: the first of these that can be created and written. */
   readonly stateDirs: Setting<readonly string[]> = {
@@ -263,7 +263,7 @@ export class SettingsTable {
     parse: values.parseHttpAddress,
     default: "127.0.0.1:10270",
     accepts: "HOST:PORT, [IPv6]:PORT, :PORT, or off",
-    help: "where probes and /metrics are served; beyond loopback over TLS, to who has the right; a busy port is a warning",
+    help: "address of probes, /metrics and the dashboard; TLS and RBAC apply unless it is loopback; a busy port is a warning",
   };
   /** Certificate for HTTPS, PEM; undefined: none on loopback, one of our own elsewhere. */
   readonly httpTlsCert: Setting<string | undefined> = {
@@ -303,7 +303,7 @@ export class SettingsTable {
     commands: ["run"],
     ...oneOf(["text", "json"]),
     default: "text",
-    help: "lines in the original's shape, or one JSON object a line",
+    help: "text as kube-addon-manager writes it, or one JSON object per line",
   };
   readonly logLevel: Setting<LogLevel> = {
     flag: "--log-level",
@@ -312,8 +312,8 @@ export class SettingsTable {
     commands: ALL,
     ...oneOf(LOG_LEVELS),
     fallback: (_, command) => (command === "run" || command === "sriov-webhook" ? "info" : "warn"),
-    default: "info; warn where it is not the daemon",
-    help: "the least grave lines that are written",
+    default: "info for the daemon, otherwise warn",
+    help: "minimum level to log",
   };
   readonly logFile: Setting<string | undefined> = {
     flag: "--log-file",
@@ -372,7 +372,7 @@ export class SettingsTable {
     environment: [],
     commands: ["apply"],
     ...SWITCH,
-    help: "act although another instance leads",
+    help: "apply even if another instance is the leader",
   };
 }
 

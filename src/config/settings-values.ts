@@ -53,7 +53,7 @@ export function parseText(text: string): Parsed<string> {
 
 /** A name without blanks. */
 export function parseWord(text: string): Parsed<string> {
-  return /^\S+$/.test(text) ? ok(text) : malformed(text === "" ? "empty" : "holds a blank");
+  return /^\S+$/.test(text) ? ok(text) : malformed(text === "" ? "empty" : "contains a space");
 }
 
 /** One of `words`, as written. */
@@ -81,7 +81,7 @@ export function parseChoices<T extends string>(words: readonly T[]): (text: stri
 export function parseSwitch(text: string): Parsed<boolean> {
   if (/^(?:true|1|yes|on)$/i.test(text)) return ok(true);
   if (/^(?:false|0|no|off)$/i.test(text)) return ok(false);
-  return malformed("no truth value");
+  return malformed("not a boolean");
 }
 
 /** A duration with units (`250ms`, `2s`, `1m30s`), or 0; in milliseconds. */
@@ -132,7 +132,7 @@ export function parseRevisions(text: string): Parsed<number> {
 
 /** The name of a namespace. */
 export function parseNamespace(text: string): Parsed<string> {
-  return DNS_LABEL.test(text) ? ok(text) : malformed("no name of a namespace");
+  return DNS_LABEL.test(text) ? ok(text) : malformed("not a namespace name");
 }
 
 /** The name of a set; it becomes part of object names and of the field manager. */

@@ -49,7 +49,7 @@ describe("the parent of an ApplySet that is to be adopted", () => {
   });
 
   it.each<{ readonly why: string; readonly name: string; readonly marks: Marks; readonly message: string }>([
-    { why: "has no id", name: "bare", marks: { labels: {} }, message: "it is no parent of an ApplySet" },
+    { why: "has no id", name: "bare", marks: { labels: {} }, message: "it is not an ApplySet parent" },
     {
       why: "has the id of another name",
       name: "copy",
@@ -61,7 +61,7 @@ describe("the parent of an ApplySet that is to be adopted", () => {
       why: "is kept by another tool",
       name: "helms",
       marks: { annotations: tooled("helm/v4.0.0") },
-      message: "helm/v4.0.0 keeps it, not kubectl",
+      message: "helm/v4.0.0 manages it, not kubectl",
     },
     {
       why: "is a parent of Keelson's own",
@@ -84,7 +84,7 @@ describe("the parent of an ApplySet that is to be adopted", () => {
   it("must be there, and of a kind that is served", async () => {
     await expect(find("secret/none")).rejects.toMatchObject({
       disposition: "user",
-      message: expect.stringContaining("name the parent as kubectl apply --applyset was given it"),
+      message: expect.stringContaining("pass the value of kubectl apply --applyset"),
     });
     await expect(find("widget/x")).rejects.toMatchObject({ code: "InvalidFlag" });
     await expect(find("a/b/c")).rejects.toMatchObject({ code: "InvalidFlag" });
@@ -98,7 +98,7 @@ describe("the members of an ApplySet that is to be adopted", () => {
 
     await expect(listMembers(client, set, signal)).rejects.toMatchObject({
       code: "Refused",
-      message: expect.stringContaining("of which kinds"),
+      message: expect.stringContaining("does not list the kinds"),
     });
   });
 

@@ -53,18 +53,18 @@ export async function findForeignSet(
   const ref: ObjectRef = { group: resource.group, kind: resource.kind, namespace, name };
   const object = await client.get(resource, ref, { metadataOnly: true, signal }).catch((error: unknown) => {
     if (!isKeelsonError(error, "NotFound")) throw error;
-    const message = `${describeRef(ref)}: it is not there: name the parent as kubectl apply --applyset was given it, and its namespace by -n`;
+    const message = `${describeRef(ref)}: not found: pass the value of kubectl apply --applyset, and its namespace with -n`;
     throw new KeelsonError("NotFound", message, { object: describeRef(ref), disposition: "user", cause: error });
   });
   const { id, tooling } = parseParent(object);
   const wanted = applySetId(ref);
-  if (id === undefined) throw refused(ref, `it is no parent of an ApplySet: it has no label ${APPLYSET_ID_LABEL}`);
+  if (id === undefined) throw refused(ref, `it is not an ApplySet parent: it has no label ${APPLYSET_ID_LABEL}`);
   if (id !== wanted) throw refused(ref, `its id ${id} is not that of its name, ${wanted}: it may be a copy`);
   if (tooling === undefined) throw refused(ref, `it has no annotation ${TOOLING_ANNOTATION}`);
   if (object.metadata.labels?.[PART_OF_LABEL] === "keelson")
     throw refused(ref, "it is the parent of a set of Keelson's");
   const tool = toolNameOf(tooling);
-  if (tool !== "kubectl" && tool !== toolNameOf(of.tooling)) throw refused(ref, `${tooling} keeps it, not kubectl`);
+  if (tool !== "kubectl" && tool !== toolNameOf(of.tooling)) throw refused(ref, `${tooling} manages it, not kubectl`);
   return { ref, resource, object, id, tooling };
 }
 
@@ -81,7 +81,7 @@ async function namedParent(
 ): Promise<{ readonly resource: ApiResource; readonly name: string }> {
   const match = /^(?:([^/]+)\/)?([^/]+)$/.exec(text);
   const [, written = "secrets", name] = match ?? [];
-  if (name === undefined) throw unreadable(text, "it is no object");
+  if (name === undefined) throw unreadable(text, "not an object name");
   const dot = written.indexOf(".");
   const word = (dot < 0 ? written : written.slice(0, dot)).toLowerCase();
   const kind = SHORT.get(word) ?? word;
@@ -157,7 +157,7 @@ async function kindsOf(
   const { discovery } = client;
   const { groupKinds, groupResources } = parseParent(set.object);
   if (groupKinds === undefined && groupResources === undefined) {
-    throw refused(set.ref, "it does not say of which kinds its members are");
+    throw refused(set.ref, "it does not list the kinds of its members");
   }
   const find = async (text: string): Promise<ApiResource | undefined> => {
     if (groupKinds !== undefined) return discovery.preferred(parseGroupKindKey(text), signal);

@@ -161,7 +161,7 @@ function requireManager({ member: { object }, report }: Planned, from: string): 
   );
   // Nobody: what a client-side apply holds is taken over by the first apply.
   if (appliers.length === 0) return;
-  const message = `${describeRef(report.object)} was applied by ${appliers.join(", ")}, not by ${from}: name the one that kubectl was with --field-manager; nothing was written`;
+  const message = `${describeRef(report.object)} was applied by ${appliers.join(", ")}, not by ${from}: pass kubectl's field manager with --field-manager; nothing was written`;
   throw new KeelsonError("Refused", message);
 }
 

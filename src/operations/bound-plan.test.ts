@@ -34,13 +34,13 @@ describe("whatMoved", () => {
   it.each<[string, PlanReport, RegExp]>([
     ["another set", { ...plan, set: "edge" }, /^it is for the set without a name, and this is set "edge"$/],
     ["another cluster", { ...plan, cluster: "c2" }, /another cluster/],
-    ["another directory", { ...plan, desired: "v1:e" }, /asks for something else/],
+    ["another directory", { ...plan, desired: "v1:e" }, /directory has changed/],
     ["a write to the object", withStep({ resourceVersion: "8" }), /dns: it changed: resourceVersion 8, planned 7$/],
-    ["another object of the name", withStep({ uid: "u2" }), /another object now \(uid u2, planned u1\)/],
-    ["another manifest", withStep({ digest: "v1:b" }), /its manifest is another one now/],
+    ["another object of the name", withStep({ uid: "u2" }), /recreated \(uid u2, planned u1\)/],
+    ["another manifest", withStep({ digest: "v1:b" }), /its manifest has changed/],
     ["another action", withStep({ action: "create" }), /planned to apply, and now to create/],
     ["nothing to do", { ...plan, steps: [] }, /nothing to do about it now/],
-    ["more to take", withStep({ takes: [{ kind: "Pod", count: 2 }] }), /take with it 2 Pod, planned nothing/],
+    ["more to take", withStep({ takes: [{ kind: "Pod", count: 2 }] }), /also delete 2 Pod, planned nothing/],
   ])("names %s", (_, now, text) => {
     const moved = whatMoved(plan, now);
 
@@ -71,9 +71,9 @@ describe("parseBoundPlan", () => {
   });
 
   it.each([
-    ["no JSON", "steps: []", /p\.json is no plan: /],
+    ["no JSON", "steps: []", /p\.json is not a plan: /],
     ["another format", JSON.stringify({ ...plan, version: 2 }), /version 1/],
-    ["no set", JSON.stringify({ ...plan, set: undefined }), /does not say of which set/],
+    ["no set", JSON.stringify({ ...plan, set: undefined }), /lacks set/],
     ["a step without an object", JSON.stringify({ ...plan, steps: [{ action: "apply" }] }), /step 1 has no action/],
     ["an unknown action", JSON.stringify({ ...plan, steps: [{ ...step, action: "rm" }] }), /step 1 has no action/],
   ])("refuses %s", (_, text, message) => {

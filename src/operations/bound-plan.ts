@@ -37,7 +37,7 @@ export function parseBoundPlan(text: string, from: string): BoundPlan {
     throw noPlan(from, 'it is not what "keelson plan -o json" prints (version 1)');
   const { set, path, cluster, desired } = value;
   if (typeof set !== "string" || typeof path !== "string" || typeof desired !== "string")
-    throw noPlan(from, "it does not say of which set, directory and desired state it is");
+    throw noPlan(from, "it lacks set, path or desired");
   if (cluster !== undefined && typeof cluster !== "string") throw noPlan(from, "its cluster is no uid");
   const steps = value.steps.map((step: unknown, at) => {
     if (isStep(step)) return step;
@@ -55,7 +55,7 @@ function parsed(text: string, from: string): unknown {
 }
 
 function noPlan(from: string, why: string): KeelsonError {
-  return new KeelsonError("InvalidManifest", `${from} is no plan: ${why}`, { object: from });
+  return new KeelsonError("InvalidManifest", `${from} is not a plan: ${why}`, { object: from });
 }
 
 function isStep(value: unknown): value is StepReport {
@@ -75,7 +75,7 @@ export function whatMoved(plan: BoundPlan, now: PlanReport): readonly string[] {
   // Each object of another cluster differs: that says nothing more.
   if (moved.length > 0) return moved;
   const steps = stepsThatMoved(plan, now);
-  if (plan.desired !== now.desired) moved.push(`the directory asks for something else (${now.desired})`);
+  if (plan.desired !== now.desired) moved.push(`the directory has changed (${now.desired})`);
   return [...moved, ...steps];
 }
 
@@ -103,12 +103,12 @@ function stepsThatMoved(plan: BoundPlan, now: PlanReport): readonly string[] {
 function difference(planned: StepReport, now: StepReport | undefined): string | undefined {
   if (now === undefined) return `planned to ${planned.action}, and there is nothing to do about it now`;
   if (now.action !== planned.action) return `planned to ${planned.action}, and now to ${now.action}: ${now.reason}`;
-  if (now.digest !== planned.digest) return "its manifest is another one now";
-  if (now.uid !== planned.uid) return `it is another object now (uid ${now.uid ?? "none"}, planned ${planned.uid})`;
+  if (now.digest !== planned.digest) return "its manifest has changed";
+  if (now.uid !== planned.uid) return `it was recreated (uid ${now.uid ?? "none"}, planned ${planned.uid})`;
   if (now.resourceVersion !== planned.resourceVersion)
     return `it changed: resourceVersion ${now.resourceVersion}, planned ${planned.resourceVersion}`;
   const [takes, before] = [takesOf(now), takesOf(planned)];
-  return takes === before ? undefined : `it would take with it ${takes || "nothing"}, planned ${before || "nothing"}`;
+  return takes === before ? undefined : `it would also delete ${takes || "nothing"}, planned ${before || "nothing"}`;
 }
 
 function takesOf({ takes = [] }: StepReport): string {
@@ -127,7 +127,7 @@ export function stalePlan(from: string, moved: readonly string[]): KeelsonError 
   const shown = moved.slice(0, SHOWN);
   const more = moved.length - shown.length;
   const lines = [...shown, ...(more > 0 ? [`and ${more} more`] : [])].map((line) => `- ${line}`);
-  const message = `${from} does not fit any more: nothing was written; plan again\n${lines.join("\n")}`;
+  const message = `${from} is out of date: nothing was written; plan again\n${lines.join("\n")}`;
   return new KeelsonError("PlanStale", message, { object: from });
 }
 

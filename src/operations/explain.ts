@@ -75,7 +75,7 @@ interface Asking {
 /** Documents of the directory first, then what is known of the cluster, then what discovery can name. */
 async function find(looked: Looked, text: string, { client, signal }: Asking): Promise<ObjectRef> {
   const asked = parseObjectPattern(text);
-  if (asked === undefined) throw unreadable(text, "it is no object");
+  if (asked === undefined) throw unreadable(text, "not an object name");
   const pattern = await asServed(client, asked, signal);
   const { engine, directory } = looked;
   const known = [
@@ -96,7 +96,7 @@ async function find(looked: Looked, text: string, { client, signal }: Asking): P
 }
 
 async function named(pattern: ObjectPattern, text: string, { client, signal }: Asking): Promise<ObjectRef> {
-  if (pattern.kind === undefined) throw unreadable(text, "its kind is needed where the directory does not have it");
+  if (pattern.kind === undefined) throw unreadable(text, "give the kind of an object that is not in the directory");
   const resource = await servedKind(client, pattern, signal);
   if (resource === undefined) throw unreadable(text, `the API server serves no kind ${pattern.kind}`);
   const { group, kind, namespaced } = resource;
@@ -151,17 +151,17 @@ async function stepOf(
     return { decision: remark === undefined ? decision : `${decision}; ${remark}`, diff };
   } catch (error) {
     if (!isKeelsonError(error) || error.code === "Aborted") throw error;
-    return { decision: `${decision}; the API server refuses it: ${messageOf(error)}`, diff: [] };
+    return { decision: `${decision}; the API server rejects it: ${messageOf(error)}`, diff: [] };
   }
 }
 
 function idle(key: string, { engine, directory }: Looked): string {
   const desired = engine.object(key)?.desired;
-  if (desired?.mode === "EnsureExists") return "nothing: it is there, and that is all that its mode asks for";
-  if (desired !== undefined) return "nothing: it is as declared";
+  if (desired?.mode === "EnsureExists") return "nothing: it exists, and its mode is EnsureExists";
+  if (desired !== undefined) return "nothing: it is in sync";
   if (omittedReport(directory.addons).some(({ object }) => isSame(object, parseRefKey(key))))
-    return "nothing: no label of its document selects it";
-  return "nothing: it is not declared, and nothing proves that it is this set's";
+    return "nothing: it has no valid addonmanager.kubernetes.io/mode label and is not in a package (keelson.yaml)";
+  return "nothing: it is not declared, and this set did not apply it";
 }
 
 /** The namespace of a document may be left to the context. */

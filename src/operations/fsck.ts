@@ -174,12 +174,12 @@ function declaredFindings({ client, looked, marked }: Compared): readonly Findin
     const others = found === undefined ? [] : otherSets(found.object, identity);
     if (others.length > 0) {
       const message = `declared here, and applied by ${others.join(", ")} as well`;
-      const advice = "declare it in one set only: each takes the other's changes back";
+      const advice = "declare it in one set only: each reverts the other's changes";
       return [{ report: { kind: "foreign", object: ref, message, advice, ...origin } }];
     }
     if (!live.isTrackingReliable) return [untracked(ref, origin, { client, resource, manager: names.manager })];
     if (mode !== "Reconcile" || live.isProven) return [];
-    const message = "declared and in the cluster, and no entry of this set on its labels";
+    const message = "declared and in the cluster, but this set does not own its labels";
     return [{ report: { kind: "unproven", object: ref, message, advice: "the next pass takes it over", ...origin } }];
   });
 }
@@ -239,9 +239,9 @@ function strayFindings({ client, looked, marked }: Compared, { prune }: FsckOpti
         const message = "applied by this set and not declared any more; a pass keeps it";
         return [{ report: { kind: "leaked", object: ref, message, advice: "see keelson plan for the reason" } }];
       }
-      const message = "applied by this set and not declared any more, and no pass looks at it";
-      const advice = `delete it (kubectl delete ${describeForKubectl(ref)}), or let go of it with --fix`;
-      const fix = "take this set's marks and entries off; the object stays";
+      const message = "applied by this set and not declared any more, and it will never be pruned";
+      const advice = `delete it (kubectl delete ${describeForKubectl(ref)}), or orphan it with --fix`;
+      const fix = "remove this set's labels, annotations and field ownership; the object stays";
       const { manager } = identityFor(identity, entryOf(object, names.manager, "Apply") === undefined);
       const work = { client, resource, manager, object: ref };
       const mend = (signal: AbortSignal): Promise<void> =>
@@ -252,8 +252,8 @@ function strayFindings({ client, looked, marked }: Compared, { prune }: FsckOpti
     if ((object.metadata.ownerReferences ?? []).some(({ controller }) => controller === true)) return [];
     // The Endpoints controller copies a Service's labels.
     if (ref.kind === "Endpoints" && marked.has(refKey({ ...ref, kind: "Service" }))) return [];
-    const message = "carries the class label, and nothing proves that this set applied it: it is never pruned unasked";
-    return [{ report: { kind: "foreign", object: ref, message, advice: "take the label off, or declare it" } }];
+    const message = "has an add-on label, but this set did not apply it: it is never pruned without confirmation";
+    return [{ report: { kind: "foreign", object: ref, message, advice: "remove the label, or declare the object" } }];
   });
 }
 
@@ -266,7 +266,7 @@ function unrecorded({ engine }: Looked, last: Revision): readonly Finding[] {
   const recorded = new Map(last.contents.map(({ ref, manifest }) => [refKey(ref), manifest.digest]));
   return [...engine.desired.objects.values()].flatMap(({ key, ref, digest, origin }): readonly Finding[] => {
     if (recorded.get(key) === digest) return [];
-    const was = recorded.has(key) ? "has it otherwise" : "does not have it";
+    const was = recorded.has(key) ? "has a different version of it" : "does not have it";
     const message = `revision ${last.revision}, the last one, ${was}`;
     const advice = "a running daemon records it as soon as it is applied";
     return [{ report: { kind: "unrecorded", object: ref, message, advice, ...origin } }];

@@ -98,7 +98,7 @@ async function judge(step: Step, input: PlanReportInput): Promise<Judged> {
     if (isAborted(error)) throw error;
     if (isKeelsonError(error) && isRefusal(error) && "desired" in step) {
       const place = placeOfFault(input.root, step.desired.origin, error);
-      return { kind: "refused", problem: { ...place, message: `the API server refuses it: ${error.message}` } };
+      return { kind: "refused", problem: { ...place, message: `the API server rejects it: ${error.message}` } };
     }
     const reason = `${bare.reason}; the API server cannot tell what changes: ${messageOf(error)}`;
     return { kind: "step", report: { ...bare, reason } };

@@ -43,7 +43,7 @@ async function requestPause(
 function durationOf(flag: string, text: string): number {
   const parsed = parseDuration(text);
   if (parsed.kind === "ok" && parsed.value > 0) return parsed.value;
-  const why = parsed.kind === "ok" ? "no time at all" : parsed.why;
+  const why = parsed.kind === "ok" ? "must be greater than zero" : parsed.why;
   throw new KeelsonError("InvalidFlag", `${flag}="${text}": ${why}; accepted: a duration such as 30m, 2h, 1h30m`, {
     object: flag,
   });

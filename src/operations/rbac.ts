@@ -83,7 +83,7 @@ function problemsOf({ problems }: ManifestSnapshot): RbacReport["problems"] {
 function unknownKinds({ objects }: DesiredSet): RbacReport["problems"] {
   return [...objects.values()].flatMap(({ resource, apiVersion, ref, origin }) => {
     if (resource !== undefined) return [];
-    const message = `${apiVersion} ${ref.kind} ${ref.name}: its kind is not known here, so that its rights are left out; --online asks the cluster`;
+    const message = `${apiVersion} ${ref.kind} ${ref.name}: its kind is not known here, so its permissions are omitted; --online asks the cluster`;
     return [{ file: origin.file, line: origin.line, message }];
   });
 }

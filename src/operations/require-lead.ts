@@ -33,7 +33,7 @@ export async function requireLead(
     // A daemon on the host whose Lease is followed leads, too.
     if (state.kind === "leading") return await guard.challenge(signal);
     const holder = state.kind === "following" ? (state.holder ?? "nobody") : "unknown";
-    const message = `not the leader (holder: ${holder}; ${state.reason}): nothing was written; --force-leader acts all the same`;
+    const message = `not the leader (holder: ${holder}; ${state.reason}): nothing was written; use --force-leader to override`;
     throw new KeelsonError("NotLeader", message);
   } finally {
     taking.abort();

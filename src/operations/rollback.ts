@@ -30,14 +30,14 @@ export async function requestRollback(
   const { revision, by, now, reason } = request;
   const { contents, unserved: never = [], isImported } = await storeOf(ports).load(revision, signal);
   if (isImported && request.isAgreed !== true) {
-    const message = `revision ${revision} comes from a namespace where others may write: look at it (keelson show ${revision}), then say --yes`;
+    const message = `revision ${revision} comes from a namespace where others may write: review it (keelson show ${revision}), then pass --yes`;
     throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
   }
   const unserved = await unservedKinds(contents, client.discovery, signal);
   // What was not served when the revision was applied does not make it another set now.
   const lost = unserved.filter((kind) => !never.includes(kind));
   if (lost.length > 0) {
-    const message = `rollback ${revision}: the API server no longer serves ${lost.join(", ")}: the set of that revision cannot exist; nothing was changed`;
+    const message = `rollback ${revision}: the API server no longer serves ${lost.join(", ")}, so the revision cannot be applied; nothing was changed`;
     throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
   }
   await writeHold(client, namesOf(ports.set), { revision, by, at: isoOf(now), reason, signal });

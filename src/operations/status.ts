@@ -109,10 +109,10 @@ async function daemonReport(client: KubeClient, { names, report, signal }: Asked
     return leaseReport(client, { name: leader.lease, instance, clock, signal });
   const answer = await askForAnswer({ client, clock, names }, signal);
   if (answer === undefined)
-    return { state: "unknown", message: "it cannot be asked: patching the status ConfigMap is not allowed" };
+    return { state: "unknown", message: "checking requires permission to patch the status ConfigMap" };
   return answer
-    ? { state: "running", message: "it answers" }
-    : { state: "stopped", message: `nobody answers: this is how ${instance} left it, and it may be outdated` };
+    ? { state: "running", message: "it responds" }
+    : { state: "stopped", message: `no daemon responds: this is the last status from ${instance} and may be outdated` };
 }
 
 /** Times of two machines are not compared: a Lease that is renewed before our eyes is held. */
@@ -124,7 +124,7 @@ async function leaseReport(
   const lease = kubeLease({ client, clock, name: name.slice(name.indexOf("/") + 1) });
   const first = await lease.get(signal);
   if (!isHeld(first))
-    return { state: "stopped", message: `nobody holds the Lease ${name}: this is how ${instance} left it` };
+    return { state: "stopped", message: `nobody holds the Lease ${name}: this is the last status from ${instance}` };
   const deadline = clock.monotonic() + RENEWED_WITHIN_MS;
   while (clock.monotonic() < deadline) {
     await clock.sleep(250, signal);

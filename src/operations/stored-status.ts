@@ -34,8 +34,10 @@ export async function findStatus({ client, set, signal }: SetPorts): Promise<Sto
 export function parseStatus(text: string, { statusConfigMap }: SetNames): StatusReport {
   try {
     const report = JSON.parse(text) as StatusReport;
-    const { asDeclared = report.phase === "converged", healthy = report.summary.ready === report.summary.desired } =
-      report;
+    const {
+      asDeclared = report.phase === "converged",
+      healthy = (report.files ?? []).every(({ ready, objects }) => ready === objects),
+    } = report;
     return { ...report, asDeclared, healthy };
   } catch (cause) {
     throw new KeelsonError("InvalidManifest", `ConfigMap ${statusConfigMap}: ${STATUS_KEY} is not a valid status`, {

@@ -102,12 +102,12 @@ if (chromium.kind === "missing") {
 
       await dialog(page).getByText("What will happen").waitFor();
       expect(await dialog(page).getByRole("button", { name: "Roll back" }).isDisabled()).toBe(true);
-      await dialog(page).getByRole("button", { name: "Sign in with a token that has it" }).waitFor();
+      await dialog(page).getByRole("button", { name: "Sign in with an authorized token" }).waitFor();
     });
 
     it("pauses repairs of an object, and ends that", async () => {
       const page = await visit("object?key=ConfigMap%2Fdefault%2Fa");
-      await page.getByRole("button", { name: "Pause repairs…" }).click();
+      await page.getByRole("button", { name: "Pause…" }).click();
       await dialog(page).getByLabel("Reason (optional)").fill("looking into it");
       await dialog(page).getByRole("button", { name: "Pause" }).click();
       await page.getByRole("button", { name: "Unpause…" }).waitFor();
@@ -201,10 +201,10 @@ if (chromium.kind === "missing") {
       expect(await ask({ authorization: `Bearer ${plane().tokenFor("someone")}` })).toBe(403);
 
       const page = await visit("object?key=ConfigMap%2Fdefault%2Fa", plane().tokenFor("someone"));
-      await page.getByRole("button", { name: "Pause repairs…" }).click();
+      await page.getByRole("button", { name: "Pause…" }).click();
       await dialog(page).getByText("may not do this").waitFor();
       expect(await dialog(page).getByRole("button", { name: "Pause" }).isDisabled()).toBe(true);
-      await dialog(page).getByRole("button", { name: "Sign in with a token that has it" }).click();
+      await dialog(page).getByRole("button", { name: "Sign in with an authorized token" }).click();
       await page.getByLabel("Token").fill(plane().tokenFor("admin"));
       await page.getByRole("dialog").getByRole("button", { name: "Sign in" }).click();
       await eventually("it may be done now", () => dialog(page).getByRole("button", { name: "Pause" }).isEnabled());

@@ -100,8 +100,8 @@ if (chromium.kind === "missing") {
       const page = await visit("");
 
       await page.getByText("All 6 objects").waitFor();
-      expect(await page.locator(".hero-title").textContent()).toBe("Needs a look");
-      expect(await page.getByRole("region", { name: "Needs a look" }).textContent()).toContain("broken.yaml");
+      expect(await page.locator(".hero-title").textContent()).toBe("Degraded");
+      expect(await page.getByRole("region", { name: "Needs attention" }).textContent()).toContain("broken.yaml");
       expect(await page.locator(".facts").textContent()).toContain("This instance");
     });
 
@@ -154,7 +154,7 @@ if (chromium.kind === "missing") {
       expect(manifest).toContain("greeting: hello");
       const entry = page
         .getByRole("region", { name: "Timeline" })
-        .locator(".entry", { hasText: "Drift repaired" })
+        .locator(".entry", { hasText: "Drift reverted" })
         .first();
       expect(await entry.locator(".change-before").textContent()).toContain("drifted");
     });
@@ -192,7 +192,7 @@ if (chromium.kind === "missing") {
       const intruder = ["--server-side", "--force-conflicts", `--field-manager=${HOSTILE_NAME}`];
       await plane().kubectl("apply", ...intruder, "-f", "-", { input });
       await page.goto(daemon.page("object?key=ConfigMap%2Fdefault%2Flong"));
-      await page.locator(".entry", { hasText: "Drift repaired" }).first().waitFor();
+      await page.locator(".entry", { hasText: "Drift reverted" }).first().waitFor();
       const text = (await page.locator("body").textContent()) ?? "";
       expect(text.length).toBeLessThan(200_000);
       expect(["\u0007", "\u001b", "\u202e"].filter((character) => text.includes(character))).toEqual([]);

@@ -94,7 +94,7 @@ if (chromium.kind === "missing") {
 
         await plane().kubectl("patch", "configmap", "object-7-7", "--type=merge", "-p", '{"data":{"v":"2"}}');
         const changed = performance.now();
-        await page.locator(".entry", { hasText: "object-7-7" }).filter({ hasText: "Drift repaired" }).first().waitFor();
+        await page.locator(".entry", { hasText: "object-7-7" }).filter({ hasText: "Drift reverted" }).first().waitFor();
 
         expect(performance.now() - changed).toBeLessThan(1000);
         await page.context().close();

@@ -223,7 +223,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
         .filter(({ action, object }) => !["keep", "hold", "wait"].includes(action) && !refused.includes(keyOf(object)))
         .map(({ action, object, reason }) => JSON.stringify([action, object, reason]));
     expect(lines(plan)).toEqual(lines(apply));
-    const told = plan.problems.filter(({ message }) => message.includes("the API server refuses it"));
+    const told = plan.problems.filter(({ message }) => message.includes("the API server rejects it"));
     expect(refused).toHaveLength(told.length);
     for (const name of refused) expect(told.map(({ message }) => message).join("\n")).toContain(name.split("/").at(-1));
   });

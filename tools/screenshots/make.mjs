@@ -42,7 +42,7 @@ async function packed(browser, png) {
 }
 
 const openPause = async (page) => {
-  await page.getByRole("button", { name: "Pause repairs…" }).first().click();
+  await page.getByRole("button", { name: "Pause…" }).first().click();
   await pause(500);
 };
 

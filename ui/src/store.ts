@@ -132,7 +132,7 @@ export class Store {
       },
       (error: unknown) => {
         if (!(error instanceof ApiFailure) || error.kind !== "unauthenticated" || this.api.token === undefined) return;
-        this.say("bad", "The cluster does not know this token.");
+        this.say("bad", "The cluster rejected this token.");
         this.signIn(undefined);
       },
     );

@@ -10,18 +10,18 @@ export const auditCommand: Command = {
   group: "look",
   summary: "show the journal of this machine's writes",
   description:
-    "Shows the writes that Keelson made or refused on this machine, with what changed and why. audit verify checks that no line of the journal was changed or is missing. Needs no cluster.",
+    "Shows the writes that Keelson made or rejected on this machine, with their changes and causes. audit verify checks that no journal entry was modified or removed. Needs no cluster.",
   operands: [{ name: "verify", help: "check the journal instead", words: ["verify"] }],
   options: [
     { name: "since", value: "WHEN", help: "a duration back from now (90s, 1h30m), or a time (2030-01-31T12:00:00Z)" },
     { name: "object", value: "OBJECT", help: "only lines about NAME, KIND/NAME or KIND/NAMESPACE/NAME" },
-    { name: "limit", value: "NUMBER", help: "only the last so many lines" },
-    { name: "follow", short: "f", help: "go on with each line that is written, until ctrl-C" },
+    { name: "limit", value: "NUMBER", help: "show only this many of the newest entries" },
+    { name: "follow", short: "f", help: "print new entries until interrupted" },
     OUTPUT_OPTION,
   ],
   examples: [{ args: "audit --since 1h", does: "every write of the last hour, with its cause" }],
   exitCodes: [
-    { code: EXIT.ok, meaning: "done; for verify: the journal is whole" },
+    { code: EXIT.ok, meaning: "success; verify: the journal is intact" },
     { code: EXIT.changes, meaning: "verify: lines were changed or are missing" },
     { code: EXIT.user, meaning: "there is no journal on this machine" },
   ],

@@ -9,16 +9,21 @@ export const configmapsCommand: Command = {
   group: "keep",
   summary: "print a directory as the ConfigMaps that a Deployment mounts",
   description:
-    "Prints the manifests of a directory, sub-folders and more than 1 MiB among them, as the eight ConfigMaps that deploy/base and the chart mount; those that are not needed are empty, so that nothing stays in them.",
+    "Prints a directory as the eight ConfigMaps that deploy/base and the chart mount. Always apply all eight, with --server-side. A directory with packages or large files becomes a compressed bundle of up to 7.2 MB, which the daemon reads as the original files and folders.",
   operands: [{ name: "DIR", help: "directory of manifests", required: true }],
   options: [
-    { name: "name", value: "NAME", fallback: "keelson-addons", help: "of the first; the others are NAME-2 to NAME-8" },
+    {
+      name: "name",
+      value: "NAME",
+      fallback: "keelson-addons",
+      help: "name of the first ConfigMap; the others are NAME-2 to NAME-8",
+    },
     { name: "namespace", short: "n", value: "NAMESPACE", fallback: "keelson-system", help: "where Keelson runs" },
   ],
   examples: [
     {
       args: "configmaps addons/ | kubectl apply --server-side -f -",
-      does: "hand a directory to the daemon in the cluster",
+      does: "update the add-ons of the Keelson Deployment",
     },
   ],
   exitCodes: [{ code: EXIT.user, meaning: "the manifests do not fit, or cannot be read" }],

@@ -7,19 +7,19 @@ export const demoCommand: Command = {
   kind: "plain",
   name: "demo",
   group: "try",
-  summary: "show the daemon at work on a cluster of its own",
+  summary: "run a short demo on a built-in cluster",
   description:
-    "A tour of some seconds: an API server and the daemon in this process, on a copy of the example add-ons. Things come to be, drift is repaired, a broken file is held, a removed one is pruned. Needs no cluster, uses loopback only, and leaves nothing behind.",
+    "Runs an API server and the daemon in this process, on a copy of the example add-ons. Shows how objects are created, drift is reverted, an invalid file holds a prune and a removed file is pruned. Takes a few seconds, uses only loopback and leaves no files behind.",
   operands: [],
   options: [
-    { name: "sriov", help: "the SR-IOV operator instead, on nodes that pretend to have cards" },
+    { name: "sriov", help: "show the SR-IOV operator instead, on simulated NICs" },
     { name: "keep", help: "stay up at the end, until ctrl-C, for trying things with kubectl" },
   ],
   examples: [
     { args: "demo --keep", does: "the tour, then a cluster to play with" },
     { args: "demo --sriov", does: "virtual functions on three nodes, one drained after the other" },
   ],
-  exitCodes: [{ code: EXIT.ok, meaning: "everything went as the tour tells" }],
+  exitCodes: [{ code: EXIT.ok, meaning: "the demo succeeded" }],
   async run({ host, options }) {
     const { operations } = await host.loadBackend();
     const { printStatus } = await import("../print-status.ts");

@@ -8,7 +8,7 @@ export const diffCommand: Command = {
   kind: "backed",
   name: "diff",
   group: "look",
-  summary: "show what differs between two revisions",
+  summary: "compare two revisions",
   description: "Shows, field by field, what changed from revision A to revision B. Values of Secrets are masked.",
   hint: "To compare files with the cluster, run: keelson plan DIR",
   operands: [

@@ -6,17 +6,17 @@ export const fsckCommand: Command = {
   kind: "backed",
   name: "fsck",
   group: "look",
-  summary: "check that directory, cluster, ownership and history fit together",
+  summary: "check the consistency of directory, cluster and history",
   description:
-    "Compares the directory with every object in the cluster that carries marks of this set, with who owns them, and with the last revision, and tells what is duplicate, missing, unproven, foreign, leaked, untracked or unrecorded. With --fix it mends what is safe: marks and managedFields entries; no value of an object, and no object, is created or deleted.",
+    "Compares the directory with the set's objects in the cluster, their field managers and the latest revision. Reports duplicate, missing, unproven, foreign, leaked, untracked and unrecorded objects. --fix changes only Keelson's labels, annotations and managedFields; it never creates or deletes an object.",
   operands: [DIRECTORY_OPERAND],
-  options: [{ name: "fix", help: "mend what is safe to mend" }, OUTPUT_OPTION],
+  options: [{ name: "fix", help: "apply the safe fixes" }, OUTPUT_OPTION],
   examples: [
-    { args: "fsck addons/", does: "what does not fit together" },
-    { args: "fsck addons/ --fix", does: "and mend what is safe to mend" },
+    { args: "fsck addons/", does: "list inconsistencies" },
+    { args: "fsck addons/ --fix", does: "also apply the safe fixes" },
   ],
   exitCodes: [
-    { code: EXIT.ok, meaning: "all fits together, or was mended" },
+    { code: EXIT.ok, meaning: "no findings, or all were fixed" },
     { code: EXIT.changes, meaning: "there are findings" },
   ],
   settings: "plan",

@@ -6,13 +6,13 @@ export const historyCommand: Command = {
   kind: "backed",
   name: "history",
   group: "look",
-  summary: "list the revisions of the set",
+  summary: "list the revisions of the set or of one add-on",
   description:
-    "Each desired set that was applied is a revision, kept in the cluster: when, why, what was added, changed and removed, and with what result.",
+    "Every applied version of the set is stored in the cluster as a revision. Lists their time, cause, changes and result. With ADDON, lists the revisions that changed this add-on.",
   operands: [],
   options: [OUTPUT_OPTION],
   examples: [{ args: "history", does: "the revisions, newest last" }],
-  exitCodes: [{ code: EXIT.ok, meaning: "also where there is no revision yet" }],
+  exitCodes: [{ code: EXIT.ok, meaning: "success, even if there are no revisions" }],
   settings: "history",
   takesDirectory: false,
   async run({ operations, settings, io, host, options }) {

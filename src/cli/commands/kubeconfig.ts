@@ -10,31 +10,29 @@ export const kubeconfigCommand: Command = {
   kind: "backed",
   name: "kubeconfig",
   group: "keep",
-  summary: "make an account with the least rights, and its kubeconfig",
+  summary: "create a least-privilege ServiceAccount and kubeconfig",
   description:
-    "Makes the ServiceAccount, roles and bindings that keelson rbac prints for the directory, and a kubeconfig that holds a token of that account and nothing else, for its owner alone to read: for a static pod, which cannot use a ServiceAccount, and for any daemon outside of the cluster. Run again it renews the token; a daemon takes the new one without a restart.",
+    "Creates the ServiceAccount, roles and bindings that keelson rbac prints, and writes a kubeconfig (mode 0600) with a token for it. Use it for a static Pod or a daemon outside the cluster. Run it again to renew the token; the daemon reloads it without a restart.",
   operands: [DIRECTORY_OPERAND],
   options: [
     {
       name: "out",
       value: "PATH",
       required: true,
-      help: "the file to write; one that this command did not write is refused",
+      help: "the file to write; a file that this command did not create is never overwritten",
     },
     {
       name: "days",
       value: "N",
       fallback: DAYS,
-      help: "how long the token is good for; the API server may grant less",
+      help: "lifetime of the token; the API server may shorten it",
     },
   ],
-  examples: [
-    { args: "kubeconfig addons/ --out keelson.conf", does: "an account for this directory, and its kubeconfig" },
-  ],
+  examples: [{ args: "kubeconfig addons/ --out keelson.conf", does: "create a kubeconfig for this directory" }],
   exitCodes: [
     { code: EXIT.ok, meaning: "the file is written" },
-    { code: EXIT.changes, meaning: "it is, but files have problems or kinds are unknown; the rest is covered" },
-    { code: EXIT.user, meaning: "refused: the file is somebody else's, or the server's certificate is not verified" },
+    { code: EXIT.changes, meaning: "the file is written, but does not cover invalid files or unknown kinds" },
+    { code: EXIT.user, meaning: "another program created the file, or TLS verification is off" },
   ],
   settings: "rbac",
   takesDirectory: true,

@@ -9,11 +9,11 @@ export const lintCommand: Command = {
   group: "keep",
   summary: "check the files, without a cluster",
   description:
-    "Reads the directory as the daemon would and tells every problem with its file and line. With --templates it is a folder of Go templates, as for --manifests of keelson run.",
+    "Reads a directory or one file as the daemon would, and reports each problem with its file and line. With --templates it checks a folder of Go templates, as used by keelson run --manifests.",
   operands: [DIRECTORY_OPERAND],
   options: [
     ...FILENAME_OPTIONS,
-    { name: "templates", help: "the directory holds Go templates: check their syntax and their functions" },
+    { name: "templates", help: "check the syntax and functions of Go templates" },
     OUTPUT_OPTION,
   ],
   examples: [{ args: "lint addons/", does: "every problem with its file and line" }],

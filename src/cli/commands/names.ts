@@ -7,10 +7,10 @@ export const namesCommand: Command = {
   kind: "backed",
   name: "names",
   group: "more",
-  summary: "list the objects and files of the set, for completion",
+  summary: "list objects, files and add-ons for shell completion",
   description:
-    "One a line: the objects of the newest revision as KIND/NAMESPACE/NAME, then its files. After KIND/ those of a kind, by whichever of its names was written: deploy/, deployments.apps/.",
-  operands: [{ name: "BEGINNING", help: "what has been typed of it" }],
+    "Prints the objects (KIND/NAMESPACE/NAME), files and add-ons of the latest revision, one per line. A kind may have any of kubectl's names: deploy/, deployments.apps/.",
+  operands: [{ name: "BEGINNING", help: "print only names with this prefix" }],
   options: [],
   examples: [{ args: "names deploy/", does: "the Deployments of the set" }],
   exitCodes: [],

@@ -7,17 +7,19 @@ export const pauseCommand: Command = {
   kind: "backed",
   name: "pause",
   group: "act",
-  summary: "leave an object, or a file's objects, alone for a while",
+  summary: "pause reconciliation of an add-on, file or object",
   description:
-    "Until the time is over nothing is written to the object (KIND/NAMESPACE/NAME, or KIND/NAME with -n, with kubectl's names of kinds), or to those that the file declares: drift and changes are reported, not repaired.",
+    "Keelson writes nothing to the target until the pause expires. Drift and changed manifests are reported, and reconciled afterwards. Kinds and -n work as with kubectl.",
   operands: [{ ...TARGET_OPERAND, required: true }, NAME_OPERAND],
   options: [
     { name: "for", value: "DURATION", fallback: "1h", help: "how long: 30m, 2h, 1h30m; at most 24 days" },
     REASON_OPTION,
     OUTPUT_OPTION,
   ],
-  examples: [{ args: "pause deploy/dns -n kube-system --for 1h", does: "let somebody try something on it" }],
-  exitCodes: [{ code: EXIT.ok, meaning: "the leader has been told" }],
+  examples: [
+    { args: "pause deploy/dns -n kube-system --for 1h", does: "allow manual changes to a Deployment for an hour" },
+  ],
+  exitCodes: [{ code: EXIT.ok, meaning: "the request is stored for the leader" }],
   settings: "history",
   takesDirectory: false,
   async run({ operations, settings, io, host, options, operands }) {

@@ -13,7 +13,7 @@ import { EXIT } from "../exit-codes.ts";
 const FORMAT_OPTION: CommandOption = {
   ...OUTPUT_OPTION,
   words: [...(OUTPUT_OPTION.words ?? []), "markdown"],
-  help: "how to print; markdown is for merge requests",
+  help: "output format; markdown is for merge requests",
 };
 
 /** What a pass would do. */
@@ -21,9 +21,9 @@ export const planCommand: Command = {
   kind: "backed",
   name: "plan",
   group: "keep",
-  summary: "show what a pass would do, object by object",
+  summary: "preview the changes that apply would make",
   description:
-    "Reads the directory and the cluster and shows what a pass would do, with the reason of each step and the fields that differ. Writes nothing. With --offline the cluster is a saved state (keelson sandbox --save), or an empty one.",
+    "Compares a directory or one file with the cluster, and shows each step with its reason and changed fields. Writes nothing. --offline compares with a saved state (keelson sandbox --save) or an empty cluster.",
   operands: [DIRECTORY_OPERAND],
   options: [
     ...FILENAME_OPTIONS,
@@ -32,13 +32,13 @@ export const planCommand: Command = {
     {
       name: "explain",
       value: "OBJECT",
-      help: "tell of one object (KIND/NAMESPACE/NAME) its file, what a pass would do, and who owns which field",
+      help: "show the file, planned action and field managers of one object (KIND/NAMESPACE/NAME)",
     },
     { name: "fields", help: "print new objects with all their fields, instead of a line each" },
     FORMAT_OPTION,
   ],
   examples: [
-    { args: "plan addons/", does: "what would change, against the cluster of the current context" },
+    { args: "plan addons/", does: "preview the changes to the current cluster" },
     { args: "plan addons/ -o json > plan.json", does: "for keelson apply --plan" },
     {
       args: "plan addons/ --explain Deployment/kube-system/dns",
@@ -46,9 +46,9 @@ export const planCommand: Command = {
     },
   ],
   exitCodes: [
-    { code: EXIT.ok, meaning: "the cluster is as declared" },
+    { code: EXIT.ok, meaning: "no changes" },
     { code: EXIT.changes, meaning: "there are changes" },
-    { code: EXIT.user, meaning: "files have problems, so that the plan is not the whole of it" },
+    { code: EXIT.user, meaning: "files have errors, so the plan is incomplete" },
   ],
   settings: "plan",
   takesDirectory: true,

@@ -7,13 +7,13 @@ export const rbacCommand: Command = {
   kind: "backed",
   name: "rbac",
   group: "keep",
-  summary: "print the least RBAC that a directory needs",
+  summary: "print least-privilege RBAC for a directory",
   description:
-    "Prints a ServiceAccount, roles and bindings with which a daemon with these settings keeps the directory as declared: the kinds that stand in it, in their namespaces, escalate and bind where there are roles among them, and what Keelson needs for itself. Needs no cluster; --online asks the cluster about kinds that neither Kubernetes nor the directory defines.",
+    "Prints the ServiceAccount, roles and bindings that a daemon with these settings needs: the directory's kinds in their namespaces, escalate and bind for its roles, and Keelson's own state. Needs no cluster; --online looks up kinds that neither Kubernetes nor the directory defines.",
   operands: [DIRECTORY_OPERAND],
   options: [
     { name: "name", value: "NAME", help: "name of roles and bindings (default keelson, or keelson-SET)" },
-    { name: "service-account", value: "NAME", help: "ServiceAccount that the rights are given to (default: the name)" },
+    { name: "service-account", value: "NAME", help: "ServiceAccount to bind the roles to (default: --name)" },
     {
       name: "service-account-namespace",
       value: "NAMESPACE",
@@ -22,7 +22,7 @@ export const rbacCommand: Command = {
     },
     {
       name: "with-namespaces",
-      help: "print the namespaces that the directory declares, too, so that rights can stay within them",
+      help: "also print the directory's Namespaces, so that Roles can replace cluster-wide permissions",
     },
     { name: "online", help: "ask the cluster of the kubeconfig which kinds it serves" },
     { ...OUTPUT_OPTION, fallback: "yaml" },
@@ -30,7 +30,7 @@ export const rbacCommand: Command = {
   examples: [
     {
       args: "rbac addons/ | kubectl apply -f -",
-      does: "a ServiceAccount with no more rights than the directory needs",
+      does: "create a least-privilege ServiceAccount",
     },
   ],
   exitCodes: [
@@ -75,5 +75,5 @@ async function format(output: string | undefined, report: RbacReport): Promise<s
 /** Watches for prune alone are rights to read; whoever minds can do without. */
 async function advice({ watchedForPruneOnly, pruneList }: RbacReport): Promise<string> {
   const list = pruneList.join(" ");
-  return `keelson: ${watchedForPruneOnly} kinds of the prune list are not in the directory: list and watch on them serve only to find what is to be pruned. To do without, give this command and the daemon KUBECTL_PRUNE_WHITELIST_OVERRIDE="${list}"\n`;
+  return `keelson: ${watchedForPruneOnly} kinds of the prune list are not in the directory; list and watch on them are needed only for pruning. To drop these permissions, run this command and the daemon with KUBECTL_PRUNE_WHITELIST_OVERRIDE="${list}"\n`;
 }

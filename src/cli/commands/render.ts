@@ -17,10 +17,10 @@ export const renderCommand: Command = {
   group: "keep",
   summary: "show what templates render to, without a cluster",
   description:
-    "Renders the Go templates of a folder (.yaml, .yml and .json, in lexical order), or one of them, and prints the objects as YAML. Values stand in a YAML or JSON file.",
+    "Renders the Go templates of a folder (.yaml, .yml and .json, in lexical order), or one of them, and prints the objects as YAML. Values come from a YAML or JSON file.",
   operands: [{ name: "PATH", help: "folder of templates, or one template", required: true }],
   options: [
-    { name: "values", short: "f", value: "FILE", help: "YAML or JSON file of what the templates are given" },
+    { name: "values", short: "f", value: "FILE", help: "YAML or JSON file with the values" },
     { name: "text", help: "print the rendered text of one template as it is" },
     {
       name: "functions",
@@ -34,7 +34,7 @@ export const renderCommand: Command = {
       value: "HOW",
       words: MISSING_KEYS,
       fallback: "error",
-      help: "what a variable that is not there means",
+      help: "how to treat a missing variable",
     },
   ],
   examples: [{ args: "render templates/ --values values.yaml", does: "the manifests that templates make" }],

@@ -6,12 +6,13 @@ export const resumeCommand: Command = {
   kind: "backed",
   name: "resume",
   group: "act",
-  summary: "end a rollback: keep the directory again",
-  description: "The leader applies the directory again, with everything that waited while a revision was held.",
+  summary: "end a rollback and follow the directory again",
+  description:
+    "Unpins one add-on, or everything. The leader then applies the directory, including all changes made since the rollback.",
   operands: [],
   options: [OUTPUT_OPTION],
   examples: [{ args: "resume", does: "follow the directory again" }],
-  exitCodes: [{ code: EXIT.ok, meaning: "the leader has been told; also where nothing was held" }],
+  exitCodes: [{ code: EXIT.ok, meaning: "the request is stored for the leader" }],
   settings: "history",
   takesDirectory: false,
   async run({ operations, settings, io, host, options }) {

@@ -7,7 +7,7 @@ import { parseRevision, REVISION_OPERAND } from "../revision-operand.ts";
 export const REASON_OPTION: CommandOption = {
   name: "reason",
   value: "TEXT",
-  help: "why, for history, journal and status",
+  help: "a reason to record in history, journal and status",
 };
 
 /** Back to a revision. */
@@ -15,24 +15,24 @@ export const rollbackCommand: Command = {
   kind: "backed",
   name: "rollback",
   group: "act",
-  summary: "go back to a revision, and hold it",
+  summary: "roll back the set or one add-on to a revision",
   description:
-    "The leader goes back to the revision at once and keeps it: changes of the directory are shown as waiting, not applied, until keelson resume. Refused where the API server no longer serves a kind of that revision.",
+    "The leader applies the revision and pins it: changes to the directory wait until keelson resume. With ADDON, only this add-on is rolled back and the others follow the directory. Fails if the API server no longer serves a kind in the revision.",
   operands: [REVISION_OPERAND],
   options: [
     REASON_OPTION,
-    { name: "dry-run", help: "only show what would be deleted, made and changed" },
+    { name: "dry-run", help: "preview the changes without rolling back" },
     YES_OPTION,
     OUTPUT_OPTION,
   ],
   examples: [
-    { args: "rollback 7 --dry-run", does: "what it would change" },
-    { args: 'rollback 7 --reason "DNS fails"', does: "back to revision 7, and stay there" },
+    { args: "rollback 7 --dry-run", does: "preview a rollback" },
+    { args: 'rollback 7 --reason "DNS fails"', does: "roll back the whole set to revision 7" },
   ],
   exitCodes: [
-    { code: EXIT.ok, meaning: "the leader has been told" },
-    { code: EXIT.changes, meaning: "somebody was asked, and said no" },
-    { code: EXIT.user, meaning: "refused: there is no such revision, or its set cannot exist any more" },
+    { code: EXIT.ok, meaning: "the request is stored for the leader" },
+    { code: EXIT.changes, meaning: "you answered no" },
+    { code: EXIT.user, meaning: "the revision or add-on does not exist, or a kind is no longer served" },
   ],
   settings: "history",
   takesDirectory: false,

@@ -5,13 +5,18 @@ export const runCommand: Command = {
   kind: "backed",
   name: "run",
   group: "keep",
-  summary: "keep the cluster's add-ons as declared, until stopped",
+  summary: "reconcile add-ons continuously",
   description:
-    "Keeps the add-ons of a directory true in the cluster. Reads the environment variables of the addon manager; every one has a flag. SIGTERM and SIGINT stop it in good order, a second one at once; SIGHUP reads the directory anew.",
+    "Continuously reconciles a directory of add-ons. Reads kube-addon-manager's environment variables; each also has a flag. SIGTERM and SIGINT stop it gracefully, a second signal immediately. SIGHUP reloads the directory.",
   operands: [],
   options: [],
-  examples: [{ args: "run --addon-path /etc/kubernetes/addons", does: "keep a directory true, as the leader" }],
-  exitCodes: [{ code: 0, meaning: "stopped by a signal, in good order" }],
+  examples: [
+    {
+      args: "run --addon-path /etc/kubernetes/addons",
+      does: "reconcile a directory while this instance is the leader",
+    },
+  ],
+  exitCodes: [{ code: 0, meaning: "stopped gracefully by a signal" }],
   settings: "run",
   takesDirectory: false,
   run: ({ operations, settings, io }) => operations.run(settings, io),

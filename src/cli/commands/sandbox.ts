@@ -11,7 +11,7 @@ export const sandboxCommand: Command = {
   kind: "plain",
   name: "sandbox",
   group: "try",
-  summary: "serve a small Kubernetes API of its own, until stopped",
+  summary: "run a built-in Kubernetes API server for experiments",
   description:
     "Serves a Kubernetes API on 127.0.0.1, in this process, for kubectl and for trying things. Prints KUBECONFIG=PATH once it is ready. SIGTERM and SIGINT end it; with --save, SIGHUP saves at once.",
   operands: [],
@@ -28,7 +28,7 @@ export const sandboxCommand: Command = {
     {
       name: "simulate-sriov",
       value: "NODES",
-      help: "so many nodes pretend to have SR-IOV cards and a config daemon; their states are in sriov-network-operator",
+      help: "number of nodes with simulated SR-IOV NICs and config daemon; their states are in sriov-network-operator",
       fallback: "0",
     },
     {
@@ -38,7 +38,7 @@ export const sandboxCommand: Command = {
     },
   ],
   examples: [{ args: "sandbox --load addons/", does: "an API server with these objects, for kubectl" }],
-  exitCodes: [{ code: EXIT.ok, meaning: "stopped by a signal, and saved where asked for" }],
+  exitCodes: [{ code: EXIT.ok, meaning: "stopped by a signal; with --save, the state was saved" }],
   async run(invocation) {
     const { host, options } = invocation;
     const port = numberOf("port", options.get("port") ?? "0", MAX_PORT);

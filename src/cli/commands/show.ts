@@ -12,7 +12,7 @@ export const showCommand: Command = {
     "Shows a revision and every object of it with its file and line; with -o json or yaml also the manifests. Values of Secrets are masked.",
   operands: [REVISION_OPERAND],
   options: [OUTPUT_OPTION],
-  examples: [{ args: "show 7", does: "what revision 7 holds" }],
+  examples: [{ args: "show 7", does: "list the objects of revision 7" }],
   exitCodes: [{ code: EXIT.user, meaning: "there is no such revision" }],
   settings: "history",
   takesDirectory: false,

@@ -54,7 +54,7 @@ describe("keelson wait", () => {
     {
       what: "how many objects are as declared",
       status: { ...report, asDeclared: false, phase: "progressing", summary: { desired: 2, converged: 1 } },
-      text: "1 of 2 are as declared",
+      text: "1 of 2 are in sync",
     },
   ])("says at the end of its time $what, with exit code 4", async ({ status, text }) => {
     const ran = await runCli(["wait", "--timeout", "10ms"], { operations: saying(status) });

@@ -10,20 +10,20 @@ export const statusCommand: Command = {
   kind: "backed",
   name: "status",
   group: "look",
-  summary: "show what the daemon says of itself",
+  summary: "show the status of all add-ons, or of one",
   description:
-    "Reads the daemon's own record in the cluster: its add-ons by file, what is not as declared or not ready, what is held, and why; and asks whether the daemon still runs. With --watch it goes on: a live view on a terminal, one line for each change elsewhere, one JSON object for each with -o json.",
+    "Shows which add-ons and objects are out of sync or not ready, which prunes are held and why, and whether the daemon is running. --watch shows a live view on a terminal; otherwise it prints one line, or with -o json one object, per change.",
   operands: [],
   options: [
-    { name: "all", short: "A", help: "also the add-ons that are well, a line each" },
-    { name: "watch", short: "w", help: "go on showing changes, until stopped" },
+    { name: "all", short: "A", help: "also list the add-ons that are in sync and ready" },
+    { name: "watch", short: "w", help: "show changes until interrupted" },
     OUTPUT_OPTION,
   ],
   examples: [
-    { args: "status", does: "how things stand" },
-    { args: "status --watch", does: "the same, as it changes" },
+    { args: "status", does: "show the status" },
+    { args: "status --watch", does: "follow the status" },
   ],
-  exitCodes: [{ code: EXIT.ok, meaning: "there is a record, whatever it says" }],
+  exitCodes: [{ code: EXIT.ok, meaning: "a status was found, healthy or not" }],
   settings: "status",
   takesDirectory: false,
   async run(invocation) {

@@ -7,13 +7,13 @@ export const unpauseCommand: Command = {
   kind: "backed",
   name: "unpause",
   group: "act",
-  summary: "end a pause before its time",
-  description: "What has drifted or changed meanwhile is repaired and applied at once.",
+  summary: "end a pause early",
+  description: "Ends a pause. Drift is reverted and changed manifests are applied immediately.",
   operands: [TARGET_OPERAND, NAME_OPERAND],
   options: [{ name: "all", help: "end every pause of the set" }, OUTPUT_OPTION],
   examples: [{ args: "unpause --all", does: "end every pause" }],
   exitCodes: [
-    { code: EXIT.ok, meaning: "the leader has been told" },
+    { code: EXIT.ok, meaning: "the request is stored for the leader" },
     { code: EXIT.user, meaning: "it is not paused" },
   ],
   settings: "history",
@@ -21,7 +21,7 @@ export const unpauseCommand: Command = {
   async run({ operations, settings, io, host, options, operands }) {
     const what = operands.length === 0 ? undefined : operands.join("/");
     if ((what === undefined) !== options.has("all")) {
-      const message = "accepted: an object or a file, or --all for every pause";
+      const message = "accepted: an add-on, file or object, or --all for every pause";
       throw new KeelsonError("InvalidFlag", `TARGET="${what ?? ""}": ${message}`, { object: "TARGET" });
     }
     const report = await operations.unpause(settings, what, io);

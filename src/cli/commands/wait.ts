@@ -14,9 +14,9 @@ export const waitCommand: Command = {
   kind: "backed",
   name: "wait",
   group: "look",
-  summary: "wait until the add-ons are as declared, or ready",
+  summary: "wait until add-ons are in sync or ready",
   description:
-    "Waits until the daemon's status says so for two seconds on end. --for converged: all is as declared (every object, no broken file, no held delete), whether it works or not. --for ready: all is as declared, and healthy: every object is ready by the rules of kstatus.",
+    "Waits until the condition has been true for two seconds, for all add-ons or for ADDON. converged: every object is in sync, no file has an error and no prune is held. ready: converged, and every object is ready by the rules of kstatus.",
   operands: [],
   options: [
     {
@@ -24,15 +24,15 @@ export const waitCommand: Command = {
       value: "STATE",
       words: ["ready", "converged"],
       fallback: "ready",
-      help: "converged: as declared; ready: as declared and healthy",
+      help: "converged: in sync; ready: in sync and healthy",
     },
-    { name: "timeout", value: "DURATION", fallback: "5m", help: "how long at most: 30s, 5m" },
+    { name: "timeout", value: "DURATION", fallback: "5m", help: "maximum time to wait: 30s, 5m" },
     OUTPUT_OPTION,
   ],
   examples: [{ args: "wait --for ready --timeout 5m", does: "in a script, after a change" }],
   exitCodes: [
-    { code: EXIT.ok, meaning: "it is so" },
-    { code: EXIT.transient, meaning: "the time is over; what is missing is said on stderr" },
+    { code: EXIT.ok, meaning: "the condition is met" },
+    { code: EXIT.transient, meaning: "timed out; the reason is on stderr" },
   ],
   settings: "status",
   takesDirectory: false,
@@ -64,7 +64,10 @@ export const waitCommand: Command = {
     }
     if (io.signal.aborted) return EXIT.transient;
     if (isReady && last?.asDeclared === true) last = await invocation.operations.explainStatus(settings, last, io);
-    const lacking = last === undefined ? "no daemon has written a status" : (missing(last, isReady) ?? "not for long");
+    const lacking =
+      last === undefined
+        ? "no daemon has written a status"
+        : (missing(last, isReady) ?? "the condition was met for less than two seconds");
     const message = `not ${isReady ? "ready" : "converged"} within ${options.get("timeout")}: ${lacking}`;
     throw new KeelsonError("Timeout", message);
   },
@@ -101,7 +104,7 @@ function missing(report: StatusReport, isReady: boolean): string | undefined {
 function notAsDeclared(report: StatusReport): string {
   const { phase, summary, objects } = report;
   const count = (name: string): number => summary[name] ?? 0;
-  if (phase === "starting") return "it is starting";
+  if (phase === "starting") return "the daemon is starting";
   const [first] = objects.filter(({ state }) => state !== "omitted");
   if (count("failed") + count("blocked") + count("fighting") > 0)
     return `${first?.object.kind} ${first?.object.name} ${first?.state}: ${first?.message}`;
@@ -109,7 +112,7 @@ function notAsDeclared(report: StatusReport): string {
   if (problem !== undefined)
     return problem.file === "" ? problem.message : `${problem.file}:${problem.line}: ${problem.message}`;
   if (count("held") > 0) return `${countOf(count("held"), "delete")} held: see keelson status`;
-  return `${count("converged")} of ${count("desired")} are as declared`;
+  return `${count("converged")} of ${count("desired")} are in sync`;
 }
 
 function notHealthy({ summary, files = [] }: StatusReport): string {

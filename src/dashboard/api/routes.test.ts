@@ -135,7 +135,7 @@ describe("actions", () => {
 
   it.each([
     ["something else would happen by now", (actions: Actions) => (actions.summary = "Nine objects are deleted."), 409],
-    ["it cannot be done any more", (actions: Actions) => (actions.refused = "No revision is held."), 409],
+    ["it cannot be done any more", (actions: Actions) => (actions.refused = "No revision is pinned."), 409],
   ])("are refused where %s", async (_, change, status) => {
     const actions = new Actions();
     const get = await serve(actions);

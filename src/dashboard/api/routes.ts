@@ -64,7 +64,7 @@ function readRoutes({ source, clock = systemClock }: DashboardRoutesOptions): re
 function podsAnswer(source: DashboardSource, request: RouteRequest): Reply | Promise<Reply> {
   const { query, signal } = request;
   const token = bearerToken(request.header("authorization"));
-  if (token === undefined) return errorAnswer(401, "Pods, Events and logs are read with your own rights.");
+  if (token === undefined) return errorAnswer(401, "Pods, Events and logs are read with your own RBAC permissions.");
   // The rights that are missing are the viewer's own.
   return answering(request, () => source.pods(query.get("key") ?? "", { token, signal }), { Forbidden: 403 });
 }
@@ -75,7 +75,7 @@ function actionRoutes(actions: DashboardActions): readonly Route[] {
     path: `${API_PATH}/preview`,
     respond: (request) => {
       const asked = parseActionRequest(jsonOf(request.query.get("request")));
-      if (asked === undefined) return errorAnswer(400, "request: is no action");
+      if (asked === undefined) return errorAnswer(400, "request: not a valid action");
       return answering(request, () => previewOf(actions, asked, request));
     },
   };
@@ -88,7 +88,7 @@ function actionRoute(name: ActionName, actions: DashboardActions): Route {
     path: actionPath(name),
     respond: (request) => {
       const order = parseActionOrder(name, request.body);
-      if (order === undefined) return errorAnswer(400, `the body is no order to ${name}`);
+      if (order === undefined) return errorAnswer(400, `the body is not a valid ${name} request`);
       return unlessForeign(request, () =>
         answering(request, async () => {
           const { digest, refused } = await previewOf(actions, order.request, request);
@@ -101,7 +101,7 @@ function actionRoute(name: ActionName, actions: DashboardActions): Route {
   };
 }
 
-const MOVED = "what would happen is no longer what was shown: nothing was done; look at it again";
+const MOVED = "the preview is out of date: nothing was done; review it again";
 
 /** No form can set a header, and a script of another origin may not without asking first, which is always refused. */
 function unlessForeign(request: RouteRequest, answer: () => Promise<Reply>): Reply | Promise<Reply> {
@@ -136,7 +136,7 @@ function actorOf({ user, signal }: RouteRequest): Actor {
 function revisionIn(query: URLSearchParams, name: string): number {
   const number = Number(query.get(name));
   if (Number.isSafeInteger(number) && number > 0) return number;
-  throw new KeelsonError("NotFound", `${name}: no revision is called that`, { disposition: "user" });
+  throw new KeelsonError("NotFound", `${name}: not a revision number`, { disposition: "user" });
 }
 
 function jsonOf(text: string | null): unknown {

@@ -103,7 +103,7 @@ export class DashboardControls implements DashboardActions {
     const { client, history } = this.#ports;
     const { revision: newest } = view;
     if (newest === undefined) return refusal("No revision is known yet.");
-    if (newest === revision) return refusal("This revision is in force.");
+    if (newest === revision) return refusal("This revision is already active.");
     const { set, revisionNamespace: namespace } = history.ports(signal);
     const { contents } = await new RevisionStore({ client, set, namespace }).load(revision, signal);
     const unserved = await unservedKinds(contents, client.discovery, signal);

@@ -26,7 +26,7 @@ describe("previewRollback", () => {
     ]);
     expect(preview.steps[0]?.changes).toEqual(diff.objects[0]?.changes);
     expect(preview.more).toBe(2);
-    expect(preview.warnings.join(" ")).toContain("Everything in a deleted namespace");
+    expect(preview.warnings.join(" ")).toContain("Deleting a Namespace deletes everything");
     expect(preview.refused).toBeUndefined();
   });
 
@@ -47,6 +47,6 @@ describe("previewResume", () => {
   });
 
   it("is refused where nothing is held", () => {
-    expect(previewResume(undefined).refused).toBe("No revision is held.");
+    expect(previewResume(undefined).refused).toBe("No revision is pinned.");
   });
 });

@@ -8,7 +8,7 @@ import { shortText } from "./texts.ts";
 export type Preview = Omit<ActionPreview, "digest">;
 
 const MAX_STEPS = 200;
-const GUARDED = "Objects that are to be deleted pass the same guards as every prune.";
+const GUARDED = "The usual prune safety rules apply to these deletions.";
 
 /** Something that cannot be done, and why. */
 export function refusal(refused: string): Preview {
@@ -16,10 +16,10 @@ export function refusal(refused: string): Preview {
 }
 
 const TAKES: Readonly<Record<string, string>> = {
-  Namespace: "Everything in a deleted namespace goes with it.",
-  CustomResourceDefinition: "All custom resources of a deleted definition go with it.",
-  PersistentVolumeClaim: "A deleted claim may take its volume, and what is stored there, with it.",
-  PersistentVolume: "What is stored on a deleted volume may be lost.",
+  Namespace: "Deleting a Namespace deletes everything in it.",
+  CustomResourceDefinition: "Deleting a CRD deletes all of its custom resources.",
+  PersistentVolumeClaim: "Deleting a PersistentVolumeClaim may delete its volume and data.",
+  PersistentVolume: "Deleting a PersistentVolume may delete its data.",
 };
 
 /** The held deletes. Pure. */
@@ -28,7 +28,7 @@ export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: stri
   const held = kept.filter(({ isConfirmable }) => isConfirmable);
   const now = heldDigest(kept);
   if (now === undefined) return refusal("Nothing is held any more.");
-  if (now !== digest) return refusal("The list of held objects has changed: close this and look at it again.");
+  if (now !== digest) return refusal("The list of held objects has changed: close this dialog and review it again.");
   const steps = held.map(({ live, reason }) => stepOf("delete", live.ref, reason));
   const summary = `${counted(held.length, "object is", "objects are")} deleted from the cluster.`;
   return previewOf(summary, steps, warningsOf(steps));
@@ -47,12 +47,12 @@ export function previewRollback(diff: RevisionDiff, unserved: readonly string[])
   const preview = { ...previewOf(summary, steps, warnings), more };
   if (unserved.length === 0) return preview;
   const kinds = unserved.join(", ");
-  return { ...preview, refused: `The API server does not serve ${kinds}: the set of that revision cannot exist.` };
+  return { ...preview, refused: `The API server does not serve ${kinds}, so the revision cannot be applied.` };
 }
 
 /** What the directory holds otherwise than the revision that is held. Pure. */
 export function previewResume(hold: HoldReport | undefined): Preview {
-  if (hold === undefined) return refusal("No revision is held.");
+  if (hold === undefined) return refusal("No revision is pinned.");
   const { objects = [], added = 0, changed = 0, removed = 0 } = hold.waiting ?? {};
   const steps = objects.map(({ action, object, file, line }) => {
     const place = file === undefined ? "" : `${file}${line === undefined ? "" : `:${line}`}`;
@@ -78,8 +78,8 @@ export function previewPause(
   const objects = counted(number, "object", "objects");
   const summary =
     request.kind === "unpause"
-      ? `${objects}: drift is repaired and changes of the file are applied again, at once.`
-      : `${objects}: nothing is written until the time is over; drift is reported, and changes of the file wait.`;
+      ? `${objects}: drift is reverted and changed manifests are applied immediately.`
+      : `${objects}: nothing is written until the pause expires. Drift is reported, and changed manifests wait.`;
   return previewOf(summary, [], []);
 }
 

@@ -67,7 +67,7 @@ function shownAs(key: string, standing: Standing, paused?: string): Shown {
     case "kept":
       return { state: isHeld(standing) ? "held" : "kept", message: standing.reason };
     case "waiting":
-      return { state: "leaving", message: standing.reason ?? "its file has just left; it is deleted soon" };
+      return { state: "leaving", message: standing.reason ?? "removed from the directory; it will be pruned shortly" };
     case "paused":
       return { state: "paused", message: `until ${new Date(standing.until).toISOString()}` };
     case "converged":
@@ -77,7 +77,7 @@ function shownAs(key: string, standing: Standing, paused?: string): Shown {
 }
 
 function pendingAs(step: (Standing & { readonly kind: "pending" })["step"]): Shown {
-  if (step === undefined) return { state: "pending", message: "not looked at yet" };
+  if (step === undefined) return { state: "pending", message: "not checked yet" };
   const isLeaving = step.kind === "delete" || step.kind === "release";
   return { state: isLeaving ? "leaving" : "pending", message: `${step.kind}: ${describeReason(step.reason)}` };
 }

@@ -32,10 +32,10 @@ export function fsckCases({ directory, apply, inSet, kubectl }: Bed): void {
 
     expect(code).toBe(0);
     expect(out).toContain("Declared:  a.yaml:1, Reconcile");
-    expect(out).toMatch(/A pass: +apply: drift: data\.key one→two by somebody/);
+    expect(out).toMatch(/Action: +apply: drift: data\.key one→two by somebody/);
     expect(out).toMatch(/Ours \(keelson\.explain, Apply.*\n {2}metadata\.annotations/);
     expect(out).toMatch(/somebody \(Update, .*\n {2}data\.key\n {2}data\.theirs/);
-    expect(json).toMatchObject({ mode: "Reconcile", decision: "nothing: it is as declared", diff: [] });
+    expect(json).toMatchObject({ mode: "Reconcile", decision: "nothing: it is in sync", diff: [] });
     expect(json.owners[0]).toMatchObject({ manager: "keelson.explain", isOurs: true });
     expect(json.owners[0].fields).toContain("data.key");
     expect(inSet("explain", "plan", path, "--explain", "configmap/none").code).toBe(3);

@@ -77,8 +77,8 @@ export function planCases({ root, apply, inSet, directory, kubectl }: Bed): void
     const refused = apply("moved", "--plan", plan);
 
     expect(refused.code).toBe(3);
-    expect(refused.err).toContain("moved.json does not fit any more: nothing was written; plan again");
-    expect(refused.err).toMatch(/- the directory asks for something else/);
+    expect(refused.err).toContain("moved.json is out of date: nothing was written; plan again");
+    expect(refused.err).toMatch(/- the directory has changed/);
     expect(refused.err).toMatch(/- ConfigMap default\/moved-a: it changed: resourceVersion \d+, planned \d+/);
     expect(refused.err).toMatch(
       /- ConfigMap default\/moved-b: planned to delete, and there is nothing to do about it now/,
@@ -153,7 +153,7 @@ spec:
 
     const { out } = inSet("omitted", "plan", path);
 
-    expect(out).toContain("Left out, as no label selects them:");
+    expect(out).toContain("without a valid addonmanager.kubernetes.io/mode label:");
     expect(out).toMatch(/a\.yaml:1 +ConfigMap default\/omitted-a +label .*did you mean Reconcile\?/);
   });
 

@@ -67,6 +67,6 @@ export function statusCases({ directory, daemon, keelson, start, kubectl }: Bed)
     running.child.kill("SIGKILL");
     await running.ended;
     await eventually("it is seen to be gone", () => report().daemon.state === "stopped", { timeoutMs: 40_000 });
-    expect(of("status").out).toMatch(/^The daemon does not run: nobody answers/);
+    expect(of("status").out).toMatch(/^The daemon is not running: no daemon responds/);
   });
 }

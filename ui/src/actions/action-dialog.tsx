@@ -83,9 +83,9 @@ function NoRight({ user }: { readonly user: string }): JSX.Element {
     <p class="note tone-warn">
       <Icon name="user" />
       <span>
-        {api.token === undefined ? "This takes a token of the cluster." : `${oneLine(user, 80)} may not do this.`}{" "}
+        {api.token === undefined ? "This action requires a cluster token." : `${oneLine(user, 80)} may not do this.`}{" "}
         <button type="button" class="link" onClick={() => (dialog.value = { kind: "sign-in", next: dialog.peek() })}>
-          Sign in with a token that has it
+          Sign in with an authorized token
         </button>
       </span>
     </p>
@@ -127,7 +127,7 @@ const ACTIONS: Readonly<Record<PlannedStep["action"], { readonly tone: Tone; rea
   create: { tone: "good", label: "Create" },
   apply: { tone: "busy", label: "Apply" },
   delete: { tone: "bad", label: "Delete" },
-  release: { tone: "quiet", label: "Release" },
+  release: { tone: "quiet", label: "Orphan" },
   hold: { tone: "hold", label: "Hold" },
   keep: { tone: "quiet", label: "Keep" },
   none: { tone: "quiet", label: "Leave" },

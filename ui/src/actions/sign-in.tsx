@@ -19,7 +19,7 @@ export function SignIn({ next }: { readonly next: Dialog | undefined }): JSX.Ele
       <form onSubmit={submit}>
         <div class="dialog-body">
           <p>
-            Keelson asks the cluster who you are and what you may do. Give a bearer token, for instance of a service
+            The cluster checks your identity and RBAC permissions. Enter a bearer token, for instance of a service
             account:
           </p>
           <pre class="command">

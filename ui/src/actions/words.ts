@@ -16,7 +16,7 @@ export function wordsOf(request: ActionRequest): ActionWords {
     case "resume":
       return { title: "Resume the directory", verb: "Resume", isDangerous: false };
     case "pause":
-      return { title: `Pause repairs of ${targetOf(request.target)}`, verb: "Pause", isDangerous: false };
+      return { title: `Pause ${targetOf(request.target)}`, verb: "Pause", isDangerous: false };
     case "unpause":
       return { title: `Unpause ${targetOf(request.target)}`, verb: "Unpause", isDangerous: false };
     case "confirm-prune":

@@ -120,13 +120,13 @@ export class Api {
     try {
       response = await fetch(url, { ...init, cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MS) });
     } catch {
-      throw new ApiFailure("offline", "Keelson does not answer.");
+      throw new ApiFailure("offline", "Keelson is not responding.");
     }
     if (!response.ok) throw await failureOf(response);
     try {
       return (await response.json()) as T;
     } catch {
-      throw new ApiFailure("failed", "The answer could not be read.");
+      throw new ApiFailure("failed", "The response could not be read.");
     }
   }
 

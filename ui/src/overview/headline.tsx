@@ -26,7 +26,7 @@ export function Headline({ overview }: { readonly overview: Overview }): JSX.Ele
       </div>
       {counts.desired > 0 && (
         <div class="pair">
-          <Fact label="As declared" number={counts.converged} all={counts.desired} parts={DECLARED} counts={counts} />
+          <Fact label="In sync" number={counts.converged} all={counts.desired} parts={DECLARED} counts={counts} />
           <Fact label="Healthy" number={counts.ready} all={counts.desired} parts={HEALTHY} counts={counts} />
         </div>
       )}
@@ -36,11 +36,11 @@ export function Headline({ overview }: { readonly overview: Overview }): JSX.Ele
 
 function sentenceOf(overview: Overview): string {
   const { counts, isReachable, phase } = overview;
-  if (!isReachable) return "Nothing can be written until the API server answers again.";
-  if (phase === "starting") return "Looking at the cluster for the first time.";
+  if (!isReachable) return "Nothing can be written until the API server is reachable again.";
+  if (phase === "starting") return "Reading the cluster's state.";
   if (counts.desired === 0) return "The directory declares no objects.";
   const names = troubled(overview);
-  if (names.length === 0) return "Nothing needs you.";
+  if (names.length === 0) return "No action needed.";
   const shown = names.slice(0, NAMED).map((name) => oneLine(name, 60));
   const more = names.length - shown.length;
   return `${shown.join(", ")}${more === 0 ? "" : ` and ${more} more`}.`;

@@ -21,16 +21,16 @@ export function Trouble({ overview }: { readonly overview: Overview }): JSX.Elem
   if (attention.length + problems.length === 0) {
     if (held.objects.length + pauses.length > 0) return <HeldPrunes held={held} />;
     return (
-      <Panel title="Needs a look">
-        <Empty title="Nothing needs you" icon="good">
-          All is as declared and healthy: no failures, no held prunes, no problems in the files.
+      <Panel title="Needs attention">
+        <Empty title="No action needed" icon="good">
+          All objects are in sync and healthy: no failures, no held prunes, no problems in the files.
         </Empty>
       </Panel>
     );
   }
   return (
     <>
-      <Panel title="Needs a look">
+      <Panel title="Needs attention">
         <ul class="rows">
           {problems.slice(0, SHOWN).map((problem) => (
             <TroubledFile key={`${problem.file}:${problem.line}:${problem.message}`} problem={problem} />
@@ -99,7 +99,7 @@ function TroubledFile({ problem }: { readonly problem: ProblemView }): JSX.Eleme
   const { file, line, message } = problem;
   return (
     <li class="trouble tone-bad">
-      <Status look={{ tone: "bad", label: file === "" ? "Settings" : "Broken file" }} small />
+      <Status look={{ tone: "bad", label: file === "" ? "Settings" : "Invalid file" }} small />
       {file === "" ? <span class="row-name">Keelson</span> : <span class="row-name">{oneLine(file, 200)}</span>}
       <p class="trouble-why">{oneLine(message, 500)}</p>
       {file !== "" && (

@@ -46,11 +46,12 @@ export function AddonsPage(): JSX.Element {
 function Addons({ addons, isAll }: { readonly addons: readonly Addon[]; readonly isAll: boolean }): JSX.Element {
   if (addons.length === 0) {
     return isAll ? (
-      <Empty title="The directory declares nothing" icon="file">
-        Put manifests with the label <code>addonmanager.kubernetes.io/mode: Reconcile</code> into it.
+      <Empty title="No add-ons" icon="file">
+        Put manifests with the label <code>addonmanager.kubernetes.io/mode: Reconcile</code> into the directory, or
+        create a package with <code>keelson add</code>.
       </Empty>
     ) : (
-      <Empty title="No add-on fits" icon="search" />
+      <Empty title="No matching add-ons" icon="search" />
     );
   }
   const troubled = addons.filter((addon) => !isWell(addon)).sort((a, b) => urgencyOf(a) - urgencyOf(b));
@@ -65,7 +66,7 @@ function Addons({ addons, isAll }: { readonly addons: readonly Addon[]; readonly
         </ul>
       )}
       {well.length > 0 && (
-        <Panel title={`${count(well.length, "add-on")} as declared and ready`}>
+        <Panel title={`${count(well.length, "add-on")} in sync and ready`}>
           <ul class="rows">
             {well.slice(0, SHOWN).map((addon) => (
               <WellAddon key={addon.path} addon={addon} />
@@ -165,7 +166,7 @@ function PauseOf({ file: { path, pause } }: { readonly file: AddonFile }): JSX.E
     <span class="pause-file">
       {pause !== undefined && <span class="muted">Paused until {fullTime(pause.until)} </span>}
       <button type="button" class="link" onClick={() => (store.dialog.value = { kind: "action", request })}>
-        {pause === undefined ? "Pause repairs…" : "Unpause…"}
+        {pause === undefined ? "Pause…" : "Unpause…"}
         <span class="hidden"> {oneLine(path, 100)}</span>
       </button>
     </span>

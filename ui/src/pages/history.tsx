@@ -92,7 +92,7 @@ function RevisionItem(props: {
             <Ago at={revision.at} /> · {deltaOf(revision)}
           </small>
         </span>
-        {isInForce && <Status look={{ tone: "good", label: "In force" }} small />}
+        {isInForce && <Status look={{ tone: "good", label: "Active" }} small />}
       </a>
     </li>
   );
@@ -133,7 +133,7 @@ function RevisionPanel(props: {
         {revision.result === undefined ? "" : ` · ${oneLine(revision.result, 80)}`}
       </p>
       {before === undefined ? (
-        <Empty title="The first revision that is kept">There is nothing before it to compare with.</Empty>
+        <Empty title="Oldest stored revision">There is nothing before it to compare with.</Empty>
       ) : (
         <DiffOf from={before.revision} to={revision.revision} />
       )}

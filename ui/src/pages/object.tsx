@@ -89,7 +89,7 @@ function PauseAction({ detail }: { readonly detail: ObjectDetail }): JSX.Element
     const request = { kind: "pause", target, forMs: TWO_HOURS } as const;
     return (
       <button type="button" class="button" onClick={() => (dialog.value = { kind: "action", request })}>
-        Pause repairs…
+        Pause…
       </button>
     );
   }

@@ -13,7 +13,7 @@ import { useStore } from "../store.ts";
 
 const STATE_CHOICES: readonly (readonly [string, string])[] = [
   ["", "Any state"],
-  ["trouble", "Needs a look"],
+  ["trouble", "Needs attention"],
   ["not-ready", "Not ready"],
   ...Object.entries(STATES).map(([state, { label }]) => [state, label] as const),
 ];
@@ -43,13 +43,13 @@ function Objects({ rows }: { readonly rows: ReadonlyMap<string, ObjectRowView> }
     return loaded.kind === "ready" ? filterRows(loaded.value.values(), filterOf(store.route.value.params)) : [];
   });
   if (rows.size === 0) {
-    return <Empty title="No objects yet">What the directory declares appears here.</Empty>;
+    return <Empty title="No objects yet">Objects from the add-on directory appear here.</Empty>;
   }
   return (
     <>
       <Filters rows={rows} filter={filter} found={found.value.length} />
       {found.value.length === 0 ? (
-        <Empty title="No object fits" icon="search">
+        <Empty title="No matching objects" icon="search">
           <button type="button" class="button" onClick={() => replaceParams(store.route, {})}>
             Clear the filter
           </button>

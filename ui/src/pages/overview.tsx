@@ -38,7 +38,7 @@ function OverviewOf({ overview }: { readonly overview: Overview }): JSX.Element 
         <div class="column">
           <Panel title="Recent changes">
             {recent.length === 0 ? (
-              <Empty title="Nothing has changed">What Keelson writes and repairs appears here while it happens.</Empty>
+              <Empty title="Nothing has changed">Applied changes and reverted drift appear here.</Empty>
             ) : (
               <Timeline entries={recent} />
             )}

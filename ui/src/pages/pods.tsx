@@ -23,7 +23,7 @@ function SignInForPods(): JSX.Element {
   return (
     <Panel title="Pods">
       <p class="pad">
-        Pods, their Events and logs are read with your own rights.{" "}
+        Pods, their Events and logs are read with your own RBAC permissions.{" "}
         <button type="button" class="link" onClick={() => (dialog.value = { kind: "sign-in" })}>
           Sign in to see why they do not run
         </button>
@@ -107,7 +107,7 @@ function Log({ log }: { readonly log: LogView }): JSX.Element {
       </h3>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a region that scrolls has to be reachable by keyboard */}
       <pre class="log" tabIndex={0}>
-        <code>{lines === "" ? "It has written nothing." : block(lines)}</code>
+        <code>{lines === "" ? "The log is empty." : block(lines)}</code>
       </pre>
     </section>
   );

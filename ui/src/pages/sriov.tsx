@@ -30,7 +30,7 @@ function SriovOf({ status }: { readonly status: SriovStatus }): JSX.Element {
   return (
     <>
       {problems.length > 0 && (
-        <Panel title="Needs a look">
+        <Panel title="Needs attention">
           <ul class="rows">
             {problems.map(({ object, message }) => (
               <li key={`${object} ${message}`} class="trouble tone-bad">
@@ -45,7 +45,7 @@ function SriovOf({ status }: { readonly status: SriovStatus }): JSX.Element {
       <Panel title="Nodes" aside={<span class="muted">{count(nodes.length, "node")}</span>}>
         {nodes.length === 0 ? <Empty title="No node is selected" /> : <Nodes nodes={inOrder} />}
       </Panel>
-      <Panel title="Policies" aside={<span class="muted">the weakest first</span>}>
+      <Panel title="Policies" aside={<span class="muted">lowest priority first</span>}>
         {policies.length === 0 ? <Empty title="There are no policies" /> : <Policies policies={policies} />}
       </Panel>
     </>
@@ -62,7 +62,7 @@ function lookOf(node: SriovNode): Look {
   if (node.sync === "Failed") return { tone: "bad", label: "Failed" };
   if (node.note !== "") return { tone: "warn", label: "Waiting" };
   if (rankOf(node) === 2) return { tone: "good", label: "In sync" };
-  return { tone: "busy", label: node.sync === "" ? "Not heard of" : "In progress" };
+  return { tone: "busy", label: node.sync === "" ? "No status" : "In progress" };
 }
 
 function Nodes({ nodes }: { readonly nodes: readonly SriovNode[] }): JSX.Element {

@@ -45,7 +45,7 @@ export function Failure(props: {
   const { dialog } = useStore();
   const { reason, message } = props.state;
   const title = {
-    offline: "Keelson does not answer",
+    offline: "Keelson is not responding",
     unauthenticated: "Sign in to see this",
     forbidden: "Not allowed",
     failed: "This could not be loaded",

@@ -128,7 +128,7 @@ function User(): JSX.Element {
 }
 
 const THEMES: readonly (readonly [Theme, string, IconName])[] = [
-  ["system", "As the system", "system"],
+  ["system", "System", "system"],
   ["light", "Light", "light"],
   ["dark", "Dark", "dark"],
 ];

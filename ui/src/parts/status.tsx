@@ -14,13 +14,16 @@ export function lookOfRow({ state, readiness }: Pick<ObjectRowView, "state" | "r
 export function lookOfEntry({ kind, outcome }: Pick<TimelineEntry, "kind" | "outcome">): Look {
   switch (kind) {
     case "drift":
-      return { tone: "warn", label: "Drift repaired" };
+      return { tone: "warn", label: "Drift reverted" };
     case "failed":
       return { tone: "bad", label: "Failed" };
     case "action":
       return { tone: "hold", label: capital(outcome) };
     case "write":
-      return { tone: outcome === "deleted" ? "quiet" : "good", label: capital(outcome) };
+      return {
+        tone: outcome === "deleted" ? "quiet" : "good",
+        label: outcome === "released" ? "Orphaned" : capital(outcome),
+      };
   }
 }
 
