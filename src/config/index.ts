@@ -13,7 +13,7 @@ export type { Facts, Setting, SettingsCommand } from "./setting.ts";
 export type { Settings } from "./settings.ts";
 export type { KubectlFlagInput } from "./settings-kubectl.ts";
 export { KUBECTL_FLAGS } from "./settings-kubectl.ts";
-export { prunableKinds } from "./settings-prune-list.ts";
+export { defaultPruneList, prunableKinds } from "./settings-prune-list.ts";
 export { SETTINGS, SettingsTable } from "./settings-table.ts";
 export type { ControllerName, HttpAddress } from "./settings-values.ts";
 export { parseDuration } from "./settings-values.ts";

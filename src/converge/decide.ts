@@ -36,6 +36,9 @@ export function decide(facts: ObjectFacts): Decision {
 }
 
 function decideUndesired({ live, isKnown }: ObjectFacts): Decision {
+  // Whatever its mode, an object of a package is orphaned if the package becomes `Unmanaged`.
+  if (live?.package !== undefined && live.terminating === undefined)
+    return isKnown ? { kind: "candidate", live } : UNKNOWN;
   if (live === undefined || live.classLabels.length === 0) return IGNORED;
   // Labels alone prove nothing. Each Service has Endpoints with a copy of its labels: they are not to be judged again and again.
   if (!live.hasApplyEntry && !live.hasLastApplied) return IGNORED;

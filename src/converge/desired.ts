@@ -17,6 +17,7 @@ import {
   stringifyJson,
 } from "../object/index.ts";
 import { declarationInForce, describeDuplicates } from "./duplicates.ts";
+import type { PackagesFacts } from "./packages.ts";
 import { type ApplyPhase, phaseOf } from "./phase.ts";
 import type { SetIdentity } from "./set.ts";
 
@@ -77,6 +78,9 @@ export interface DesiredSet {
   readonly isHeld: boolean;
   /** Why it is desired, where that is no change of the source: `rollback to 7 by alice`. */
   readonly cause: string | undefined;
+  readonly packages?: PackagesFacts | undefined;
+  /** Add-ons that are pinned to a revision: {@link isHeld} applies to their objects. */
+  readonly pinned?: ReadonlySet<string> | undefined;
   readonly remarks: readonly SetRemark[];
 }
 
@@ -98,6 +102,10 @@ export interface DesiredInput {
   readonly isHeld?: boolean;
   /** See {@link DesiredSet.cause}. */
   readonly cause?: string | undefined;
+  /** Default: none. */
+  readonly packages?: PackagesFacts | undefined;
+  /** See {@link DesiredSet.pinned}. */
+  readonly pinned?: ReadonlySet<string> | undefined;
 }
 
 /** An object that is in the source but not asked for. */
@@ -157,8 +165,8 @@ export async function resolveDesired(
   }
   const isEmpty = input.isMissing || (input.declared.length === 0 && input.isEmptyMeant !== true);
   const told = remarks.filter(({ code, key }) => code !== "NoMatch" || !isDefinedIn(objects, key));
-  const { snapshot, broken, reduced, isHeld = false, cause } = input;
-  return { snapshot, objects, mentioned, broken, isEmpty, reduced, isHeld, cause, remarks: told };
+  const { snapshot, broken, reduced, isHeld = false, cause, packages, pinned } = input;
+  return { snapshot, objects, mentioned, broken, isEmpty, reduced, isHeld, cause, packages, pinned, remarks: told };
 }
 
 /** What the declared objects are in the cluster, by key; what is wrong with them goes to `remarks`. */

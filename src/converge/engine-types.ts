@@ -7,6 +7,7 @@ import type { Failure } from "./failures.ts";
 import type { Fight } from "./fights.ts";
 import type { FinishedJob } from "./live/finished-jobs.ts";
 import type { PruneScope } from "./live/scope.ts";
+import type { ChangesState } from "./prune/changes.ts";
 import type { MissingState } from "./prune/missing.ts";
 import type { RemovalSource } from "./prune/removal-source.ts";
 import type { PruneLimit } from "./prune/removals.ts";
@@ -18,6 +19,10 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds"> {
   readonly allKinds: boolean;
   readonly isOff: boolean;
   readonly legacy: "hold" | "auto";
+  /** Objects that only another addon manager has applied are neither listed nor pruned, whatever `legacy` says. Default false. */
+  readonly ignoresLegacy?: boolean;
+  /** The user replaced the default list, so it also limits the pruning of packages and webhooks. Default false. */
+  readonly isListExplicit?: boolean;
   readonly limit: PruneLimit | undefined;
   /** Milliseconds that a file must have been gone before anything of it is deleted. */
   readonly settleMs: number;
@@ -26,6 +31,8 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds"> {
 /** What of an engine has to survive a restart. JSON. */
 export interface EngineState {
   readonly missing: MissingState;
+  /** Left out if nothing was removed and nothing has failed. */
+  readonly changes?: ChangesState;
   /** Group-kinds that were ever desired (`Deployment.apps`), or of which something was found. */
   readonly kinds: readonly string[];
   /** Jobs that are not to run again. Left out by versions that did not know them. */

@@ -2,6 +2,7 @@ import { WorkQueue } from "../async/index.ts";
 import type { KeelsonError } from "../errors/index.ts";
 import type { ApiResource } from "../kube/index.ts";
 import { groupKindKey, parseRefKey } from "../object/index.ts";
+import { HeldChange } from "./actions/held-change.ts";
 import type { Change } from "./change-set.ts";
 import type { Cluster } from "./cluster.ts";
 import { type DesiredInput, type DesiredSet, resolveDesired } from "./desired.ts";
@@ -20,6 +21,8 @@ import { Watches } from "./live/watches.ts";
 import { type ObjectRow, Objects } from "./objects.ts";
 import { type Plan, phaseOfDecision, planOf } from "./plan.ts";
 import { foreignContents, isContainer } from "./prune/contents.ts";
+import { asGoing } from "./prune/going.ts";
+import { findNeeds } from "./prune/needs.ts";
 import { RemovalJudge, type RemovalJudgePorts } from "./prune/removal-judge.ts";
 import type { PausedUntil } from "./prune/removals.ts";
 import { Rollouts } from "./prune/rollouts.ts";
@@ -94,9 +97,21 @@ export class Engine {
     };
     const rollouts = new Rollouts({ client, clock, isAsDeclared });
     const obstacleTo: RemovalJudgePorts["obstacleTo"] = (ref, signal) =>
-      isContainer(ref) ? foreignContents(cluster, ref, signal) : rollouts.needing(ref, signal);
+      isContainer(ref)
+        ? foreignContents(cluster, { ref, isGoing: (key) => asGoing(this.#judge.removalOf(key)) !== undefined }, signal)
+        : rollouts.needing(ref, signal);
     const isFirstLook = options.isSearching === true && state?.isSearched !== true;
-    const judgePorts = { clock, prune, objects, source, obstacleTo, isFirstLook };
+    const judgePorts: RemovalJudgePorts = {
+      clock,
+      prune,
+      objects,
+      source,
+      obstacleTo,
+      isFirstLook,
+      findNeeds: source === undefined ? undefined : (of, signal) => findNeeds(cluster, of, signal),
+      isExecuting: () => this.#worker.isLeading,
+      onChange: () => this.#askForAll(),
+    };
     this.#judge = new RemovalJudge(judgePorts, state);
     this.#reachability = new Reachability(client, clock, (isReachable, error) => this.#onReachable(isReachable, error));
     this.#worker = new Worker({ ...cluster, seen: (desired, state) => watches.seen(desired, state) }, options, {
@@ -142,9 +157,10 @@ export class Engine {
     return turn;
   }
 
-  /** Confirms the prune of these objects, by uid: holds do not apply to them any more. */
+  /** Confirms the prune of these objects, by uid, or a {@link HeldChange}, by digest: holds do not apply to them any more. */
   confirm(uids: Iterable<string>): void {
     this.#judge.confirm(uids);
+    this.#objects.retry((error) => error instanceof HeldChange && this.#judge.isConfirmed(error.digest));
     void this.pass().catch(() => {});
   }
 
@@ -259,12 +275,12 @@ export class Engine {
   /** What has to survive a restart. */
   state(): EngineState {
     const isUnavailable = (key: string): boolean => this.#watches.unavailable.has(groupKindKey(parseRefKey(key)));
-    const { missing, confirmed } = this.#judge.state(this.#isSynced, isUnavailable);
+    const { missing, ...judged } = this.#judge.state(this.#isSynced, isUnavailable);
     if (this.#isDeclared) this.#jobs.retain((key) => this.desired.objects.has(key) || !this.#judge.hasLeft(key));
     const kinds = new Set(this.#kinds.all);
     for (const { key } of missing.missing) kinds.add(groupKindKey(parseRefKey(key)));
     const isSearched = this.#options.isSearching === true && !this.#judge.isFirstLook;
-    const state = { missing, kinds: [...kinds].sort(), confirmed, finished: this.#jobs.state };
+    const state = { missing, kinds: [...kinds].sort(), ...judged, finished: this.#jobs.state };
     return isSearched ? { ...state, isSearched } : state;
   }
 
@@ -373,6 +389,7 @@ export class Engine {
   #onChange(change: Change): void {
     this.#options.listener.onChange(change);
     const { ref, outcome } = change;
+    if (this.#objects.candidates.size > 0 && change.step.reason.kind !== "drifted") this.#judge.onExecuted(change.step);
     const isDefinition = ref.kind === "CustomResourceDefinition" || ref.kind === "APIService";
     if (isDefinition && (outcome === "created" || outcome === "configured")) this.#onDefinitionChange();
   }

@@ -1,5 +1,6 @@
 import type { WorkQueue } from "../async/index.ts";
 import type { KeelsonError } from "../errors/index.ts";
+import { addonOf } from "../manifest/index.ts";
 import { decide, type ObjectFacts } from "./decide.ts";
 import { type DesiredObject, type DesiredSet, NOTHING_DESIRED } from "./desired.ts";
 import type { NotedFailure } from "./failures.ts";
@@ -260,7 +261,13 @@ export class Objects {
     if (desired !== undefined && live !== undefined) this.#ports.jobs.seen(desired, live);
     const isGoing = row.isKnown && (live === undefined || live.expires === 0);
     row.isDone = desired !== undefined && isGoing && this.#ports.jobs.isDone(desired);
-    row.pausedUntil = desired === undefined ? undefined : this.#pausedUntil?.(desired.ref, desired.origin.file);
+    row.pausedUntil =
+      desired === undefined
+        ? undefined
+        : this.#pausedUntil?.(desired.ref, desired.origin.file, {
+            addon: addonOf(desired.manifest),
+            digest: desired.digest,
+          });
     row.decision = decide(row);
     const { kind } = row.decision;
     // A candidate may be, under another group, the very object that is desired.

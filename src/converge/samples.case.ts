@@ -7,8 +7,8 @@ import type { Baseline, LiveRecord } from "./live/record.ts";
 import { phaseOf } from "./phase.ts";
 import { type Plan, planOf } from "./plan.ts";
 import { MissingTracker } from "./prune/missing.ts";
-import type { PruneContext } from "./prune/prune-filters.ts";
 import { judgeRemovals, type PausedUntil, type PruneLimit } from "./prune/removals.ts";
+import type { PruneContext } from "./prune/verdict.ts";
 import type { SetIdentity } from "./set.ts";
 import type { Decision, Removal } from "./step.ts";
 

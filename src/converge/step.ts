@@ -115,6 +115,10 @@ export interface Kept {
   readonly isConfirmable: boolean;
   /** It is not deleted by itself, whatever the source says: it is listed for as long as it is there, and no trouble. */
   readonly isLeftOver?: true;
+  /** The set never applied it: it is confirmed separately from the set's own objects. */
+  readonly isForeign?: true;
+  /** It does not count as removed: an error in the source may hide it. */
+  readonly isHidden?: true;
   /** When (monotonic) it is looked at again, where nobody tells that the reason has gone. */
   readonly untilMs?: number;
 }

@@ -5,6 +5,7 @@ import { describeRef, refKey } from "../object/index.ts";
 import { applyObject } from "./actions/apply.ts";
 import { deleteObject, releaseObject } from "./actions/delete.ts";
 import { ensureObject, relabelObject } from "./actions/ensure.ts";
+import { heldChangeOf } from "./actions/held-change.ts";
 import type { Change, Executed } from "./change-set.ts";
 import { changedFields } from "./changed-fields.ts";
 import { type Cluster, targetOf } from "./cluster.ts";
@@ -14,6 +15,7 @@ import { type Contest, fightOf, noteRepair, type Repaired } from "./fights.ts";
 import type { Reachability } from "./live/reachability.ts";
 import type { Watches } from "./live/watches.ts";
 import type { ObjectRow, Objects } from "./objects.ts";
+import { isNeeded } from "./prune/dependents.ts";
 import type { RemovalJudge } from "./prune/removal-judge.ts";
 import { identityFor } from "./set.ts";
 import { boundStep, describeReason, lookAgainAt, refOfStep, type Step } from "./step.ts";
@@ -91,7 +93,10 @@ export class Worker {
     const started = this.#cluster.clock.monotonic();
     if (step.kind === "create" || step.kind === "ensure") this.#ports.watches.making(key);
     try {
+      const held = await heldChangeOf(this.#led, step, term);
+      if (held !== undefined && !this.#ports.judge.isConfirmed(held.digest)) throw held;
       const executed = await executeStep(this.#led, step, term);
+      if (held !== undefined) this.#ports.judge.spend(held.digest);
       // What it changes is told from what was known before.
       const change = this.#changeOf(step, started, { ...executed, error: undefined });
       this.#onSuccess(step, executed);
@@ -110,7 +115,7 @@ export class Worker {
     if (decision.kind === "step") return decision.step;
     if (decision.kind !== "candidate" || !watches.isSynced) return undefined;
     let removal = judge.removalOf(key);
-    if (removal?.kind === "step") removal = await judge.lastWordOn(key, term);
+    if (removal?.kind === "step" || isNeeded(removal)) removal = await judge.lastWordOn(key, term);
     const again = lookAgainAt(removal);
     if (again !== undefined) queue.add(key, again);
     if (removal?.kind === "kept") this.#options.listener.onStatus();

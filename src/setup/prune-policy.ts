@@ -1,5 +1,5 @@
 import type { Settings } from "../config/index.ts";
-import { prunableKinds } from "../config/index.ts";
+import { defaultPruneList, prunableKinds } from "../config/index.ts";
 import type { PrunePolicy } from "../converge/index.ts";
 
 /** What the settings let prune do. */
@@ -11,5 +11,6 @@ export function prunePolicy(settings: Settings): PrunePolicy {
     legacy: settings.legacyPrune,
     limit: settings.pruneLimit,
     settleMs: settings.pruneSettleMs,
+    isListExplicit: JSON.stringify(settings.pruneList) !== JSON.stringify(defaultPruneList()),
   };
 }

@@ -1,15 +1,28 @@
 import { isKeelsonError, type KeelsonError } from "../../errors/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
-import { entryOf, type GroupKind, groupKindKey, type KubeObject, type ObjectRef } from "../../object/index.ts";
+import type { OwnerReference } from "../../object/index.ts";
+import {
+  type GroupKind,
+  groupKindKey,
+  type KubeObject,
+  type ObjectRef,
+  parseApiVersion,
+  refKey,
+  refOf,
+} from "../../object/index.ts";
 import type { Cluster } from "../cluster.ts";
 import type { DesiredObject, DesiredSet } from "../desired.ts";
+import { isAppliedBy } from "../set.ts";
 import type { Obstacle } from "../step.ts";
+import { describeSome } from "./dependents.ts";
+import { isCustomResource } from "./needs.ts";
 
 /** Every namespace has them by itself, or they say nothing that is not said elsewhere. */
 const NOT_COUNTED: ReadonlySet<string> = new Set([
   "Event",
   "Event.events.k8s.io",
   "Endpoints",
+  "PodMetrics.metrics.k8s.io",
   "EndpointSlice.discovery.k8s.io",
 ]);
 /** What is stored there is nobody's to delete unasked. */
@@ -38,7 +51,7 @@ export function declaredWithin({ kind, name }: ObjectRef, desired: DesiredSet): 
  */
 export async function foreignContents(
   cluster: Cluster,
-  ref: ObjectRef,
+  { ref, isGoing }: { readonly ref: ObjectRef; readonly isGoing: (key: string) => boolean },
   signal: AbortSignal,
 ): Promise<Obstacle | undefined> {
   const { client } = cluster;
@@ -63,12 +76,33 @@ export async function foreignContents(
     }),
   );
   const counts = new Map<string, number>();
-  for (const { resource } of foreignAmong(found, cluster)) {
+  for (const { resource } of foreignAmong(
+    found,
+    cluster,
+    new Set(namespace === undefined || refused.length > 0 ? [] : kinds.map(groupKindKey)),
+  )) {
     counts.set(resource.kind, (counts.get(resource.kind) ?? 0) + 1);
   }
   const parts = [...[...counts].sort().map(([kind, count]) => `${count} ${kind}`), ...refused.sort()];
   const reason = `it holds what is not of this set: ${parts.join(", ")}`;
-  return parts.length === 0 ? undefined : { reason, isPassing, isConfirmable: true };
+  if (parts.length > 0) return { reason, isPassing, isConfirmable: true };
+  return unfinalized(found, isGoing);
+}
+
+/** If their operator goes with the Namespace, nothing removes these finalizers, and the Namespace terminates for ever. */
+function unfinalized(found: readonly Found[], isGoing: (key: string) => boolean): Obstacle | undefined {
+  const keys = found
+    .filter(
+      ({ resource, object: { metadata } }) =>
+        isCustomResource(resource) &&
+        metadata.deletionTimestamp === undefined &&
+        (metadata.finalizers?.length ?? 0) > 0,
+    )
+    .map(({ object }) => refKey(refOf(object)))
+    .filter((key) => !isGoing(key));
+  if (keys.length === 0) return undefined;
+  const reason = `it contains custom resources with finalizers: ${describeSome(keys)}; delete those first`;
+  return { reason, isPassing: true, isConfirmable: true };
 }
 
 interface Found {
@@ -92,17 +126,24 @@ function isNothing({ code }: KeelsonError): boolean {
   return code === "NotFound" || code === "NoMatch";
 }
 
-function foreignAmong(found: readonly Found[], { identity }: Cluster): readonly Found[] {
+/** `listed` are the kinds of which all objects were found: an owner of such a kind that is not among them has been deleted. */
+function foreignAmong(found: readonly Found[], { identity }: Cluster, listed: ReadonlySet<string>): readonly Found[] {
   const byUid = new Map(found.map((each) => [each.object.metadata.uid, each]));
   const isOurs = ({ object }: Found, depth = 0): boolean => {
     const { managedFields = [], labels = {} } = object.metadata;
     // Without the class label it is not pruned: it only has to exist, or somebody took it out.
     const isPruned = identity.classLabels(labels).length > 0;
-    if (isPruned && entryOf(object, identity.manager, "Apply") !== undefined) return true;
-    const others = managedFields.filter(({ manager }) => manager !== identity.manager);
+    if (isPruned && isAppliedBy(object, identity)) return true;
+    const others = managedFields.filter(
+      ({ manager }) => manager !== identity.manager && manager !== identity.packageManager,
+    );
     if (others.some(({ manager = "" }) => identity.isOtherSet?.(manager) === true)) return true;
     // An owner chain is short; a circle is nobody's.
     const owners = object.metadata.ownerReferences ?? [];
+    // The garbage collector is about to delete it: the ReplicaSet or Pod of a workload that was just pruned.
+    const isDeleted = ({ apiVersion, kind, uid }: OwnerReference): boolean =>
+      !byUid.has(uid) && listed.has(groupKindKey({ group: parseApiVersion(apiVersion).group, kind }));
+    if (owners.length > 0 && owners.every(isDeleted)) return true;
     return depth < 10 && owners.some(({ uid }) => isOwnerOurs(byUid.get(uid), depth));
   };
   const isOwnerOurs = (owner: Found | undefined, depth: number): boolean =>

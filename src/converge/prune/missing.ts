@@ -12,6 +12,8 @@ export interface Missing {
   readonly sinceMs: number;
   /** It had left before anybody would have deleted it: before the first look at the cluster, or while its kind was not pruned. */
   readonly isLeftOver: boolean;
+  /** A quiet source without errors has lacked it. An error that appears later does not make it declared again. */
+  readonly isRemoved?: boolean;
 }
 
 /** The part of {@link MissingTracker} that survives a restart (kept in the status ConfigMap). JSON. */
@@ -26,6 +28,7 @@ export interface MissingState {
     readonly knownBroken: readonly string[];
     readonly sinceEmpty: boolean;
     readonly isLeftOver?: boolean;
+    readonly isRemoved?: boolean;
   }[];
 }
 
@@ -43,7 +46,7 @@ const NO_PROBLEMS: ReadonlySet<string> = new Set();
 
 /**
  * Remembers since when, and beside which unreadable documents, objects have been missing from the source, so that a fault
- * in the directory is never taken for an intention (rules 8, 9 and 10 of the prune table).
+ * in the directory is never taken for an intention (docs/reference/prune.md).
  */
 export class MissingTracker {
   readonly #missing: Map<string, Missing> = new Map();
@@ -62,8 +65,8 @@ export class MissingTracker {
     this.#broken = state === undefined ? NO_PROBLEMS : new Set(state.broken);
     this.#initialBroken = this.#broken;
     this.#wasEmpty = state?.wasEmpty ?? false;
-    for (const { key, knownBroken, sinceEmpty, isLeftOver = isFirstLook } of state?.missing ?? []) {
-      const known = { knownBroken: new Set(knownBroken), sinceEmpty, isLeftOver };
+    for (const { key, knownBroken, sinceEmpty, isLeftOver = isFirstLook, isRemoved } of state?.missing ?? []) {
+      const known = { knownBroken: new Set(knownBroken), sinceEmpty, isLeftOver, ...(isRemoved ? { isRemoved } : {}) };
       this.#missing.set(key, { ...known, file: undefined, sinceMs: LONG_AGO });
     }
   }
@@ -97,12 +100,12 @@ export class MissingTracker {
 
   /** Takes in what another leader has remembered meanwhile: a hold of either stays. */
   merge(state: MissingState): void {
-    for (const { key, knownBroken, sinceEmpty, isLeftOver = false } of state.missing) {
+    for (const { key, knownBroken, sinceEmpty, isLeftOver = false, isRemoved = false } of state.missing) {
       if (this.#desired?.objects.has(key) === true) continue;
       const own = this.of(key);
       const known = knownBroken.filter((problem) => own.knownBroken.has(problem));
       const held = { sinceEmpty: own.sinceEmpty || sinceEmpty, isLeftOver: own.isLeftOver || isLeftOver };
-      this.#missing.set(key, { ...own, ...held, knownBroken: new Set(known) });
+      this.#missing.set(key, { ...own, ...held, isRemoved, knownBroken: new Set(known) });
     }
   }
 
@@ -125,6 +128,12 @@ export class MissingTracker {
     return [...this.#broken].filter((problem) => !knownBroken.has(problem));
   }
 
+  /** See {@link Missing.isRemoved}. */
+  markRemoved(key: string): void {
+    const known = this.of(key);
+    if (known.isRemoved !== true) this.#missing.set(key, { ...known, isRemoved: true });
+  }
+
   /** Forgets all but these: the others are gone from the cluster. */
   retain(keys: ReadonlySet<string>): void {
     for (const key of this.#missing.keys()) if (!keys.has(key)) this.#missing.delete(key);
@@ -137,9 +146,9 @@ export class MissingTracker {
   state(live: Iterable<string>, isComplete: boolean): MissingState {
     const keys = isComplete ? live : [...live, ...this.#missing.keys()];
     const missing = [...new Set(keys)].sort().map((key) => {
-      const { knownBroken, sinceEmpty, isLeftOver } = this.of(key);
-      const known = { key, knownBroken: [...knownBroken].sort(), sinceEmpty };
-      return isLeftOver || !this.#isPruned(key) ? { ...known, isLeftOver: true } : known;
+      const { knownBroken, sinceEmpty, isLeftOver, isRemoved } = this.of(key);
+      const known = { key, knownBroken: [...knownBroken].sort(), sinceEmpty, ...(isRemoved ? { isRemoved } : {}) };
+      return isLeftOver || (isRemoved && !this.#isPruned(key)) ? { ...known, isLeftOver: true } : known;
     });
     const broken = isComplete ? this.#broken : [...this.#broken].filter((problem) => this.#initialBroken.has(problem));
     return { broken: [...broken].sort(), wasEmpty: this.#wasEmpty && !isComplete, missing };

@@ -2,8 +2,9 @@ import { describe, expect, it } from "vitest";
 import type { LiveRecord } from "../live/record.ts";
 import { desired, desiredSet, live, pruneContext } from "../samples.case.ts";
 import { MissingTracker } from "./missing.ts";
-import { judgePrune, PRUNE_FILTERS, type PruneContext } from "./prune-filters.ts";
+import { judgePrune, PRUNE_FILTERS } from "./prune-filters.ts";
 import type { RemovalEvidence } from "./removal-source.ts";
+import type { PruneContext } from "./verdict.ts";
 
 const other = desired({ name: "other" });
 

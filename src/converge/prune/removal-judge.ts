@@ -5,13 +5,21 @@ import type { DesiredSet } from "../desired.ts";
 import type { EngineState, PrunePolicy } from "../engine-types.ts";
 import type { LiveRecord } from "../live/record.ts";
 import type { Objects } from "../objects.ts";
+import type { Step } from "../step.ts";
 import { lookAgainAt, type Obstacle, type Removal } from "../step.ts";
+import { Changes } from "./changes.ts";
 import { isContainer } from "./contents.ts";
+import { isNeeded } from "./dependents.ts";
+import { asGoing, goingOf } from "./going.ts";
 import { MissingTracker } from "./missing.ts";
-import type { Verdict } from "./prune-filters.ts";
+import type { findNeeds, Need, SetObject } from "./needs.ts";
+import { NeedsCache } from "./needs-cache.ts";
 import type { RemovalSource } from "./removal-source.ts";
-import { goingOf, judgeRemovals, type PausedUntil, type RemovalContext } from "./removals.ts";
+import { judgeRemovals, type PausedUntil, type RemovalContext } from "./removals.ts";
 import { isMounted } from "./rollouts.ts";
+import type { Unapplied } from "./unapplied.ts";
+import { unappliedOf } from "./unapplied.ts";
+import type { Verdict } from "./verdict.ts";
 
 /** What a {@link RemovalJudge} works with. */
 export interface RemovalJudgePorts {
@@ -23,6 +31,14 @@ export interface RemovalJudgePorts {
   readonly source?: RemovalSource | undefined;
   /** See `MissingOptions.isFirstLook`. */
   readonly isFirstLook?: boolean;
+  /** See `findNeeds`. Default: nothing is needed. */
+  readonly findNeeds?:
+    | ((of: Parameters<typeof findNeeds>[1], signal: AbortSignal) => Promise<readonly Need[]>)
+    | undefined;
+  /** Whether steps are being executed, rather than planned. Default: they are not. */
+  readonly isExecuting?: () => boolean;
+  /** Candidates other than the one that was asked about may be judged differently now. */
+  readonly onChange?: () => void;
 }
 
 /** Deletes that are sent within so many milliseconds share one look at the source. */
@@ -34,6 +50,7 @@ const SOURCE_MS = 1_000;
 /** After so many milliseconds it is looked again for what speaks against a delete, and whether a passing obstacle has gone. */
 const OBSTACLE_MS = 10 * 60_000;
 const PASSING_MS = 10_000;
+const TOGETHER_MS = 100;
 
 /** A judgement of all candidates, and what it was made of. */
 interface Judgement {
@@ -58,7 +75,14 @@ export class RemovalJudge {
   readonly #obstacles: Map<string, Obstacle & { readonly untilMs: number }> = new Map();
   /** The reasons that a person has confirmed. */
   readonly #confirmedObstacles: Map<string, string> = new Map();
+  readonly #changes: Changes = new Changes();
+  readonly #needs: NeedsCache;
+  /** See `RemovalEvidence.changeBegan`; undefined before the first set. */
+  #changeBegan: number | undefined;
   #isOn = true;
+  /** Something is held that another object's step may release. */
+  #awaitsSteps = false;
+  #isDue = false;
   #pausedUntil: PausedUntil | undefined;
   #judgement: Judgement | undefined;
 
@@ -71,6 +95,15 @@ export class RemovalJudge {
       isFirstLook,
     });
     this.#confirmed = new Set(state?.confirmed);
+    this.#changes.begin(state?.changes);
+    this.#needs = new NeedsCache({
+      clock: ports.clock,
+      find: async (going, signal) => ports.findNeeds?.({ objects: setObjects(ports.objects), going }, signal) ?? [],
+      onChange: () => {
+        this.#forget();
+        ports.onChange?.();
+      },
+    });
   }
 
   /** What becomes of each candidate, by key. */
@@ -81,6 +114,9 @@ export class RemovalJudge {
     const removals = judgeRemovals(live, this.#context());
     let until = source === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + SOURCE_MS;
     for (const removal of removals.values()) until = Math.min(until, lookAgainAt(removal) ?? until);
+    const kept = [...removals.values()].filter((removal) => removal.kind === "kept");
+    for (const each of kept) if (each.isHidden !== true) this.#missing.markRemoved(each.live.key);
+    this.#awaitsSteps = kept.some((each) => each.filter === "change-incomplete" || isNeeded(each));
     this.#judgement = { removals, generation, until };
     return removals;
   }
@@ -99,6 +135,7 @@ export class RemovalJudge {
   async lastWordOn(key: string, signal: AbortSignal): Promise<Removal | undefined> {
     const removal = this.removalOf(key);
     if (removal?.kind === "step" && removal.step.kind === "delete") await this.#lookInto([removal.step.live], signal);
+    else if (isNeeded(removal)) await this.#lookInto([removal.live], signal);
     const { source } = this.#ports;
     if (source !== undefined)
       await this.#looks.run("source", signal, () => source.look(signal).then(() => this.#forget()));
@@ -132,7 +169,34 @@ export class RemovalJudge {
     // A source that can be asked knows better what its faults hide, and remembers it in less room.
     const said = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
     this.#missing.advance(said, clock.monotonic());
+    if (this.#changeBegan !== undefined && this.#changeBegan !== source?.changeBegan) {
+      const removed = [...this.#ports.objects.candidates].map(({ key }) => key);
+      this.#changes.begin(this.#changes.state({ removed, unapplied: this.#unapplied() }));
+    }
+    this.#changeBegan = source?.changeBegan;
+    this.#needs.invalidate();
     this.#forget();
+  }
+
+  /** A step has failed or succeeded: removals that wait for it are judged again, once for a burst of steps. */
+  onExecuted(step: Step): void {
+    if ("desired" in step) this.#needs.invalidate();
+    if (this.#isDue || !this.#awaitsSteps) return;
+    this.#isDue = true;
+    this.#ports.clock.after(TOGETHER_MS, () => {
+      this.#isDue = false;
+      this.#ports.onChange?.();
+    });
+  }
+
+  /** A confirmed change was applied: the same loss at another time needs another confirmation. */
+  spend(digest: string): void {
+    this.#confirmed.delete(digest);
+  }
+
+  /** Whether a user has confirmed this uid or digest. */
+  isConfirmed(id: string): boolean {
+    return this.#confirmed.has(id);
   }
 
   /** Whether nobody has looked at the whole cluster yet. */
@@ -169,13 +233,17 @@ export class RemovalJudge {
   }
 
   /** Takes in what another leader has remembered meanwhile: its holds stay. */
-  remember({ missing }: EngineState): void {
+  remember({ missing, changes }: EngineState): void {
+    this.#changes.begin(changes);
     this.#missing.merge(missing);
     this.#forget();
   }
 
   /** What has to survive a restart. `isComplete`: everything live is known; `isUnavailable`: not of this object. */
-  state(isComplete: boolean, isUnavailable: (key: string) => boolean): Pick<EngineState, "missing" | "confirmed"> {
+  state(
+    isComplete: boolean,
+    isUnavailable: (key: string) => boolean,
+  ): Pick<EngineState, "missing" | "confirmed" | "changes"> {
     const ours = [...this.#ports.objects.candidates].filter(({ live }) => live?.isProven || live?.hasLastApplied);
     const keys = [
       ...ours.map(({ key }) => key),
@@ -185,27 +253,59 @@ export class RemovalJudge {
     if (isComplete) this.#missing.retain(new Set(keys));
     const uids = new Set(ours.map(({ live }) => live?.uid));
     const confirmed = [...this.#confirmed].filter((uid) => !isComplete || uids.has(uid)).sort();
-    return { missing: this.#missing.state(keys, isComplete), confirmed };
+    const missing = this.#missing.state(keys, isComplete);
+    const unapplied = this.#unapplied().filter(({ state }) => state !== "soon");
+    const changes =
+      this.#ports.source === undefined
+        ? undefined
+        : this.#changes.state({ removed: missing.missing.map(({ key }) => key), unapplied });
+    return { missing, confirmed, ...(changes === undefined ? {} : { changes }) };
   }
 
   async #lookInto(going: readonly LiveRecord[], signal: AbortSignal): Promise<void> {
-    const looks = going.filter(({ ref }) => isContainer(ref) || isMounted(ref));
-    if (looks.length === 0) return;
-    await Promise.all(looks.map((live) => this.#lookFor(live, signal)));
-    this.#forget();
+    await Promise.all(going.map((live) => this.#lookFor(live, signal)));
   }
 
   /** A look that fails proves nothing: the object stays until one has shown that nothing speaks against it. */
-  async #lookFor({ ref, uid }: LiveRecord, signal: AbortSignal): Promise<void> {
+  async #lookFor({ key, ref, uid }: LiveRecord, signal: AbortSignal): Promise<void> {
     const { obstacleTo, clock } = this.#ports;
-    const found = await obstacleTo(ref, signal).catch((error: unknown): Obstacle => {
+    const look = async (): Promise<Obstacle | undefined> => {
+      await this.#needs.cover(key, () => this.#mayGo(), signal);
+      return isContainer(ref) || isMounted(ref) ? obstacleTo(ref, signal) : undefined;
+    };
+    const found = await look().catch((error: unknown): Obstacle => {
       if (!isKeelsonError(error) || error.code === "Aborted") throw error;
       const reason = `whether it is still needed cannot be seen: ${error.message}`;
       return { reason, isPassing: true, isConfirmable: true };
     });
     const untilMs = clock.monotonic() + (found?.isPassing === true ? PASSING_MS : OBSTACLE_MS);
-    if (found === undefined) this.#obstacles.delete(uid);
-    else this.#obstacles.set(uid, { ...found, untilMs });
+    if (found !== undefined) this.#obstacles.set(uid, { ...found, untilMs });
+    if (found !== undefined || this.#obstacles.delete(uid)) this.#forget();
+  }
+
+  /** What is to be deleted unless something needs it. */
+  #mayGo(): readonly LiveRecord[] {
+    return [...this.judge().values()].flatMap((removal) =>
+      isNeeded(removal) ? removal.live : (asGoing(removal)?.live ?? []),
+    );
+  }
+
+  /** Only a source that can be asked has changes: other sets are computed as a whole. */
+  #unapplied(): readonly Unapplied[] {
+    const { objects, source } = this.#ports;
+    return source === undefined ? [] : unappliedOf(objects.open, objects.desired, this.#changes);
+  }
+
+  /** Computed when the first candidate asks, and once for each change. A plan assumes that its applies succeed. */
+  #unappliedSince(isExecuting: boolean): (key: string) => readonly Unapplied[] {
+    const byChange = new Map<number, readonly Unapplied[]>();
+    const counts = ({ state, file }: Unapplied): boolean => isExecuting || state === "failed" || file === undefined;
+    return (key) => {
+      const since = this.#changes.thatRemoved(key);
+      const found = byChange.get(since) ?? this.#unapplied().filter((each) => each.change >= since && counts(each));
+      byChange.set(since, found);
+      return found;
+    };
   }
 
   /** What nobody has confirmed, and was found a while ago at most: then it is looked for again. */
@@ -242,6 +342,7 @@ export class RemovalJudge {
     const uids = new Set<string>();
     if (objects.candidates.size > 0)
       for (const { desired, live } of objects.all) if (desired !== undefined && live !== undefined) uids.add(live.uid);
+    const isExecuting = this.#ports.isExecuting?.() ?? false;
     return {
       desired: objects.desired,
       missing: this.#missing,
@@ -250,7 +351,17 @@ export class RemovalJudge {
       isDesiredUid: (uid) => uids.has(uid),
       isPrunable: (ref) => this.#isPrunable(ref),
       isUnlisted: (ref) => !this.#isListed(ref),
-      legacyPrune: prune.legacy,
+      legacyPrune: prune.ignoresLegacy === true ? "ignore" : prune.legacy,
+      isListExplicit: prune.isListExplicit,
+      isExecuting,
+      unappliedSince: this.#unappliedSince(isExecuting),
+      changeOf: (key) => this.#changes.thatRemoved(key),
+      needs: this.#needs.needs.filter(({ by }) => objects.get(by)?.live !== undefined),
+      needsUntil: this.#needs.until,
+      errorOf: (key) => {
+        const failure = objects.get(key)?.failure;
+        return failure?.isQuick === false ? failure.error.message : undefined;
+      },
       confirmed: this.#confirmed,
       isOff: prune.isOff || !this.#isOn,
       now: clock.monotonic(),
@@ -261,4 +372,14 @@ export class RemovalJudge {
       countOurs: () => [...objects.all].filter(({ live }) => live?.isProven).length,
     };
   }
+}
+
+/** The live objects that the set declares or has applied. */
+function setObjects({ all }: Objects): readonly SetObject[] {
+  return [...all].flatMap(({ live, desired, decision, failure }) => {
+    if (live === undefined || live.terminating !== undefined || (desired === undefined && !live.hasApplyEntry))
+      return [];
+    const isAsDeclared = desired?.mode === "Reconcile" && failure === undefined && decision.kind !== "paused";
+    return [{ live, isDesired: desired !== undefined, body: isAsDeclared ? desired.manifest.body : undefined }];
+  });
 }

@@ -12,7 +12,11 @@ export interface RemovalEvidence {
    * Why the source does not really say that the object is to go (it is missing, a file is empty, another source took over):
    * in words, with what to do about it.
    */
-  doubtOf(ref: ObjectRef): string | undefined;
+  doubtOf(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined;
+  /** The file that declared the object last, if that is known. */
+  fileOf?(ref: ObjectRef): string | undefined;
+  /** Monotonic milliseconds at which the latest series of edits began. Edits within the settle time form one change. */
+  readonly changeBegan?: number;
   /** Monotonic milliseconds until which the source counts as being changed: nothing that it lacks is deleted before. */
   restlessUntil(ref: ObjectRef): number;
 }
@@ -25,3 +29,6 @@ export interface RemovalSource extends RemovalEvidence {
    */
   look(signal: AbortSignal): Promise<void>;
 }
+
+/** A doubt that outlasts its cause: it holds objects until a user confirms their deletion. */
+export type LastingDoubt = "was empty" | "other source";

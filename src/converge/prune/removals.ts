@@ -1,11 +1,17 @@
+import type { Digest } from "../../object/index.ts";
 import { describeRef, type ObjectRef } from "../../object/index.ts";
 import type { LiveRecord } from "../live/record.ts";
-import type { Kept, Reason, Removal } from "../step.ts";
+import type { Kept, Reason, Removal, Waiting } from "../step.ts";
 import { isContainer } from "./contents.ts";
-import { judgePrune, type PruneContext } from "./prune-filters.ts";
+import type { DependentsContext } from "./dependents.ts";
+import { holdAdoptedPackages, holdBackends, holdConfiguration, holdOperators, losingBackends } from "./dependents.ts";
+import { goingOf } from "./going.ts";
+import { isCustomResource } from "./needs.ts";
+import { judgePrune } from "./prune-filters.ts";
+import { lastAddonOf, lastFileOf } from "./verdict.ts";
 
 /** What the removal of a whole batch depends on. */
-export interface RemovalContext extends PruneContext {
+export interface RemovalContext extends DependentsContext {
   /** See {@link PausedUntil}. */
   readonly pausedUntil?: PausedUntil | undefined;
   /** `--prune-limit`: how many deletes there may be at once; undefined: any number. */
@@ -18,9 +24,13 @@ export interface RemovalContext extends PruneContext {
 
 /**
  * Looks up until when (wall clock, milliseconds) nothing is to be written to an object; undefined: it is not paused. `file`
- * is the one that declares it, or did so last.
+ * is the one that declares it, or did so last; `digest` is that of its manifest, if it has one.
  */
-export type PausedUntil = (ref: ObjectRef, file: string | undefined) => number | undefined;
+export type PausedUntil = (
+  ref: ObjectRef,
+  file: string | undefined,
+  of?: { readonly addon: string | undefined; readonly digest: Digest | undefined },
+) => number | undefined;
 
 /** The largest prune that needs no confirmation: a number of objects, or percent of the objects that are ours. */
 export type PruneLimit =
@@ -34,10 +44,33 @@ export type PruneLimit =
 export function judgeRemovals(candidates: Iterable<LiveRecord>, context: RemovalContext): ReadonlyMap<string, Removal> {
   const removals = new Map<string, Removal>();
   for (const live of candidates) removals.set(live.key, judgeOne(live, context));
-  awaitCustomResources(removals, context);
+  holdAdoptedPackages(removals, context);
+  holdOperators(removals, context);
+  pruneWithBackends(removals, context);
   limit(removals, context);
+  awaitCustomResources(removals, context);
+  holdBackends(removals, context);
+  holdConfiguration(removals, context);
   holdAround(removals, context);
+  markForeign(removals);
   return removals;
+}
+
+/** A webhook without its backend rejects every request: it is pruned although the default list lacks its kind. */
+function pruneWithBackends(removals: Map<string, Removal>, context: RemovalContext): void {
+  if (context.isListExplicit === true) return;
+  for (const key of losingBackends(removals, context)) {
+    const removal = removals.get(key);
+    if (removal?.kind !== "kept" || removal.isLeftOver !== true) continue;
+    removals.set(key, judgeOne(removal.live, { ...context, isPrunable: () => true, isUnlisted: () => false }));
+  }
+}
+
+/** An object that the set never applied does not change the phase, whichever rule keeps it. */
+function markForeign(removals: Map<string, Removal>): void {
+  for (const [key, removal] of removals)
+    if (removal.kind === "kept" && removal.isConfirmable && !removal.live.hasApplyEntry)
+      removals.set(key, { ...removal, isLeftOver: true, isForeign: true });
 }
 
 function judgeOne(live: LiveRecord, context: RemovalContext): Removal {
@@ -51,7 +84,10 @@ function judgeOne(live: LiveRecord, context: RemovalContext): Removal {
     case "wait":
       return { ...judged.verdict, kind: "waiting", live };
   }
-  const until = context.pausedUntil?.(ref, context.missing.of(key).file);
+  const until = context.pausedUntil?.(ref, lastFileOf(live, context), {
+    addon: lastAddonOf(live, context),
+    digest: undefined,
+  });
   if (until !== undefined) {
     const reason = `paused until ${new Date(until).toISOString()}`;
     return { kind: "kept", live, filter: "paused", reason, isConfirmable: false };
@@ -71,13 +107,13 @@ const LOOK_AGAIN_MS = 1_000;
 const TOGETHER_MS = 10 * 60_000;
 
 /**
- * Row 11: custom resources need their operator, and their definition, to go: what left together with them, or was confirmed
+ * Custom resources need their operator, and their definition, to go: what left together with them, or was confirmed
  * as they were, waits until they are gone, and a definition for as long as any of its group hangs in its deletion.
  */
 function awaitCustomResources(removals: Map<string, Removal>, context: RemovalContext): void {
   const { missing, leaving = [], confirmed, now } = context;
   const going = goingOf(removals);
-  const awaited = [...going.map(({ live }) => live), ...leaving].filter(isCustomResource);
+  const awaited = [...going.map(({ live }) => live), ...leaving].filter(({ ref }) => isCustomResource(ref));
   if (awaited.length === 0) return;
   const isTogether = (a: LiveRecord, b: LiveRecord): boolean => {
     const [one, other] = [missing.of(a.key).sinceMs, missing.of(b.key).sinceMs];
@@ -85,7 +121,7 @@ function awaitCustomResources(removals: Map<string, Removal>, context: RemovalCo
     return one === other || Math.abs(one - other) <= TOGETHER_MS;
   };
   for (const { live, isDelete } of going) {
-    if (!isDelete || isCustomResource(live)) continue;
+    if (!isDelete || isCustomResource(live.ref)) continue;
     const resource = awaited.find((each) => isDefinitionOf(live, each) || isTogether(live, each));
     if (resource === undefined) continue;
     const reason = `${describeRef(resource.ref)} goes first, and may need it`;
@@ -93,25 +129,11 @@ function awaitCustomResources(removals: Map<string, Removal>, context: RemovalCo
   }
 }
 
-/** What is to be deleted: now, or after a wait. */
-export interface Going {
-  readonly live: LiveRecord;
-  readonly isDelete: boolean;
-}
-
-/** Those of a batch that are to be deleted sooner or later. */
-export function goingOf(removals: ReadonlyMap<string, Removal>): readonly Going[] {
-  return [...removals.values()].flatMap((removal): readonly Going[] => {
-    if (removal.kind === "waiting") return [{ live: removal.live, isDelete: false }];
-    const isDelete = removal.kind === "step" && removal.step.kind === "delete";
-    return isDelete ? [{ live: removal.step.live, isDelete }] : [];
-  });
-}
-
 /** What is not deleted: held as `kept` says, or let go of. */
 interface Staying {
   readonly live: LiveRecord;
   readonly kept?: Kept;
+  readonly waiting?: Waiting;
 }
 
 /**
@@ -121,6 +143,7 @@ interface Staying {
 function holdAround(removals: Map<string, Removal>, { now }: RemovalContext): void {
   const staying = [...removals.values()].flatMap((removal): readonly Staying[] => {
     if (removal.kind === "kept") return removal.isLeftOver === true ? [] : [{ live: removal.live, kept: removal }];
+    if (removal.kind === "waiting") return [{ live: removal.live, waiting: removal }];
     if (removal.kind !== "step" || removal.step.kind !== "release") return [];
     return [{ live: removal.step.live }];
   });
@@ -129,8 +152,9 @@ function holdAround(removals: Map<string, Removal>, { now }: RemovalContext): vo
     const within = isDelete && isContainer(live.ref) ? staying.find((each) => isWithin(live, each.live)) : undefined;
     if (within === undefined) continue;
     const what = describeRef(within.live.ref);
-    if (within.kept === undefined) {
-      const reason = `${what} is let go of first`;
+    if (within.waiting !== undefined) removals.set(live.key, { ...within.waiting, live });
+    else if (within.kept === undefined) {
+      const reason = `${what} is orphaned first`;
       removals.set(live.key, { kind: "waiting", live, untilMs: now + LOOK_AGAIN_MS, reason });
     } else {
       const { isConfirmable } = within.kept;
@@ -149,13 +173,8 @@ function isDefinitionOf({ ref: { kind, name } }: LiveRecord, { ref: { group } }:
   return kind === "CustomResourceDefinition" && name.slice(name.indexOf(".") + 1) === group;
 }
 
-/** Groups of the API server itself have no dot, or end like this; so do a few defined ones, which need no operator to go. */
-function isCustomResource({ ref: { group } }: LiveRecord): boolean {
-  return group.includes(".") && !group.endsWith(".k8s.io");
-}
-
 /**
- * Row 12: a prune larger than the limit is held as a whole; confirmed objects do not count. Those that wait for their
+ * A prune larger than the limit is held as a whole; confirmed objects do not count. Those that wait for their
  * files to settle do: each file has its own time, and a large prune must not slip through one object at a time.
  */
 function limit(removals: Map<string, Removal>, { confirmed, pruneLimit, countOurs }: RemovalContext): void {

@@ -96,15 +96,15 @@ function isAlive({ metadata, status }: KubeObject): boolean {
  * The ConfigMaps and Secrets that a Pod mentions, wherever: the API names the fields that refer to them alike
  * (`configMapRef`, `secretKeyRef`, `imagePullSecrets`, and `secretName` for itself). `under` is the name of the field.
  */
-export function* mentionsIn(value: unknown, under = ""): Iterable<string> {
+export function* mentionsIn(value: unknown, under = "", which: "all" | "required" = "all"): Iterable<string> {
   if (Array.isArray(value)) {
-    for (const item of value) yield* mentionsIn(item, under);
+    for (const item of value) yield* mentionsIn(item, under, which);
     return;
   }
-  if (!isJsonObject(value)) return;
+  if (!isJsonObject(value) || (which === "required" && value.optional === true)) return;
   const { name, secretName } = value;
   if (typeof secretName === "string") yield `Secret/${secretName}`;
   else if (typeof name === "string" && /secret/i.test(under)) yield `Secret/${name}`;
   else if (typeof name === "string" && under.startsWith("configMap")) yield `ConfigMap/${name}`;
-  for (const [field, nested] of Object.entries(value)) yield* mentionsIn(nested, field);
+  for (const [field, nested] of Object.entries(value)) yield* mentionsIn(nested, field, which);
 }

@@ -1,0 +1,39 @@
+import { KeelsonError } from "../../errors/index.ts";
+import type { Digest } from "../../object/index.ts";
+import { describeRef, digestOf } from "../../object/index.ts";
+import type { Cluster } from "../cluster.ts";
+import { identityFor } from "../set.ts";
+import type { ApplyStep, Step } from "../step.ts";
+import { droppedValues } from "./dropped-values.ts";
+
+/** An apply that would drop values from users' custom resources. Like a deletion of them, it needs a confirmation. */
+export class HeldChange extends KeelsonError {
+  /** What `keelson prune --confirm` takes. It covers the CRD, its new manifest and the loss that the user saw. */
+  readonly digest: Digest;
+  /** The objects and fields, in words. */
+  readonly loss: string;
+
+  constructor({ desired, live }: ApplyStep, loss: string) {
+    const digest = digestOf([live.uid, desired.digest, loss]);
+    const object = describeRef(desired.ref);
+    super(
+      "Refused",
+      `${object}: change held: ${loss}; revert the file, or accept the loss with keelson prune --confirm ${digest}`,
+      { object },
+    );
+    this.digest = digest;
+    this.loss = loss;
+  }
+}
+
+/** The hold on a step, if it would lose data. Makes no request unless the step changes a CRD. */
+export async function heldChangeOf(
+  cluster: Pick<Cluster, "client" | "identity">,
+  step: Step,
+  signal: AbortSignal,
+): Promise<HeldChange | undefined> {
+  if (step.kind !== "apply") return undefined;
+  const identity = identityFor(cluster.identity, step.desired.manifest.package !== undefined);
+  const loss = await droppedValues({ client: cluster.client, identity }, step, signal);
+  return loss === undefined ? undefined : new HeldChange(step, loss);
+}

@@ -1,0 +1,197 @@
+// Reads from the cluster what remaining objects need of those that are about to be pruned. `dependents.ts` judges it.
+
+import { Limiter } from "../../async/index.ts";
+import { isKeelsonError } from "../../errors/index.ts";
+import type { GroupKind, KubeObject, ObjectRef } from "../../object/index.ts";
+import { fieldOf, groupKindKey, isJsonObject, parseJson, refKey, refOf } from "../../object/index.ts";
+import type { Cluster } from "../cluster.ts";
+import type { LiveRecord } from "../live/record.ts";
+import { mentionsIn } from "./rollouts.ts";
+
+/** What one object of the set needs. Objects are named by key. */
+export type Need =
+  /** A webhook configuration or APIService calls a Service, which is served by these workloads. */
+  | { readonly kind: "backend"; readonly by: string; readonly service: string; readonly workloads: readonly string[] }
+  /** A workload's Pod template names these objects. */
+  | { readonly kind: "template"; readonly by: string; readonly named: readonly string[] }
+  /** These custom resources have finalizers. `by` is their CRD, or the resource itself. */
+  | { readonly kind: "finalizers"; readonly by: string; readonly resources: readonly string[] };
+
+/** A live object of the set. */
+export interface SetObject {
+  readonly live: LiveRecord;
+  readonly isDesired: boolean;
+  /** Its manifest, if the live object equals it or is about to: then no request is needed. */
+  readonly body: string | undefined;
+}
+
+const REGISTRATIONS: ReadonlySet<string> = new Set([
+  "APIService.apiregistration.k8s.io",
+  "MutatingWebhookConfiguration.admissionregistration.k8s.io",
+  "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
+]);
+const WORKLOADS: ReadonlySet<string> = new Set([
+  "Pod",
+  "ReplicationController",
+  "DaemonSet.apps",
+  "Deployment.apps",
+  "ReplicaSet.apps",
+  "StatefulSet.apps",
+  "Job.batch",
+  "CronJob.batch",
+]);
+const NAMED_BY_PODS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "ServiceAccount", "PersistentVolumeClaim"]);
+const PARALLEL = 8;
+
+/** Whether objects of a kind run Pods. */
+export function isWorkload(kind: GroupKind): boolean {
+  return WORKLOADS.has(groupKindKey(kind));
+}
+
+/** Groups of the API server itself have no dot, or end like this; so do a few defined ones, which need no operator to go. */
+export function isCustomResource({ group }: GroupKind): boolean {
+  return group.includes(".") && !group.endsWith(".k8s.io");
+}
+
+/** Finds the needs that may concern the objects in `going`. Makes no request if there can be none. */
+export async function findNeeds(
+  cluster: Cluster,
+  { objects, going }: { readonly objects: readonly SetObject[]; readonly going: readonly ObjectRef[] },
+  signal: AbortSignal,
+): Promise<readonly Need[]> {
+  const namespacesOf = (is: (ref: ObjectRef) => boolean): ReadonlySet<string> =>
+    new Set(going.filter(is).map(({ namespace }) => namespace));
+  const configured = namespacesOf((ref) => NAMED_BY_PODS.has(groupKindKey(ref)));
+  const serving = namespacesOf((ref) => isWorkload(ref) || groupKindKey(ref) === "Service");
+  const losesWorkload = going.some(isWorkload);
+  const reader = new Reader(cluster, objects, signal);
+  const found = objects.map((object): Promise<readonly Need[]> | readonly Need[] => {
+    const { ref } = object.live;
+    if (isWorkload(ref)) return configured.has(ref.namespace) ? reader.template(object) : [];
+    if (REGISTRATIONS.has(groupKindKey(ref))) return serving.size > 0 ? reader.backends(object, serving) : [];
+    const isOperated = ref.kind === "CustomResourceDefinition" || isCustomResource(ref);
+    return isOperated && losesWorkload && !object.isDesired ? reader.finalizers(object) : [];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+/** One round of reading: no object is fetched twice. */
+class Reader {
+  readonly #cluster: Cluster;
+  readonly #objects: readonly SetObject[];
+  readonly #signal: AbortSignal;
+  readonly #limiter: Limiter = new Limiter(PARALLEL);
+  readonly #lists: Map<string, Promise<ReadonlyMap<string, KubeObject>>> = new Map();
+
+  constructor(cluster: Cluster, objects: readonly SetObject[], signal: AbortSignal) {
+    this.#cluster = cluster;
+    this.#objects = objects;
+    this.#signal = signal;
+  }
+
+  async template(workload: SetObject): Promise<readonly Need[]> {
+    const { key: by, ref, readiness } = workload.live;
+    // A Job that has completed starts no more Pods.
+    if (ref.kind === "Job" && readiness === "Current") return [];
+    const spec = fieldOf(podOf(await this.#read(workload)), "spec");
+    const named = [...mentionsIn(spec, "", "required")].map((mention) => mention.replace("/", `/${ref.namespace}/`));
+    const claims = itemsOf(fieldOf(spec, "volumes")).map((volume) =>
+      fieldOf(fieldOf(volume, "persistentVolumeClaim"), "claimName"),
+    );
+    const others = [
+      ["ServiceAccount", fieldOf(spec, "serviceAccountName") ?? fieldOf(spec, "serviceAccount")],
+      ...claims.map((name) => ["PersistentVolumeClaim", name]),
+    ];
+    for (const [kind, name] of others) if (typeof name === "string") named.push(`${kind}/${ref.namespace}/${name}`);
+    return named.length === 0 ? [] : [{ kind: "template", by, named }];
+  }
+
+  async backends(registration: SetObject, namespaces: ReadonlySet<string>): Promise<readonly Need[]> {
+    const object = await this.#read(registration);
+    const clients = [
+      fieldOf(object, "spec"),
+      ...itemsOf(fieldOf(object, "webhooks")).map((hook) => fieldOf(hook, "clientConfig")),
+    ];
+    const services = new Set<string>();
+    for (const client of clients) {
+      const [namespace, name] = ["namespace", "name"].map((field) =>
+        String(fieldOf(fieldOf(client, "service"), field)),
+      );
+      if (namespaces.has(namespace ?? "")) services.add(`Service/${namespace}/${name}`);
+    }
+    const by = registration.live.key;
+    return Promise.all(
+      [...services].map(
+        async (service): Promise<Need> => ({ kind: "backend", by, service, workloads: await this.#behind(service) }),
+      ),
+    );
+  }
+
+  async finalizers({ live: { key: by, ref } }: SetObject): Promise<readonly Need[]> {
+    const isCrd = ref.kind === "CustomResourceDefinition";
+    const served = isCrd ? await this.#cluster.client.discovery.all(this.#signal) : [];
+    const kind = isCrd ? served.find(({ resource, group }) => `${resource}.${group}` === ref.name) : ref;
+    if (kind === undefined) return [];
+    // Under least privilege the set may not list a kind that only users create.
+    const listed = await this.#list(kind, { namespace: ref.namespace, metadataOnly: true }).catch((error: unknown) => {
+      if (isKeelsonError(error, "Forbidden")) return new Map<string, KubeObject>();
+      throw error;
+    });
+    const resources = (isCrd ? [...listed.keys()] : [by]).filter(
+      (key) => (listed.get(key)?.metadata.finalizers?.length ?? 0) > 0,
+    );
+    return resources.length === 0 ? [] : [{ kind: "finalizers", by, resources }];
+  }
+
+  /** The set's workloads that a Service of the set selects. */
+  async #behind(key: string): Promise<readonly string[]> {
+    const service = this.#objects.find(({ live }) => live.key === key);
+    const selector =
+      service === undefined ? undefined : fieldOf(fieldOf(await this.#read(service), "spec"), "selector");
+    if (!isJsonObject(selector)) return [];
+    const found: string[] = [];
+    for (const workload of this.#objects) {
+      const { ref } = workload.live;
+      if (!isWorkload(ref) || ref.namespace !== service?.live.ref.namespace) continue;
+      const labels = fieldOf(fieldOf(podOf(await this.#read(workload)), "metadata"), "labels");
+      if (Object.entries(selector).every(([name, value]) => fieldOf(labels, name) === value))
+        found.push(workload.live.key);
+    }
+    return found;
+  }
+
+  async #read({ body, live: { key, ref } }: SetObject): Promise<unknown> {
+    return body === undefined ? (await this.#list(ref, { namespace: ref.namespace })).get(key) : parseJson(body);
+  }
+
+  #list(
+    kind: GroupKind,
+    selection: { readonly namespace: string; readonly metadataOnly?: boolean },
+  ): Promise<ReadonlyMap<string, KubeObject>> {
+    const { client } = this.#cluster;
+    const signal = this.#signal;
+    const list = async (): Promise<ReadonlyMap<string, KubeObject>> => {
+      const found = new Map<string, KubeObject>();
+      const resource = await client.discovery.preferred(kind, signal);
+      if (resource === undefined) return found;
+      for await (const { objects } of client.list(resource, { ...selection, signal }))
+        for (const object of objects) found.set(refKey(refOf(object)), object);
+      return found;
+    };
+    const id = `${groupKindKey(kind)}/${selection.namespace}`;
+    const known = this.#lists.get(id) ?? this.#limiter.run(list, signal);
+    this.#lists.set(id, known);
+    return known;
+  }
+}
+
+/** The Pod template of a workload, or the Pod itself. */
+function podOf(workload: unknown): unknown {
+  const spec = fieldOf(workload, "spec");
+  const inner = fieldOf(spec, "jobTemplate") ?? fieldOf(spec, "template");
+  return inner === undefined ? workload : podOf(inner);
+}
+
+function itemsOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
+}

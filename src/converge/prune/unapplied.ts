@@ -1,0 +1,87 @@
+import type { Digest } from "../../object/index.ts";
+import { compareText, describeRef } from "../../object/index.ts";
+import type { ObjectFacts } from "../decide.ts";
+import type { DesiredSet } from "../desired.ts";
+import type { NotedFailure } from "../failures.ts";
+import type { Decision } from "../step.ts";
+import type { Changes } from "./changes.ts";
+
+/** An object or package of the source that is not applied yet. Removals that came with it wait for it. */
+export interface Unapplied {
+  readonly key: string;
+  readonly digest: Digest;
+  /** See {@link Changes}. */
+  readonly change: number;
+  /** It has no live predecessor, so it may replace anything. */
+  readonly isNew: boolean;
+  /** Undefined for a package as a whole. */
+  readonly file: string | undefined;
+  readonly package: string | undefined;
+  /** `soon`: in a moment; `waiting`: by itself, but it can take long; `failed`: not until something is fixed. */
+  readonly state: "soon" | "waiting" | "failed";
+  /** A clause that names it and its error. */
+  readonly reason: string;
+}
+
+/** What is known of an object that is not in sync. */
+interface OpenObject extends Pick<ObjectFacts, "desired" | "live" | "wasThere"> {
+  readonly decision: Decision;
+  readonly failure: NotedFailure | undefined;
+}
+
+const URGENCY: readonly Unapplied["state"][] = ["failed", "waiting", "soon"];
+
+/** What is not applied yet, failures first. Drift does not count: it is no part of a change. Pure. */
+export function unappliedOf(open: Iterable<OpenObject>, set: DesiredSet, changes: Changes): readonly Unapplied[] {
+  const unserved = new Set(set.remarks.filter(({ code }) => code === "NoMatch").map(({ key }) => key));
+  const found: Unapplied[] = [];
+  for (const row of open) {
+    const { desired, live, wasThere } = row;
+    if (desired === undefined || (live === undefined ? wasThere : live.applied === desired.digest)) continue;
+    const { key, digest, origin, manifest } = desired;
+    const [state, why] = progressOf(row, unserved.has(key));
+    const reason = `${describeRef(desired.ref)} (${origin.file}:${origin.line}) ${why}`;
+    const change = changes.thatBrought(key, digest);
+    found.push({
+      key,
+      digest,
+      change,
+      isNew: live === undefined,
+      file: origin.file,
+      package: manifest.package?.name,
+      state,
+      reason,
+    });
+  }
+  for (const [name, { input: digest, rendered, state, message }] of set.packages ?? []) {
+    if (state === "current" || state === "unmanaged") continue;
+    const key = `package ${name}`;
+    found.push({
+      key,
+      digest,
+      change: changes.thatBrought(key, digest),
+      // Until it is rendered, any object may have moved into it.
+      isNew: rendered === undefined || state === "rendering",
+      file: undefined,
+      package: name,
+      state: PACKAGE_PROGRESS[state],
+      reason: `${key} ${state === "failed" ? "failed" : "is in progress"}: ${message ?? "it is being rendered"}`,
+    });
+  }
+  return found.sort((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state) || compareText(a.key, b.key));
+}
+
+const PACKAGE_PROGRESS = { rendering: "soon", progressing: "waiting", failed: "failed" } as const;
+
+function progressOf(
+  { decision, failure, desired }: OpenObject,
+  isUnserved: boolean,
+): readonly [Unapplied["state"], string] {
+  if (failure !== undefined && !failure.isQuick) {
+    const subject = desired === undefined ? "" : `${describeRef(desired.ref)}: `;
+    return ["failed", `failed: ${failure.error.message.replace(subject, "")}`];
+  }
+  if (decision.kind === "paused") return ["failed", "is paused"];
+  if (decision.kind === "blocked") return [isUnserved ? "failed" : "waiting", `is not applied: ${decision.detail}`];
+  return ["soon", "is being applied"];
+}

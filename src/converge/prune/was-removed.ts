@@ -1,0 +1,113 @@
+// The first question about an object that is not desired: does the source really say that it was removed?
+
+import type { LiveRecord } from "../live/record.ts";
+import { NO_PACKAGES } from "../packages.ts";
+import type { LastingDoubt } from "./removal-source.ts";
+import type { PruneContext, PruneFilter, Verdict } from "./verdict.ts";
+import { awaiting, lastAddonOf } from "./verdict.ts";
+
+const hide = (reason: string | undefined, isConfirmable = true): Verdict | undefined =>
+  reason === undefined ? undefined : { kind: "keep", reason, isConfirmable, isHidden: true };
+
+/** If a revision is pinned, the state of the files does not matter: the user saw the rollback's deletions. */
+function isPinned(live: LiveRecord, context: PruneContext): boolean {
+  const { isHeld, pinned } = context.desired;
+  return isHeld || pinned?.has(lastAddonOf(live, context) ?? "") === true;
+}
+
+function confirmable(name: string, judge: PruneFilter["judge"]): PruneFilter {
+  return {
+    name,
+    judge: (live, context) =>
+      context.confirmed.has(live.uid) || isPinned(live, context) ? undefined : judge(live, context),
+  };
+}
+
+/** A document still names the object. */
+export const STILL_NAMED: readonly PruneFilter[] = [
+  {
+    name: "mentioned",
+    judge: (live, context) =>
+      context.desired.mentioned.has(live.key) && !isPinned(live, context)
+        ? hide("its document is still in the directory, but is skipped: see keelson lint", false)
+        : undefined,
+  },
+  confirmable("unresolved", ({ ref }, { source }) => hide(source?.protectedBy(ref))),
+];
+
+/**
+ * The source has an error that may hide the object, or is still changing.
+ *
+ * @param ignoredFor the lasting doubts that do not apply to an object
+ */
+function doubts(
+  ignoredFor: (live: LiveRecord, context: PruneContext) => readonly LastingDoubt[],
+): readonly PruneFilter[] {
+  return [
+    confirmable("behind-a-problem", ({ key }, { missing }) => {
+      const [holder] = missing.holdersOf(key);
+      // Problem keys end with a digest behind the last `@`.
+      return hide(holder === undefined ? undefined : describeUnreadable(holder.replace(/@[^@]*$/, "")));
+    }),
+    confirmable("source-was-empty", ({ key }, { missing }) =>
+      missing.of(key).sinceEmpty ? hide(WAS_EMPTY) : undefined,
+    ),
+    confirmable("doubtful-source", (live, context) =>
+      hide(context.source?.doubtOf(live.ref, ignoredFor(live, context))),
+    ),
+    {
+      name: "just-left",
+      judge: (live, context) => (isPinned(live, context) ? undefined : untilSettled(live, context)),
+    },
+    confirmable("package-not-rendered", unrenderedPackage),
+  ];
+}
+
+/** Why an object is held while a file is unreadable. */
+export function describeUnreadable(file: string): string {
+  return `${file} cannot be read and may still declare this object: fix the file first`;
+}
+
+/** Why an object is held after the directory was empty. */
+export const WAS_EMPTY = "the directory was missing or empty after it last declared this object";
+
+/** An object that the set never applied cannot have come from another of its sources. */
+const ofOthers = ({ hasApplyEntry }: LiveRecord): readonly LastingDoubt[] => (hasApplyEntry ? [] : ["other source"]);
+
+/** Checked before anything else happens to an object, until it has once been found to be removed. */
+export const FIRST_DOUBTS: readonly PruneFilter[] = doubts((live, { missing, desired }) =>
+  missing.of(live.key).isLeftOver && !desired.isEmpty ? ["other source", "was empty"] : ofOthers(live),
+).map(({ name, judge }) => ({
+  name,
+  judge: (live, context) => (context.missing.of(live.key).isRemoved === true ? undefined : judge(live, context)),
+}));
+
+/** Checked before every deletion: a user may just be restoring the object's file. */
+export const LAST_DOUBTS: readonly PruneFilter[] = doubts(ofOthers);
+
+function untilSettled(
+  { key, ref }: LiveRecord,
+  { missing, desired, source, now, pruneSettleMs }: PruneContext,
+): Verdict | undefined {
+  const { file, sinceMs } = missing.of(key);
+  const quietSince = (file === undefined ? undefined : desired.reduced.get(file)) ?? sinceMs;
+  const untilMs = Math.max(Math.max(quietSince, sinceMs) + pruneSettleMs, source?.restlessUntil(ref) ?? 0);
+  return untilMs > now ? { kind: "wait", untilMs } : undefined;
+}
+
+/** The object may belong to a package whose objects are not known: its own, or one that it has just moved into. */
+function unrenderedPackage(
+  live: LiveRecord,
+  { desired: { packages = NO_PACKAGES }, unappliedSince, now }: PruneContext,
+): Verdict | undefined {
+  if (packages.size === 0) return undefined;
+  const coming = unappliedSince?.(live.key).find(({ file, isNew }) => file === undefined && isNew);
+  if (coming !== undefined)
+    return coming.state === "failed"
+      ? hide(`it may belong to a package without a render: ${coming.reason}`)
+      : awaiting(coming, now);
+  if (live.package === undefined) return undefined;
+  const own = packages.get(live.package) ?? [...packages].find(([name]) => name.endsWith("/"))?.[1];
+  if (own === undefined || own.rendered !== undefined) return undefined;
+  return hide(`package ${live.package} has no stored render: ${own.message ?? "it is being rendered"}`);
+}
