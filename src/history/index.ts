@@ -38,5 +38,6 @@ export {
   setDigest,
 } from "./revision.ts";
 export { contentOf, diffRevisions, type RevisionChange } from "./revision-diff.ts";
+export { addonOfEntry } from "./revision-index.ts";
 export { type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
 export { unservedKinds } from "./served.ts";

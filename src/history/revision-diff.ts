@@ -1,12 +1,5 @@
-import {
-  type FieldChange,
-  fieldDiff,
-  type KubeObject,
-  maskSecret,
-  type ObjectRef,
-  parseJson,
-  refKey,
-} from "../object/index.ts";
+import { treeOf } from "../manifest/index.ts";
+import { type FieldChange, fieldDiff, type KubeObject, maskSecret, type ObjectRef, refKey } from "../object/index.ts";
 import { compareSets, type Revision, type RevisionObject, type SetMember } from "./revision.ts";
 
 /** One object that two revisions have differently. */
@@ -34,11 +27,7 @@ export function diffRevisions(a: Revision, b: Revision): readonly RevisionChange
 
 /** The object that a revision has, as a tree; values of a Secret are masked. */
 export function contentOf(object: RevisionObject): KubeObject {
-  return maskSecret(treeOf(object));
-}
-
-function treeOf({ manifest }: RevisionObject): KubeObject {
-  return parseJson(manifest.body) as KubeObject;
+  return maskSecret(treeOf(object.manifest));
 }
 
 function byKey({ contents }: Revision): ReadonlyMap<string, RevisionObject> {
@@ -57,6 +46,6 @@ function changeOf(
   const shown = after ?? before;
   if (shown === undefined) return [];
   const { file, line } = shown.manifest.origin;
-  const trees = [before, after].map((object) => (object === undefined ? undefined : treeOf(object)));
+  const trees = [before, after].map((object) => (object === undefined ? undefined : treeOf(object.manifest)));
   return [{ action, ref: shown.ref, file, line, fields: fieldDiff(trees[0], trees[1], { ignore: [] }) }];
 }

@@ -1,5 +1,8 @@
+import * as v from "valibot";
 import { KeelsonError } from "../errors/index.ts";
-import { type Digest, isJsonObject } from "../object/index.ts";
+import type { PackageRef } from "../manifest/index.ts";
+import { addonOfFile } from "../manifest/index.ts";
+import type { Digest } from "../object/index.ts";
 import type { RevisionMode, SetMember } from "./revision.ts";
 
 /** Where a body is: a pack, and how many pieces that has. */
@@ -16,6 +19,7 @@ export interface IndexEntry extends SetMember {
   readonly line: number;
   /** Place of its pack in {@link RevisionIndex.packs}. */
   readonly pack: number;
+  readonly package?: PackageRef | undefined;
 }
 
 /** Which objects a revision has, and where their bodies are. */
@@ -25,12 +29,39 @@ export interface RevisionIndex {
   readonly entries: ReadonlyMap<string, IndexEntry>;
 }
 
+/** The schema of a {@link PackageRef} in stored data. */
+export const PACKAGE_REF: v.GenericSchema<PackageRef> = v.object({
+  name: v.string(),
+  namespace: v.string(),
+  mode: v.picklist(["Reconcile", "EnsureExists"]),
+});
+
+const HEAD = v.object({ packs: v.array(v.tuple([v.string(), v.number()])) });
+const ENTRY = v.tuple([
+  v.string(),
+  v.string(),
+  v.string(),
+  v.number(),
+  v.string(),
+  v.number(),
+  v.optional(PACKAGE_REF),
+]);
+
 /** Writes an index as lines: the packs, then one line of JSON for each object. */
 export function writeIndex({ packs, entries }: RevisionIndex): string {
-  const head = JSON.stringify({ packs: packs.map(({ name, chunks }) => [name, chunks]) });
-  const lines = [head];
-  entries.forEach(({ mode, digest, file, line, pack }, key) => {
-    lines.push(JSON.stringify([key, mode === "Reconcile" ? "R" : "E", digest, pack, file, line]));
+  const lines = [JSON.stringify({ packs: packs.map(({ name, chunks }) => [name, chunks]) })];
+  entries.forEach(({ mode, digest, file, line, pack, package: of }, key) => {
+    lines.push(
+      JSON.stringify([
+        key,
+        mode === "Reconcile" ? "R" : "E",
+        digest,
+        pack,
+        file,
+        line,
+        ...(of === undefined ? [] : [of]),
+      ]),
+    );
   });
   return `${lines.join("\n")}\n`;
 }
@@ -39,30 +70,26 @@ export function writeIndex({ packs, entries }: RevisionIndex): string {
 export function readIndex(text: string): RevisionIndex {
   const [head = "", ...lines] = text.trimEnd().split("\n");
   try {
-    return { packs: readPacks(JSON.parse(head)), entries: new Map(lines.map(readEntry)) };
+    const packs = v.parse(HEAD, JSON.parse(head)).packs.map(([name, chunks]) => ({ name, chunks }));
+    return { packs, entries: new Map(lines.map(readEntry)) };
   } catch (cause) {
     throw new KeelsonError("Unreadable", "the index of the revision is damaged", { cause });
   }
 }
 
-function readPacks(head: unknown): readonly PackRef[] {
-  if (!isJsonObject(head) || !Array.isArray(head.packs)) throw damaged();
-  return head.packs.map((pack: unknown) => {
-    const [name, chunks] = Array.isArray(pack) ? pack : [];
-    if (typeof name !== "string" || typeof chunks !== "number") throw damaged();
-    return { name, chunks };
-  });
+function readEntry(text: string): readonly [string, IndexEntry] {
+  const [key, letter, digest, pack, file, line, of] = v.parse(ENTRY, JSON.parse(text));
+  return [key, { mode: letter === "E" ? "EnsureExists" : "Reconcile", digest, file, line, pack, package: of }];
 }
 
-function readEntry(line: string): readonly [string, IndexEntry] {
-  const fields: unknown = JSON.parse(line);
-  if (!Array.isArray(fields)) throw damaged();
-  const [key, letter, digest, pack, file, at]: readonly unknown[] = fields;
-  const isWhole = typeof key === "string" && typeof digest === "string" && typeof file === "string";
-  if (!isWhole || typeof pack !== "number" || typeof at !== "number") throw damaged();
-  return [key, { mode: letter === "E" ? "EnsureExists" : "Reconcile", digest, file, line: at, pack }];
+/** The objects of two indexes as one. */
+export function joinIndexes(a: RevisionIndex, b: RevisionIndex): RevisionIndex {
+  if (b.entries.size === 0) return a;
+  const shifted = [...b.entries].map(([key, entry]) => [key, { ...entry, pack: entry.pack + a.packs.length }] as const);
+  return { packs: [...a.packs, ...b.packs], entries: new Map([...a.entries, ...shifted]) };
 }
 
-function damaged(): KeelsonError {
-  return new KeelsonError("Unreadable", "a line has another form");
+/** The add-on of an entry. */
+export function addonOfEntry({ file, package: of }: IndexEntry): string {
+  return of?.name ?? addonOfFile(file);
 }

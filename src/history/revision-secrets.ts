@@ -1,3 +1,4 @@
+import * as v from "valibot";
 import { KeelsonError } from "../errors/index.ts";
 import { type ApiResource, defineResource } from "../kube/index.ts";
 import { isJsonObject, type KubeObject, PART_OF_LABEL } from "../object/index.ts";
@@ -12,8 +13,17 @@ const TYPE = "keelson.dev/revision";
 const SET_LABEL = "keelson.dev/set";
 /** The revision's number, on the Secret that is its index. */
 const REVISION_LABEL = "keelson.dev/revision";
-/** The name of the pack, on each of its pieces. */
-const PACK_LABEL = "keelson.dev/pack";
+/**
+ * The label that names a pack on each of its chunks, by what the pack contains. Releases that do not know packages select by the
+ * first alone, so they never collect the others.
+ */
+const PACK_LABELS: Readonly<Record<PackKind, string>> = {
+  plain: "keelson.dev/pack",
+  packaged: "keelson.dev/package-pack",
+  render: "keelson.dev/render-pack",
+};
+/** The index of a revision's package objects. It is separate, so that such releases never apply them. */
+const PACKAGE_INDEX_ANNOTATION = "keelson.dev/package-index";
 /** The summary as JSON: a list of metadata is a history. */
 const SUMMARY_ANNOTATION = "keelson.dev/revision";
 
@@ -29,12 +39,30 @@ const VALUE = "gzip";
 
 /** Selects the indexes of a set's revisions. */
 export function revisionSelector(set: string): string {
-  return `${PART_OF_LABEL}=keelson,${SET_LABEL}=${set},${REVISION_LABEL}`;
+  return ownSelector(set, REVISION_LABEL);
 }
 
-/** Selects the pieces of a set's packs. */
-export function packSelector(set: string): string {
-  return `${PART_OF_LABEL}=keelson,${SET_LABEL}=${set},${PACK_LABEL}`;
+/** A revision's plain objects, its package objects, or a stored render. */
+export type PackKind = "plain" | "packaged" | "render";
+
+/** Selects the Secrets of a set that have this label. */
+export function ownSelector(set: string, label: string): string {
+  return `${PART_OF_LABEL}=keelson,${SET_LABEL}=${set},${label}`;
+}
+
+/** The labels that every Secret of a set has. */
+export function ownLabels(set: string): Readonly<Record<string, string>> {
+  return { [PART_OF_LABEL]: "keelson", [SET_LABEL]: set };
+}
+
+/** Selects the chunks of a set's packs. */
+export function packSelector(set: string, kind: PackKind = "plain"): string {
+  return ownSelector(set, PACK_LABELS[kind]);
+}
+
+/** Name of the Secret that points to a package's active render. */
+export function renderName(set: string, name: string): string {
+  return `${prefix("keelson-render", set)}.${name}`;
 }
 
 /** Name of a revision's Secret. A dot cannot be in a set's name, so that no two sets meet. */
@@ -63,32 +91,47 @@ export interface SecretContent {
 export interface RevisionMarks {
   readonly summary: RevisionSummary;
   readonly index: PackRef;
+  /** Undefined if it has no package objects. */
+  readonly packageIndex?: PackRef | undefined;
   /** Names of all packs that it needs. */
   readonly packs: readonly string[];
 }
 
 /** The Secret that is a revision's index. Immutable: what happened does not change. */
-export function revisionSecret(content: SecretContent, { summary, index, packs }: RevisionMarks): string {
+export function revisionSecret(content: SecretContent, { summary, index, packageIndex, packs }: RevisionMarks): string {
   const labels = { [REVISION_LABEL]: String(summary.revision) };
   return secret(content, labels, {
     [SUMMARY_ANNOTATION]: JSON.stringify(summary),
     [INDEX_ANNOTATION]: `${index.name} ${index.chunks}`,
     [PACKS_ANNOTATION]: packs.join(" "),
+    ...(packageIndex === undefined
+      ? {}
+      : { [PACKAGE_INDEX_ANNOTATION]: `${packageIndex.name} ${packageIndex.chunks}` }),
   });
 }
 
 /** What {@link revisionSecret} wrote; undefined where somebody has damaged it. */
 export function marksOf(object: KubeObject): RevisionMarks | undefined {
   const summary = summaryOf(object);
-  const { [INDEX_ANNOTATION]: index = "", [PACKS_ANNOTATION]: packs = "" } = object.metadata.annotations ?? {};
-  const [name = "", chunks = ""] = index.split(" ");
-  if (summary === undefined || name === "" || !/^[1-9]\d{0,3}$/.test(chunks)) return undefined;
-  return { summary, index: { name, chunks: Number(chunks) }, packs: packs.split(" ").filter((each) => each !== "") };
+  const {
+    [INDEX_ANNOTATION]: plain,
+    [PACKAGE_INDEX_ANNOTATION]: packaged,
+    [PACKS_ANNOTATION]: packs = "",
+  } = object.metadata.annotations ?? {};
+  const [index, packageIndex] = [parsePackRef(plain), parsePackRef(packaged)];
+  if (summary === undefined || index === undefined || (packaged !== undefined && packageIndex === undefined))
+    return undefined;
+  return { summary, index, packageIndex, packs: packs.split(" ").filter((each) => each !== "") };
+}
+
+function parsePackRef(text = ""): PackRef | undefined {
+  const [name = "", chunks = ""] = text.split(" ");
+  return name !== "" && /^[1-9]\d{0,3}$/.test(chunks) ? { name, chunks: Number(chunks) } : undefined;
 }
 
 /** The Secret that holds one piece of a pack. */
-export function chunkSecret(content: SecretContent, pack: string): string {
-  return secret(content, { [PACK_LABEL]: pack }, {});
+export function chunkSecret(content: SecretContent, pack: string, kind: PackKind): string {
+  return secret(content, { [PACK_LABELS[kind]]: pack }, {});
 }
 
 function secret(
@@ -101,7 +144,7 @@ function secret(
     kind: "Secret",
     type: TYPE,
     immutable: true,
-    metadata: { name, namespace, labels: { [PART_OF_LABEL]: "keelson", [SET_LABEL]: set, ...labels }, annotations },
+    metadata: { name, namespace, labels: { ...ownLabels(set), ...labels }, annotations },
     data: { [VALUE]: value.toString("base64") },
   });
 }
@@ -122,27 +165,28 @@ export function packedValueOf(object: KubeObject): Buffer {
 }
 
 /** The pack that a Secret is a piece of. */
-export function packOf(object: KubeObject): string | undefined {
-  return object.metadata.labels?.[PACK_LABEL];
+export function packOf(object: KubeObject, kind: PackKind): string | undefined {
+  return object.metadata.labels?.[PACK_LABELS[kind]];
 }
 
 function summaryOf(object: KubeObject): RevisionSummary | undefined {
   const text = object.metadata.annotations?.[SUMMARY_ANNOTATION];
   try {
     const value: unknown = text === undefined ? undefined : JSON.parse(text);
-    if (!isSummary(value)) return undefined;
+    if (!v.is(SUMMARY, value)) return undefined;
     return object.metadata.annotations?.[IMPORTED_ANNOTATION] === undefined ? value : { ...value, isImported: true };
   } catch {
     return undefined;
   }
 }
 
-const NUMBERS = ["revision", "objects", "added", "changed", "removed", "failed"] as const;
-const TEXTS = ["time", "cause", "digest", "result", "set", "instance"] as const;
-
-function isSummary(value: unknown): value is RevisionSummary {
-  if (!isJsonObject(value)) return false;
-  return (
-    NUMBERS.every((name) => Number.isInteger(value[name])) && TEXTS.every((name) => typeof value[name] === "string")
-  );
-}
+const COUNT = v.pipe(v.number(), v.integer());
+const SUMMARY: v.GenericSchema<RevisionSummary> = v.object({
+  ...v.entriesFromList(["revision", "objects", "added", "changed", "removed", "failed"], COUNT),
+  ...v.entriesFromList(["time", "cause", "digest", "set", "instance"], v.string()),
+  result: v.picklist(["applied", "failed"]),
+  rollbackTo: v.exactOptional(COUNT),
+  unserved: v.exactOptional(v.array(v.string())),
+  source: v.exactOptional(v.object({ digest: v.string(), packages: v.record(v.string(), v.string()) })),
+  journal: v.exactOptional(v.object({ sequence: v.number(), hash: v.string() })),
+});

@@ -1,7 +1,8 @@
 import { isKeelsonError, KeelsonError } from "../errors/index.ts";
-import { inOwnNamespace, type KubeClient } from "../kube/index.ts";
-import { type Digest, type KubeObject, parseRefKey } from "../object/index.ts";
-import { type Bodies, groupBodies, packText, readBodies, unpackText, writeBodies } from "./pack.ts";
+import { withPackage } from "../manifest/index.ts";
+import { type Digest, parseRefKey } from "../object/index.ts";
+import { type Bodies, groupBodies, packText, readBodies, writeBodies } from "./pack.ts";
+import type { RevisionSource } from "./revision.ts";
 import {
   compareSets,
   manifestOfBody,
@@ -9,31 +10,29 @@ import {
   type RevisionObject,
   type RevisionSummary,
   type SetDifference,
-  type SetMember,
 } from "./revision.ts";
-import { type IndexEntry, type PackRef, type RevisionIndex, readIndex, writeIndex } from "./revision-index.ts";
 import {
-  chunkName,
-  chunkSecret,
+  type IndexEntry,
+  joinIndexes,
+  type PackRef,
+  type RevisionIndex,
+  readIndex,
+  writeIndex,
+} from "./revision-index.ts";
+import type { PackKind } from "./revision-secrets.ts";
+import {
   marksOf,
   packedValueOf,
-  packOf,
-  packSelector,
   type RevisionMarks,
   revisionName,
   revisionSecret,
   revisionSelector,
-  SECRETS,
 } from "./revision-secrets.ts";
+import type { SecretStoreOptions } from "./secret-store.ts";
+import { SecretStore } from "./secret-store.ts";
 
 /** Which set's revisions, and where they are. */
-export interface RevisionStoreOptions {
-  readonly client: KubeClient;
-  /** Name of the set, "" for the only one. */
-  readonly set: string;
-  /** Namespace of the Secrets. */
-  readonly namespace: string;
-}
+export type RevisionStoreOptions = SecretStoreOptions;
 
 /** What a new revision is made from. */
 export interface RevisionDraft {
@@ -50,6 +49,7 @@ export interface RevisionDraft {
   /** apiVersions and kinds of it that are not served. */
   readonly unserved?: readonly string[] | undefined;
   readonly rollbackTo?: number | undefined;
+  readonly source?: RevisionSource | undefined;
   readonly journal?: RevisionSummary["journal"] | undefined;
 }
 
@@ -63,12 +63,12 @@ const NOTHING: RevisionIndex = { packs: [], entries: new Map() };
  * of object bodies. A body that the revision before has is not stored again.
  */
 export class RevisionStore {
-  readonly #client: KubeClient;
+  readonly #secrets: SecretStore;
   readonly #set: string;
   readonly #namespace: string;
 
   constructor({ client, set, namespace }: RevisionStoreOptions) {
-    this.#client = client;
+    this.#secrets = new SecretStore({ client, set, namespace });
     this.#set = set;
     this.#namespace = namespace;
   }
@@ -91,7 +91,7 @@ export class RevisionStore {
     for (const [at, digests] of wanted) {
       const pack = index.packs[at];
       if (pack === undefined) continue;
-      const text = await this.#readPack(pack, [], signal);
+      const text = await this.#secrets.readPack(pack, [], signal);
       for (const [digest, body] of readBodies(text, (each) => digests.has(each))) bodies.set(digest, body);
     }
     const contents = [...index.entries].map(([key, entry]) => this.#objectOf(key, entry, bodies));
@@ -99,7 +99,7 @@ export class RevisionStore {
   }
 
   /** Which objects a revision has, without their content; rejects as {@link load} does. */
-  async members(revision: number, signal: AbortSignal): Promise<ReadonlyMap<string, SetMember>> {
+  async members(revision: number, signal: AbortSignal): Promise<ReadonlyMap<string, IndexEntry>> {
     return (await this.#open(revision, signal)).index.entries;
   }
 
@@ -115,7 +115,9 @@ export class RevisionStore {
     for (let attempt = 1; ; attempt += 1) {
       const known = await this.#marks(signal);
       const last = known.at(-1)?.summary;
-      if (last?.digest === digest && !last.isImported) return { summary: last, isNew: false, total: known.length };
+      const isSameSource = draft.source === undefined || draft.source.digest === (last?.source ?? last)?.digest;
+      if (last?.digest === digest && isSameSource && !last.isImported)
+        return { summary: last, isNew: false, total: known.length };
       const alike = known.find(({ summary }) => summary.digest === digest && !summary.isImported)?.summary;
       try {
         const summary = await this.#write({ draft, last, alike }, signal);
@@ -131,12 +133,11 @@ export class RevisionStore {
     const known = await this.#marks(signal);
     const old = known.slice(0, Math.max(0, known.length - limit));
     const gone = old.filter(({ summary }) => !keep.has(summary.revision));
-    for (const { summary } of gone) await this.#delete(revisionName(this.#set, summary.revision), signal);
+    for (const { summary } of gone) await this.#secrets.delete(revisionName(this.#set, summary.revision), signal);
     const needed = new Set(known.filter((each) => !gone.includes(each)).flatMap(({ packs }) => packs));
-    for (const object of await this.#list(packSelector(this.#set), signal)) {
-      const { name } = object.metadata;
-      if (name !== undefined && !needed.has(packOf(object) ?? "")) await this.#delete(name, signal);
-    }
+    await this.#secrets.collectPacks("plain", needed, signal);
+    if (gone.some(({ packageIndex }) => packageIndex !== undefined))
+      await this.#secrets.collectPacks("packaged", needed, signal);
   }
 
   async #write(
@@ -153,10 +154,14 @@ export class RevisionStore {
     const own = last?.isImported ? undefined : last;
     const before = own === undefined ? NOTHING : (await this.#open(own.revision, signal)).index;
     const sources = alike === undefined ? [before] : [before, (await this.#open(alike.revision, signal)).index];
-    const places = await this.#store(draft.objects, sources, signal);
-    const index = indexOf(draft.objects, places);
+    const stored = async (kind: PackKind): Promise<RevisionIndex> => {
+      const objects = draft.objects.filter(({ manifest }) => (manifest.package === undefined) === (kind === "plain"));
+      return objects.length === 0 ? NOTHING : indexOf(objects, await this.#store(objects, { sources, kind }, signal));
+    };
+    const [plain, packaged] = [await stored("plain"), await stored("packaged")];
+    const index = joinIndexes(plain, packaged);
     const difference = compareSets(before.entries, index.entries);
-    const { digest, now, instance, failed, rollbackTo, journal, unserved = [] } = draft;
+    const { digest, now, instance, failed, rollbackTo, source, journal, unserved = [] } = draft;
     const summary: RevisionSummary = {
       revision: (last?.revision ?? 0) + 1,
       time: new Date(now).toISOString(),
@@ -172,16 +177,17 @@ export class RevisionStore {
       instance,
       ...(rollbackTo === undefined ? {} : { rollbackTo }),
       ...(unserved.length === 0 ? {} : { unserved }),
+      ...(source === undefined ? {} : { source }),
       ...(journal === undefined ? {} : { journal }),
     };
-    await this.#writeIndex(summary, index, signal);
+    await this.#writeIndex(summary, { plain, packaged }, signal);
     return summary;
   }
 
   /** Stores the bodies that no source has; where each body is. */
   async #store(
     objects: readonly RevisionObject[],
-    sources: readonly RevisionIndex[],
+    { sources, kind }: { readonly sources: readonly RevisionIndex[]; readonly kind: PackKind },
     signal: AbortSignal,
   ): Promise<ReadonlyMap<Digest, PackRef>> {
     const places = new Map<Digest, PackRef>();
@@ -197,36 +203,50 @@ export class RevisionStore {
       if (!places.has(manifest.digest)) fresh.set(manifest.digest, manifest.body);
     }
     for (const bodies of groupBodies(fresh)) {
-      const pack = await packText(writeBodies(bodies));
-      for (const [chunk, value] of pack.chunks.entries()) {
-        await this.#writeChunk(pack.name, { chunk, value }, signal);
-      }
-      for (const digest of bodies.keys()) places.set(digest, { name: pack.name, chunks: pack.chunks.length });
+      const pack = await this.#secrets.writePack(await packText(writeBodies(bodies)), { kind }, signal);
+      for (const digest of bodies.keys()) places.set(digest, pack);
     }
     return places;
   }
 
-  async #writeIndex(summary: RevisionSummary, index: RevisionIndex, signal: AbortSignal): Promise<void> {
-    const pack = await packText(writeIndex(index));
-    const [value = Buffer.alloc(0), ...rest] = pack.chunks;
-    for (const [at, piece] of rest.entries())
-      await this.#writeChunk(pack.name, { chunk: at + 1, value: piece }, signal);
-    const packs = [...index.packs.map(({ name }) => name), ...(rest.length === 0 ? [] : [pack.name])];
+  async #writeIndex(
+    summary: RevisionSummary,
+    { plain, packaged }: Readonly<Record<"plain" | "packaged", RevisionIndex>>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const secrets = this.#secrets;
+    const pack = await packText(writeIndex(plain));
+    const index = await secrets.writePack(pack, { kind: "plain", from: 1 }, signal);
+    const packageIndex =
+      packaged === NOTHING
+        ? undefined
+        : await secrets.writePack(await packText(writeIndex(packaged)), { kind: "packaged" }, signal);
+    const needed = [
+      ...plain.packs,
+      ...(index.chunks > 1 ? [index] : []),
+      ...packaged.packs,
+      ...(packageIndex === undefined ? [] : [packageIndex]),
+    ];
+    const marks: RevisionMarks = { summary, index, packageIndex, packs: needed.map((each) => each.name) };
     const name = revisionName(this.#set, summary.revision);
-    const marks: RevisionMarks = { summary, index: { name: pack.name, chunks: pack.chunks.length }, packs };
-    await this.#create(name, revisionSecret(this.#content(name, value), marks), signal);
+    const content = { name, namespace: this.#namespace, set: this.#set, value: pack.chunks[0] ?? Buffer.alloc(0) };
+    await secrets.write("create", { name, body: revisionSecret(content, marks) }, signal);
   }
 
   async #open(
     revision: number,
     signal: AbortSignal,
   ): Promise<{ readonly summary: RevisionSummary; readonly index: RevisionIndex }> {
-    const object = await this.#get(revisionName(this.#set, revision), signal);
+    const object = await this.#secrets.get(revisionName(this.#set, revision), signal);
     if (object === undefined) throw await this.#unknown(revision, signal);
     const marks = marksOf(object);
     if (marks === undefined) throw new KeelsonError("Unreadable", `revision ${revision}: its Secret was changed`);
-    const text = await this.#readPack(marks.index, [packedValueOf(object)], signal);
-    return { summary: marks.summary, index: readIndex(text) };
+    const text = await this.#secrets.readPack(marks.index, [packedValueOf(object)], signal);
+    const packaged =
+      marks.packageIndex === undefined
+        ? NOTHING
+        : readIndex(await this.#secrets.readPack(marks.packageIndex, [], signal));
+    return { summary: marks.summary, index: joinIndexes(readIndex(text), packaged) };
   }
 
   async #unknown(revision: number, signal: AbortSignal): Promise<KeelsonError> {
@@ -235,81 +255,18 @@ export class RevisionStore {
     return new KeelsonError("NotFound", `revision ${revision} is not there: ${there}`, { disposition: "user" });
   }
 
-  /** Reads a pack; `first` are the pieces that are known already. */
-  async #readPack({ name, chunks }: PackRef, first: readonly Buffer[], signal: AbortSignal): Promise<string> {
-    const pieces = [...first];
-    while (pieces.length < chunks) {
-      const secret = chunkName(this.#set, name, pieces.length);
-      const object = await this.#get(secret, signal);
-      if (object === undefined) {
-        throw new KeelsonError("Unreadable", `Secret ${this.#namespace}/${secret} of the revision is gone`);
-      }
-      pieces.push(packedValueOf(object));
-    }
-    return unpackText({ name, chunks: pieces });
-  }
-
-  #objectOf(key: string, { mode, digest, file, line }: IndexEntry, bodies: Bodies): RevisionObject {
+  #objectOf(key: string, { mode, digest, file, line, package: of }: IndexEntry, bodies: Bodies): RevisionObject {
     const body = bodies.get(digest);
     if (body === undefined) throw new KeelsonError("Unreadable", `the content of ${key} is not in its pack`);
-    return { key, ref: parseRefKey(key), mode, manifest: manifestOfBody(body, { digest, origin: { file, line } }) };
+    const manifest = manifestOfBody(body, { digest, origin: { file, line } });
+    return { key, ref: parseRefKey(key), mode, manifest: of === undefined ? manifest : withPackage(manifest, of) };
   }
 
   /** The marks of all revisions, oldest first; those that somebody has damaged are left out. */
   async #marks(signal: AbortSignal): Promise<readonly RevisionMarks[]> {
-    const objects = await this.#list(revisionSelector(this.#set), signal);
+    const objects = await this.#secrets.list(revisionSelector(this.#set), signal);
     const marks = objects.flatMap((object) => marksOf(object) ?? []);
     return marks.sort((a, b) => a.summary.revision - b.summary.revision);
-  }
-
-  async #list(labelSelector: string, signal: AbortSignal): Promise<readonly KubeObject[]> {
-    const objects: KubeObject[] = [];
-    const selection = { namespace: this.#namespace, labelSelector, metadataOnly: true, signal };
-    for await (const page of this.#client.list(SECRETS, selection)) objects.push(...page.objects);
-    return objects;
-  }
-
-  async #get(name: string, signal: AbortSignal): Promise<KubeObject | undefined> {
-    try {
-      return await this.#client.get(SECRETS, { namespace: this.#namespace, name }, { signal });
-    } catch (error) {
-      if (isKeelsonError(error, "NotFound")) return undefined;
-      throw error;
-    }
-  }
-
-  /** That a piece is there already is fine: its name is made from its content. */
-  async #writeChunk(
-    pack: string,
-    piece: { readonly chunk: number; readonly value: Buffer },
-    signal: AbortSignal,
-  ): Promise<void> {
-    const name = chunkName(this.#set, pack, piece.chunk);
-    try {
-      await this.#create(name, chunkSecret(this.#content(name, piece.value), pack), signal);
-    } catch (error) {
-      if (!isKeelsonError(error, "AlreadyExists")) throw error;
-    }
-  }
-
-  #content(name: string, value: Buffer): Parameters<typeof chunkSecret>[0] {
-    return { name, namespace: this.#namespace, set: this.#set, value };
-  }
-
-  async #create(name: string, body: string, signal: AbortSignal): Promise<void> {
-    const manager = this.#set === "" ? "keelson" : `keelson.${this.#set}`;
-    const options = { fieldManager: `${manager}-history`, signal } as const;
-    const namespace = this.#namespace;
-    const create = (): Promise<unknown> => this.#client.create(SECRETS, { namespace, name }, body, options);
-    await inOwnNamespace(this.#client, { namespace, signal }, create);
-  }
-
-  async #delete(name: string, signal: AbortSignal): Promise<void> {
-    try {
-      await this.#client.delete(SECRETS, { namespace: this.#namespace, name }, { signal });
-    } catch (error) {
-      if (!isKeelsonError(error, "NotFound")) throw error;
-    }
   }
 }
 
@@ -323,7 +280,7 @@ function indexOf(objects: readonly RevisionObject[], places: ReadonlyMap<Digest,
     if (place === undefined) throw new KeelsonError("Internal", `${key}: its content was not stored`);
     const pack = numbers.get(place.name) ?? packs.push(place) - 1;
     numbers.set(place.name, pack);
-    entries.set(key, { mode, digest, file: origin.file, line: origin.line, pack });
+    entries.set(key, { mode, digest, file: origin.file, line: origin.line, pack, package: manifest.package });
   }
   return { packs, entries };
 }

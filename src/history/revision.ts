@@ -55,6 +55,8 @@ export interface RevisionSummary extends RevisionCounts {
   readonly unserved?: readonly string[];
   /** It was copied from a namespace where others may write: history, but not to be applied without a person's yes. */
   readonly isImported?: true;
+  /** The directory that it was made from, if that has packages or pinned add-ons: `digest` does not identify it then. */
+  readonly source?: RevisionSource;
   /** Where the journal of `instance` stood: the line that a complete journal of it must hold. */
   readonly journal?: { readonly sequence: number; readonly hash: string };
 }
@@ -122,4 +124,11 @@ export function manifestOfBody(body: string, { digest, origin }: { digest: Diges
     origin,
     warnings: [],
   };
+}
+
+/** What identifies a directory without rendering it. Control-plane nodes compare it to tell which of them is ahead. */
+export interface RevisionSource {
+  readonly digest: Digest;
+  /** The input digests of its packages, by name. */
+  readonly packages: Readonly<Record<string, Digest>>;
 }

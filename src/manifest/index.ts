@@ -14,7 +14,7 @@ export { Interner } from "./interner.ts";
 export { type LoadedText, loadText, MAX_FILE_BYTES } from "./load-text.ts";
 export { DocumentLines, lineOf } from "./locate.ts";
 export type { Finding, Normalised } from "./normalise.ts";
-export { addonOf, addonOfFile, inPackage, namespaceOf, treeOf } from "./package-object.ts";
+export { addonOf, addonOfFile, inPackage, namespaceOf, treeOf, withPackage } from "./package-object.ts";
 export { buildProblem, contentDigest } from "./problem.ts";
 export { readValues } from "./read-values.ts";
 export type {

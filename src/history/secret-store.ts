@@ -1,0 +1,102 @@
+import type { ErrorCode } from "../errors/index.ts";
+import { isKeelsonError, KeelsonError } from "../errors/index.ts";
+import type { KubeClient } from "../kube/index.ts";
+import { inOwnNamespace } from "../kube/index.ts";
+import type { KubeObject } from "../object/index.ts";
+import type { Pack } from "./pack.ts";
+import { unpackText } from "./pack.ts";
+import type { PackRef } from "./revision-index.ts";
+import type { PackKind } from "./revision-secrets.ts";
+import { chunkName, chunkSecret, packedValueOf, packOf, packSelector, SECRETS } from "./revision-secrets.ts";
+
+/** Which set's Secrets, and where they are. */
+export interface SecretStoreOptions {
+  readonly client: KubeClient;
+  /** Name of the set, "" for the only one. */
+  readonly set: string;
+  /** Namespace of the Secrets. */
+  readonly namespace: string;
+}
+
+/** The Secrets in which a set keeps revisions and renders, and the packs that are split over them. */
+export class SecretStore {
+  readonly #options: SecretStoreOptions;
+
+  constructor(options: SecretStoreOptions) {
+    this.#options = options;
+  }
+
+  /** Metadata only, unless `withData`. */
+  async list(labelSelector: string, signal: AbortSignal, withData = false): Promise<readonly KubeObject[]> {
+    const { client, namespace } = this.#options;
+    const objects: KubeObject[] = [];
+    for await (const page of client.list(SECRETS, { namespace, labelSelector, metadataOnly: !withData, signal }))
+      objects.push(...page.objects);
+    return objects;
+  }
+
+  get(name: string, signal: AbortSignal): Promise<KubeObject | undefined> {
+    const { client, namespace } = this.#options;
+    return client.get(SECRETS, { namespace, name }, { signal }).catch(ignore("NotFound"));
+  }
+
+  /** Creates the namespace too, if it is missing. */
+  async write(
+    verb: "create" | "apply",
+    { name, body }: { readonly name: string; readonly body: string },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { client, set, namespace } = this.#options;
+    const options = { fieldManager: `${set === "" ? "keelson" : `keelson.${set}`}-history`, signal } as const;
+    await inOwnNamespace(client, { namespace, signal }, () =>
+      client[verb](SECRETS, { namespace, name }, body, options),
+    );
+  }
+
+  async delete(name: string, signal: AbortSignal): Promise<void> {
+    const { client, namespace } = this.#options;
+    await client.delete(SECRETS, { namespace, name }, { signal }).catch(ignore("NotFound"));
+  }
+
+  /** Stores a pack's chunks from the one numbered `from` on. A chunk may exist already: its name is made from its content. */
+  async writePack(
+    pack: Pack,
+    { kind, from = 0 }: { readonly kind: PackKind; readonly from?: number },
+    signal: AbortSignal,
+  ): Promise<PackRef> {
+    for (const [chunk, value] of pack.chunks.entries()) {
+      if (chunk < from) continue;
+      const name = chunkName(this.#options.set, pack.name, chunk);
+      const body = chunkSecret({ ...this.#options, name, value }, pack.name, kind);
+      await this.write("create", { name, body }, signal).catch(ignore("AlreadyExists"));
+    }
+    return { name: pack.name, chunks: pack.chunks.length };
+  }
+
+  /** Reads a pack; `first` are the chunks that are known already. Rejects with `Unreadable` if it is damaged. */
+  async readPack({ name, chunks }: PackRef, first: readonly Buffer[], signal: AbortSignal): Promise<string> {
+    const { set, namespace } = this.#options;
+    const pieces = [...first];
+    while (pieces.length < chunks) {
+      const secret = chunkName(set, name, pieces.length);
+      const object = await this.get(secret, signal);
+      if (object === undefined) throw new KeelsonError("Unreadable", `Secret ${namespace}/${secret} is gone`);
+      pieces.push(packedValueOf(object));
+    }
+    return unpackText({ name, chunks: pieces });
+  }
+
+  /** Deletes all packs of a kind except those that are needed. */
+  async collectPacks(kind: PackKind, needed: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
+    for (const object of await this.list(packSelector(this.#options.set, kind), signal)) {
+      const { name } = object.metadata;
+      if (name !== undefined && !needed.has(packOf(object, kind) ?? "")) await this.delete(name, signal);
+    }
+  }
+}
+
+function ignore(code: ErrorCode): (error: unknown) => undefined {
+  return (error) => {
+    if (!isKeelsonError(error, code)) throw error;
+  };
+}
