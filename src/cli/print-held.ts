@@ -5,7 +5,7 @@ import type { Paint } from "./print-report.ts";
 import { formatPlace, formatTitledTable } from "./table.ts";
 
 /** How a reason tells that a broken file is behind it. */
-const MEND_FIRST = "mend the file";
+const MEND_FIRST = "fix the file first";
 
 /** What prune holds, and how to release it. */
 export function printHeld(held: HeldReport, paint: Paint, set = ""): string {

@@ -23,6 +23,8 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds"> {
   readonly ignoresLegacy?: boolean;
   /** The user replaced the default list, so it also limits the pruning of packages and webhooks. Default false. */
   readonly isListExplicit?: boolean;
+  /** The desired objects are only a part of the set: nothing that they lack is pruned, orphaned or listed. Default false. */
+  readonly isPartial?: boolean;
   readonly limit: PruneLimit | undefined;
   /** Milliseconds that a file must have been gone before anything of it is deleted. */
   readonly settleMs: number;

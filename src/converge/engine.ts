@@ -1,6 +1,7 @@
 import { WorkQueue } from "../async/index.ts";
 import type { KeelsonError } from "../errors/index.ts";
 import type { ApiResource } from "../kube/index.ts";
+import { addonOf } from "../manifest/index.ts";
 import { groupKindKey, parseRefKey } from "../object/index.ts";
 import { HeldChange } from "./actions/held-change.ts";
 import type { Change } from "./change-set.ts";
@@ -204,7 +205,12 @@ export class Engine {
     this.#isListed = true;
     this.#judge.endFirstLook(found);
     await this.#lookups.run(signal);
-    await this.#judge.lookInside(signal);
+    await this.checkRemovals(signal);
+  }
+
+  /** Reads from the cluster what speaks against the planned deletions. */
+  checkRemovals(signal: AbortSignal): Promise<void> {
+    return this.#judge.lookInside(signal);
   }
 
   /** What would be done now. */
@@ -251,6 +257,12 @@ export class Engine {
   /** All that is known of one object. */
   object(key: string): ObjectRow | undefined {
     return this.#objects.get(key);
+  }
+
+  /** The add-on that declares an object, or did so last, if that is known. */
+  addonOf(key: string): string | undefined {
+    const { desired, live } = this.#objects.get(key) ?? {};
+    return desired === undefined ? live && this.#judge.lastAddonOf(live) : addonOf(desired.manifest);
   }
 
   /** How one object stands. */

@@ -23,6 +23,7 @@
  */
 
 export { droppedValues } from "./actions/dropped-values.ts";
+export { HeldChange, heldChangeOf } from "./actions/held-change.ts";
 export { dropsStoredVersion, storageMigration } from "./actions/migrate-storage.ts";
 export { isRecreatable } from "./actions/recreate.ts";
 export type { Change, Executed, Outcome } from "./change-set.ts";
@@ -49,15 +50,19 @@ export type { EngineFigures } from "./figures.ts";
 export type { LiveRecord } from "./live/record.ts";
 export { meteredListener } from "./metered-listener.ts";
 export type { ObjectRow } from "./objects.ts";
+export type { PackageFacts, PackagesFacts } from "./packages.ts";
+export { NO_PACKAGES } from "./packages.ts";
 export type { Plan } from "./plan.ts";
-export type { RemovalEvidence, RemovalSource } from "./prune/removal-source.ts";
+export type { LastingDoubt, RemovalEvidence, RemovalSource } from "./prune/removal-source.ts";
 export type { PausedUntil, PruneLimit } from "./prune/removals.ts";
 export { isMounted, ROLLOUT_KINDS } from "./prune/rollouts.ts";
+export { describeUnreadable, WAS_EMPTY } from "./prune/was-removed.ts";
 export type { SetIdentity } from "./set.ts";
 export { identityFor, isAppliedBy } from "./set.ts";
 export type { Standing } from "./standing.ts";
 export {
   type Decision,
+  describePause,
   describeReason,
   isHeld,
   type Kept,
@@ -65,5 +70,6 @@ export {
   type Removal,
   refOfStep,
   type Step,
+  UNTIL_RESUMED,
 } from "./step.ts";
 export { executeStep } from "./worker.ts";

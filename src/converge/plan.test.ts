@@ -403,7 +403,7 @@ describe("decide, for a paused object", () => {
     expect(asked).toEqual([[desired({}).ref, "a.yaml"]]);
   });
 
-  it("keeps what left the directory (row 11), unconfirmable", () => {
+  it("keeps what left the directory, unconfirmable", () => {
     const input = {
       ...planInput({ desired: [desired({ name: "other" })], live: [live({})] }),
       pausedUntil: () => until,

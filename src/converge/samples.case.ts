@@ -176,7 +176,7 @@ export function planInput(parts: {
     desired: set,
     live: parts.live ?? [],
     baselines: parts.baselines ?? [],
-    // An empty set would hold everything: rule 9 has tests of its own.
+    // An empty set would hold everything: that has tests of its own.
     prune: pruneContext({ ...(parts.desired === undefined ? {} : { desired: set }), ...parts.prune }),
     pruneLimit: parts.pruneLimit,
   };

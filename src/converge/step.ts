@@ -119,6 +119,8 @@ export interface Kept {
   readonly isForeign?: true;
   /** It does not count as removed: an error in the source may hide it. */
   readonly isHidden?: true;
+  /** The add-on that declared it last, if that is known. */
+  readonly addon?: string | undefined;
   /** When (monotonic) it is looked at again, where nobody tells that the reason has gone. */
   readonly untilMs?: number;
 }
@@ -236,4 +238,12 @@ function short(value: unknown): string {
 
 function bigintAsText(_key: string, value: unknown): unknown {
   return typeof value === "bigint" ? String(value) : value;
+}
+
+/** The end of a pause that only `keelson resume` ends: the latest time that RFC 3339 can express. */
+export const UNTIL_RESUMED: number = Date.UTC(9999, 11, 31);
+
+/** `paused until TIME`. */
+export function describePause(until: number): string {
+  return `paused until ${until === UNTIL_RESUMED ? "keelson resume" : new Date(until).toISOString()}`;
 }

@@ -26,6 +26,9 @@ export {
   verifyJournal,
 } from "./journal-reader.ts";
 export { matchesPattern, type ObjectPattern, parseObjectPattern } from "./object-pattern.ts";
+export type { Render, RenderHead } from "./render-store.ts";
+export { RenderStore } from "./render-store.ts";
+export type { RevisionSource } from "./revision.ts";
 export {
   compareSets,
   type Revision,

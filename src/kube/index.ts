@@ -47,6 +47,7 @@ export type {
   WriteOptions,
   WriteResult,
 } from "./kube-client.ts";
+export type { KubeReader } from "./kube-reader.ts";
 export { type KubeconfigSources, loadKubeconfig } from "./load-kubeconfig.ts";
 export { inOwnNamespace } from "./own-namespace.ts";
 export { ownToken } from "./own-token.ts";

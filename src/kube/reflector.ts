@@ -2,14 +2,15 @@ import { abortError, Backoff, type Clock, type Heart, Signal } from "../async/in
 import { type ErrorCode, isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import type { KubeObject } from "../object/index.ts";
 import { allowManyListeners } from "./abort-listener.ts";
-import type { KubeClient, Selection, WatchEvent } from "./kube-client.ts";
+import type { Selection, WatchEvent } from "./kube-client.ts";
+import type { KubeReader } from "./kube-reader.ts";
 import { RecordStore } from "./record-store.ts";
 import type { ReflectorEvent } from "./reflector-event.ts";
 import { type ApiResource, describeTarget, type Target } from "./resource.ts";
 import { isOlder } from "./resource-version.ts";
 
 export interface ReflectorOptions<R> extends Selection {
-  readonly client: KubeClient;
+  readonly client: KubeReader;
   readonly clock: Clock;
   readonly resource: ApiResource;
   /** What to keep of an object. The object itself is dropped. */

@@ -80,7 +80,7 @@ export interface Problem {
   readonly file: string;
   /** 1-based line of the fault; undefined where the whole file is concerned. */
   readonly line: number | undefined;
-  /** Whether objects may hide behind this problem: unreadable, unparsable, or without identity (`design`: prune rule 8). */
+  /** Whether objects may hide behind this problem: unreadable, unparsable, or without identity. */
   readonly holds: boolean;
   /** Digest of the unreadable bytes or of the document's text; the system's error code where nothing could be read. */
   readonly digest: string;

@@ -9,7 +9,8 @@ import { describeRef, fieldPathsOf, type KubeObject, type ObjectRef, parseRefKey
 import { readinessOf } from "../readiness/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
-import { type Looked, look, type PassOptions, type PassPorts } from "./pass.ts";
+import type { Looked, PassOptions, PassPorts } from "./pass-look.ts";
+import { look } from "./pass-look.ts";
 import { omittedReport } from "./pass-report.ts";
 import { passOptions, passPorts } from "./pass-setup.ts";
 import { diffOfStep } from "./plan-diff.ts";

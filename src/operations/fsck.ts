@@ -19,7 +19,8 @@ import {
 } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { isSingleFile, withClient } from "../setup/index.ts";
-import { type Looked, look, type PassOptions, type PassPorts } from "./pass.ts";
+import type { Looked, PassOptions, PassPorts } from "./pass-look.ts";
+import { look } from "./pass-look.ts";
 import { passOptions, passPorts } from "./pass-setup.ts";
 import type { FindingReport, FsckReport } from "./reports.ts";
 

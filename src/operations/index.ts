@@ -26,6 +26,7 @@ export { type IssuedKubeconfig, requestToken } from "./issue-kubeconfig.ts";
 export type { KubeconfigReport } from "./kubeconfig.ts";
 export { kubeconfig } from "./kubeconfig.ts";
 export { lint } from "./lint.ts";
+export type { PassOptions, PassPorts } from "./pass-look.ts";
 export { pause } from "./pause.ts";
 export { plan, planOffline } from "./plan.ts";
 export { confirmPrune } from "./prune.ts";

@@ -11,6 +11,7 @@ import {
   type DesiredSet,
   describeReason,
   type EngineStatus,
+  heldChangeOf,
   isHeld,
   type Plan,
   refOfStep,
@@ -84,6 +85,9 @@ async function judge(step: Step, input: PlanReportInput): Promise<Judged> {
   const { client, identity, signal, plan } = input;
   const bare = bareStep(step);
   try {
+    const held = await heldChangeOf(input, step, signal);
+    if (held !== undefined && "desired" in step)
+      return { kind: "refused", problem: { ...step.desired.origin, message: held.message } };
     const { diff, takes, restarts, remark } = await diffOfStep(step, { client, identity, signal, steps: plan.steps });
     if (isMereCheck(step) && diff.length === 0) return { kind: "nothing" };
     const reason = remark === undefined ? bare.reason : `${bare.reason}; ${remark}`;

@@ -10,7 +10,7 @@ import {
   isSingleFile,
   setOptions,
 } from "../setup/index.ts";
-import type { PassOptions, PassPorts } from "./pass.ts";
+import type { PassOptions, PassPorts } from "./pass-look.ts";
 /** The sources and the elector of a single pass. */
 export function passPorts(settings: Settings, io: OperationIo, client: KubeClient): PassPorts {
   return {

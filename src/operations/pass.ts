@@ -1,86 +1,40 @@
 import { resolve } from "node:path";
 import type { Clock } from "../async/index.ts";
 import {
-  type AddonSet,
   applyAdmissionControls,
-  buildSet,
   ChangeMemory,
   CONFIG_MAPS,
-  changeEntry,
-  confirmedDigest,
-  describeRollback,
   type Entry,
-  type Hold,
-  heldDigest,
+  formerGuard,
   heldReport,
   holdReport,
+  importFormer,
   KUBE_SYSTEM,
-  NOTHING_SAID,
-  namesOf,
-  type Pause,
   type ProblemReport,
-  parseControl,
-  pausedUntil,
   pauseReport,
+  pinReports,
   problemReports,
-  readOwn,
-  type SetNames,
-  type SetOptions,
   STATUS_KEY,
   StatusWriter,
   savedState,
-  stateOf,
   statusReport,
 } from "../controllers/addon/index.ts";
-import type { Change, DesiredSet, Engine, EngineListener, EngineOptions, Plan } from "../converge/index.ts";
+import type { DesiredSet, Engine, Plan } from "../converge/index.ts";
 import { isKeelsonError, KeelsonError } from "../errors/index.ts";
-import type { Journal, RevisionStore } from "../history/index.ts";
 import type { KubeClient } from "../kube/index.ts";
-import type { LeaderElector } from "../leader-election/index.ts";
 import { ChangeLog, type Logger } from "../log/index.ts";
 import type { ManifestSnapshot } from "../manifest/index.ts";
-import type { Source } from "../source/index.ts";
 import { admitPlanned, type BoundPlan, desiredDigest, stalePlan, whatMoved } from "./bound-plan.ts";
-import { type HeldRevision, PassDirectory } from "./pass-directory.ts";
+import type { Looked, PassOptions, PassPorts } from "./pass-look.ts";
+import { followConfirmation, look } from "./pass-look.ts";
+
 import { applyReport, omittedReport, planReport } from "./pass-report.ts";
 import type { ApplyReport, PlanReport } from "./reports.ts";
 import { requireLead } from "./require-lead.ts";
 
-/** What a single pass is handed. */
-export interface PassPorts {
-  readonly client: KubeClient;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly source: Pick<Source, "load" | "look">;
-  readonly admission: Pick<Source, "load">;
-  /** Says whether this host leads; undefined: act always. */
-  readonly elector: LeaderElector | undefined;
-  /** Without it nothing is put down. */
-  readonly journal?: Pick<Journal, "append" | "flush" | "state">;
-}
-
-/** How it works. */
-export interface PassOptions extends SetOptions {
-  /** Act without being the leader, and beside a live instance. */
-  readonly isForced: boolean;
-}
-
 /** How long objects that wait for something in the same directory (a CRD to be served) are waited for. */
 const DEPENDENCIES_WITHIN_MS = 30_000;
 const LOOK_EVERY_MS = 50;
-/** How long a directory that keeps changing is waited for before a pass leaves what has gone from it to the next one. */
-const QUIET_WITHIN_MS = 10_000;
-
-/** Everything that one pass knows once it has looked. */
-export interface Looked extends AddonSet {
-  readonly names: SetNames;
-  readonly directory: PassDirectory;
-  readonly stored: Awaited<ReturnType<typeof readOwn>>;
-  readonly changes: Change[];
-  /** The revision that is held, which counts instead of the directory. */
-  readonly hold: Hold | undefined;
-  readonly pauses: readonly Pause[];
-}
 
 /** What one pass would do. Writes nothing. */
 export async function planPass(ports: PassPorts, options: PassOptions, signal: AbortSignal): Promise<PlanReport> {
@@ -176,17 +130,33 @@ async function execute(
 ): Promise<ApplyReport> {
   const { looked, refused, signal } = pass;
   const { engine, changes, directory, hold, applySet } = looked;
+  if (looked.former !== undefined) {
+    const importing = {
+      ...ports,
+      changeLog: new ChangeLog(ports.log),
+      names: looked.names,
+      instance: options.instance,
+    };
+    if (!options.isForced) await formerGuard(importing).challenge(signal);
+    await importFormer(importing, looked.former, signal);
+  }
+  const term = { client: ports.client, signal };
+  // A render is stored before its first object is applied.
+  await looked.pipeline.sync(term);
   const planned: Plan = engine.plan();
   await applySet?.begin(engine, signal);
   engine.lead(signal);
   await settle(engine, ports.clock, signal);
-  await applySet?.settled();
+  // Some holds show only after the applies were tried.
+  if (followConfirmation(engine, looked.control, ports.clock)) await settle(engine, ports.clock, signal);
+  if (looked.pipeline.hasWork) await looked.pipeline.sync(term).then(() => engine.whenIdle());
+  if (options.prune.isPartial !== true) await applySet?.settled();
   const revision = await saveRevision(ports.log, looked, signal);
   const left = engine.plan();
-  await saveStatus(ports, options, { looked, revision, left, signal });
+  if (options.prune.isPartial !== true) await saveStatus(ports, options, { looked, revision, left, signal });
   const status = engine.status(left);
   const problems = [...refused, ...problemReports(directory.snapshot, status, applySet?.problem)];
-  const held = heldReport(left.kept);
+  const held = heldReport(left.kept, status.failures);
   const { root } = directory.snapshot;
   const omitted = omittedReport(directory.addons);
   const report = applyReport({ planned, changes, status, problems, held, omitted, root });
@@ -194,8 +164,12 @@ async function execute(
 }
 
 /** The number of the newest revision, after the set that was applied has become one where it is new. */
-async function saveRevision(log: Logger, { hold, recorder }: Looked, signal: AbortSignal): Promise<number | undefined> {
-  const recorded = recorder({ hold, cause: hold === undefined ? undefined : describeRollback(hold) });
+async function saveRevision(
+  log: Logger,
+  { declarations, recorder }: Looked,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const recorded = recorder(declarations);
   await recorded?.flush(signal).catch((error: unknown) => {
     if (!(error instanceof KeelsonError) || error.code === "Aborted") throw error;
     log.warn("cannot store a revision: {error}", { error: error.message });
@@ -203,94 +177,23 @@ async function saveRevision(log: Logger, { hold, recorder }: Looked, signal: Abo
   return recorded?.newest;
 }
 
-/** Reads files and cluster; writes nothing. */
-export async function look(
-  ports: PassPorts,
-  options: PassOptions,
-  signal: AbortSignal,
-  admit?: EngineOptions["admit"],
-): Promise<Looked> {
-  const { client, clock, source, log } = ports;
-  const changeLog = new ChangeLog(log);
-  const names = namesOf(options.set);
-  const [snapshot, stored, control] = await Promise.all([
-    source.load(signal),
-    readOwn(client, names.statusConfigMap, signal),
-    readOwn(client, names.controlConfigMap, signal),
-  ]);
-  const { hold, pauses, confirmation } = control === undefined ? NOTHING_SAID : parseControl(control);
-  const changes: Change[] = [];
-  const listener: EngineListener = {
-    ...SILENT,
-    onChange: (change) => {
-      changes.push(change);
-      ports.journal?.append(changeEntry(change, undefined));
-    },
-    onAvailability: ({ kind }, error) => {
-      if (error === undefined) return;
-      const message = "{kind} cannot be listed: {error}; none is pruned";
-      changeLog.report({ key: kind, level: "warn", message, fields: { kind, error: error.message } });
-    },
-  };
-  const state = await stateOf({ client, names }, stored, signal);
-  const engineOptions = { listener, state, ...(admit === undefined ? {} : { admit }) };
-  const directory = new PassDirectory(source, snapshot);
-  const set = buildSet({ ...ports, changeLog, look: (when) => directory.look(when) }, options, engineOptions);
-  const { engine, store, applySet } = set;
-  await applySet?.open(signal);
-  engine.start(signal, "list");
-  await directory.declare(set, hold === undefined ? undefined : await heldRevision(store, hold, signal));
-  const inForce = pauses.filter(({ until }) => until > clock.now());
-  if (inForce.length > 0) engine.setPauses(pausedUntil(inForce));
-  await engine.sync(signal);
-  await untilQuiet(set, clock, signal);
-  const digest = confirmedDigest({ ...NOTHING_SAID, confirmation }, clock.now());
-  const { kept } = engine.plan();
-  if (digest !== undefined && heldDigest(kept) === digest) {
-    engine.confirm(kept.filter(({ isConfirmable }) => isConfirmable).map(({ live }) => live.uid));
-  }
-  return { ...set, names, directory, stored, changes, hold, pauses: inForce };
-}
-
-/** Where something has left the directory, waits until that has been quiet for long enough; for a while. */
-async function untilQuiet({ engine, evidence }: AddonSet, clock: Clock, signal: AbortSignal): Promise<void> {
-  const deadline = clock.monotonic() + QUIET_WITHIN_MS;
-  for (;;) {
-    const waiting = engine.plan().waiting.find(({ reason }) => reason === undefined);
-    const now = clock.monotonic();
-    if (waiting === undefined || now >= deadline) return;
-    await clock.sleep(Math.max(1, Math.min(waiting.untilMs, deadline) - now), signal);
-    await evidence.look(signal);
-  }
-}
-
-async function heldRevision(store: RevisionStore, hold: Hold, signal: AbortSignal): Promise<HeldRevision> {
-  try {
-    return { revision: await store.load(hold.revision, signal), cause: describeRollback(hold) };
-  } catch (error) {
-    if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
-    const message = `revision ${hold.revision} is held by ${hold.by}, and cannot be: ${error.message}; keelson resume goes back to the directory`;
-    throw new KeelsonError("Refused", message, { cause: error });
-  }
-}
-
-const SILENT: EngineListener = {
-  onChange: () => {},
-  onStatus: () => {},
-  onAvailability: () => {},
-  onReachable: () => {},
-  onFight: () => {},
-  onUnserved: () => {},
-  onSelfCheckMiss: () => {},
-};
-
 /** Runs until nothing is left that could be done now: custom resources wait for their CRD, conflicts are looked at again. */
 async function settle(engine: Engine, clock: Clock, signal: AbortSignal): Promise<void> {
   const deadline = clock.monotonic() + DEPENDENCIES_WITHIN_MS;
   await engine.pass();
   await engine.whenIdle();
+
   while (clock.monotonic() < deadline && (mayComeSoon(engine.desired) || engine.hasQuickRetries())) {
     await clock.sleep(LOOK_EVERY_MS, signal);
+    await engine.whenIdle();
+  }
+  // Removals wait for applies and for each other, and each round lets the next ones go.
+  for (let before = -1; clock.monotonic() < deadline; ) {
+    const { steps, waiting } = engine.plan();
+    const due = steps.filter(({ kind }) => kind === "delete" || kind === "release").length;
+    if (due === 0 || due + waiting.length === before) return;
+    before = due + waiting.length;
+    await engine.pass();
     await engine.whenIdle();
   }
 }
@@ -317,7 +220,7 @@ async function saveStatus(
   },
 ): Promise<void> {
   const { client, clock, log } = ports;
-  const { engine, names, directory, stored, hold, pauses, applySet } = pass.looked;
+  const { engine, names, directory, declarations, control, stored, hold, pauses, applySet } = pass.looked;
   const { set, instance, path } = options;
   const memory = new ChangeMemory();
   memory.restore(stored?.data[STATUS_KEY]);
@@ -333,8 +236,10 @@ async function saveStatus(
           instance,
           path,
           engine: engine.status(pass.left),
-          addons: directory.addons,
-          snapshot: directory.snapshot,
+          ...directory,
+          declared: engine.desired.packages,
+          pins: pinReports(declarations.pins, directory.addons.input),
+          suspended: control.suspended && holdReport(control.suspended),
           now: clock.now(),
           overview,
           revision: pass.revision,

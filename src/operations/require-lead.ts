@@ -1,6 +1,7 @@
 import { withTimeout } from "../async/index.ts";
 import { InstanceGuard, namesOf, type OwnPorts } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
+import type { KubeClient } from "../kube/index.ts";
 import { type LeaderElector, waitUntilDecided } from "../leader-election/index.ts";
 
 /** Who asks to act. */
@@ -16,7 +17,7 @@ const ELECTION_WITHIN_MS = 15_000;
 
 /** Resolves where a single pass may write. Rejects with `NotLeader` or `AnotherInstance`, having written no object. */
 export async function requireLead(
-  { elector, client, clock }: OwnPorts & { readonly elector: LeaderElector | undefined },
+  { elector, client, clock }: OwnPorts & { readonly client: KubeClient; readonly elector: LeaderElector | undefined },
   { set, instance, isUnelected }: Candidate,
   signal: AbortSignal,
 ): Promise<void> {

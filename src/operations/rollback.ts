@@ -7,6 +7,7 @@ import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
 import type { HistoryPorts, Request } from "./history-ports.ts";
 import { historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
+import { isAlreadyActive } from "./imported-revision.ts";
 /** Goes back to a revision, and holds it. */
 export function rollback(
   settings: Settings,
@@ -29,7 +30,7 @@ export async function requestRollback(
   const { client, signal } = ports;
   const { revision, by, now, reason } = request;
   const { contents, unserved: never = [], isImported } = await storeOf(ports).load(revision, signal);
-  if (isImported && request.isAgreed !== true) {
+  if (isImported && request.isAgreed !== true && !(await isAlreadyActive(ports, contents))) {
     const message = `revision ${revision} comes from a namespace where others may write: review it (keelson show ${revision}), then pass --yes`;
     throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
   }

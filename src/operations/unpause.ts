@@ -43,5 +43,5 @@ function isMeant(
   what: { readonly file: string | undefined; readonly pattern: ObjectPattern | undefined },
 ): boolean {
   if (target.kind === "file") return target.file === what.file;
-  return what.pattern !== undefined && matchesPattern(target.ref, what.pattern);
+  return target.kind === "object" && what.pattern !== undefined && matchesPattern(target.ref, what.pattern);
 }

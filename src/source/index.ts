@@ -20,8 +20,10 @@ export { DESCRIPTOR_FILE, isDescriptorPath, ruleFor } from "./directory/file-rul
 export type { FileSystem } from "./directory/file-system.ts";
 export { nodeFileSystem } from "./directory/file-system.ts";
 export { DESCRIPTOR_API_VERSION, parseDescriptor } from "./packages/descriptor.ts";
-export { findPackages } from "./packages/find-packages.ts";
-export { expandPackages } from "./packages/with-packages.ts";
+export type { FoundPackage, ValidPackage } from "./packages/find-packages.ts";
+export { findPackages, isInFolder, packageProblem } from "./packages/find-packages.ts";
+export type { PackageContent } from "./packages/with-packages.ts";
+export { expandPackages, renderManifests, withPackages } from "./packages/with-packages.ts";
 export type { Source, SourceListener } from "./source.ts";
 export type { RenderedFolder, RenderOptions } from "./template-folder.ts";
 export { TemplateFolder } from "./template-folder.ts";

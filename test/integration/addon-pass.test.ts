@@ -9,8 +9,8 @@ import { alwaysLeader, type LeaderElector } from "../../src/leader-election/inde
 import { silentLogger } from "../../src/log/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import { parseBoundPlan } from "../../src/operations/bound-plan.ts";
-import type { ApplyReport, PlanReport } from "../../src/operations/index.ts";
-import { applyPass, applyPlannedPass, type PassOptions, type PassPorts, planPass } from "../../src/operations/pass.ts";
+import type { ApplyReport, PassOptions, PassPorts, PlanReport } from "../../src/operations/index.ts";
+import { applyPass, applyPlannedPass, planPass } from "../../src/operations/pass.ts";
 import { DirectorySource } from "../../src/source/index.ts";
 import { eventually } from "../control-plane/index.ts";
 import {

@@ -76,7 +76,7 @@ describeWithApiServer(
       await eventually("its ReplicaSet goes, too", async () => (await admin.list(sets)).length === 0);
     });
 
-    it("row 3: holds an object whose document is there without a usable label", async () => {
+    it("holds an object whose document is there without a usable label", async () => {
       const a = configMap("r3-a");
       const daemon = await startEngine(plane(), { set: "r3" });
       await daemon.declare(reconciled(a), reconciled(configMap("r3-b")));
@@ -93,7 +93,7 @@ describeWithApiServer(
       await gone(a);
     });
 
-    it("row 5: keeps what asks for it, what a controller owns, and what the prune list does not name", async () => {
+    it("keeps what asks for it, what a controller owns, and what the prune list does not name", async () => {
       const [asks, owned] = [configMap("r5-asks"), configMap("r5-owned")];
       const rest = [reconciled(configMap("r5-b"))];
       const account = object("v1", "ServiceAccount", "r5-account");
@@ -119,7 +119,7 @@ describeWithApiServer(
       await stays(daemon, account, "not-in-prune-list");
     });
 
-    it("row 5: prunes every kind that was ever applied where all kinds may be pruned, after a restart too", async () => {
+    it("prunes every kind that was ever applied where all kinds may be pruned, after a restart too", async () => {
       const account = reconciled(object("v1", "ServiceAccount", "all-account"));
       const prune = { allKinds: true };
       const first = await startEngine(plane(), { set: "all", prune });
@@ -133,7 +133,7 @@ describeWithApiServer(
       await gone(account);
     });
 
-    describe("rows 6 and 7: look-alikes that were not applied by this set", () => {
+    describe("look-alikes that were not applied by this set", () => {
       /** A left-over of the original: labels and last-applied, as `kubectl apply` leaves them. */
       async function leftOver(name: string): Promise<KubeObject> {
         const object = labelled(configMap(name), { [MODE]: "Reconcile", [CLUSTER_SERVICE]: "true" });
@@ -197,7 +197,7 @@ describeWithApiServer(
       });
     });
 
-    it("row 8: holds what may stand in a document that cannot be read, until it reads or is gone", async () => {
+    it("holds what may stand in a document that cannot be read, until it reads or is gone", async () => {
       const [a, b] = [reconciled(configMap("r8-a")), reconciled(configMap("r8-b"))];
       const daemon = await startEngine(plane(), { set: "r8" });
       await daemon.declareFiles({ "a.yaml": file(a), "b.yaml": file(b) });
@@ -215,7 +215,7 @@ describeWithApiServer(
       await gone(a);
     });
 
-    it("row 8: is not held up by a file that was broken all along, over a restart too", async () => {
+    it("is not held up by a file that was broken all along, over a restart too", async () => {
       const [a, b, c] = ["r8c-a", "r8c-b", "r8c-c"].map((name) => reconciled(configMap(name)));
       if (a === undefined || b === undefined || c === undefined) throw new TypeError("three");
       const broken = { "x.yaml": "x: [" };
@@ -234,7 +234,7 @@ describeWithApiServer(
       expect(await isThere(c)).toBe(true);
     });
 
-    it("row 8: still holds after a restart", async () => {
+    it("still holds after a restart", async () => {
       const [a, b] = [reconciled(configMap("r8r-a")), reconciled(configMap("r8r-b"))];
       const files = { "a.yaml": "a: [", "b.yaml": file(b) };
       const first = await startEngine(plane(), { set: "r8r" });
@@ -251,7 +251,7 @@ describeWithApiServer(
       await stays(second, a, "behind-a-problem");
     });
 
-    it("row 9: prunes nothing for an empty or a missing directory, nor while it fills again", async () => {
+    it("prunes nothing for an empty or a missing directory, nor while it fills again", async () => {
       const [a, b] = [reconciled(configMap("r9-a")), reconciled(configMap("r9-b"))];
       const missing = { state: { kind: "missing", error: "ENOENT", message: "gone" } } as const;
       const first = await startEngine(plane(), { set: "r9" });
@@ -279,7 +279,7 @@ describeWithApiServer(
       await gone(a);
     });
 
-    it("row 10: waits until the file has been gone for the prune settle time", async () => {
+    it("waits until the file has been gone for the prune settle time", async () => {
       const [a, b] = [reconciled(configMap("r10-a")), reconciled(configMap("r10-b"))];
       const daemon = await startEngine(plane(), { set: "r10", prune: { settleMs: 1_500 } });
       await daemon.declareFiles({ "a.yaml": file(a), "b.yaml": file(b) });
@@ -297,7 +297,7 @@ describeWithApiServer(
       expect(performance.now() - left).toBeGreaterThan(1_500);
     });
 
-    it("row 11: keeps everything while prune is off", async () => {
+    it("keeps everything while prune is off", async () => {
       const a = reconciled(configMap("r11-a"));
       const daemon = await startEngine(plane(), { set: "r11", prune: { isOff: true } });
       await daemon.declare(a, reconciled(configMap("r11-b")));
@@ -308,7 +308,7 @@ describeWithApiServer(
       await stays(daemon, a, "switched-off");
     });
 
-    it("row 12: holds a prune that is larger than the limit as a whole, until it is confirmed", async () => {
+    it("holds a prune that is larger than the limit as a whole, until it is confirmed", async () => {
       const left = ["r12-1", "r12-2", "r12-3"].map((name) => reconciled(configMap(name)));
       const rest = reconciled(configMap("r12-b"));
       const limit = { kind: "count", count: 2 } as const;
@@ -324,7 +324,7 @@ describeWithApiServer(
       for (const each of left) await gone(each);
     });
 
-    describe("row 13: the delete", () => {
+    describe("the delete", () => {
       beforeEach((context) => skipWhereEmbedded(context, plane(), "has no fault proxy"));
 
       it("spares an object that took the place of the one that was judged", async () => {

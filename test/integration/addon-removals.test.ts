@@ -183,11 +183,11 @@ describeWithApiServer("what leaves the directory", (plane) => {
     await first.converged();
     const uid = await uidOf(dns);
     first.write("dns.yaml", "a: [");
-    await held(first, "mend the file dns.yaml first");
+    await held(first, "dns.yaml cannot be read");
     await first.stop();
 
     const second = await start("mended", { directory: first.path, prune: { settleMs: 4_000 } });
-    await held(second, "mend the file dns.yaml first");
+    await held(second, "dns.yaml cannot be read");
     second.remove("dns.yaml");
     await eventually("it is held no more", () => second.controller.view()?.engine.status().waiting.length === 1);
     second.write("dns.yaml", file(dns));

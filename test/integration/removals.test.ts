@@ -21,7 +21,7 @@ import {
   startEngine,
 } from "./addon-bed/index.ts";
 
-// What the cluster says about an object that left the set, row by row of the removal table.
+// What the cluster says about an object that left the set (docs/reference/prune.md).
 
 describeWithControlPlane("removals", (plane) => {
   let admin: Admin;
@@ -30,7 +30,7 @@ describeWithControlPlane("removals", (plane) => {
   });
   afterAll(() => admin.close());
 
-  it("row 4: lets go of what another set applies, and takes nothing from it", async () => {
+  it("lets go of what another set applies, and takes nothing from it", async () => {
     const a = reconciled(configMap("m4-a"));
     const [former, next] = [
       await startEngine(plane(), { set: "m4-former" }),
@@ -50,7 +50,7 @@ describeWithControlPlane("removals", (plane) => {
     expect(managedFields.map(({ manager }: { manager: string }) => manager)).toEqual(["keelson.m4-next"]);
   });
 
-  it("row 4: holds what somebody else applies, and names them", async () => {
+  it("holds what somebody else applies, and names them", async () => {
     const a = reconciled(configMap("m4-flux"));
     const daemon = await startEngine(plane(), { set: "m4" });
     await daemon.declare(a, reconciled(configMap("m4-c")));
@@ -65,7 +65,7 @@ describeWithControlPlane("removals", (plane) => {
     await eventually("it goes once a person says so", async () => (await admin.get(pathOf(a))) === undefined);
   });
 
-  it("row 5: does not take a copy that was restored elsewhere, managedFields and all, for its own", async () => {
+  it("does not take a copy that was restored elsewhere, managedFields and all, for its own", async () => {
     const a = reconciled(configMap("m5-a"));
     const daemon = await startEngine(plane(), { set: "m5" });
     await daemon.declare(a);
@@ -81,7 +81,7 @@ describeWithControlPlane("removals", (plane) => {
     expect((await admin.find(pathOf(copy))).data).toEqual({ a: "1" });
   });
 
-  it("row 5: leaves what was there before an add-on named it", async () => {
+  it("leaves what was there before an add-on named it", async () => {
     const a = configMap("m5-theirs", { theirs: "1" });
     await admin.create("/api/v1/namespaces/default/configmaps", a);
     const rest = reconciled(configMap("m5-rest"));
@@ -101,7 +101,7 @@ describeWithControlPlane("removals", (plane) => {
   it.each([
     { what: "somebody else applies, too", name: "bolt", next: reconciled },
     { what: "only has to exist by now", name: "screw", next: ensured },
-  ])("row 7: holds a definition with what $what", async ({ name, next }) => {
+  ])("holds a definition with what $what", async ({ name, next }) => {
     const definition = reconciled(crd(name, { v1: { size: { type: "integer" } } }));
     const resource = object("example.dev/v1", kindOf(name), name, { spec: { size: 1 } });
     const rest = reconciled(configMap(`m7-${name}`));
@@ -123,7 +123,7 @@ describeWithControlPlane("removals", (plane) => {
     expect((await admin.find(pathOf(resource))).metadata.deletionTimestamp).toBeUndefined();
   });
 
-  it("row 7: holds a Namespace with what others made in it, until a person confirms just that", async () => {
+  it("holds a Namespace with what others made in it, until a person confirms just that", async () => {
     const ns = reconciled(namespace("m7"));
     const ours = reconciled(object("v1", "ConfigMap", "m7-ours", { metadata: { namespace: "m7" }, data: {} }));
     const rest = reconciled(configMap("m7-rest"));
@@ -148,7 +148,7 @@ describeWithControlPlane("removals", (plane) => {
     );
   });
 
-  it("row 11: keeps a Namespace and a definition that declared objects would go with", async () => {
+  it("keeps a Namespace and a definition that declared objects would go with", async () => {
     const parts = [reconciled(namespace("m7-declared")), reconciled(crd("cog", { v1: { size: { type: "integer" } } }))];
     const inside = [
       reconciled(object("v1", "ConfigMap", "m7-a", { metadata: { namespace: "m7-declared" }, data: {} })),
@@ -172,7 +172,7 @@ describeWithControlPlane("removals", (plane) => {
   it.each([
     { when: "that left with them", name: "m11" },
     { when: "that left a commit later", name: "m11-later" },
-  ])("row 11: deletes custom resources before the operator and the definition $when", async ({ name }) => {
+  ])("deletes custom resources before the operator and the definition $when", async ({ name }) => {
     const gadgets = reconciled(crd("gadget", { v1: { size: { type: "integer" } } }));
     const gadget = reconciled(object("example.dev/v1", "Gadget", name, { spec: { size: 1 } }));
     const operator = reconciled(deployment(`${name}-operator`));
@@ -204,7 +204,7 @@ describeWithControlPlane("removals", (plane) => {
     await eventually("the definition goes", async () => (await admin.get(pathOf(gadgets))) === undefined);
   });
 
-  it("row 11: keeps a ConfigMap that running Pods mention until the rollout is done", async () => {
+  it("keeps a ConfigMap that running Pods mention until the rollout is done", async () => {
     const web = (mounted: string): KubeObject => {
       const volumes = [{ name: "config", configMap: { name: mounted } }];
       return reconciled(deployment("m11-web", {}, { spec: { replicas: 1 }, pod: { volumes } }));

@@ -12,7 +12,7 @@ import type { KubeClient } from "../../kube/index.ts";
 import type { Logger } from "../../log/index.ts";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
 import { describeRef } from "../../object/index.ts";
-import { treatmentOf } from "./desired/labels.ts";
+import { isSkippedHook, treatmentOf } from "./desired/labels.ts";
 import { type AdmissionResult, type AdmissionStep, admissionEntry, type Entry } from "./revisions/journal-entries.ts";
 
 /** The original's patience with one file. */
@@ -161,10 +161,12 @@ async function execute(
 
 /** What the labels of admission controls say: unlabelled objects are ensured, too. */
 export function treatedAdmission({ objects }: Pick<ManifestSnapshot, "objects">): DesiredInput {
-  const declared = objects.map((manifest) => {
-    const treatment = treatmentOf(manifest.labels);
-    return { manifest, mode: treatment.kind === "declared" ? treatment.mode : ("EnsureExists" as const) };
-  });
+  const declared = objects
+    .filter((manifest) => !isSkippedHook(manifest))
+    .map((manifest) => {
+      const treatment = treatmentOf(manifest.labels);
+      return { manifest, mode: treatment.kind === "declared" ? treatment.mode : ("EnsureExists" as const) };
+    });
   return { declared, mentioned: [], broken: [], isMissing: false, reduced: new Map() };
 }
 

@@ -19,11 +19,14 @@ import {
 } from "./applyset.ts";
 import { APPLYSET_PART_OF_LABEL, type Membership, type SetNames } from "./identity.ts";
 import { CONFIG_MAPS } from "./own-config-map.ts";
+import { withinInterval } from "./retry.ts";
 
 /** What {@link ApplySetKeeper} works with. */
 export interface ApplySetPorts {
   readonly client: Pick<KubeClient, "get" | "apply">;
   readonly clock: Clock;
+  /** No retry waits longer. */
+  readonly intervalMs?: number | undefined;
   readonly changeLog: ChangeLog;
   readonly names: SetNames;
   /** Name and version of this program. */
@@ -73,7 +76,7 @@ export class ApplySetKeeper implements Membership {
     this.#burst = new Burst({
       clock: ports.clock,
       togetherMs: LOOK_MS,
-      retry: RETRY,
+      retry: withinInterval(RETRY, ports.intervalMs),
       write: () => this.#inTurn((soon) => this.#narrow(soon)),
       onFailure: (error) => this.#onFailure(error),
     });

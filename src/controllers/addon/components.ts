@@ -1,7 +1,8 @@
 import type { Clock, Watchdog } from "../../async/index.ts";
+import type { Burst } from "../../controller/index.ts";
 import { type Engine, meteredListener } from "../../converge/index.ts";
-import type { Journal } from "../../history/index.ts";
-import type { EventRecorder, KubeClient } from "../../kube/index.ts";
+import type { Journal, RevisionStore } from "../../history/index.ts";
+import type { EventRecorder } from "../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import type { EngineMeter } from "../../metrics/index.ts";
 import type { ApplySetKeeper } from "./applyset-keeper.ts";
@@ -9,7 +10,9 @@ import { Confirmations } from "./control/confirmations.ts";
 import { type PauseChange, Pauses } from "./control/pauses.ts";
 import { Declarations, type DeclarationsPorts } from "./desired/declarations.ts";
 import type { DirectoryEvidence } from "./desired/directory-evidence.ts";
+import type { AddonSnapshot, Pipeline } from "./desired/pipeline.ts";
 import type { SetNames } from "./identity.ts";
+import { renderLoop } from "./packages/render-loop.ts";
 import {
   changeEntry,
   confirmationEntry,
@@ -19,6 +22,7 @@ import {
   pauseEntry,
 } from "./revisions/journal-entries.ts";
 import type { RevisionRecorder } from "./revisions/revision-recorder.ts";
+import type { SetPorts } from "./set.ts";
 import { buildSet, type SetOptions } from "./set.ts";
 import type { ChangeMemory } from "./status/change-memory.ts";
 import { AddonReporter } from "./status/reporter.ts";
@@ -28,6 +32,10 @@ import type { Spectator } from "./view.ts";
 /** What the controller is made of, once the cluster answers. */
 export interface AddonComponents {
   readonly engine: Engine;
+  readonly pipeline: Pipeline;
+  /** Renders and stores packages during a term. */
+  readonly renders: Burst;
+  readonly store: RevisionStore;
   readonly evidence: DirectoryEvidence;
   readonly reporter: AddonReporter;
   readonly declarations: Declarations;
@@ -40,8 +48,7 @@ export interface AddonComponents {
 }
 
 /** What the parts are handed from outside. */
-export interface AddonComponentsPorts {
-  readonly client: KubeClient;
+export interface AddonComponentsPorts extends Pick<SetPorts, "client" | "noteClient" | "source"> {
   readonly clock: Clock;
   readonly log: Logger;
   readonly recorder: EventRecorder;
@@ -58,10 +65,7 @@ export interface AddonComponentsContext {
   readonly memory: ChangeMemory;
   /** What has survived a restart. */
   readonly state: SavedState | undefined;
-  /** See `SetPorts.look`. */
-  readonly look: (signal: AbortSignal) => Promise<void>;
-  /** Throws where the term is over. */
-  readonly check: () => void;
+
   readonly isActing: () => boolean;
   readonly onStatus: () => void;
   readonly signal: AbortSignal;
@@ -76,7 +80,7 @@ export function buildComponents(
   context: AddonComponentsContext,
 ): AddonComponents {
   const { clock, log, recorder, journal, meter, spectator } = ports;
-  const { names, changeLog, memory, state, look, check, isActing, onStatus, signal } = context;
+  const { names, changeLog, memory, state, isActing, onStatus, signal } = context;
   // The journal is the leader's: what others see of the same decisions is not theirs to put down.
   const note = (entry: Entry): void => {
     if (isActing()) journal?.append(entry);
@@ -92,12 +96,17 @@ export function buildComponents(
     onWrite: (change) => note(changeEntry(change, recorded?.newest)),
     onHoldBack: (kept) => note(holdBackEntry(kept, clock.now())),
   });
-  const set = buildSet({ ...ports, changeLog, look, check, onStatus }, options, {
+  const declare = ({ snapshot, addons }: AddonSnapshot): Promise<void> => {
+    reporter.source(snapshot, addons);
+    return declarations.onDirectory(addons);
+  };
+  const isFollowing = (name: string): boolean => declarations.isFollowing(name);
+  const set = buildSet({ ...ports, changeLog, declare, isFollowing, onStatus }, options, {
     listener: meteredListener(reporter, meter),
     selfCheckMs: SELF_CHECK_MS,
     state,
   });
-  const { engine, evidence, store, nodes, applySet } = set;
+  const { engine, pipeline, evidence, store, nodes, applySet } = set;
   const onDeclared = (): void => {
     reporter.remarks(engine.desired.remarks);
     onStatus();
@@ -105,7 +114,18 @@ export function buildComponents(
   const onHold: DeclarationsPorts["onHold"] = (change) => note(holdEntry(change, clock.now()));
   const onLag = (reason: string | undefined): void => evidence.suspend(reason);
   const declarations = new Declarations(
-    { engine, store, nodes, clock, log, changeLog, onDeclared, onHold, onLag },
+    {
+      engine,
+      store,
+      nodes,
+      clock,
+      log,
+      changeLog,
+      onDeclared,
+      onHold,
+      onLag,
+      onFrozen: (frozen) => pauses.suspend("pins", frozen),
+    },
     signal,
   );
   const onPause = (change: PauseChange): void => {
@@ -122,5 +142,18 @@ export function buildComponents(
     onConfirmed: (confirmation, objects) => note(confirmationEntry(confirmation, objects, clock.now())),
   });
   const recorded = set.recorder(declarations);
-  return { engine, evidence, reporter, declarations, pauses, confirmations, revisions: recorded, applySet };
+  const renders = renderLoop(pipeline, { clock, changeLog, intervalMs: options.intervalMs });
+  return {
+    engine,
+    pipeline,
+    renders,
+    store,
+    evidence,
+    reporter,
+    declarations,
+    pauses,
+    confirmations,
+    revisions: recorded,
+    applySet,
+  };
 }

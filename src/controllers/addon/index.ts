@@ -10,6 +10,8 @@
  *
  * It does not parse files, choose among credentials, or serve HTTP.
  */
+
+export { addonAt } from "./addon.ts";
 export { applyAdmissionControls, treatedAdmission } from "./admission.ts";
 export {
   APPLYSET_ID_LABEL,
@@ -21,6 +23,7 @@ export {
   toolNameOf,
 } from "./applyset.ts";
 export { ApplySetKeeper } from "./applyset-keeper.ts";
+export type { Control } from "./control/control.ts";
 export {
   confirmedDigest,
   type Hold,
@@ -38,10 +41,21 @@ export {
   writeResume,
 } from "./control/control.ts";
 export { pausedUntil } from "./control/pauses.ts";
+export { frozenBy, loadPins, pinnedRevisions, pinReports } from "./control/pins.ts";
+export { suspensionOf } from "./control/suspension.ts";
 export { adviceOn, contestedFields } from "./desired/contested.ts";
-export { describeRollback, heldInput } from "./desired/declarations.ts";
-export { type DesiredAddons, desiredAddons, treatmentOf } from "./desired/labels.ts";
-export { stateOf } from "./former-home.ts";
+export {
+  type DesiredAddons,
+  desiredAddons,
+  treatmentOf,
+  treatmentOfObject,
+  UNLABELLED_ADVICE,
+} from "./desired/labels.ts";
+export type { Pinned } from "./desired/pinned.ts";
+export { describeRollback, heldInput, withPins } from "./desired/pinned.ts";
+export type { AddonSnapshot } from "./desired/pipeline.ts";
+export type { FormerState } from "./former-home.ts";
+export { formerGuard, importFormer, readFormer } from "./former-home.ts";
 export { InstanceGuard } from "./guard.ts";
 export {
   APPLYSET_PART_OF_LABEL,
@@ -58,9 +72,9 @@ export { changeEntry, type Entry } from "./revisions/journal-entries.ts";
 export { type AddonSet, buildSet, type SetOptions } from "./set.ts";
 export { ChangeMemory } from "./status/change-memory.ts";
 export { failureText } from "./status/failure-text.ts";
-export { heldDigest, heldReport } from "./status/held.ts";
+export { confirmedBy, heldDigest, heldReport } from "./status/held.ts";
 export { askForAnswer, type LivenessPorts, watchStatusText } from "./status/liveness.ts";
-export { STATUS_KEY, savedState } from "./status/state.ts";
+export { decodeState, STATE_KEY, STATUS_KEY, savedState } from "./status/state.ts";
 export { describeAbsence, problemReports, statusReport } from "./status/status.ts";
 export { byUrgency } from "./status/status-files.ts";
 export type * from "./status/status-reports.ts";

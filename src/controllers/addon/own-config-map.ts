@@ -1,5 +1,6 @@
 import type { Clock } from "../../async/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
+import type { KubeReader } from "../../kube/index.ts";
 import {
   type ApiResource,
   defineResource,
@@ -33,7 +34,7 @@ function targetOf(name: string): Target {
 
 /** Reads a ConfigMap of ours; undefined where there is none. */
 export async function readOwn(
-  client: KubeClient,
+  client: KubeReader,
   name: string,
   signal: AbortSignal,
 ): Promise<OwnConfigMap | undefined> {
@@ -47,7 +48,7 @@ export async function readOwn(
 
 /** Whose requests, and by which clock they are waited for. */
 export interface OwnPorts {
-  readonly client: KubeClient;
+  readonly client: KubeReader;
   readonly clock: Clock;
 }
 
@@ -145,31 +146,27 @@ export async function writeOwn(
     return parseOwn((await client.patch(CONFIG_MAPS, target, { type: "merge", body }, options)).object);
   } catch (error) {
     if (!isKeelsonError(error, "NotFound") || resourceVersion !== undefined) throw error;
-    const created = {
-      apiVersion: "v1",
-      kind: "ConfigMap",
-      metadata: { ...target, labels: { [PART_OF_LABEL]: "keelson" }, annotations: withoutNulls(annotations) },
-      data: withoutNulls(data),
-    };
-    return createOwn(client, JSON.stringify(created), { name, write });
+    return createOwn(client, name, write);
   }
 }
 
 /** Creates the ConfigMap; where another writer was first, the patch goes onto theirs. */
-async function createOwn(
+export async function createOwn(
   client: KubeClient,
-  body: string,
-  what: { readonly name: string; readonly write: Parameters<typeof writeOwn>[2] },
+  name: string,
+  write: Parameters<typeof writeOwn>[2],
 ): Promise<OwnConfigMap> {
-  const { manager, signal } = what.write;
-  const target = targetOf(what.name);
+  const { data, annotations, manager, signal } = write;
+  const target = targetOf(name);
+  const metadata = { ...target, labels: { [PART_OF_LABEL]: "keelson" }, annotations: withoutNulls(annotations) };
+  const body = JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data: withoutNulls(data) });
   try {
     const create = (): Promise<WriteResult> =>
       client.create(CONFIG_MAPS, target, body, { fieldManager: manager, signal });
     return parseOwn((await inOwnNamespace(client, { namespace: target.namespace, signal }, create)).object);
   } catch (error) {
     if (!isKeelsonError(error, "AlreadyExists")) throw error;
-    return writeOwn(client, what.name, what.write);
+    return writeOwn(client, name, write);
   }
 }
 

@@ -8,9 +8,10 @@ import {
   type Term,
   untilAnswered,
 } from "../../controller/index.ts";
-import { isKeelsonError, type KeelsonError } from "../../errors/index.ts";
+import { UNTIL_RESUMED } from "../../converge/index.ts";
+import { isAborted, isKeelsonError, type KeelsonError } from "../../errors/index.ts";
 import type { Journal } from "../../history/index.ts";
-import type { EventRecorder, KubeClient } from "../../kube/index.ts";
+import type { EventRecorder, KubeClient, KubeReader } from "../../kube/index.ts";
 import type { LeaderElector } from "../../leader-election/index.ts";
 import { ChangeLog, type Logger } from "../../log/index.ts";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
@@ -18,8 +19,10 @@ import type { ControllerFigures, EngineMeter } from "../../metrics/index.ts";
 import type { Source } from "../../source/index.ts";
 import { type AdmissionOptions, applyAdmissionControls } from "./admission.ts";
 import { type AddonComponents, buildComponents } from "./components.ts";
-import { type Control, NOTHING_SAID, parseControl, pauseReport, watchControl } from "./control/control.ts";
-import { type DesiredAddons, desiredAddons } from "./desired/labels.ts";
+import type { Hold } from "./control/control.ts";
+import { type Control, holdReport, NOTHING_SAID, parseControl, pauseReport, watchControl } from "./control/control.ts";
+import { isSameHold, pinReports } from "./control/pins.ts";
+import { suspensionOf } from "./control/suspension.ts";
 import { namesOf, type SetNames, SYSTEM_NAMESPACE } from "./identity.ts";
 import { CONFIG_MAPS, type OwnConfigMap, readOwn } from "./own-config-map.ts";
 import { passForever } from "./passes.ts";
@@ -32,6 +35,7 @@ import { decodeState, type SavedState, STATE_KEY, STATUS_KEY, savedState } from 
 import { type StatusInput, statusReport } from "./status/status.ts";
 import type { LeaderReport, StatusReport } from "./status/status-reports.ts";
 import { StatusWriter } from "./status/status-writer.ts";
+import { TermClients } from "./term-clients.ts";
 import type { AddonView, Spectator } from "./view.ts";
 
 /** What the controller is handed. */
@@ -67,7 +71,8 @@ const DEFAULT_ACCOUNT = { namespace: "kube-system", name: "default" };
 
 /** Keeps a directory of add-ons true in a cluster, until stopped. */
 export class AddonController {
-  readonly #ports: AddonPorts;
+  readonly #ports: Omit<AddonPorts, "client"> & { readonly client: KubeReader };
+  readonly #clients: TermClients;
   readonly #options: AddonOptions;
   readonly #names: SetNames;
   readonly #changeLog: ChangeLog;
@@ -75,17 +80,15 @@ export class AddonController {
   #parts: AddonComponents | undefined;
   #writer: StatusWriter | undefined;
   readonly #memory: ChangeMemory = new ChangeMemory();
-  #snapshot: ManifestSnapshot | undefined;
-  #addons: DesiredAddons | undefined;
+  #suspended: Hold | undefined;
   /** This instance, during a term in which it may act. */
   #claim: SetClaim | undefined;
   /** Speaks for the set: answers those who ask. */
   #isLeading = false;
-  /** Throws where the term is over: asked before each write. */
-  #check: () => void = () => {};
 
   constructor(ports: AddonPorts, options: AddonOptions) {
-    this.#ports = ports;
+    this.#clients = new TermClients(ports.client);
+    this.#ports = { ...ports, client: this.#clients.reader };
     this.#options = options;
     this.#names = namesOf(options.set);
     this.#changeLog = new ChangeLog(ports.log);
@@ -115,7 +118,7 @@ export class AddonController {
         healthComponents({
           engine: this.#parts?.engine.health,
           isAnswering: this.#ports.health?.isAnswering,
-          source: this.#snapshot?.state,
+          source: this.#parts?.pipeline.current?.snapshot?.state,
         }),
     };
   }
@@ -128,6 +131,7 @@ export class AddonController {
     const parts = this.#buildParts(decodeState(stored?.data[STATE_KEY]), signal);
     const { engine, applySet } = parts;
     if (applySet !== undefined) await this.#untilRead(applySetConfigMap, () => applySet.open(signal), signal);
+    await parts.pipeline.restore(stored, signal);
     this.#parts = parts;
     this.#writer = this.#buildWriter(parts, stored);
     engine.start(signal);
@@ -143,7 +147,10 @@ export class AddonController {
     const onControl = (control: Control): void => void this.#onControl(parts, control);
     const onUnavailable = (error: KeelsonError): void => this.#onUnwatched(names.controlConfigMap, error);
     watchControl({ client, clock, names }, { onControl, onUnavailable }, signal).catch(() => {});
-    const onSnapshot = (snapshot: ManifestSnapshot): void => void this.#onSnapshot(parts, snapshot);
+    const onSnapshot = (snapshot: ManifestSnapshot): void =>
+      void parts.pipeline.take(snapshot, signal).catch((error: unknown) => {
+        if (!isAborted(error)) throw error;
+      });
     const onWarning = (message: string): void => log.warn(message);
     await source.watch({ onSnapshot, onWarning }, signal).finally(() => parts.pauses.stop());
   }
@@ -162,7 +169,12 @@ export class AddonController {
   figures(): ControllerFigures {
     const { elector, journal } = this.#ports;
     const leader = elector.state;
-    return controllerFigures({ parts: this.#parts, snapshot: this.#snapshot, leader, journal: journal?.state });
+    return controllerFigures({
+      parts: this.#parts,
+      snapshot: this.#parts?.pipeline.current?.snapshot,
+      leader,
+      journal: journal?.state,
+    });
   }
 
   /** How things stand, for who looks on; undefined before the cluster has answered. */
@@ -188,13 +200,13 @@ export class AddonController {
   }
 
   #buildParts(state: SavedState | undefined, signal: AbortSignal): AddonComponents {
-    return buildComponents(this.#ports, this.#options, {
+    const { fenced: client, forNodeNote: noteClient } = this.#clients;
+    return buildComponents({ ...this.#ports, client, noteClient }, this.#options, {
       names: this.#names,
       changeLog: this.#changeLog,
       memory: this.#memory,
       state,
-      look: (when) => this.#lookAgain(when),
-      check: () => this.#check(),
+
       isActing: () => this.#claim !== undefined,
       onStatus: () => this.#onStatus(),
       signal,
@@ -208,6 +220,7 @@ export class AddonController {
       {
         clock,
         names,
+        intervalMs: this.#options.intervalMs,
         report: (options) => this.#report(parts, options),
         state: () => savedState(parts),
         onReport: (report) => spectator?.onReport(report),
@@ -222,7 +235,7 @@ export class AddonController {
   }
 
   #report(parts: AddonComponents, options?: Pick<StatusInput, "isUrgentOnly">): StatusReport {
-    const { engine, evidence, reporter, confirmations, declarations, pauses, revisions, applySet } = parts;
+    const { engine, pipeline, evidence, reporter, confirmations, declarations, pauses, revisions, applySet } = parts;
     const { set, instance, path } = this.#options;
     confirmations.follow();
     const status = engine.status();
@@ -241,8 +254,12 @@ export class AddonController {
         leader: this.#options.leader,
         monotonic: clock.monotonic(),
       },
-      addons: this.#addons,
-      snapshot: this.#snapshot,
+      addons: pipeline.current?.addons,
+      snapshot: pipeline.current?.snapshot,
+      packages: pipeline.current?.packages,
+      declared: engine.desired.packages,
+      pins: pinReports(declarations.pins, pipeline.current?.addons.input),
+      suspended: this.#suspended && holdReport(this.#suspended),
       now: clock.now(),
       revision: revisions?.newest,
       hold: declarations.report(),
@@ -257,13 +274,13 @@ export class AddonController {
   async #lead(term: ManagedTerm): Promise<void> {
     const parts = this.#parts;
     if (parts === undefined) return;
-    this.#check = term.check;
+    this.#clients.begin(term);
     // Where another instance takes the set over, this one ends as if the lead was lost.
     const { controller: writing, unlink } = linkedController(term.signal);
     const ours = { ...term, signal: writing.signal, stopping: AbortSignal.any([term.stopping, writing.signal]) };
     try {
       await this.#claimSet(parts, writing, ours.stopping);
-      await waitFor(this.#prepare(parts, ours.stopping), ours.stopping);
+      await waitFor(this.#prepare(parts, { client: term.client, signal: ours.stopping }), ours.stopping);
       this.#isLeading = true;
       await this.#keep(parts, ours);
     } catch (error) {
@@ -291,12 +308,21 @@ export class AddonController {
   }
 
   async #claimSet({ engine }: AddonComponents, writing: AbortController, signal: AbortSignal): Promise<void> {
-    const { client, clock, elector } = this.#ports;
-    const { instance, isUnelected, leader } = this.#options;
+    const { clock, elector } = this.#ports;
+    const { intervalMs, instance, isUnelected, leader } = this.#options;
     const names = this.#names;
     const term = elector.state.kind === "leading" ? elector.state.term : "";
     const election = isUnelected ? undefined : { lease: leader?.lease ?? "", term };
-    const claim = new SetClaim({ client, clock, changeLog: this.#changeLog, names, instance, election });
+    const claim = new SetClaim({
+      client: this.#clients.fenced,
+      intervalMs,
+      path: this.#options.path,
+      clock,
+      changeLog: this.#changeLog,
+      names,
+      instance,
+      election,
+    });
     const onUnavailable = (error: KeelsonError): void => this.#onUnwatched(names.statusConfigMap, error);
     const onLost = (error: KeelsonError): void => writing.abort(error);
     await claim.begin({ onLost, onUnavailable, isLeading: () => this.#isLeading, engine }, signal);
@@ -304,17 +330,19 @@ export class AddonController {
   }
 
   /** What comes before the first write of the set. */
-  async #prepare(parts: AddonComponents, signal: AbortSignal): Promise<void> {
-    await this.#applyAdmissionControls(signal);
+  async #prepare(parts: AddonComponents, term: Term): Promise<void> {
+    const { signal } = term;
+    await this.#applyAdmissionControls(term);
     await this.#rememberLeaderBefore(parts, signal);
     await parts.applySet?.begin(parts.engine, signal);
   }
 
   /** Keeps the set true until the term ends. */
-  async #keep({ engine, revisions, applySet }: AddonComponents, term: ManagedTerm): Promise<void> {
+  async #keep({ engine, renders, revisions, applySet }: AddonComponents, term: ManagedTerm): Promise<void> {
     const kept = keepTrue(engine, term);
     this.#writer?.begin(term);
     revisions?.begin(term);
+    renders.begin(term);
     applySet?.follow(term);
     const passes = { ...this.#ports, intervalMs: this.#options.intervalMs };
     await passForever(engine, passes, term.stopping).finally(() => kept);
@@ -328,11 +356,12 @@ export class AddonController {
     if (state !== undefined) parts.engine.remember(state);
     if (state?.source !== undefined) parts.evidence.remember(state.source);
     await this.#onControl(parts, await this.#readControl(signal));
+    await parts.pipeline.restore(stored, signal);
     await parts.declarations.onLead();
   }
 
-  async #applyAdmissionControls(signal: AbortSignal): Promise<void> {
-    const { client, clock, log, admission, journal } = this.#ports;
+  async #applyAdmissionControls({ client, signal }: Term): Promise<void> {
+    const { clock, log, admission, journal } = this.#ports;
     const load = (when: AbortSignal): Promise<ManifestSnapshot> => admission.load(when);
     const note: AdmissionOptions["note"] = (entry) => journal?.append(entry);
     const { firstTry, done } = applyAdmissionControls({ client, clock, log, load, note }, signal);
@@ -340,28 +369,7 @@ export class AddonController {
     await (this.#options.admissionWait ? done : firstTry);
   }
 
-  /** Right before something is deleted that left the directory. */
-  async #lookAgain(signal: AbortSignal): Promise<void> {
-    const snapshot = await this.#ports.source.look(signal);
-    if (this.#parts !== undefined) await this.#onSnapshot(this.#parts, snapshot);
-  }
-
-  /** Resolves when what the snapshot says is in force. */
-  async #onSnapshot(
-    { declarations, evidence, reporter, applySet }: AddonComponents,
-    snapshot: ManifestSnapshot,
-  ): Promise<void> {
-    // The watch hands over what was seen by looking again, too.
-    if (snapshot === this.#snapshot) return;
-    this.#snapshot = snapshot;
-    const addons = desiredAddons(snapshot, applySet?.id);
-    this.#addons = addons;
-    reporter.source(snapshot, addons);
-    evidence.seen(snapshot, addons);
-    await declarations.onDirectory(addons);
-  }
-
-  async #onControl({ declarations, pauses, confirmations }: AddonComponents, control: Control): Promise<void> {
+  async #onControl({ declarations, pauses, confirmations, store }: AddonComponents, control: Control): Promise<void> {
     if (control.faults.length === 0) this.#changeLog.clear("control");
     else {
       const fields = { configMap: this.#names.controlConfigMap, faults: control.faults.join("; ") };
@@ -369,7 +377,17 @@ export class AddonController {
     }
     pauses.set(control.pauses);
     confirmations.onControl(control);
+    const { suspended } = control;
+    const isNew = !isSameHold(suspended, this.#suspended);
+    this.#suspended = suspended;
+    // Everything is suspended until the revision is read, and a suspension ends only after what replaces it is declared.
+    if (isNew && suspended !== undefined) pauses.suspend("import", () => UNTIL_RESUMED);
     await declarations.onControl(control);
+    if (!isNew) return;
+    const suspension = await suspensionOf(suspended, store, AbortSignal.timeout(this.#options.intervalMs + 60_000));
+    await this.#parts?.engine.whenIdle();
+    if (isSameHold(suspended, this.#suspended)) pauses.suspend("import", suspension);
+    this.#onStatus();
   }
 
   /** Of ConfigMaps of our own; it is tried again by itself. */
@@ -384,5 +402,6 @@ export class AddonController {
     this.#writer?.changed();
     this.#parts?.revisions?.changed();
     this.#parts?.applySet?.changed();
+    if (this.#parts?.pipeline.hasPackages === true) this.#parts.renders.changed();
   }
 }

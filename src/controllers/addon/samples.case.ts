@@ -72,7 +72,12 @@ export function knownObjects(all: readonly DesiredObject[], records: readonly Li
       return [object.key, { key: object.key, desired: object, live: record, ...nothing, ...told }];
     }),
   );
-  return { objects: [...rows.values()], object: (key) => rows.get(key), standingOf: () => ({ kind: "converged" }) };
+  return {
+    objects: [...rows.values()],
+    object: (key) => rows.get(key),
+    addonOf: () => undefined,
+    standingOf: () => ({ kind: "converged" }),
+  };
 }
 
 /** A desired object of these names. */

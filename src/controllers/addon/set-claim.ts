@@ -7,15 +7,20 @@ import { moveIn } from "./former-home.ts";
 import { type Election, InstanceGuard } from "./guard.ts";
 import { type SetNames, SYSTEM_NAMESPACE } from "./identity.ts";
 import { type OwnConfigMap, watchOwn } from "./own-config-map.ts";
+import { withinInterval } from "./retry.ts";
 import { answerQuestion } from "./status/liveness.ts";
 
 /** What a {@link SetClaim} works with. */
 export interface SetClaimOptions {
   readonly client: KubeClient;
   readonly clock: Clock;
+  /** No retry waits longer. */
+  readonly intervalMs?: number | undefined;
   readonly changeLog: ChangeLog;
   readonly names: SetNames;
   readonly instance: string;
+  /** The directory. */
+  readonly path?: string;
   /** Undefined where nobody is elected. */
   readonly election: Election | undefined;
 }
@@ -29,7 +34,7 @@ export interface SetClaimListener {
   /** Whether this instance speaks for the set: only then it answers who asks. */
   readonly isLeading: () => boolean;
   /** Deletes nothing while its state cannot be stored. */
-  readonly engine: Pick<Engine, "remember" | "setPrune">;
+  readonly engine: Pick<Engine, "setPrune">;
 }
 
 const CLAIM_BACKOFF = { baseMs: 500, maxMs: 10_000 } as const;
@@ -75,11 +80,10 @@ export class SetClaim {
    */
   async #hold(engine: SetClaimListener["engine"], ready: () => void, signal: AbortSignal): Promise<void> {
     const { clock, changeLog, election } = this.#options;
-    const backoff = new Backoff(CLAIM_BACKOFF, clock);
+    const backoff = new Backoff(withinInterval(CLAIM_BACKOFF, this.#options.intervalMs), clock);
     for (let isActing = false; ; ) {
       try {
-        const held = await moveIn(this.#options, signal);
-        if (held !== undefined) engine.remember(held);
+        await moveIn(this.#options, signal);
         // Whoever acts already cannot wait with that.
         const refuses = election === undefined || isActing;
         await (refuses ? this.#guard.challenge(signal) : this.#guard.untilFree((by) => this.#sayWaiting(by), signal));

@@ -5,16 +5,23 @@ import {
   type EngineListener,
   type EngineOptions,
   type PrunePolicy,
+  resolveDesired,
   type SetIdentity,
 } from "../../converge/index.ts";
-import { type Journal, RevisionStore } from "../../history/index.ts";
-import { fencedClient, type KubeClient } from "../../kube/index.ts";
+import { type Journal, RenderStore, RevisionStore } from "../../history/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
+import type { Source } from "../../source/index.ts";
 import { ApplySetKeeper } from "./applyset-keeper.ts";
 import { DirectoryEvidence } from "./desired/directory-evidence.ts";
+import type { PipelinePorts } from "./desired/pipeline.ts";
+import { Pipeline } from "./desired/pipeline.ts";
 import { addonIdentity, namesOf, SYSTEM_NAMESPACE } from "./identity.ts";
+import type { PackagesPorts } from "./packages/packages.ts";
+import { Packages } from "./packages/packages.ts";
 import { NodeSets } from "./revisions/node-sets.ts";
-import { RevisionRecorder, type RevisionRecorderPorts, SetDigests } from "./revisions/revision-recorder.ts";
+import { RevisionRecorder, type RevisionRecorderPorts } from "./revisions/revision-recorder.ts";
+import { SetDigests } from "./revisions/set-digests.ts";
 import type { SavedState } from "./status/state.ts";
 
 /** How a set is kept, by a daemon and by a single pass alike. */
@@ -30,6 +37,8 @@ export interface SetOptions {
   /** Unique to this process. */
   readonly instance: string;
   readonly prune: PrunePolicy;
+  /** No retry of an API request waits longer; default: a minute. */
+  readonly intervalMs?: number;
   /** No election: a live daemon is found by challenge. */
   readonly isUnelected: boolean;
   /** Whether the add-ons wait until every admission-control file has succeeded. */
@@ -42,16 +51,20 @@ export interface SetOptions {
 
 /** What a set is handed from outside. */
 export interface SetPorts {
+  /** A daemon's is fenced: it writes only during a leadership term. */
   readonly client: KubeClient;
+  /** For the one write that followers make too: the note of what their directory contains. Default: `client`. */
+  readonly noteClient?: KubeClient;
   readonly clock: Clock;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
   readonly journal?: Pick<Journal, "append" | "flush" | "state"> | undefined;
   readonly watchdog?: Watchdog | undefined;
-  /** Looks at the directory now; resolves when what it says is declared. */
-  readonly look: (signal: AbortSignal) => Promise<void>;
-  /** Throws where nothing may be written any more; default: it always may. */
-  readonly check?: () => void;
+  readonly source: Pick<Source, "look">;
+  /** See `PipelinePorts.declare`. */
+  readonly declare: PipelinePorts["declare"];
+  /** See `PackagesPorts.isFollowing`. */
+  readonly isFollowing: PackagesPorts["isFollowing"];
   /** Something may have changed that the status tells. Default: nobody is told. */
   readonly onStatus?: () => void;
 }
@@ -60,6 +73,7 @@ export interface SetPorts {
 export interface AddonSet {
   readonly identity: SetIdentity;
   readonly engine: Engine;
+  readonly pipeline: Pipeline;
   /** What the directory says about objects that left it. */
   readonly evidence: DirectoryEvidence;
   readonly store: RevisionStore;
@@ -80,38 +94,72 @@ export interface SetEngineOptions extends Omit<EngineOptions, "prune" | "listene
 
 /** Builds a set: the one wiring of daemon and single pass. Nothing is asked of the cluster yet. */
 export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: SetEngineOptions): AddonSet {
-  const { clock, changeLog, watchdog, check = () => {}, onStatus = () => {} } = ports;
+  const { client, noteClient = client, clock, changeLog, watchdog, declare, isFollowing, onStatus = () => {} } = ports;
   const { set, prune, revisions, tooling } = options;
   const names = namesOf(set);
-  const client = fencedClient(ports.client, check);
+
   const store = new RevisionStore({ client, set, namespace: revisions?.namespace ?? SYSTEM_NAMESPACE });
   const applySet =
     tooling === undefined
       ? undefined
-      : new ApplySetKeeper({ client, clock, changeLog, names, tooling, onProblem: onStatus });
+      : new ApplySetKeeper({
+          client,
+          clock,
+          changeLog,
+          names,
+          tooling,
+          intervalMs: options.intervalMs,
+          onProblem: onStatus,
+        });
   const identity = addonIdentity(names, applySet);
   const { state, ...rest } = engineOptions;
-  const { defaultNamespace } = ports.client;
+  const { discovery, defaultNamespace } = client;
   const source = `${options.source ?? resolve(options.path)} (${defaultNamespace})`;
-  const evidencePorts = { clock, source, defaultNamespace, pruneSettleMs: prune.settleMs, look: ports.look };
+  const look = async (signal: AbortSignal): Promise<void> => pipeline.take(await ports.source.look(signal), signal);
+  const evidencePorts = { clock, source, defaultNamespace, pruneSettleMs: prune.settleMs, look };
   const evidence = new DirectoryEvidence(evidencePorts, state?.source);
   const beforeDeclared: EngineOptions["beforeDeclared"] = async (desired) => {
     evidence.declaring(desired);
     await applySet?.declaring(desired);
   };
-  const cluster = { client: ports.client, clock, identity, watchdog };
+  const cluster = { client, clock, identity, watchdog };
   // How long the directory has to be quiet is for its evidence to say.
   const policy = { ...prune, settleMs: 0 };
   const engine = new Engine(
     cluster,
-    { ...rest, prune: policy, source: evidence, beforeDeclared, isSearching: true },
+    {
+      ...rest,
+      prune: policy,
+      source: evidence,
+      beforeDeclared,
+      isSearching: true,
+      ...(options.intervalMs === undefined ? {} : { maxRetryMs: options.intervalMs }),
+    },
     state,
   );
+  const renders = new RenderStore({ client, set, namespace: SYSTEM_NAMESPACE });
+  const packages = new Packages({
+    store: renders,
+    names,
+    isFollowing,
+    isUninstalled: (name) => isUninstalled(name, engine),
+  });
+  const pipeline: Pipeline = new Pipeline({ packages, evidence, applySet: applySet?.id, declare });
+  const resolveInput: RevisionRecorderPorts["resolve"] = (input, signal) =>
+    resolveDesired(input, { discovery, defaultNamespace, signal });
   const digests = new SetDigests();
   const { node } = options;
   const hasNodes = node !== undefined && revisions !== undefined && revisions.limit > 0;
   const nodes = hasNodes
-    ? new NodeSets({ client: ports.client, store, names, node, desired: () => engine.desired, digests })
+    ? new NodeSets({
+        client: noteClient,
+        resolve: resolveInput,
+        store,
+        names,
+        node,
+        desired: () => engine.desired,
+        digests,
+      })
     : undefined;
   const recorder = (declarations: RevisionRecorderPorts["declarations"]): RevisionRecorder | undefined => {
     if (revisions === undefined || revisions.limit === 0) return undefined;
@@ -122,7 +170,22 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
       ...{ store, engine, digests, evidence, clock, log, changeLog, instance, limit, declarations, journal },
       note: nodes === undefined ? undefined : (signal) => nodes.note(signal),
       onRevision: onStatus,
+      resolve: resolveInput,
+      intervalMs: options.intervalMs,
     });
   };
-  return { identity, engine, evidence, store, nodes, applySet, recorder };
+  return { identity, engine, pipeline, evidence, store, nodes, applySet, recorder };
+}
+
+/** Whether all that remains of a package stays for good: leftovers, and protected or EnsureExists objects. */
+function isUninstalled(name: string, engine: Engine): boolean {
+  if (!engine.health.isSynced) return false;
+  for (const { key, live } of engine.objects) {
+    if (live?.package !== name) continue;
+    const standing = engine.standingOf(key);
+    const staysForGood =
+      standing.kind === "kept" && (standing.isLeftOver === true || standing.filter === "prune-disabled");
+    if (!staysForGood && standing.kind !== "ignored") return false;
+  }
+  return true;
 }

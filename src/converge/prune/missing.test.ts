@@ -11,7 +11,7 @@ function restarted(tracker: MissingTracker, ...live: readonly string[]): Missing
   return new MissingTracker(JSON.parse(JSON.stringify(tracker.state(live, true))));
 }
 
-describe("row 8: behind an unreadable document", () => {
+describe("behind an unreadable document", () => {
   it("holds what left in the same moment as a document broke", () => {
     const tracker = new MissingTracker();
     tracker.advance(desiredSet([a, b]), 0);
@@ -116,7 +116,7 @@ describe("row 8: behind an unreadable document", () => {
   });
 });
 
-describe("row 9: since the directory was missing or empty", () => {
+describe("since the directory was missing or empty", () => {
   it("holds what was there until the directory emptied", () => {
     const tracker = new MissingTracker();
     tracker.advance(desiredSet([a, b]), 0);
@@ -193,7 +193,7 @@ describe("row 9: since the directory was missing or empty", () => {
   });
 });
 
-describe("row 10: which file it left, and when", () => {
+describe("which file it left, and when", () => {
   it("is the file of the last snapshot that had it", () => {
     const tracker = new MissingTracker();
     tracker.advance(desiredSet([a, b]), 0);
@@ -319,6 +319,8 @@ describe("what had left before anybody would have deleted it", () => {
     tracker.advance(desiredSet([a, b]), 0);
     tracker.advance(desiredSet([]), 1);
 
+    expect(restarted(tracker, KEY).of(KEY).isLeftOver).toBe(false);
+    for (const key of [KEY, b.key]) tracker.markRemoved(key);
     const again = restarted(tracker, KEY, b.key);
 
     expect([again.of(KEY).isLeftOver, again.of(b.key).isLeftOver]).toEqual([true, false]);

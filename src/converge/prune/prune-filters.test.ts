@@ -35,10 +35,30 @@ interface Row {
   readonly context?: Partial<PruneContext>;
 }
 
+const withPackage = (state: "failed" | "unmanaged") =>
+  desiredSet([other], { packages: new Map([["dns", { input: "v1:x", rendered: undefined, state }]]) });
+const REJECTED = {
+  key: "b",
+  digest: "v1:b",
+  change: 1,
+  isNew: true,
+  file: "b.yaml",
+  package: undefined,
+  state: "failed",
+  reason: "b failed",
+} as const;
+
 const rows: readonly Row[] = [
+  {
+    row: "its package is Unmanaged",
+    filter: "unmanaged",
+    verdict: "release",
+    live: { package: "dns" },
+    context: { desired: withPackage("unmanaged") },
+  },
   { row: "no class label", filter: "not-of-the-class", verdict: "ignore", live: { classLabels: [] } },
   {
-    row: "1: the same uid is desired",
+    row: "the same uid is desired",
     filter: "same-object",
     verdict: "ignore",
     context: { isDesiredUid: () => true },
@@ -57,7 +77,7 @@ const rows: readonly Row[] = [
     live: { hasApplyEntry: false, hasLastApplied: false },
   },
   {
-    row: "3: its document is there, unlabelled",
+    row: "its document is there, unlabelled",
     filter: "mentioned",
     verdict: "keep",
     context: { desired: desiredSet([other], { mentioned: new Set(["ConfigMap/default/a"]) }) },
@@ -69,67 +89,15 @@ const rows: readonly Row[] = [
     isConfirmable: true,
     context: { source: saying({ protectedBy: () => "a.yaml:3 cannot be resolved" }) },
   },
-  { row: "4: Keelson's own", filter: "protected", verdict: "release", live: { isKeelsonOwn: true } },
-  { row: "5: prune disabled", filter: "prune-disabled", verdict: "keep", live: { isPruneDisabled: true } },
-  { row: "5: a controller owns it", filter: "controlled", verdict: "keep", live: { hasController: true } },
   {
-    row: "4: another set applies it",
-    filter: "kept-by-another",
-    verdict: "release",
-    live: { keeper: { manager: "keelson.edge", isOtherSet: true } },
-  },
-  {
-    row: "4: somebody else applies it",
-    filter: "kept-by-another",
-    verdict: "keep",
-    isConfirmable: true,
-    live: { keeper: { manager: "flux", isOtherSet: false } },
-  },
-  { row: "5: a copy", filter: "not-made-by-us", verdict: "release", live: { isCopy: true } },
-  { row: "5: adopted", filter: "not-made-by-us", verdict: "release", live: { isAdopted: true } },
-  {
-    row: "6: labels alone",
-    filter: "labels-alone",
-    verdict: "ignore",
-    live: { isProven: false, hasLastApplied: false },
-  },
-  {
-    row: "7: it holds what is not ours",
-    filter: "holds-others",
-    verdict: "keep",
-    isConfirmable: true,
-    context: { obstacles: new Map([["uid-a", { kind: "keep", reason: "3 Deployment", isConfirmable: true }]]) },
-  },
-  {
-    row: "8: not in the prune list",
-    filter: "not-in-prune-list",
-    verdict: "keep",
-    isConfirmable: true,
-    context: { isPrunable: () => false },
-  },
-  {
-    row: "8: left before its kind was pruned",
-    filter: "left-before",
-    verdict: "keep",
-    isConfirmable: true,
-    context: { isUnlisted: () => true, missing: new MissingTracker(undefined, { isFirstLook: true }) },
-  },
-  {
-    row: "6: labels without our proof, last-applied",
-    filter: "unproven",
-    verdict: "keep",
-    isConfirmable: true,
-    live: { isProven: false, hasLastApplied: true },
-  },
-  {
-    row: "8: behind an unreadable document",
+    row: "behind an unreadable document",
     filter: "behind-a-problem",
     verdict: "keep",
     isConfirmable: true,
     context: { missing: leftBeside(["b.yaml@x"]) },
   },
   {
-    row: "9: since the directory was empty",
+    row: "since the directory was empty",
     filter: "source-was-empty",
     verdict: "keep",
     isConfirmable: true,
@@ -143,25 +111,115 @@ const rows: readonly Row[] = [
     context: { source: saying({ doubtOf: () => "a.yaml declares nothing" }) },
   },
   {
-    row: "10: left a moment ago",
+    row: "left a moment ago",
     filter: "just-left",
     verdict: "wait",
     context: { missing: leftBeside([]), now: 1_999 },
   },
   {
-    row: "11: a rollout needs it",
+    row: "its package has no render",
+    filter: "package-not-rendered",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { package: "dns" },
+    context: { desired: withPackage("failed") },
+  },
+  { row: "Keelson's own", filter: "protected", verdict: "release", live: { isKeelsonOwn: true } },
+  { row: "prune disabled", filter: "prune-disabled", verdict: "keep", live: { isPruneDisabled: true } },
+  { row: "a controller owns it", filter: "controlled", verdict: "keep", live: { hasController: true } },
+  {
+    row: "another set applies it",
+    filter: "kept-by-another",
+    verdict: "release",
+    live: { keeper: { manager: "keelson.edge", isOtherSet: true } },
+  },
+  {
+    row: "somebody else applies it",
+    filter: "kept-by-another",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { keeper: { manager: "flux", isOtherSet: false } },
+  },
+  { row: "a copy", filter: "not-made-by-us", verdict: "release", live: { isCopy: true } },
+  { row: "adopted", filter: "not-made-by-us", verdict: "release", live: { isAdopted: true, package: undefined } },
+  {
+    row: "labels alone",
+    filter: "labels-alone",
+    verdict: "ignore",
+    live: { isProven: false, hasLastApplied: false },
+  },
+  {
+    row: "a protection is mistyped",
+    filter: "mistyped-protection",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { mistypedMark: "Disabled" },
+  },
+  {
+    row: "it holds what is not ours",
+    filter: "holds-others",
+    verdict: "keep",
+    isConfirmable: true,
+    context: { obstacles: new Map([["uid-a", { kind: "keep", reason: "3 Deployment", isConfirmable: true }]]) },
+  },
+  {
+    row: "a claim of a package",
+    filter: "package-data",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { package: "dns", ref: { group: "", kind: "PersistentVolumeClaim", namespace: "default", name: "a" } },
+  },
+  {
+    row: "not in the prune list",
+    live: { package: undefined },
+    filter: "not-in-prune-list",
+    verdict: "keep",
+    isConfirmable: true,
+    context: { isPrunable: () => false },
+  },
+  {
+    row: "left before its kind was pruned",
+    live: { package: undefined },
+    filter: "left-before",
+    verdict: "keep",
+    isConfirmable: true,
+    context: { isUnlisted: () => true, missing: new MissingTracker(undefined, { isFirstLook: true }) },
+  },
+  {
+    row: "labels without our proof, last-applied",
+    filter: "unproven",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { isProven: false, hasLastApplied: true },
+  },
+  {
+    row: "a package adopted it",
+    filter: "adopted",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { isAdopted: true, package: "dns", ref: live({}).ref },
+  },
+  {
+    row: "its successor was rejected",
+    filter: "change-incomplete",
+    verdict: "keep",
+    isConfirmable: true,
+    context: { unappliedSince: () => [REJECTED] },
+  },
+  {
+    row: "a rollout needs it",
     filter: "still-needed",
     verdict: "wait",
     context: { obstacles: new Map([["uid-a", { kind: "wait", untilMs: 9e9, reason: "a rollout" }]]) },
   },
   {
-    row: "11: what is declared is in it",
+    row: "what is declared is in it",
     filter: "holds-declared",
     verdict: "wait",
     live: { ref: { group: "", kind: "Namespace", namespace: "", name: "apps" } },
     context: { desired: desiredSet([desired({ namespace: "apps" })]) },
   },
-  { row: "11: paused", filter: "switched-off", verdict: "keep", context: { isOff: true } },
+  { row: "paused", filter: "switched-off", verdict: "keep", context: { isOff: true } },
 ];
 
 describe("judgePrune", () => {
@@ -187,7 +245,7 @@ describe("judgePrune", () => {
   it("has a row here for each of its filters, in the order of the table", () => {
     const inTable = [...new Set(rows.map(({ filter }) => filter))];
 
-    expect(PRUNE_FILTERS.map(({ name }) => name)).toEqual(inTable);
+    expect([...new Set(PRUNE_FILTERS.map(({ name }) => name))]).toEqual(inTable);
   });
 
   it.each(
@@ -235,7 +293,7 @@ describe("judgePrune", () => {
     expect(judgePrune(live({}), pruneContext({ source }))?.verdict).toEqual({ kind: "wait", untilMs: 3_600_500 });
   });
 
-  describe("row 6", () => {
+  describe("an object of another addon manager", () => {
     const leftOver = live({}, { isProven: false, hasLastApplied: true });
 
     it.each([
@@ -245,7 +303,7 @@ describe("judgePrune", () => {
       expect(judgePrune(leftOver, pruneContext(context))).toBeUndefined();
     });
 
-    it("still meets row 8 after --legacy-prune=auto", () => {
+    it("still waits for an unreadable file after --legacy-prune=auto", () => {
       const context = pruneContext({ legacyPrune: "auto", missing: leftBeside(["b.yaml@x"]) });
 
       expect(judgePrune(leftOver, context)?.filter).toBe("behind-a-problem");
@@ -259,8 +317,8 @@ describe("judgePrune", () => {
   });
 
   it.each([
-    { name: "row 8", missing: leftBeside(["b.yaml@x"]) },
-    { name: "row 9", missing: leftBeside([], true) },
+    { name: "an unreadable file", missing: leftBeside(["b.yaml@x"]) },
+    { name: "an empty directory", missing: leftBeside([], true) },
   ])("lets a confirmation of that very uid pass $name, and of no other", ({ missing }) => {
     expect(judgePrune(live({}), pruneContext({ missing, confirmed: new Set(["uid-a"]) }))).toBeUndefined();
     expect(judgePrune(live({}), pruneContext({ missing, confirmed: new Set(["uid-b"]) }))?.verdict.kind).toBe("keep");
@@ -277,11 +335,11 @@ describe("judgePrune", () => {
     const judged = judgePrune(live({}), pruneContext({ missing: leftBeside(["team@corp/b.yaml@0a1b"]) }));
 
     expect(judged?.verdict).toMatchObject({
-      reason: expect.stringMatching(/: mend the file team@corp\/b\.yaml first$/),
+      reason: expect.stringMatching(/^team@corp\/b\.yaml cannot be read/),
     });
   });
 
-  describe("row 10", () => {
+  describe("the settle time", () => {
     it("counts from the moment since when the file has been quiet", () => {
       const reduced = new Map([["a.yaml", 5_000]]);
       const context = (now: number): PruneContext =>

@@ -20,6 +20,7 @@ import { isMounted } from "./rollouts.ts";
 import type { Unapplied } from "./unapplied.ts";
 import { unappliedOf } from "./unapplied.ts";
 import type { Verdict } from "./verdict.ts";
+import { lastAddonOf } from "./verdict.ts";
 
 /** What a {@link RemovalJudge} works with. */
 export interface RemovalJudgePorts {
@@ -111,7 +112,7 @@ export class RemovalJudge {
     const { clock, objects, source } = this.#ports;
     const { generation } = objects;
     const live = [...objects.candidates].flatMap((row) => (row.live === undefined ? [] : [row.live]));
-    const removals = judgeRemovals(live, this.#context());
+    const removals = judgeRemovals(this.#ports.prune.isPartial === true ? [] : live, this.#context());
     let until = source === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + SOURCE_MS;
     for (const removal of removals.values()) until = Math.min(until, lookAgainAt(removal) ?? until);
     const kept = [...removals.values()].filter((removal) => removal.kind === "kept");
@@ -154,7 +155,9 @@ export class RemovalJudge {
   /** Looks into all Namespaces and definitions that would be deleted, now or after a wait: what a plan says is what happens then. */
   async lookInside(signal: AbortSignal): Promise<void> {
     await this.#lookInto(
-      goingOf(this.judge()).map(({ live }) => live),
+      goingOf(this.judge())
+        .filter(({ live }) => !this.#isSettling(live))
+        .map(({ live }) => live),
       signal,
     );
   }
@@ -192,6 +195,11 @@ export class RemovalJudge {
   /** A confirmed change was applied: the same loss at another time needs another confirmation. */
   spend(digest: string): void {
     this.#confirmed.delete(digest);
+  }
+
+  /** The add-on that declared an object last, if that is known. */
+  lastAddonOf(live: LiveRecord): string | undefined {
+    return lastAddonOf(live, { missing: this.#missing, source: this.#ports.source });
   }
 
   /** Whether a user has confirmed this uid or digest. */
@@ -281,6 +289,12 @@ export class RemovalJudge {
     const untilMs = clock.monotonic() + (found?.isPassing === true ? PASSING_MS : OBSTACLE_MS);
     if (found !== undefined) this.#obstacles.set(uid, { ...found, untilMs });
     if (found !== undefined || this.#obstacles.delete(uid)) this.#forget();
+  }
+
+  /** While the source is changing, even objects that are never pruned wait. */
+  #isSettling({ ref }: LiveRecord): boolean {
+    const { source, clock, objects } = this.#ports;
+    return !objects.desired.isHeld && source !== undefined && source.restlessUntil(ref) > clock.monotonic();
   }
 
   /** What is to be deleted unless something needs it. */

@@ -84,8 +84,8 @@ describe("judgeRemovals, of what holds other objects", () => {
     it.each([
       { what: "a copy", options: { isCopy: true } },
       { what: "what was there before", options: { isAdopted: true } },
-    ])("waits until $what is let go of", ({ options }) => {
-      expect(judgedWith(options)).toMatchObject({ kind: "waiting", reason: expect.stringContaining("let go of") });
+    ])("waits until $what is orphaned", ({ options }) => {
+      expect(judgedWith(options)).toMatchObject({ kind: "waiting", reason: expect.stringContaining("orphaned") });
     });
 
     it("goes with left-overs of a kind that is not pruned", () => {

@@ -2,6 +2,7 @@ import type { Digest } from "../../object/index.ts";
 import { describeRef, type ObjectRef } from "../../object/index.ts";
 import type { LiveRecord } from "../live/record.ts";
 import type { Kept, Reason, Removal, Waiting } from "../step.ts";
+import { describePause } from "../step.ts";
 import { isContainer } from "./contents.ts";
 import type { DependentsContext } from "./dependents.ts";
 import { holdAdoptedPackages, holdBackends, holdConfiguration, holdOperators, losingBackends } from "./dependents.ts";
@@ -52,7 +53,7 @@ export function judgeRemovals(candidates: Iterable<LiveRecord>, context: Removal
   holdBackends(removals, context);
   holdConfiguration(removals, context);
   holdAround(removals, context);
-  markForeign(removals);
+  annotateKept(removals, context);
   return removals;
 }
 
@@ -66,11 +67,17 @@ function pruneWithBackends(removals: Map<string, Removal>, context: RemovalConte
   }
 }
 
-/** An object that the set never applied does not change the phase, whichever rule keeps it. */
-function markForeign(removals: Map<string, Removal>): void {
-  for (const [key, removal] of removals)
-    if (removal.kind === "kept" && removal.isConfirmable && !removal.live.hasApplyEntry)
-      removals.set(key, { ...removal, isLeftOver: true, isForeign: true });
+/** Adds what holds whichever rule keeps an object: its add-on, and that one which the set never applied is a leftover. */
+function annotateKept(removals: Map<string, Removal>, context: RemovalContext): void {
+  for (const [key, removal] of removals) {
+    if (removal.kind !== "kept") continue;
+    const isForeign = removal.isConfirmable && !removal.live.hasApplyEntry;
+    removals.set(key, {
+      ...removal,
+      addon: lastAddonOf(removal.live, context),
+      ...(isForeign ? { isLeftOver: true, isForeign } : {}),
+    });
+  }
 }
 
 function judgeOne(live: LiveRecord, context: RemovalContext): Removal {
@@ -89,7 +96,7 @@ function judgeOne(live: LiveRecord, context: RemovalContext): Removal {
     digest: undefined,
   });
   if (until !== undefined) {
-    const reason = `paused until ${new Date(until).toISOString()}`;
+    const reason = describePause(until);
     return { kind: "kept", live, filter: "paused", reason, isConfirmable: false };
   }
   if (judged?.verdict.kind === "release") {

@@ -77,12 +77,15 @@ export function awaiting({ state, reason }: Unapplied, now: number): Verdict {
 }
 
 /** The file that declared an object last, if that is known. */
-export function lastFileOf({ key, ref }: LiveRecord, { missing, source }: PruneContext): string | undefined {
+export function lastFileOf(
+  { key, ref }: LiveRecord,
+  { missing, source }: Pick<PruneContext, "missing" | "source">,
+): string | undefined {
   return missing.of(key).file ?? source?.fileOf?.(ref);
 }
 
 /** The add-on that declared an object last, if that is known. */
-export function lastAddonOf(live: LiveRecord, context: PruneContext): string | undefined {
+export function lastAddonOf(live: LiveRecord, context: Pick<PruneContext, "missing" | "source">): string | undefined {
   const file = lastFileOf(live, context);
   return live.package ?? (file === undefined ? undefined : addonOfFile(file));
 }

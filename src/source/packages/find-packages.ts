@@ -100,7 +100,8 @@ function packageIn(snapshot: ManifestSnapshot, folder: string, knownAs: string |
 }
 
 /** A folder that cannot be listed, or whose parent cannot, may have any. */
-function mayHaveFiles({ nested, ignored, problems, unsettled }: ManifestSnapshot, folder: string): boolean {
+function mayHaveFiles({ state, nested, ignored, problems, unsettled }: ManifestSnapshot, folder: string): boolean {
+  if (state.kind === "missing") return true;
   const paths = [...(nested?.keys() ?? []), ...ignored.map(({ file }) => file), ...unsettled];
   return paths.some((path) => isInFolder(path, folder)) || problems.some(({ file }) => isInFolder(`${folder}/`, file));
 }

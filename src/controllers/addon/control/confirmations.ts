@@ -1,7 +1,7 @@
 import type { Clock } from "../../../async/index.ts";
 import type { Engine } from "../../../converge/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
-import { heldDigest } from "../status/held.ts";
+import { confirmedBy, heldDigest } from "../status/held.ts";
 import { type Control, confirmedDigest, type Said } from "./control.ts";
 
 /** What {@link Confirmations} work on. */
@@ -42,9 +42,10 @@ export class Confirmations {
     if (confirmation.digest === this.#accepted?.digest && confirmation.at === this.#accepted.at) return;
     const digest = confirmedDigest(control, clock.now());
     if (digest === undefined) return;
-    const { kept } = engine.status();
-    const held = heldDigest(kept);
-    if (held !== digest) {
+    const status = engine.status();
+    const uids = confirmedBy(digest, status);
+    if (uids.length === 0) {
+      const held = heldDigest(status.kept);
       // From before this start: it was followed then, or refused.
       if (confirmation.at < this.#since) return;
       const now = held === undefined ? "nothing is held" : `the held list is ${held} now`;
@@ -54,7 +55,7 @@ export class Confirmations {
     }
     changeLog.clear("confirm");
     this.#accepted = confirmation;
-    const uids = kept.filter(({ isConfirmable }) => isConfirmable).map(({ live }) => live.uid);
+
     const fields = { count: uids.length, by: confirmation.by, digest };
     log.info("Prune of {count} held objects confirmed by {by}: {digest}", fields);
     onConfirmed(confirmation, uids.length);

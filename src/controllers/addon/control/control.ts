@@ -1,9 +1,10 @@
+import * as v from "valibot";
 import type { Clock } from "../../../async/index.ts";
 import { KeelsonError, messageOf } from "../../../errors/index.ts";
-import type { KubeClient, ReflectorEvent } from "../../../kube/index.ts";
-import { digestOf, isJsonObject, type JsonObject, type ObjectRef, refKey } from "../../../object/index.ts";
+import type { KubeClient, KubeReader, ReflectorEvent } from "../../../kube/index.ts";
+import { digestOf, type ObjectRef, refKey } from "../../../object/index.ts";
 import type { SetNames } from "../identity.ts";
-import { type OwnConfigMap, watchOwn, writeOwn } from "../own-config-map.ts";
+import { type OwnConfigMap, readOwn, watchOwn, writeOwn } from "../own-config-map.ts";
 import type { HoldReport, PauseReport } from "../status/status-reports.ts";
 
 /** Key of the control ConfigMap under which a confirmation stands. */
@@ -12,6 +13,10 @@ const HOLD_KEY = "hold.json";
 const RESUME_KEY = "resume.json";
 /** Each pause has a key of its own, so that two people never write over each other's. */
 const PAUSE_PREFIX = "pause.";
+/** The same for the rollback of one add-on. Releases that do not know these keys ignore them. */
+const PIN_PREFIX = "pin.";
+const ADDON_PAUSE_PREFIX = "pause-addon.";
+const SUSPENDED_KEY = "suspended.json";
 
 /** What people have told the daemon, as far as it is understood. Times are wall clock, milliseconds. */
 export interface Control {
@@ -19,6 +24,10 @@ export interface Control {
   readonly confirmation: (Said & { readonly digest: string }) | undefined;
   /** The revision that is to be kept instead of the directory. */
   readonly hold: Hold | undefined;
+  /** Rollbacks of single add-ons. They take precedence over `hold`. */
+  readonly pins?: readonly Hold[];
+  /** A rollback that was imported from kube-system: it suspends writes, and never causes one. */
+  readonly suspended?: Hold | undefined;
   /** Who ended the last hold. */
   readonly resumed: Said | undefined;
   readonly pauses: readonly Pause[];
@@ -35,13 +44,16 @@ export interface Said {
 
 /** A rollback: the set is kept as the revision has it until somebody resumes. */
 export interface Hold extends Said {
+  /** Absent if the whole set is rolled back. */
+  readonly addon?: string;
   readonly revision: number;
   readonly reason: string | undefined;
 }
 
-/** What is paused: one object, or everything that a file declares. */
+/** What is paused: one object, or everything that an add-on or a file declares. */
 export type PauseTarget =
   | { readonly kind: "object"; readonly ref: ObjectRef }
+  | { readonly kind: "addon"; readonly addon: string }
   /** Path relative to the directory. */
   | { readonly kind: "file"; readonly file: string };
 
@@ -53,27 +65,44 @@ export interface Pause extends Said {
 }
 
 /** Reads the control ConfigMap; a part that is malformed is a fault and changes nothing. Pure. */
-export function parseControl(own: OwnConfigMap): Control {
+export function parseControl(own: Pick<OwnConfigMap, "data" | "writers">): Control {
   const faults: string[] = [];
-  const read = <T>(key: string, decode: (value: JsonObject, by: string) => T | undefined): T | undefined => {
+  const read = <T extends object>(key: string, schema: v.GenericSchema<unknown, T>): (T & Said) | undefined => {
     const text = own.data[key];
     if (text === undefined) return undefined;
     try {
       const value: unknown = JSON.parse(text);
-      const decoded = isJsonObject(value) ? decode(value, own.writers.get(key) ?? "unknown") : undefined;
-      if (decoded === undefined) faults.push(`${key}: ${WANTED[key] ?? WANTED[PAUSE_PREFIX]}`);
-      return decoded;
+      const [decoded, said] = [v.safeParse(schema, value), v.safeParse(SAID, value)];
+      if (decoded.success && said.success)
+        return {
+          ...decoded.output,
+          by: claimOf(said.output.by ?? own.writers.get(key) ?? "unknown"),
+          at: said.output.at,
+        };
+      faults.push(`${key}: ${WANTED[key.replace(/[.-].*/, "")] ?? "is no JSON object"}`);
     } catch (error) {
       faults.push(`${key}: ${messageOf(error)}`);
-      return undefined;
     }
+    return undefined;
   };
-  const confirmation = read(CONFIRM_KEY, decodeConfirmation);
-  const hold = read(HOLD_KEY, decodeHold);
-  const resumed = read(RESUME_KEY, saidBy);
-  const keys = Object.keys(own.data).filter((key) => key.startsWith(PAUSE_PREFIX));
-  const pauses = keys.flatMap((key) => read(key, decodePause) ?? []);
-  return { confirmation, hold, resumed, pauses, faults };
+  const readAll = <T extends object>(prefix: string, schema: v.GenericSchema<unknown, T>): (T & Said)[] =>
+    Object.keys(own.data)
+      .filter((key) => key.startsWith(prefix))
+      .flatMap((key) => read(key, schema) ?? []);
+  const confirmation = read(CONFIRM_KEY, CONFIRMATION);
+  const hold = read(HOLD_KEY, HOLD);
+  const resumed = read(RESUME_KEY, v.object({}));
+  const pauses = [...readAll(PAUSE_PREFIX, PAUSE), ...readAll(ADDON_PAUSE_PREFIX, PAUSE)];
+  const pins = readAll(PIN_PREFIX, v.object({ ...HOLD.entries, addon: v.string() }));
+  return {
+    confirmation,
+    hold,
+    resumed,
+    pauses,
+    faults,
+    suspended: read(SUSPENDED_KEY, HOLD),
+    ...(pins.length === 0 ? {} : { pins }),
+  };
 }
 
 /** What the control ConfigMap says where it is not there. */
@@ -85,56 +114,61 @@ export const NOTHING_SAID: Control = {
   faults: [],
 };
 
+const NO_REVISION = 'has no "revision" that is a number from 1';
+
+/** What a malformed entry lacks, by the first word of its key. */
 const WANTED: Readonly<Record<string, string>> = {
-  [CONFIRM_KEY]: 'has no "digest", or no "at" that is a time',
-  [HOLD_KEY]: 'has no "revision" that is a number from 1',
-  [PAUSE_PREFIX]: 'has no "object" or "file", or no "until" that is a time',
+  prune: 'has no "digest", or no "at" that is a time',
+  hold: NO_REVISION,
+  suspended: NO_REVISION,
+  pin: `${NO_REVISION}, or no "addon"`,
+  pause: 'has no "object" or "file", or no "until" that is a time',
 };
 
-function decodeConfirmation(value: JsonObject, writer: string): Control["confirmation"] {
-  const { digest, at } = value;
-  if (typeof digest !== "string" || timeOf(at) === undefined) return undefined;
-  return { digest, ...saidBy(value, writer) };
+const TIME = v.pipe(v.string(), v.transform(Date.parse), v.number());
+/** A remark that is malformed does not invalidate its entry. */
+const REMARK = v.fallback(v.undefinedable(v.pipe(v.string(), v.nonEmpty())), () => undefined);
+const SAID = v.object({ by: REMARK, at: v.fallback(TIME, 0) });
+const CONFIRMATION = v.object({ digest: v.string(), at: TIME });
+const HOLD = v.object({ revision: v.pipe(v.number(), v.integer(), v.minValue(1)), reason: REMARK });
+const REF = v.object({
+  group: v.optional(v.string(), ""),
+  kind: v.string(),
+  namespace: v.optional(v.string(), ""),
+  name: v.string(),
+});
+const LASTING = { until: TIME, reason: REMARK };
+const PAUSE = v.pipe(
+  v.union([
+    v.object({ ...LASTING, object: REF }),
+    v.object({ ...LASTING, file: v.string() }),
+    v.object({ ...LASTING, addon: v.string() }),
+  ]),
+  v.transform(({ until, reason, ...named }) => ({ target: targetOf(named), until, reason })),
+);
+
+/** A pause's target as it is stored and reported. */
+type NamedTarget = { readonly object: ObjectRef } | { readonly file: string } | { readonly addon: string };
+
+function targetOf(named: NamedTarget): PauseTarget {
+  if ("object" in named) return { kind: "object", ref: named.object };
+  return "file" in named ? { kind: "file", ...named } : { kind: "addon", ...named };
 }
 
-function decodeHold(value: JsonObject, writer: string): Hold | undefined {
-  const { revision } = value;
-  if (typeof revision !== "number" || !Number.isInteger(revision) || revision < 1) return undefined;
-  return { revision, reason: textOf(value.reason), ...saidBy(value, writer) };
+function namedTarget(target: PauseTarget): NamedTarget {
+  if (target.kind === "object") return { object: target.ref };
+  return target.kind === "file" ? { file: target.file } : { addon: target.addon };
 }
 
-function decodePause(value: JsonObject, writer: string): Pause | undefined {
-  const until = timeOf(value.until);
-  const { file, object } = value;
-  const ref = isJsonObject(object) ? decodeRef(object) : undefined;
-  if (until === undefined || (ref === undefined && typeof file !== "string")) return undefined;
-  const target: PauseTarget = ref === undefined ? { kind: "file", file: String(file) } : { kind: "object", ref };
-  return { target, until, reason: textOf(value.reason), ...saidBy(value, writer) };
-}
-
-function decodeRef({ group = "", kind, namespace = "", name }: JsonObject): ObjectRef | undefined {
-  const isWhole = typeof kind === "string" && typeof name === "string";
-  return isWhole && typeof group === "string" && typeof namespace === "string"
-    ? { group, kind, namespace, name }
-    : undefined;
-}
-
-function saidBy({ by, at }: JsonObject, writer: string): Said {
-  return { by: claimOf(textOf(by) ?? writer), at: timeOf(at) ?? 0 };
+/** What identifies a pause's target within its kind. */
+export function targetId(target: PauseTarget): string {
+  if (target.kind === "object") return refKey(target.ref);
+  return target.kind === "file" ? target.file : target.addon;
 }
 
 /** Whoever may write the ConfigMap may write any name: every line that repeats it says so. */
 function claimOf(name: string): string {
   return `${name}, as claimed`;
-}
-
-function textOf(value: unknown): string | undefined {
-  return typeof value === "string" && value !== "" ? value : undefined;
-}
-
-function timeOf(value: unknown): number | undefined {
-  const time = typeof value === "string" ? Date.parse(value) : Number.NaN;
-  return Number.isNaN(time) ? undefined : time;
 }
 
 /**
@@ -160,19 +194,48 @@ export async function writeConfirmation(
   await writeOwn(client, names.controlConfigMap, { data, manager: `${names.manager}-cli`, signal });
 }
 
-/** Tells the daemon to keep a revision instead of the directory. It is not checked here whether that can be. */
-export function writeHold(
+/** Pins one add-on, or the whole set, to a revision. Pinning the set ends all other pins. The revision is not checked here. */
+export async function writeHold(
   client: KubeClient,
   names: SetNames,
-  told: Statement & { readonly revision: number },
+  told: Statement & { readonly revision: number; readonly addon?: string | undefined },
 ): Promise<void> {
-  const { revision, reason, by, at, signal } = told;
-  return tell(client, names, { data: { [HOLD_KEY]: encode({ revision, by, at, reason }) }, signal });
+  const { revision, addon, reason, by, at, signal } = told;
+  const value = encode({ revision, addon, by, at, reason });
+  const data =
+    addon === undefined
+      ? { ...(await endingAll(client, names, signal)), [HOLD_KEY]: value }
+      : { [keyOf(PIN_PREFIX, [addon])]: value };
+  await tell(client, names, { data, signal });
 }
 
-/** Tells the daemon to keep the directory again. */
-export function writeResume(client: KubeClient, names: SetNames, { by, at, signal }: Statement): Promise<void> {
-  return tell(client, names, { data: { [HOLD_KEY]: null, [RESUME_KEY]: encode({ by, at }) }, signal });
+/** Lets one add-on, or everything, follow the directory again. */
+export async function writeResume(
+  client: KubeClient,
+  names: SetNames,
+  { addon, by, at, signal }: Statement & { readonly addon?: string | undefined },
+): Promise<void> {
+  const ending = addon === undefined ? await endingAll(client, names, signal) : { [keyOf(PIN_PREFIX, [addon])]: null };
+  await tell(client, names, { data: { ...ending, [RESUME_KEY]: encode({ by, at }) }, signal });
+}
+
+/** A patch that ends every rollback. */
+async function endingAll(
+  client: KubeClient,
+  names: SetNames,
+  signal: AbortSignal,
+): Promise<Readonly<Record<string, null>>> {
+  const keys = Object.keys((await readOwn(client, names.controlConfigMap, signal))?.data ?? {});
+  return Object.fromEntries(
+    [HOLD_KEY, ...keys.filter((key) => key === SUSPENDED_KEY || key.startsWith(PIN_PREFIX))].map((key) => [key, null]),
+  );
+}
+
+/** The entries of an untrusted control ConfigMap that can only suspend writes: its pauses, and its rollback as a suspension. */
+export function suspendingEntries({ data }: OwnConfigMap): Readonly<Record<string, string>> {
+  const pauses = Object.fromEntries(Object.entries(data).filter(([key]) => key.startsWith(PAUSE_PREFIX)));
+  const hold = data[HOLD_KEY];
+  return hold === undefined ? pauses : { ...pauses, [SUSPENDED_KEY]: hold };
 }
 
 /** Tells the daemon not to write to something for a while. Another pause of the same thing is replaced. */
@@ -182,7 +245,7 @@ export function writePause(
   told: Statement & { readonly target: PauseTarget; readonly until: number },
 ): Promise<void> {
   const { target, until, by, at, reason, signal } = told;
-  const what = target.kind === "file" ? { file: target.file } : { object: target.ref };
+  const what = namedTarget(target);
   const value = encode({ ...what, until: new Date(until).toISOString(), by, at, reason });
   return tell(client, names, { data: { [pauseKey(target)]: value }, signal });
 }
@@ -206,8 +269,11 @@ export interface Statement {
 }
 
 function pauseKey(target: PauseTarget): string {
-  const id = target.kind === "file" ? ["file", target.file] : ["object", refKey(target.ref)];
-  return `${PAUSE_PREFIX}${digestOf(id).slice(3, 19)}.json`;
+  return keyOf(target.kind === "addon" ? ADDON_PAUSE_PREFIX : PAUSE_PREFIX, [target.kind, targetId(target)]);
+}
+
+function keyOf(prefix: string, id: readonly string[]): string {
+  return `${prefix}${digestOf(id).slice(3, 19)}.json`;
 }
 
 function encode(value: Readonly<Record<string, unknown>>): string {
@@ -231,7 +297,7 @@ export interface ControlListener {
 
 /** Tells what the control ConfigMap says, now and after each change, until `signal` fires. */
 export async function watchControl(
-  on: { readonly client: KubeClient; readonly clock: Clock; readonly names: SetNames },
+  on: { readonly client: KubeReader; readonly clock: Clock; readonly names: SetNames },
   listener: ControlListener,
   signal: AbortSignal,
 ): Promise<void> {
@@ -250,13 +316,19 @@ export function staleConfirmation(digest: string, current: string | undefined): 
 }
 
 /** A hold, for people. */
-export function holdReport({ revision, by, at, reason }: Hold): HoldReport {
-  return { revision, by, ...sinceOf(at), ...(reason === undefined ? {} : { reason }) };
+export function holdReport({ addon, revision, by, at, reason }: Hold): HoldReport {
+  return {
+    ...(addon === undefined ? {} : { addon }),
+    revision,
+    by,
+    ...sinceOf(at),
+    ...(reason === undefined ? {} : { reason }),
+  };
 }
 
 /** A pause, for people. */
 export function pauseReport({ target, until, by, at, reason }: Pause): PauseReport {
-  const what = target.kind === "file" ? { file: target.file } : { object: target.ref };
+  const what = namedTarget(target);
   return { ...what, until: isoOf(until), by, ...sinceOf(at), ...(reason === undefined ? {} : { reason }) };
 }
 

@@ -66,7 +66,7 @@ describe("pausedUntil", () => {
   it("finds an object by itself and by its file; the later end counts", () => {
     const { pause } = bed();
     const [short, long] = [pause(OBJECT, 1_000), pause(FILE, 2_000)];
-    const until = pausedUntil([short, long]);
+    const until = pausedUntil([short, long])!;
 
     expect(until(ref, undefined)).toBe(short.until);
     expect(until(ref, "a.yaml")).toBe(long.until);

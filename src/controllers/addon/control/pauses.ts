@@ -3,6 +3,7 @@ import type { Engine, PausedUntil } from "../../../converge/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import { describeRef, refKey } from "../../../object/index.ts";
 import type { Pause, PauseTarget } from "./control.ts";
+import { targetId } from "./control.ts";
 
 /** What {@link Pauses} work on. Times of pauses are wall clock. */
 export interface PausesPorts {
@@ -30,6 +31,7 @@ export class Pauses {
   readonly #ports: PausesPorts;
   #pauses: ReadonlyMap<string, Pause> = new Map();
   #cancel: (() => void) | undefined;
+  readonly #suspensions: Map<string, PausedUntil | undefined> = new Map();
 
   constructor(ports: PausesPorts) {
     this.#ports = ports;
@@ -54,12 +56,23 @@ export class Pauses {
     for (const [key, pause] of before) {
       if (!next.has(key)) this.#tell({ kind: pause.until <= now ? "over" : "ended", pause });
     }
-    this.#ports.engine.setPauses(next.size === 0 ? undefined : pausedUntil(this.current));
+    this.#apply();
     this.#cancel?.();
     this.#cancel = undefined;
     if (next.size === 0) return;
     const soonest = Math.min(...[...next.values()].map(({ until }) => until));
     this.#cancel = clock.after(soonest - now, () => this.set(this.current));
+  }
+
+  /** Suspends further writes for a cause that is no pause; undefined ends that. */
+  suspend(cause: "pins" | "import", suspended: PausedUntil | undefined): void {
+    if (this.#suspensions.get(cause) === suspended) return;
+    this.#suspensions.set(cause, suspended);
+    this.#apply();
+  }
+
+  #apply(): void {
+    this.#ports.engine.setPauses(pausedUntil(this.current, ...this.#suspensions.values()));
   }
 
   /** Forgets the timer. */
@@ -76,22 +89,32 @@ export class Pauses {
   }
 }
 
-/** Looks pauses up by object and by file; where both are paused, the later end counts. Pure. */
-export function pausedUntil(pauses: readonly Pause[]): PausedUntil {
+/**
+ * Looks pauses up by object, file and add-on; the latest end applies. Undefined if nothing is paused. Pure.
+ *
+ * @param others further reasons not to write
+ */
+export function pausedUntil(
+  pauses: readonly Pause[],
+  ...others: readonly (PausedUntil | undefined)[]
+): PausedUntil | undefined {
+  if (pauses.length === 0 && others.every((other) => other === undefined)) return undefined;
   const ends = new Map(pauses.map(({ target, until }) => [targetKey(target), until]));
-  return (ref, file) => {
-    const byObject = ends.get(`object ${refKey(ref)}`);
-    const byFile = file === undefined ? undefined : ends.get(`file ${file}`);
-    if (byObject === undefined || byFile === undefined) return byObject ?? byFile;
-    return Math.max(byObject, byFile);
+  return (ref, file, of) => {
+    const keys = [`object ${refKey(ref)}`, `file ${file}`, `addon ${of?.addon}`];
+    const found = [...keys.map((key) => ends.get(key)), ...others.map((other) => other?.(ref, file, of))].filter(
+      (end) => end !== undefined,
+    );
+    return found.length === 0 ? undefined : Math.max(...found);
   };
 }
 
 function targetKey(target: PauseTarget): string {
-  return target.kind === "file" ? `file ${target.file}` : `object ${refKey(target.ref)}`;
+  return `${target.kind} ${targetId(target)}`;
 }
 
 /** What is paused, in words. */
 export function describeTarget(target: PauseTarget): string {
-  return target.kind === "file" ? `file ${target.file}` : describeRef(target.ref);
+  if (target.kind === "object") return describeRef(target.ref);
+  return target.kind === "file" ? `file ${target.file}` : `add-on ${target.addon}`;
 }

@@ -5,9 +5,10 @@ import { KeelsonError } from "../../../errors/index.ts";
 import type { Revision } from "../../../history/index.ts";
 import { ChangeLog, silentLogger } from "../../../log/index.ts";
 import type { Hold } from "../control/control.ts";
+import type { HoldChange } from "../control/pins.ts";
 import type { Lag } from "../revisions/node-sets.ts";
 import { configMap, snapshotOf } from "../samples.case.ts";
-import { Declarations, type DeclarationsPorts, type HoldChange } from "./declarations.ts";
+import { Declarations, type DeclarationsPorts } from "./declarations.ts";
 import { desiredAddons } from "./labels.ts";
 
 const MODE = { "addonmanager.kubernetes.io/mode": "Reconcile" };

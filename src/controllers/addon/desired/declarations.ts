@@ -1,13 +1,17 @@
 import type { Clock } from "../../../async/index.ts";
-import type { DesiredInput, Engine } from "../../../converge/index.ts";
+import type { DesiredInput, Engine, PausedUntil } from "../../../converge/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Revision, RevisionStore } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { type Hold, holdReport, type Said } from "../control/control.ts";
+import type { HoldChange, Pin } from "../control/pins.ts";
+import { frozenBy, isSameHold, loadPins, logPinChange, pinChanges, pinnedRevisions } from "../control/pins.ts";
 import type { Lag, NodeSets } from "../revisions/node-sets.ts";
 import { waitingReport } from "../revisions/waiting.ts";
 import type { HoldReport } from "../status/status-reports.ts";
 import type { DesiredAddons } from "./labels.ts";
+import type { Pinned } from "./pinned.ts";
+import { describeRollback, heldInput, withPins } from "./pinned.ts";
 
 /** What {@link Declarations} work on. */
 export interface DeclarationsPorts {
@@ -24,24 +28,15 @@ export interface DeclarationsPorts {
   readonly onHold: (change: HoldChange) => void;
   /** Nothing may be deleted for this reason: the set in force is another node's. undefined: it is our own again. */
   readonly onLag?: (reason: string | undefined) => void;
+  /** See `frozenBy`. */
+  readonly onFrozen?: (frozen: PausedUntil | undefined) => void;
 }
-
-/** What became of a hold. */
-export type HoldChange =
-  | { readonly kind: "held"; readonly hold: Hold }
-  | { readonly kind: "refused"; readonly hold: Hold; readonly error: KeelsonError }
-  | { readonly kind: "resumed"; readonly hold: Hold; readonly resumed: Said | undefined };
 
 /** What people have said about a hold. */
 export interface HoldControl {
+  readonly pins?: readonly Hold[];
   readonly hold: Hold | undefined;
   readonly resumed: Said | undefined;
-}
-
-/** A revision that is held. */
-interface Held {
-  readonly hold: Hold;
-  readonly revision: Revision;
 }
 
 /** The newest revision, which counts instead of a directory that lags behind it. */
@@ -65,10 +60,13 @@ export class Declarations {
   readonly #ports: DeclarationsPorts;
   readonly #signal: AbortSignal;
   #addons: DesiredAddons | undefined;
-  #held: Held | undefined;
+  #held: Pinned | undefined;
   /** A hold that cannot be: its revision is gone or damaged. */
   #refused: { readonly hold: Hold; readonly error: KeelsonError } | undefined;
   #ahead: Ahead | undefined;
+  #pins: ReadonlyMap<string, Pin> = new Map();
+  /** Revisions of the packages that were pinned when the last set was declared. */
+  #lastPinned: ReadonlyMap<string, Revision> = new Map();
   /** It is known whether the directory lags behind: applied for a moment only, it would become the newest revision. */
   #mayCount = false;
   #cancelLook: () => void = () => {};
@@ -77,7 +75,7 @@ export class Declarations {
   #turn: Promise<void> = Promise.resolve();
   /** Counts declarations: an older one that failed is not tried again. */
   #count = 0;
-  #waiting: { readonly addons: DesiredAddons; readonly held: Held; readonly report: HoldReport } | undefined;
+  #waiting: { readonly addons: DesiredAddons; readonly held: Pinned; readonly report: HoldReport } | undefined;
 
   constructor(ports: DeclarationsPorts, signal: AbortSignal) {
     this.#ports = ports;
@@ -175,7 +173,7 @@ export class Declarations {
   async note(signal: AbortSignal = this.#signal): Promise<void> {
     const { nodes, changeLog } = this.#ports;
     if (nodes === undefined || this.#held !== undefined || this.#ahead !== undefined) return;
-    await nodes.note(signal).catch((error: unknown) => {
+    await nodes.note(signal, this.#pins.size === 0 ? undefined : this.#addons?.input).catch((error: unknown) => {
       if (isAborted(error)) return;
       const message = "cannot note what this node's directory holds: {error}";
       changeLog.report({ key: "nodes", level: "warn", message, fields: { error: messageOf(error) } });
@@ -186,6 +184,21 @@ export class Declarations {
   onControl(control: HoldControl): Promise<void> {
     this.#turn = this.#turn.then(() => this.#follow(control)).catch(() => {});
     return this.#turn;
+  }
+
+  /** The rollbacks of single add-ons. */
+  get pins(): ReadonlyMap<string, Pin> {
+    return this.#pins;
+  }
+
+  /** Whether an add-on follows this node's directory. */
+  isFollowing(addon: string): boolean {
+    return this.#isControlKnown && this.#mayCount && (this.#held ?? this.#ahead ?? this.#pins.get(addon)) === undefined;
+  }
+
+  /** What the desired set stands for, if it is not simply the directory: a revision, or a directory with pinned add-ons. */
+  get basis(): Revision | DesiredInput | undefined {
+    return (this.#held ?? this.#ahead)?.revision ?? (this.#pins.size === 0 ? undefined : this.#addons?.input);
   }
 
   /** The hold that is in force. */
@@ -207,17 +220,36 @@ export class Declarations {
     }
     if (addons === undefined) return holdReport(held.hold);
     if (this.#waiting?.addons !== addons || this.#waiting.held !== held) {
-      const report = { ...holdReport(held.hold), waiting: waitingReport(addons, held.revision) };
+      const report = { ...holdReport(held.hold), waiting: waitingReport(addons.input.declared, held.revision) };
       this.#waiting = { addons, held, report };
     }
     return this.#waiting.report;
   }
 
-  async #follow({ hold, resumed }: HoldControl): Promise<void> {
+  async #follow({ hold, resumed, pins = [] }: HoldControl): Promise<void> {
     const isFirst = !this.#isControlKnown;
-    if (!isFirst && isSame(hold, this.#held?.hold ?? this.#refused?.hold)) return;
-    if (hold === undefined) this.#resume(resumed);
-    else await this.#take(hold, isFirst);
+    const loaded = await loadPins(pins, (revision) => this.#load(revision), this.#pins);
+    const isNewHold = isFirst || !isSameHold(hold, this.#held?.hold ?? this.#refused?.hold);
+    // The pins that a rollback of the set replaces stay until its revision is loaded.
+    if (isNewHold && hold !== undefined && !isFirst) await this.#take(hold, isFirst);
+    const hasChanged = this.#setPins(loaded, resumed);
+    if (isNewHold && hold === undefined) this.#resume(resumed);
+    else if (isFirst && hold !== undefined) await this.#take(hold, isFirst);
+    else if (hasChanged) void this.#declare();
+  }
+
+  #setPins(pins: ReadonlyMap<string, Pin>, resumed: Said | undefined): boolean {
+    const { log, onHold, onFrozen } = this.#ports;
+    const changes = pinChanges(this.#pins, pins, resumed);
+    this.#pins = pins;
+    if (changes.length > 0) onFrozen?.(frozenBy(pins));
+    for (const change of changes) {
+      const cause = logPinChange(change, log);
+      if (!this.#isControlKnown) continue;
+      this.#cause = cause;
+      onHold(change);
+    }
+    return changes.length > 0;
   }
 
   #resume(resumed: Said | undefined): void {
@@ -305,8 +337,28 @@ export class Declarations {
   }
 
   #input(): DesiredInput | undefined {
+    const pins = new Map(pinnedRevisions(this.#pins));
+    const lastPinned = new Map<string, Revision>();
+    for (const [name, { state }] of this.#addons?.input.packages ?? []) {
+      const pinned = pins.get(name) ?? this.#held?.revision;
+      // The active render is the one that the user rolled back from: it must not return while a newer one is on its way.
+      const revision =
+        pinned ?? (state === "current" || state === "unmanaged" ? undefined : this.#lastPinned.get(name));
+      if (revision === undefined) continue;
+      lastPinned.set(name, revision);
+      if (pinned === undefined) pins.set(name, revision);
+    }
+    this.#lastPinned = lastPinned;
+    const input = this.#unpinnedInput();
+    return input === undefined ? undefined : withPins(input, pins);
+  }
+
+  #unpinnedInput(): DesiredInput | undefined {
     if (this.#held !== undefined) {
       const { revision, hold } = this.#held;
+      // The CRDs of packages come from their active renders, which are not known before the directory is read.
+      if (this.#addons === undefined && revision.contents.some(({ manifest }) => manifest.package !== undefined))
+        return undefined;
       return heldInput(revision, describeRollback(hold), this.#addons?.input);
     }
     if (!this.#isControlKnown || !this.#mayCount || this.#addons === undefined) return undefined;
@@ -318,32 +370,6 @@ export class Declarations {
   }
 }
 
-/**
- * A revision as a desired set: nothing of the directory counts beside it. What is `broken` in the directory is noted all
- * the same, so that on resume it hides nothing: it was so while the objects were desired.
- */
-export function heldInput(
-  { contents }: Revision,
-  cause: string,
-  { snapshot, broken }: Pick<DesiredInput, "snapshot" | "broken"> = { broken: [] },
-): DesiredInput {
-  return {
-    snapshot,
-    declared: contents.map(({ manifest, mode }) => ({ manifest, mode })),
-    mentioned: [],
-    broken,
-    isMissing: false,
-    reduced: new Map(),
-    isHeld: true,
-    cause,
-  };
-}
-
-/** A rollback in words, as a cause: `rollback to 7 by alice: the new DNS is broken`. */
-export function describeRollback({ revision, by, reason }: Hold): string {
-  return `rollback to ${revision} by ${by}${reason === undefined ? "" : `: ${reason}`}`;
-}
-
 function describeLag({ own, newest, node, has }: Lag): string {
   const what = has === "newest" ? "it" : "a newer one";
   const [holds, others] =
@@ -351,8 +377,4 @@ function describeLag({ own, newest, node, has }: Lag): string {
       ? ["this node's directory declares nothing", ""]
       : [`this node has revision ${own}`, `, or go back with keelson rollback ${own}`];
   return `${holds}, the cluster is at ${newest} (${node} has ${what}), which stays in force: upgrade this node${others}`;
-}
-
-function isSame(a: Hold | undefined, b: Hold | undefined): boolean {
-  return a?.revision === b?.revision && a?.at === b?.at;
 }

@@ -1,5 +1,5 @@
 import type { Clock } from "../../../async/index.ts";
-import type { DesiredSet, RemovalSource } from "../../../converge/index.ts";
+import type { DesiredSet, LastingDoubt, RemovalSource } from "../../../converge/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
 import type { DesiredAddons } from "./labels.ts";
@@ -70,8 +70,21 @@ export class DirectoryEvidence implements RemovalSource {
     return this.#memory.protectedBy(ref);
   }
 
-  doubtOf(ref: ObjectRef): string | undefined {
-    return this.#suspended ?? this.#memory.doubtOf(ref);
+  doubtOf(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined {
+    return this.#suspended ?? this.#memory.doubtOf(ref, ignored);
+  }
+
+  fileOf(ref: ObjectRef): string | undefined {
+    return this.#memory.fileOf(ref);
+  }
+
+  get changeBegan(): number {
+    return this.#restlessSince;
+  }
+
+  /** See `SourceMemory.faultyFiles`. */
+  get faultyFiles(): ReadonlySet<string> {
+    return this.#memory.faultyFiles;
   }
 
   /** See `SourceMemory.wasElsewhere`. */

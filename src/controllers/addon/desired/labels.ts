@@ -1,6 +1,7 @@
 import type { Declared, DesiredInput, MentionedObject, Mode, RefusedObject } from "../../../converge/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
 import { CLUSTER_SERVICE_LABEL, editDistance, MODE_LABEL } from "../../../object/index.ts";
+import { DESCRIPTOR_API_VERSION, DESCRIPTOR_FILE } from "../../../source/index.ts";
 import { APPLYSET_PART_OF_LABEL } from "../identity.ts";
 
 /** What an object's labels say (spec of the addon manager: the label table). Values are case-sensitive. */
@@ -19,6 +20,30 @@ export function treatmentOf(labels: Readonly<Record<string, string>>): Treatment
   }
   if (mode === "Reconcile" || mode === "EnsureExists") return { kind: "declared", mode, isDeprecated: false };
   return { kind: "omitted", hint: hintFor(labels) };
+}
+
+/** What to do about objects that no label selects. */
+export const UNLABELLED_ADVICE: string = `add the label ${MODE_LABEL}: Reconcile, or put the file in a folder with a keelson.yaml descriptor (keelson add NAME FILE)`;
+
+/** Helm runs these hooks at an installation or upgrade. The others can uninstall the add-on or destroy its data. */
+const INSTALL_HOOK = /^(?:(?:pre|post)-(?:install|upgrade)|crd-install)$/;
+
+/** Whether an object is a Helm hook that no installation runs. */
+export function isSkippedHook({ hooks }: ManifestObject): boolean {
+  return hooks !== undefined && !hooks.some((event) => INSTALL_HOOK.test(event));
+}
+
+/** As {@link treatmentOf}, but Helm's delete, test and rollback hooks and stray descriptors are never applied. */
+export function treatmentOfObject(manifest: ManifestObject): Treatment {
+  const { labels, hooks = [], apiVersion } = manifest;
+  if (isSkippedHook(manifest))
+    return { kind: "omitted", hint: `it is a Helm ${hooks.join(", ")} hook, and is never applied` };
+  if (apiVersion === DESCRIPTOR_API_VERSION)
+    return {
+      kind: "omitted",
+      hint: `a descriptor takes effect only as ${DESCRIPTOR_FILE} in a sub-folder: rename or move it`,
+    };
+  return treatmentOf(labels);
 }
 
 const MODES = ["Reconcile", "EnsureExists"] as const;
@@ -59,12 +84,12 @@ export function desiredAddons(snapshot: ManifestSnapshot, applySet?: string): De
   const omitted: OmittedObject[] = [];
   const deprecated: ManifestObject[] = [];
   for (const manifest of snapshot.objects) {
-    const treatment = treatmentOf(manifest.labels);
+    const treatment = treatmentOfObject(manifest);
     if (treatment.kind === "omitted") omitted.push({ manifest, hint: treatment.hint });
     else if (isOfOther(manifest, applySet)) refused.push({ manifest, message: otherMessage(manifest) });
     else {
       declared.push({ manifest, mode: treatment.mode });
-      if (treatment.isDeprecated) deprecated.push(manifest);
+      if (treatment.isDeprecated && manifest.package === undefined) deprecated.push(manifest);
     }
   }
   const named = snapshot.problems.flatMap(({ identity }) => (identity === undefined ? [] : [identity]));

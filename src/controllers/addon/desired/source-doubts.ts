@@ -1,6 +1,10 @@
-import type { DesiredSet } from "../../../converge/index.ts";
+import type { DesiredSet, LastingDoubt } from "../../../converge/index.ts";
+import { describeUnreadable, WAS_EMPTY } from "../../../converge/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
 import { type SourceFacts, type Unresolved, unservedIn } from "./source-facts.ts";
+
+/** Stands in for the name of a source in state that was stored before sources had names. */
+export const SAME_SOURCE = "*";
 
 /** Since which desired set something is so, by what it is. */
 export type Since = ReadonlyMap<string, number>;
@@ -31,10 +35,11 @@ interface Seen {
 export interface Doubts {
   readonly since: Since;
   protectedBy(ref: ObjectRef, last: LastDeclared): string | undefined;
-  doubtOf(last: LastDeclared): string | undefined;
+  doubtOf(last: LastDeclared, ignored?: readonly LastingDoubt[]): string | undefined;
 }
 
 interface Doubt {
+  readonly lasting?: LastingDoubt;
   readonly since: number;
   readonly reason: string;
 }
@@ -49,13 +54,17 @@ export function doubtsOf(seen: Seen): Doubts {
     since.set(what, began);
     return began;
   };
-  const anywhere = newest([...lastingDoubts(seen, note), ...unreadableDoubts(seen, note)]);
+  const anywhere = [...lastingDoubts(seen, note), newest(unreadableDoubts(seen, note)) ?? []]
+    .flat()
+    .sort((a, b) => b.since - a.since);
   const at = doubtsByPlace(seen, note);
   const byName = unresolvedByName(seen, note);
   return {
     since,
-    doubtOf: ({ files, set }) =>
-      [anywhere, ...at(files)].find((doubt) => doubt !== undefined && doubt.since > set)?.reason,
+    doubtOf: ({ files, set }, ignored = []) =>
+      [...anywhere, ...at(files)].find(
+        (doubt) => doubt !== undefined && doubt.since > set && !ignored.some((each) => each === doubt.lasting),
+      )?.reason,
     protectedBy(ref, last) {
       const named = byName.get(ref.name)?.find((document) => mayMean(document, ref, last));
       return named === undefined ? undefined : describe(named);
@@ -69,23 +78,23 @@ function lastingDoubts({ desired, facts, set, before, source }: Seen, note: Note
     {
       what: "was empty",
       began: desired.isEmpty ? note("is empty") : before.get("was empty"),
-      reason: "the directory was missing or empty when it was last looked for",
+      reason: WAS_EMPTY,
     },
     {
       what: "other source",
-      began: source === facts.source ? before.get("other source") : set,
+      began: source === facts.source || source === SAME_SOURCE ? before.get("other source") : set,
       reason: `it was applied from another source than ${facts.source}, which lacks it`,
     },
-  ];
+  ] as const;
   return doubts.flatMap(({ what, began, reason }) =>
-    began === undefined ? [] : [{ since: note(what, began), reason }],
+    began === undefined ? [] : [{ since: note(what, began), reason, lasting: what }],
   );
 }
 
 function unreadableDoubts({ facts }: Seen, note: Note): readonly Doubt[] {
   return [...facts.unreadable].map(([key, file]) => ({
     since: note(`unreadable ${key}`),
-    reason: `it may be in a document that cannot be read: mend the file ${file} first`,
+    reason: describeUnreadable(file),
   }));
 }
 

@@ -90,11 +90,11 @@ describe("an object that is missing", () => {
   it.each([
     ["its file is empty", { ...rest, "dns.yaml": "" }, "dns.yaml is there and declares nothing"],
     ["its file holds comments alone", { ...rest, "dns.yaml": "# soon\n" }, "declares nothing"],
-    ["its file cannot be read", { ...rest, "dns.yaml": "a: [" }, "mend the file dns.yaml first"],
+    ["its file cannot be read", { ...rest, "dns.yaml": "a: [" }, "dns.yaml cannot be read"],
     [
       "another file broke as it left",
       { "other.yaml": "a: [", "more.yaml": manifest("Service", "x") },
-      "mend the file other.yaml first",
+      "other.yaml cannot be read",
     ],
     ["the directory declares nothing", {}, "missing or empty"],
   ])("is held where %s", async (_, files, reason) => {

@@ -1,4 +1,4 @@
-import type { DesiredSet } from "../../../converge/index.ts";
+import type { DesiredSet, LastingDoubt } from "../../../converge/index.ts";
 import { type ObjectRef, refKey } from "../../../object/index.ts";
 import { type Doubts, doubtsOf, type LastDeclared, type Since } from "./source-doubts.ts";
 import type { SourceFacts } from "./source-facts.ts";
@@ -71,8 +71,20 @@ export class SourceMemory {
   }
 
   /** See `RemovalEvidence.doubtOf`. */
-  doubtOf(ref: ObjectRef): string | undefined {
-    return this.#doubts?.doubtOf(this.#lastDeclared(refKey(ref)));
+  doubtOf(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined {
+    return this.#doubts?.doubtOf(this.#lastDeclared(refKey(ref)), ignored);
+  }
+
+  /** See `RemovalEvidence.fileOf`. */
+  fileOf(ref: ObjectRef): string | undefined {
+    return this.#lastDeclared(refKey(ref)).files[0];
+  }
+
+  /** Files that exist and may declare more than could be read from them. */
+  get faultyFiles(): ReadonlySet<string> {
+    if (this.#last === undefined) return new Set();
+    const { unreadable, blank, unresolved } = this.#last.facts;
+    return new Set([...unreadable.values(), ...blank, ...unresolved.map(({ file }) => file)]);
   }
 
   /** Whether the source before this one declared it, and this one never did. */

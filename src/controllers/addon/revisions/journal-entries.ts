@@ -4,8 +4,8 @@ import type { JournalEntry, JournalField } from "../../../history/index.ts";
 import type { Said } from "../control/control.ts";
 import type { PauseChange } from "../control/pauses.ts";
 import { describeTarget } from "../control/pauses.ts";
-import type { HoldChange } from "../desired/declarations.ts";
-import { describeRollback } from "../desired/declarations.ts";
+import type { HoldChange } from "../control/pins.ts";
+import { describeRollback } from "../desired/pinned.ts";
 
 /** What the controller puts into the journal; set and instance are the journal's. */
 export type Entry = Omit<JournalEntry, "set" | "instance">;
@@ -108,7 +108,7 @@ export function holdEntry(change: HoldChange, at: number): Entry {
       return {
         at,
         action: "resume",
-        cause: `resume by ${by}, from revision ${change.hold.revision}`,
+        cause: `resume${change.hold.addon === undefined ? "" : ` of ${change.hold.addon}`} by ${by}, from revision ${change.hold.revision}`,
         result: "accepted",
       };
     }

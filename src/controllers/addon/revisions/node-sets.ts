@@ -1,11 +1,11 @@
-import { type DesiredInput, type DesiredSet, resolveDesired } from "../../../converge/index.ts";
+import type { DesiredInput, DesiredSet } from "../../../converge/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { compareSets, type RevisionStore, type RevisionSummary, setDigest } from "../../../history/index.ts";
 import { defineResource, type KubeClient } from "../../../kube/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import type { SetNames } from "../identity.ts";
 import { readOwn, writeOwn } from "../own-config-map.ts";
-import type { SetDigests } from "./revision-recorder.ts";
+import type { SetDigests } from "./set-digests.ts";
 
 /** Of a directory that declares nothing: a node that is new, or whose disk is not mounted. */
 const NOTHING = setDigest([]);
@@ -62,6 +62,8 @@ export interface NodeSetsPorts {
   /** What is desired now: called only while that is what the directory holds. */
   readonly desired: () => DesiredSet;
   readonly digests: SetDigests;
+  /** Resolves a directory's objects without declaring them. */
+  readonly resolve: (input: DesiredInput, signal: AbortSignal) => Promise<DesiredSet>;
   /** The node whose directory this is. */
   readonly node: string;
 }
@@ -80,18 +82,18 @@ export class NodeSets {
     this.#ports = ports;
   }
 
-  /** Notes what this node's directory holds, which is in force. */
-  note(signal: AbortSignal): Promise<void> {
-    const { desired, digests } = this.#ports;
-    return this.#note(digests.of(desired()), signal);
+  /** Notes what this node's directory contains: the desired set, or `input` if add-ons are pinned. */
+  async note(signal: AbortSignal, input?: DesiredInput): Promise<void> {
+    const { desired, digests, resolve } = this.#ports;
+    await this.#note(digests.of(input === undefined ? desired() : await resolve(input, signal)).digest, signal);
   }
 
   /** Notes what this node's directory holds, and tells whether it lags behind the cluster now. */
   async look(input: DesiredInput, signal: AbortSignal): Promise<Lag | undefined> {
     const { client, store, names, node } = this.#ports;
-    const { discovery, defaultNamespace } = client;
-    const desired = await resolveDesired(input, { discovery, defaultNamespace, signal });
-    const [revisions, own] = await Promise.all([store.list(signal), readOwn(client, names.nodesConfigMap, signal)]);
+    const desired = await this.#ports.resolve(input, signal);
+    const [stored, own] = await Promise.all([store.list(signal), readOwn(client, names.nodesConfigMap, signal)]);
+    const revisions = stored.map((each) => ({ ...each, digest: (each.source ?? each).digest }));
     const noted = new Map(Object.entries(own?.data ?? {}));
     noted.delete(node);
     const directory = await this.#standsFor(desired, noted.size === 0 ? [] : revisions, signal);
@@ -107,24 +109,22 @@ export class NodeSets {
    * The set that a directory counts as. One that no revision has may be an old one with a fault, such as a file that broke: all
    * that it holds is in a superseded revision then, and not in the newest.
    */
-  async #standsFor(
-    desired: DesiredSet,
-    revisions: readonly Pick<RevisionSummary, "revision" | "digest">[],
-    signal: AbortSignal,
-  ): Promise<Digest> {
-    const own = this.#ports.digests.of(desired);
+  async #standsFor(desired: DesiredSet, revisions: readonly RevisionSummary[], signal: AbortSignal): Promise<Digest> {
+    const { digest: own, packages } = this.#ports.digests.of(desired);
     if (own === NOTHING || revisions.some(({ digest }) => digest === own)) return own;
     const newest = revisions.at(-1);
     for (const each of revisions.toReversed()) {
+      if (Object.entries(packages).some(([name, input]) => each.source?.packages[name] !== input)) continue;
       if (await this.#holdsAll(each.revision, desired, signal)) return each === newest ? own : each.digest;
     }
     return own;
   }
 
-  /** Whether a revision has all objects of a set, as they are there. One that is damaged, or gone by now, tells nothing. */
+  /** Whether a revision has all plain objects of a set, as they are there. One that is damaged, or gone by now, tells nothing. */
   async #holdsAll(revision: number, { objects }: DesiredSet, signal: AbortSignal): Promise<boolean> {
     try {
-      const { added, changed } = compareSets(await this.#ports.store.members(revision, signal), objects);
+      const plain = new Map([...objects].filter(([, { manifest }]) => manifest.package === undefined));
+      const { added, changed } = compareSets(await this.#ports.store.members(revision, signal), plain);
       return added.length === 0 && changed.length === 0;
     } catch (error) {
       if (isKeelsonError(error, "NotFound", "Unreadable")) return false;

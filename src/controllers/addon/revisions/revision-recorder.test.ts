@@ -4,10 +4,11 @@ import type { EngineStatus } from "../../../converge/index.ts";
 import { type Revision, type RevisionDraft, type RevisionSummary, setDigest } from "../../../history/index.ts";
 import { ChangeLog, silentLogger } from "../../../log/index.ts";
 import { desired, desiredSet, engineStatus, kept } from "../samples.case.ts";
-import { RevisionRecorder, SetDigests } from "./revision-recorder.ts";
+import { RevisionRecorder } from "./revision-recorder.ts";
+import { SetDigests } from "./set-digests.ts";
 
 const { signal } = new AbortController();
-const hidden = kept("b", { filter: "doubtful-source" });
+const hidden = { ...kept("b", { filter: "doubtful-source", isHidden: true }), live: live({ name: "b" }) };
 const contentsOf = (...names: readonly string[]): Revision["contents"] =>
   names.map((name) => {
     const { key, ref, manifest } = desired({ name });
@@ -29,18 +30,26 @@ function bed(...newest: readonly string[]) {
         stored.push(objects.map(({ ref }) => ref.name).join(" "));
         return { summary, isNew: false, total: 1 };
       },
+      members: async () =>
+        new Map(
+          contentsOf(...newest).map(({ key, mode, manifest }) => [
+            key,
+            { mode, digest: manifest.digest, ...manifest.origin, pack: 0 },
+          ]),
+        ),
       prune: async () => {},
     },
     engine: { desired: set, isBusy: false, status: () => status },
-    evidence: { wasElsewhere: () => false },
-    declarations: { hold: undefined, cause: undefined },
+    evidence: { wasElsewhere: () => false, faultyFiles: new Set() },
+    resolve: async () => set,
+    declarations: { hold: undefined, cause: undefined, pins: new Map(), basis: undefined },
     changeLog: new ChangeLog(silentLogger),
     ...{ digests, clock: new ManualClock(), log: silentLogger, instance: "test", limit: 10, onRevision: () => {} },
   });
   const letGo = (): void => {
     status = engineStatus();
   };
-  return { recorder, stored, letGo, digest: () => digests.of(set) };
+  return { recorder, stored, letGo, digest: () => digests.of(set).digest };
 }
 
 describe("a revision of a directory with a fault", () => {

@@ -1,30 +1,44 @@
 import type { Clock } from "../../../async/index.ts";
 import { Burst, type ReconcileOutcome, type Term } from "../../../controller/index.ts";
-import type { DesiredSet, Engine } from "../../../converge/index.ts";
+import type { DesiredInput, DesiredSet, Engine } from "../../../converge/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
-import type { Journal, RevisionObject, RevisionStore, RevisionSummary, SetDifference } from "../../../history/index.ts";
+import type {
+  Journal,
+  RevisionDraft,
+  RevisionObject,
+  RevisionSource,
+  RevisionStore,
+  RevisionSummary,
+  SetDifference,
+} from "../../../history/index.ts";
 import { setDigest } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import type { Digest } from "../../../object/index.ts";
-import type { Hold } from "../control/control.ts";
+import type { Declarations } from "../desired/declarations.ts";
 import type { DirectoryEvidence } from "../desired/directory-evidence.ts";
+import { withinInterval } from "../retry.ts";
+import { objectsOf, type SetDigests, sourceOf } from "./set-digests.ts";
 
 /** What {@link RevisionRecorder} works with. */
 export interface RevisionRecorderPorts {
-  readonly store: Pick<RevisionStore, "list" | "load" | "record" | "prune">;
-  readonly evidence: Pick<DirectoryEvidence, "wasElsewhere">;
+  readonly store: Pick<RevisionStore, "list" | "load" | "members" | "record" | "prune">;
+  readonly evidence: Pick<DirectoryEvidence, "wasElsewhere" | "faultyFiles">;
   readonly engine: Pick<Engine, "desired" | "isBusy" | "status">;
   readonly digests: SetDigests;
   /** Notes what this node's directory holds; undefined where it is no node's own. */
   readonly note?: ((signal: AbortSignal) => Promise<void>) | undefined;
   readonly clock: Clock;
+  /** No retry waits longer. */
+  readonly intervalMs?: number | undefined;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
   readonly instance: string;
   /** Revisions that are kept. */
   readonly limit: number;
   /** What is held, and why the set is desired. */
-  readonly declarations: { readonly hold: Hold | undefined; readonly cause: string | undefined };
+  readonly declarations: Pick<Declarations, "hold" | "pins" | "cause" | "basis">;
+  /** Resolves a directory's objects without declaring them. */
+  readonly resolve: (input: DesiredInput, signal: AbortSignal) => Promise<DesiredSet>;
   /** Its place goes into the revision. */
   readonly journal?: Pick<Journal, "flush" | "state"> | undefined;
   /** Another revision is the newest one. */
@@ -41,8 +55,7 @@ interface SeenSet {
 const LOOK_MS = 100;
 /** Looks may cost this part of the time. */
 const LOOK_SHARE = 20;
-/** Prune filters that guard against faults of the directory. */
-const FAULTS: ReadonlySet<string> = new Set(["unresolved", "doubtful-source"]);
+
 const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
 
 /**
@@ -70,7 +83,7 @@ export class RevisionRecorder {
     this.#burst = new Burst({
       clock: ports.clock,
       togetherMs: LOOK_MS,
-      retry: RETRY,
+      retry: withinInterval(RETRY, ports.intervalMs),
       write: (term) => this.#look(term),
       onFailure: (error) => this.#onFailure(error),
     });
@@ -112,8 +125,7 @@ export class RevisionRecorder {
 
   /** Stores what is due now, if anything is. Rejects where that fails. */
   async flush(signal: AbortSignal): Promise<void> {
-    const { engine, digests, note } = this.#ports;
-    const { desired } = engine;
+    const { desired } = this.#ports.engine;
     if (desired.objects.size === 0) return;
     this.#seen = desired;
     const before = this.#settled?.desired === desired ? this.#settled.hidden : undefined;
@@ -122,18 +134,37 @@ export class RevisionRecorder {
     if (hidden === undefined) return;
     const keys = [...hidden].sort().join(" ");
     if (keys === before) return;
-    const objects = await this.#withHidden(objectsOf(desired), hidden, signal);
-    if (objects !== undefined) {
-      const isWhole = before === undefined && hidden.size === 0;
-      const digest = isWhole ? digests.of(desired) : setDigest(objects);
-      if (digest !== this.#recorded) await this.#record({ desired, digest, objects }, signal);
-      this.#recorded = digest;
-      if (!isWhole) {
-        digests.standsFor(desired, digest);
-        await note?.(signal);
-      }
-    }
+    const objects = await this.#withHidden(desired, hidden, signal);
+    if (objects !== undefined) await this.#store(desired, { objects, isFirst: before === undefined }, signal);
     this.#settled = { desired, hidden: keys };
+  }
+
+  /** `isFirst`: nothing was stored for this desired set before. */
+  async #store(
+    desired: DesiredSet,
+    { objects, isFirst }: Pick<RevisionDraft, "objects"> & { readonly isFirst: boolean },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { digests, note } = this.#ports;
+    const isWhole = isFirst && objects.length === desired.objects.size;
+    if (!isWhole) digests.standsFor(desired, objects);
+    const own = digests.of(desired);
+    const digest = (desired.packages?.size ?? 0) === 0 ? own.digest : setDigest(objects);
+    const source = await this.#sourceOf(own, signal);
+    const recorded = `${digest} ${source?.digest ?? digest}`;
+    if (recorded !== this.#recorded)
+      await this.#record({ desired, digest, objects, source: source?.digest === digest ? undefined : source }, signal);
+    this.#recorded = recorded;
+    if (!isWhole && desired.pinned === undefined) await note?.(signal);
+  }
+
+  /** The directory that a revision is made from; `own` is what the desired set itself says. */
+  async #sourceOf(own: RevisionSource, signal: AbortSignal): Promise<RevisionSource | undefined> {
+    const { basis } = this.#ports.declarations;
+    if (basis === undefined) return own;
+    if ("contents" in basis) return basis.source;
+    const directory = await this.#ports.resolve(basis, signal);
+    return sourceOf(directory, objectsOf(directory));
   }
 
   async #look({ signal }: Term): Promise<ReconcileOutcome> {
@@ -152,11 +183,14 @@ export class RevisionRecorder {
   #hiddenWhereApplied(): ReadonlySet<string> | undefined {
     const { engine, evidence, clock } = this.#ports;
     if (engine.isBusy && !this.#isEnding) return undefined;
+    if ([...(engine.desired.packages?.values() ?? [])].some(({ state }) => state === "rendering")) return undefined;
     const started = clock.monotonic();
     const { isSynced, unsettled, waiting, kept } = engine.status();
     this.#lookMs = Math.max(LOOK_MS, (clock.monotonic() - started) * LOOK_SHARE);
     // What another source declared is no fault of this one.
-    const hidden = kept.filter(({ filter, live }) => FAULTS.has(filter) && !evidence.wasElsewhere(live.ref));
+    const hidden = kept.filter(
+      ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),
+    );
     // A rollout that is never done must not keep the set from being a revision: it is what one goes back from.
     const isSettling = waiting.some(({ reason }) => reason === undefined);
     // What is not done at the end never will be, here.
@@ -164,26 +198,52 @@ export class RevisionRecorder {
     return isApplied ? new Set(hidden.map(({ live }) => live.key)) : undefined;
   }
 
-  /** Hidden objects are taken from the newest revision; undefined where that lacks one, too. */
+  /**
+   * The set with its hidden objects, as the newest revision that has them stored them; undefined if none has. EnsureExists objects
+   * are never prune candidates, so they count as hidden if their file has an error.
+   */
   async #withHidden(
-    objects: readonly RevisionObject[],
+    desired: DesiredSet,
     hidden: ReadonlySet<string>,
     signal: AbortSignal,
   ): Promise<readonly RevisionObject[] | undefined> {
-    if (hidden.size === 0) return objects;
-    const { store } = this.#ports;
-    const newest = (await store.list(signal)).at(-1);
-    if (newest === undefined || newest.isImported) return undefined;
-    const found = (await store.load(newest.revision, signal)).contents.filter(({ key }) => hidden.has(key));
-    return found.length === hidden.size ? [...objects, ...found] : undefined;
+    const { store, evidence, changeLog } = this.#ports;
+    const objects = [...objectsOf(desired)];
+    const faulty = desired.isHeld ? new Set() : evidence.faultyFiles;
+    if (hidden.size + faulty.size === 0) return objects;
+    const lacking = new Set(hidden);
+    const revisions = (await store.list(signal)).filter(({ isImported }) => !isImported).toReversed();
+    for (const [age, { revision }] of revisions.entries()) {
+      const members = await store.members(revision, signal);
+      const ensured =
+        age > 0
+          ? []
+          : [...members].filter(
+              ([key, { mode, file }]) => mode === "EnsureExists" && faulty.has(file) && !desired.objects.has(key),
+            );
+      for (const [key] of ensured) lacking.add(key);
+      if ([...lacking].some((key) => members.has(key)))
+        objects.push(...(await store.load(revision, signal)).contents.filter(({ key }) => lacking.delete(key)));
+      if (lacking.size === 0) break;
+    }
+    if (lacking.size === 0) return objects;
+    const message =
+      "no revision is stored while an error in the directory hides {objects}: a rollback to it would delete them";
+    changeLog.report({
+      key: "revision hidden",
+      level: "warn",
+      message,
+      fields: { objects: leftText([...lacking].sort()) },
+    });
+    return undefined;
   }
 
   async #record(
-    { desired, digest, objects }: SeenSet & { readonly objects: readonly RevisionObject[] },
+    { desired, digest, objects, source }: SeenSet & Pick<RevisionDraft, "objects" | "source">,
     signal: AbortSignal,
   ): Promise<void> {
     const { store, engine, clock, log, instance, limit, declarations, journal, onRevision } = this.#ports;
-    const { hold, cause: said } = declarations;
+    const { hold, pins, cause: said } = declarations;
     journal?.flush();
     const draft = {
       digest,
@@ -195,6 +255,7 @@ export class RevisionRecorder {
       failed: engine.status().failures.size,
       unserved: unservedOf(desired),
       rollbackTo: hold?.revision,
+      source,
       journal: journal?.state.tail,
     };
     const { summary, isNew, total } = await store.record(draft, signal);
@@ -205,38 +266,14 @@ export class RevisionRecorder {
     const { revision, added, changed, removed, cause } = summary;
     const message = "Revision {revision}: {added} added, {changed} changed, {removed} removed: {cause}";
     log.info(message, { revision, added, changed, removed, cause });
-    if (total > limit) await store.prune(limit, new Set(hold === undefined ? [] : [hold.revision]), signal);
+    const pinned = [hold ?? [], [...pins.values()].map((pin) => pin.hold)].flat().map((each) => each.revision);
+    if (total > limit) await store.prune(limit, new Set(pinned), signal);
   }
-}
-
-function objectsOf({ objects }: DesiredSet): readonly RevisionObject[] {
-  const kept: RevisionObject[] = [];
-  for (const { key, ref, mode, manifest } of objects.values())
-    if (mode !== "Absent") kept.push({ key, ref, mode, manifest });
-  return kept;
 }
 
 function unservedOf({ objects }: DesiredSet): readonly string[] {
   const unserved = [...objects.values()].filter(({ resource }) => resource === undefined);
   return [...new Set(unserved.map(({ apiVersion, ref }) => `${apiVersion} ${ref.kind}`))].sort();
-}
-
-/**
- * Digests of desired sets, as nodes note and revisions bear them. Walks over all objects of a set, but for the last one that was
- * asked for: several want to know it after each change.
- */
-export class SetDigests {
-  #last: SeenSet | undefined;
-
-  of(desired: DesiredSet): Digest {
-    if (this.#last?.desired !== desired) this.#last = { desired, digest: setDigest(objectsOf(desired)) };
-    return this.#last.digest;
-  }
-
-  /** A set that lacks what its directory hides counts as the revision that has all of it. */
-  standsFor(desired: DesiredSet, digest: Digest): void {
-    this.#last = { desired, digest };
-  }
 }
 
 const SHOWN_FILES = 3;
@@ -253,7 +290,7 @@ export function causeOf(desired: DesiredSet, difference: SetDifference, before: 
   const more = files.size - parts.length;
   const changed = parts.length === 0 ? [] : [`${parts.join(", ")}${more > 0 ? ` and ${more} more files` : ""} changed`];
   const removed = difference.removed.length === 0 ? [] : [`${leftText(difference.removed)} left the directory`];
-  return [...changed, ...removed].join("; ");
+  return [...changed, ...removed].join("; ") || "files changed, objects did not";
 }
 
 function leftText(keys: readonly string[]): string {

@@ -1,7 +1,7 @@
+import type { Declared } from "../../../converge/index.ts";
 import { compareSets, type Revision, type SetMember } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { groupVersionKindOf, refKey } from "../../../object/index.ts";
-import type { DesiredAddons } from "../desired/labels.ts";
 import type { WaitingObject, WaitingReport } from "../status/status-reports.ts";
 
 /** Objects that are listed one by one; the numbers count all. */
@@ -15,9 +15,9 @@ interface Member extends SetMember {
  * What the directory holds otherwise than a revision that is held. Compared as it is written, without asking the cluster:
  * a namespace that is left out differs from one that is named. Pure.
  */
-export function waitingReport(addons: DesiredAddons, revision: Revision): WaitingReport {
+export function waitingReport(declared: readonly Declared[], revision: Revision): WaitingReport {
   const before = membersOf(revision.contents);
-  const after = membersOf(addons.input.declared);
+  const after = membersOf(declared);
   const { added, changed, removed } = compareSets(before, after);
   const objects = [
     ...added.map((key) => waitingObject("added", after.get(key))),

@@ -1,18 +1,47 @@
-import { isHeld, type Kept } from "../../../converge/index.ts";
-import { type Digest, digestOf } from "../../../object/index.ts";
-import type { HeldObject, HeldReport } from "./status-reports.ts";
+import type { EngineStatus } from "../../../converge/index.ts";
+import { HeldChange, isHeld, type Kept } from "../../../converge/index.ts";
+import { type Digest, digestOf, parseRefKey } from "../../../object/index.ts";
+import type { HeldChangeReport, HeldObject, HeldReport } from "./status-reports.ts";
 
 /** Objects that are shown; the digest always covers all. */
 const SHOWN = 500;
 
-/**
- * The digest of what `prune --confirm` would release: group-kind, namespace, name and uid of every confirmable object.
- * Undefined where there is none. A list that has changed has another digest, so a confirmation never covers more than a
- * person saw.
- */
+/** The objects that can be confirmed together: the set's own, and then those that it never applied. Empty lists are left out. */
+function confirmableLists(kept: readonly Kept[]): readonly (readonly Kept[])[] {
+  const confirmable = kept.filter(({ isConfirmable }) => isConfirmable);
+  return [confirmable.filter(({ isForeign }) => !isForeign), confirmable.filter(({ isForeign }) => isForeign)].filter(
+    ({ length }) => length > 0,
+  );
+}
+
+/** A list that has changed has another digest, so a confirmation never covers more than the user saw. */
+function digestOfList(list: readonly Kept[]): Digest {
+  return digestOf(list.map(toConfirm).sort());
+}
+
+/** The digest that `prune --confirm` takes for the first of those lists; undefined if nothing can be confirmed. */
 export function heldDigest(kept: readonly Kept[]): Digest | undefined {
-  const held = kept.filter(({ isConfirmable }) => isConfirmable).map(toConfirm);
-  return held.length === 0 ? undefined : digestOf(held.sort());
+  return confirmableLists(kept).map(digestOfList)[0];
+}
+
+/** What a confirmation of `digest` covers, as `Engine.confirm` takes it; empty if nothing has that digest. */
+export function confirmedBy(
+  digest: string | undefined,
+  { kept, failures }: Pick<EngineStatus, "kept" | "failures">,
+): readonly string[] {
+  if (digest === undefined) return [];
+  if (heldChanges(failures).some((change) => change.digest === digest)) return [digest];
+  return (
+    confirmableLists(kept)
+      .find((list) => digestOfList(list) === digest)
+      ?.map(({ live }) => live.uid) ?? []
+  );
+}
+
+function heldChanges(failures: EngineStatus["failures"] = new Map()): readonly HeldChangeReport[] {
+  return [...failures].flatMap(([key, { error }]) =>
+    error instanceof HeldChange ? [{ object: parseRefKey(key), digest: error.digest, reason: error.loss }] : [],
+  );
 }
 
 /** Who confirms a Namespace confirms what is in it, too. */
@@ -25,17 +54,26 @@ function urgencyOf(kept: Kept): number {
 }
 
 /** What prune keeps, for people. */
-export function heldReport(kept: readonly Kept[]): HeldReport {
+export function heldReport(kept: readonly Kept[], failures?: EngineStatus["failures"]): HeldReport {
   const digest = heldDigest(kept);
   const inOrder = [...kept].sort((a, b) => urgencyOf(a) - urgencyOf(b));
   const objects = inOrder.slice(0, SHOWN).map(
-    ({ live, reason, isConfirmable, isLeftOver }): HeldObject => ({
+    ({ live, reason, isConfirmable, isLeftOver, isForeign, addon }): HeldObject => ({
       object: live.ref,
       uid: live.uid,
       reason,
       confirmable: isConfirmable,
       ...(isLeftOver === true ? { leftOver: true } : {}),
+      ...(isForeign === true ? { foreign: true } : {}),
+      ...(addon === undefined ? {} : { addon }),
     }),
   );
-  return digest === undefined ? { objects } : { digest, objects };
+  const foreignDigest = heldDigest(kept.filter(({ isForeign }) => isForeign));
+  const changes = heldChanges(failures);
+  return {
+    ...(digest === undefined ? {} : { digest }),
+    ...(foreignDigest === undefined ? {} : { foreignDigest }),
+    objects,
+    ...(changes.length === 0 ? {} : { changes }),
+  };
 }

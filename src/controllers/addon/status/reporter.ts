@@ -16,6 +16,7 @@ import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { apiVersionOf, describeRef, type GroupVersionKind, groupKindKey, parseRefKey } from "../../../object/index.ts";
 import { adviceOn, contestedFields, knownRival } from "../desired/contested.ts";
 import type { DesiredAddons } from "../desired/labels.ts";
+import { UNLABELLED_ADVICE } from "../desired/labels.ts";
 import { type SetNames, SYSTEM_NAMESPACE } from "../identity.ts";
 import type { Spectator } from "../view.ts";
 import type { ChangeMemory } from "./change-memory.ts";
@@ -194,7 +195,9 @@ export class AddonReporter implements EngineListener {
       keys.add(key);
       const fields = { object: describeRef(live.ref), reason };
       if (isLeftOver === true) {
-        const said = "{object} is left over: {reason}; `keelson prune` deletes it";
+        const said = each.isForeign
+          ? "{object} is left over: {reason}; see `keelson prune`"
+          : "{object} is left over: {reason}; `keelson prune` deletes it";
         this.#options.changeLog.report({ key, level: "info", message: said, fields });
         continue;
       }
@@ -342,6 +345,16 @@ function* labelSayings({ omitted, deprecated }: DesiredAddons): Iterable<Saying>
     const advice = "label kubernetes.io/cluster-service is deprecated: use addonmanager.kubernetes.io/mode";
     const message = `${advice} (objects: ${deprecated.length}, the first is ${first.kind} ${first.name})`;
     yield { key: "deprecated", level: "warn", message, place: first.origin };
+  }
+  const unlabelled = new Map<string, number>();
+  for (const {
+    manifest: { origin },
+    hint,
+  } of omitted)
+    if (hint === undefined) unlabelled.set(origin.file, (unlabelled.get(origin.file) ?? 0) + 1);
+  for (const [file, count] of unlabelled) {
+    const message = `${count === 1 ? "1 object is" : `${count} objects are`} skipped: ${UNLABELLED_ADVICE}`;
+    yield { key: `unlabelled ${file}`, level: "warn", message, place: { file } };
   }
   for (const { manifest, hint } of omitted) {
     if (hint === undefined) continue;

@@ -1,6 +1,6 @@
 import { gunzipSync, gzipSync } from "node:zlib";
+import * as v from "valibot";
 import type { Engine, EngineState } from "../../../converge/index.ts";
-import { isJsonObject } from "../../../object/index.ts";
 import type { DirectoryEvidence } from "../desired/directory-evidence.ts";
 import type { SourceState } from "../desired/source-memory.ts";
 
@@ -39,7 +39,13 @@ export function encodeState(state: SavedState): string {
   const { source } = state;
   if (text.length <= MAX_STATE || source === undefined) return text;
   const missing = { ...state.missing, missing: [] };
-  return pack({ ...state, missing, isSearched: false, source: { ...source, known: -1, left: [] } });
+  return pack({
+    ...state,
+    missing,
+    changes: { removed: [], unapplied: [] },
+    isSearched: false,
+    source: { ...source, known: -1, left: [] },
+  });
 }
 
 function pack(state: SavedState): string {
@@ -53,65 +59,43 @@ export function decodeState(text: string | undefined): SavedState | undefined {
     const value: unknown = JSON.parse(
       gunzipSync(Buffer.from(text, "base64"), { maxOutputLength: 64 << 20 }).toString(),
     );
-    return isSavedState(value) ? value : undefined;
+    return v.is(SAVED_STATE, value) ? value : undefined;
   } catch {
     return undefined;
   }
 }
 
-function isSavedState(value: unknown): value is SavedState {
-  if (!isJsonObject(value) || !isTexts(value.kinds) || !isTexts(value.confirmed)) return false;
-  const { missing, source, finished } = value;
-  return (
-    isJsonObject(missing) &&
-    isTexts(missing.broken) &&
-    typeof missing.wasEmpty === "boolean" &&
-    isListOf(missing.missing, isMissing) &&
-    (source === undefined || isSourceState(source)) &&
-    (finished === undefined || isListOf(finished, isFinished))
-  );
-}
+const TEXTS = v.array(v.string());
+const INTEGER = v.pipe(v.number(), v.integer());
+const FLAG = v.exactOptional(v.boolean());
 
-function isSourceState(value: unknown): boolean {
-  return (
-    isJsonObject(value) &&
-    typeof value.source === "string" &&
-    Number.isInteger(value.set) &&
-    Number.isInteger(value.known) &&
-    isJsonObject(value.since) &&
-    Object.values(value.since).every(Number.isInteger) &&
-    isTexts(value.mounts) &&
-    isListOf(value.left, isLeft)
-  );
-}
-
-function isLeft(entry: unknown): boolean {
-  const [file, set, keys]: readonly unknown[] = Array.isArray(entry) ? entry : [];
-  return typeof file === "string" && Number.isInteger(set) && isTexts(keys);
-}
-
-function isFinished(entry: unknown): boolean {
-  return (
-    isJsonObject(entry) &&
-    typeof entry.key === "string" &&
-    typeof entry.digest === "string" &&
-    Number.isInteger(entry.expires)
-  );
-}
-
-function isMissing(entry: unknown): boolean {
-  return (
-    isJsonObject(entry) &&
-    typeof entry.key === "string" &&
-    typeof entry.sinceEmpty === "boolean" &&
-    isTexts(entry.knownBroken)
-  );
-}
-
-function isTexts(value: unknown): value is readonly string[] {
-  return isListOf(value, (entry) => typeof entry === "string");
-}
-
-function isListOf(value: unknown, isEntry: (entry: unknown) => boolean): boolean {
-  return Array.isArray(value) && value.every((entry: unknown) => isEntry(entry));
-}
+/** Only checks: fields that it does not know are kept. */
+const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
+  kinds: TEXTS,
+  confirmed: TEXTS,
+  isSearched: FLAG,
+  missing: v.object({
+    broken: TEXTS,
+    wasEmpty: v.boolean(),
+    missing: v.array(
+      v.object({ key: v.string(), knownBroken: TEXTS, sinceEmpty: v.boolean(), isLeftOver: FLAG, isRemoved: FLAG }),
+    ),
+  }),
+  changes: v.exactOptional(
+    v.object({
+      removed: v.array(v.tuple([INTEGER, TEXTS])),
+      unapplied: v.array(v.tuple([v.string(), v.string(), INTEGER])),
+    }),
+  ),
+  finished: v.exactOptional(v.array(v.object({ key: v.string(), digest: v.string(), expires: INTEGER }))),
+  source: v.exactOptional(
+    v.object({
+      source: v.string(),
+      set: INTEGER,
+      known: INTEGER,
+      since: v.record(v.string(), INTEGER),
+      mounts: TEXTS,
+      left: v.array(v.tuple([v.string(), INTEGER, TEXTS])),
+    }),
+  ),
+});

@@ -1,9 +1,10 @@
 import { type Engine, readinessIn } from "../../../converge/index.ts";
+
 import type { ChangeMemory } from "./change-memory.ts";
 import type { FileState, FileStatus, ProblemReport, UnreadyReport } from "./status-reports.ts";
 
 /** The objects of an engine, and how each stands. */
-export type KnownObjects = Pick<Engine, "object" | "objects" | "standingOf">;
+export type KnownObjects = Pick<Engine, "object" | "objects" | "standingOf" | "addonOf">;
 
 /** What the state of each file is worked out from. */
 export interface FilesInput {
@@ -16,6 +17,7 @@ export interface FilesInput {
 const SHOWN = 3;
 
 interface Tally {
+  addon?: string | undefined;
   objects: number;
   converged: number;
   ready: number;
@@ -38,6 +40,7 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
     if (desired === undefined) continue;
     const { ref, origin } = desired;
     const tally = tallyOf(origin.file);
+    tally.addon ??= known.addonOf(key);
     const { kind } = known.standingOf(key);
     const isTroubled = kind === "failed" || kind === "blocked" || kind === "fighting";
     const isConverged = kind === "converged" || (live !== undefined && !isTroubled && kind !== "pending");
@@ -50,7 +53,11 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
     else if (tally.unready.length < SHOWN)
       tally.unready.push({ object: ref, readiness, message: live?.unready ?? "it is not there" });
   }
-  for (const { file } of input.problems) if (file !== "") tallyOf(file).problems += 1;
+  for (const { file, addon } of input.problems) {
+    if (file === "") continue;
+    tallyOf(file).problems += 1;
+    tallyOf(file).addon ??= addon;
+  }
   memory?.keep(new Set(tallies.keys()));
   return [...tallies]
     .map(([file, tally]) => fileStatus(file, tally, memory))
@@ -62,6 +69,7 @@ function fileStatus(file: string, tally: Tally, memory: ChangeMemory | undefined
   const state = stateOf(tally);
   return {
     file,
+    ...(tally.addon === undefined ? {} : { addon: tally.addon }),
     state,
     objects,
     converged,
@@ -79,7 +87,7 @@ function stateOf({ objects, converged, ready, failed, problems, unready }: Tally
 }
 
 /** Files in the order of what a reader should see where not all can be shown: trouble first. */
-export function byUrgency(files: readonly FileStatus[]): readonly FileStatus[] {
+export function byUrgency<T extends Pick<FileStatus, "state">>(files: readonly T[]): readonly T[] {
   return [...files].sort((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state));
 }
 

@@ -1,4 +1,5 @@
 import type { ObjectRef } from "../../../object/index.ts";
+import type { Addon } from "../addon.ts";
 
 // What `keelson status` answers, and what the status ConfigMap holds.
 
@@ -10,6 +11,8 @@ export interface Place {
 
 /** Something wrong with the files or the settings. */
 export interface ProblemReport {
+  /** Its add-on, if that is known. */
+  readonly addon?: string;
   readonly file: string;
   /** From 1; 0 where the whole file is meant. */
   readonly line: number;
@@ -28,12 +31,29 @@ export interface HeldObject {
   readonly confirmable: boolean;
   /** It is no trouble: nobody would delete it, whatever the directory says. */
   readonly leftOver?: true;
+  /** Keelson never applied it: `foreignDigest` confirms its deletion. */
+  readonly foreign?: true;
+  /** The add-on that declared it last, if that is known. */
+  readonly addon?: string;
 }
 
-/** The held list; `digest` is what `keelson prune --confirm` takes, absent where nothing is confirmable. */
+/** A CRD change that is held because it would drop values from custom resources. */
+export interface HeldChangeReport {
+  readonly object: ObjectRef;
+  /** `keelson prune --confirm` takes it to apply this change. Nothing is deleted. */
+  readonly digest: string;
+  /** The objects and fields. */
+  readonly reason: string;
+}
+
+/** What waits for `keelson prune --confirm`. */
 export interface HeldReport {
+  /** Confirms the deletion of the set's own objects; if there are none, it equals `foreignDigest`. Absent if nothing is confirmable. */
   readonly digest?: string;
+  /** Confirms the deletion of the objects that Keelson never applied. */
+  readonly foreignDigest?: string;
   readonly objects: readonly HeldObject[];
+  readonly changes?: readonly HeldChangeReport[];
 }
 
 /** What the directory holds otherwise than the revision that is held: it is applied when somebody resumes. */
@@ -54,6 +74,8 @@ export interface WaitingObject extends Place {
 
 /** A rollback that is in force. */
 export interface HoldReport {
+  /** Absent if the whole set is rolled back. */
+  readonly addon?: string;
   readonly revision: number;
   /** Who asked for it: `alice (alice@cp-1)`. */
   readonly by: string;
@@ -65,8 +87,9 @@ export interface HoldReport {
   readonly waiting?: WaitingReport;
 }
 
-/** Something that is not written to for a while. Either `object` or `file` is there. */
+/** Something that is not written to for a while. One of `object`, `file` and `addon` is set. */
 export interface PauseReport {
+  readonly addon?: string;
   readonly object?: ObjectRef;
   readonly file?: string;
   /** RFC 3339. */
@@ -79,6 +102,8 @@ export interface PauseReport {
 
 /** One object that is not as declared. */
 export interface StatusObject extends Place {
+  /** Its add-on, if that is known. */
+  readonly addon?: string;
   readonly object: ObjectRef;
   /** `failed`, `fighting`, `waiting`, `paused`, `omitted`. */
   readonly state: string;
@@ -119,6 +144,8 @@ export interface UnreadyReport {
 
 /** One file of the directory: an add-on, as a rule. */
 export interface FileStatus {
+  /** Its add-on, if that is known. */
+  readonly addon?: string;
   readonly file: string;
   readonly state: FileState;
   readonly objects: number;
@@ -134,16 +161,34 @@ export interface FileStatus {
   readonly lastDrift?: ChangeNote;
 }
 
+/** The status of one add-on. */
+export interface AddonStatus extends Addon {
+  /** The most urgent state of its files. `failed` also if a prune is held. */
+  readonly state: FileState;
+  /** Every object is in sync, no file has an error, and no prune is held or waiting. */
+  readonly asDeclared: boolean;
+  /** Every object is ready. */
+  readonly healthy: boolean;
+  readonly objects: number;
+  readonly converged: number;
+  readonly ready: number;
+  /** A package's error, or what it waits for. */
+  readonly message?: string;
+}
+
 /** How the writer of a status came to act. */
 export interface LeaderReport {
   /** `follow`: where the controller manager leads; `lease`: by a Lease of its own; `always`: without election. */
   readonly election: "follow" | "lease" | "always";
   /** `NAMESPACE/NAME` of the Lease, where there is one. */
   readonly lease?: string;
+  /** URL of the dashboard on the leader's host. */
+  readonly dashboard?: string;
 }
 
 /** How many entries did not fit into the status. */
 export interface LeftOutReport {
+  readonly addons?: number;
   readonly files?: number;
   readonly objects?: number;
   readonly held?: number;
@@ -179,6 +224,8 @@ export interface StatusReport {
   /** Of any object, also of those that left. */
   readonly lastChange?: ChangeNote;
   readonly lastDrift?: ChangeNote;
+  /** By name. Removed add-ons are listed while their prune is held or waiting. */
+  readonly addons?: readonly AddonStatus[];
   /** By path. */
   readonly files?: readonly FileStatus[];
   /** Everything that is not converged. */
@@ -191,6 +238,10 @@ export interface StatusReport {
   readonly revision?: number;
   /** The rollback that is in force. */
   readonly hold?: HoldReport;
+  /** The rollbacks of single add-ons. */
+  readonly pins?: readonly HoldReport[];
+  /** A rollback imported from an older release: objects that differ from its revision are not written to until `keelson resume`. */
+  readonly suspended?: HoldReport;
   /** What is paused now. */
   readonly pauses?: readonly PauseReport[];
 }

@@ -5,6 +5,7 @@ import type { KeelsonError } from "../../../errors/index.ts";
 import { digestOfJson } from "../../../object/index.ts";
 import type { SetNames } from "../identity.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "../own-config-map.ts";
+import { withinInterval } from "../retry.ts";
 import { decodeState, encodeState, STATE_KEY, STATUS_KEY } from "./state.ts";
 import { type StatusInput, statusContent, urgentContent } from "./status.ts";
 import type { StatusReport } from "./status-reports.ts";
@@ -12,6 +13,8 @@ import type { StatusReport } from "./status-reports.ts";
 /** What a writer works with. */
 export interface StatusWriterOptions {
   readonly clock: Clock;
+  /** No retry waits longer. */
+  readonly intervalMs?: number | undefined;
   readonly names: SetNames;
   /** Computes what there is to say now; with `isUrgentOnly` no more than what is worth a write at once. */
   readonly report: (options?: Pick<StatusInput, "isUrgentOnly">) => StatusReport;
@@ -48,7 +51,13 @@ export class StatusWriter {
     this.#options = options;
     this.#written = contentOf(stored);
     const write = (term: Term): Promise<ReconcileOutcome> => this.#flushSoon(term);
-    this.#burst = new Burst({ clock, togetherMs: TOGETHER_MS, retry: RETRY, write, onFailure });
+    this.#burst = new Burst({
+      clock,
+      togetherMs: TOGETHER_MS,
+      retry: withinInterval(RETRY, options.intervalMs),
+      write,
+      onFailure,
+    });
   }
 
   /** Writes from now on, until the term ends. Another leader may have written since what is known was read. */

@@ -1,13 +1,27 @@
-import { describeFight, describeReason, type EngineStatus, isHeld, refOfStep } from "../../../converge/index.ts";
+import type { PackagesFacts } from "../../../converge/index.ts";
+import {
+  describeFight,
+  describePause,
+  describeReason,
+  type EngineStatus,
+  isHeld,
+  NO_PACKAGES,
+  refOfStep,
+} from "../../../converge/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
-import { parseRefKey } from "../../../object/index.ts";
+import { addonOf } from "../../../manifest/index.ts";
+import { compareText, parseRefKey } from "../../../object/index.ts";
+import { addonAt } from "../addon.ts";
 import { adviceOn } from "../desired/contested.ts";
 import type { RestlessFile } from "../desired/directory-evidence.ts";
 import type { DesiredAddons } from "../desired/labels.ts";
+import { UNLABELLED_ADVICE } from "../desired/labels.ts";
 import { hostOf } from "../identity.ts";
+import type { PackageView } from "../packages/packages.ts";
 import type { ChangeMemory } from "./change-memory.ts";
 import { failureText } from "./failure-text.ts";
 import { heldReport } from "./held.ts";
+import { addonStatuses, isUnderWay } from "./status-addons.ts";
 import { byUrgency, fileStatuses, type KnownObjects } from "./status-files.ts";
 import type {
   HoldReport,
@@ -23,7 +37,7 @@ import type {
  * Bytes of each list, as JSON: together with the state that survives restarts a status stays below the limit of a
  * ConfigMap, 1 MiB, whatever the number of objects and the length of messages. What does not fit is counted.
  */
-const BUDGET = { objects: 150_000, held: 150_000, problems: 150_000, files: 250_000 } as const;
+const BUDGET = { objects: 130_000, held: 150_000, problems: 120_000, files: 230_000, addons: 70_000 } as const;
 /** Longest message; answers of webhooks may be as long as they like. */
 const MAX_MESSAGE = 1_000;
 
@@ -40,6 +54,11 @@ export interface StatusInput {
   /** The newest revision that is known. */
   readonly revision?: number | undefined;
   readonly hold?: HoldReport | undefined;
+  readonly pins?: readonly HoldReport[];
+  readonly suspended?: HoldReport | undefined;
+  readonly packages?: readonly PackageView[] | undefined;
+  /** See `AddonsInput.declared`. */
+  readonly declared?: PackagesFacts | undefined;
   readonly pauses?: readonly PauseReport[];
   /** For what is said of each file. */
   readonly overview?: StatusOverview;
@@ -64,21 +83,34 @@ export interface StatusOverview {
 
 /** The daemon's account of itself, as it stands in the status ConfigMap. Pure. */
 export function statusReport(input: StatusInput): StatusReport {
-  const { engine, addons, snapshot, overview } = input;
+  const { engine, addons, snapshot, overview, packages = [], declared = NO_PACKAGES } = input;
   const objects = [...troubledObjects(input), ...omittedObjects(addons)].map(shortened);
   const restless = input.restless === undefined ? [] : [restlessReport(input.restless)];
-  const problems = [...problemReports(snapshot, engine, input.applySet), ...restless].map(shortened);
-  const held = heldReport(engine.kept);
+  const problems = [...problemReports(snapshot, engine, input.applySet), ...restless]
+    .map(shortened)
+    .map((problem) =>
+      overview === undefined || problem.file === "" ? problem : { ...problem, addon: addonAt(problem.file, packages) },
+    );
+  const held = heldReport(engine.kept, engine.failures);
   const files = overview === undefined || input.isUrgentOnly ? [] : fileStatuses({ ...overview, problems });
+  const byAddon =
+    overview === undefined || input.isUrgentOnly
+      ? []
+      : addonStatuses({ files, engine, known: overview.known, packages, declared });
   const lists = {
+    addons: within(byUrgency(byAddon), BUDGET.addons),
     objects: within(objects, BUDGET.objects),
     held: within(held.objects, BUDGET.held),
     problems: within(problems, BUDGET.problems),
     files: within(byUrgency(files), BUDGET.files),
   };
-  const leftOut = leftOutOf(lists, { objects, held: engine.kept, problems, files });
+  const leftOut = leftOutOf(lists, { objects, held: engine.kept, problems, files, addons: byAddon });
   const ready = files.reduce((sum, file) => sum + file.ready, 0);
-  const facts = factsOf(engine, { problems, isReady: files.every((file) => file.ready === file.objects) });
+  const facts = factsOf(engine, {
+    problems,
+    isRendering: [...declared.values()].some(isUnderWay),
+    isReady: files.every((file) => file.ready === file.objects),
+  });
   return {
     version: 1,
     set: input.set,
@@ -103,6 +135,7 @@ export function statusReport(input: StatusInput): StatusReport {
       problems: problems.length,
     },
     ...overview?.memory?.all,
+    addons: lists.addons.toSorted((a, b) => compareText(a.name, b.name)),
     files: [...lists.files].sort((a, b) => (a.file < b.file ? -1 : 1)),
     objects: lists.objects,
     held: { ...held, objects: lists.held },
@@ -112,10 +145,12 @@ export function statusReport(input: StatusInput): StatusReport {
   };
 }
 
-function historyOf({ revision, hold, pauses = [] }: StatusInput): Pick<StatusReport, "revision" | "hold" | "pauses"> {
+function historyOf({ revision, hold, pins = [], suspended, pauses = [] }: StatusInput): Partial<StatusReport> {
   return {
     ...(revision === undefined ? {} : { revision }),
     ...(hold === undefined ? {} : { hold }),
+    ...(pins.length === 0 ? {} : { pins }),
+    ...(suspended === undefined ? {} : { suspended }),
     ...(pauses.length === 0 ? {} : { pauses }),
   };
 }
@@ -123,21 +158,21 @@ function historyOf({ revision, hold, pauses = [] }: StatusInput): Pick<StatusRep
 /** Whether all is as declared, whether all is healthy, and one word for both. */
 function factsOf(
   engine: EngineStatus,
-  of: { readonly problems: readonly ProblemReport[]; readonly isReady: boolean },
+  of: { readonly problems: readonly ProblemReport[]; readonly isReady: boolean; readonly isRendering: boolean },
 ): Pick<StatusReport, "phase" | "asDeclared" | "healthy"> {
-  const declared = declaredPhase(engine, of.problems);
+  const declared = declaredPhase(engine, of.problems, of.isRendering);
   const healthy = engine.isSynced && of.isReady;
   const isHidden = !healthy && (declared === "converged" || declared === "paused");
   return { phase: isHidden ? "unhealthy" : declared, asDeclared: declared === "converged", healthy };
 }
 
 /** How the set stands to its directory: `starting`, `progressing`, `degraded`, `paused` or `converged`. */
-function declaredPhase(engine: EngineStatus, problems: readonly ProblemReport[]): string {
+function declaredPhase(engine: EngineStatus, problems: readonly ProblemReport[], isRendering: boolean): string {
   if (!engine.isSynced) return "starting";
   const isTroubled = engine.failures.size > 0 || engine.blocked.size > 0 || engine.fights.size > 0;
   if (isTroubled || engine.kept.some(isHeld) || problems.length > 0 || engine.unavailable.size > 0) return "degraded";
   const isLeaving = engine.waiting.some(({ reason }) => reason !== undefined);
-  if (isLeaving || engine.converged + engine.paused.length < engine.desired) return "progressing";
+  if (isLeaving || isRendering || engine.converged + engine.paused.length < engine.desired) return "progressing";
   return engine.paused.length > 0 ? "paused" : "converged";
 }
 
@@ -157,7 +192,7 @@ function within<T>(items: readonly T[], bytes: number): readonly T[] {
 type Lists = { readonly [K in keyof Required<LeftOutReport>]: readonly unknown[] };
 
 function leftOutOf(shown: Lists, all: Lists): LeftOutReport | undefined {
-  const names = ["files", "objects", "held", "problems"] as const;
+  const names = ["addons", "files", "objects", "held", "problems"] as const;
   const entries = names.map((name) => [name, all[name].length - shown[name].length] as const);
   const some = entries.filter(([, count]) => count > 0);
   return some.length === 0 ? undefined : Object.fromEntries(some);
@@ -169,7 +204,10 @@ function shortened<T extends { readonly message: string }>(item: T): T {
 }
 
 function* troubledObjects({ engine, now, overview }: StatusInput): Iterable<StatusObject> {
-  const placeOf = (key: string): Partial<StatusObject> => overview?.known.object(key)?.desired?.origin ?? {};
+  const placeOf = (key: string): Partial<StatusObject> => {
+    const addon = overview?.known.addonOf(key);
+    return { ...overview?.known.object(key)?.desired?.origin, ...(addon === undefined ? {} : { addon }) };
+  };
   for (const [key, { error, since, notBefore }] of engine.failures) {
     const message = `${error.code}: ${failureText(parseRefKey(key), error)}`;
     const wait = overview === undefined ? Number.POSITIVE_INFINITY : notBefore - overview.monotonic;
@@ -181,9 +219,14 @@ function* troubledObjects({ engine, now, overview }: StatusInput): Iterable<Stat
     yield { object: parseRefKey(key), state: "waiting", message: detail, ...placeOf(key) };
   for (const { live, reason } of engine.waiting)
     if (reason !== undefined)
-      yield { object: live.ref, state: "waiting", message: `it left the set, and is deleted later: ${reason}` };
+      yield {
+        object: live.ref,
+        state: "waiting",
+        message: `it left the set, and is deleted later: ${reason}`,
+        ...placeOf(live.key),
+      };
   for (const { step, until } of engine.paused) {
-    const message = `paused until ${new Date(until).toISOString()}, not done: ${step.kind}: ${describeReason(step.reason)}`;
+    const message = `${describePause(until)}, not done: ${step.kind}: ${describeReason(step.reason)}`;
     yield { object: refOfStep(step), state: "paused", message, ...placeOf(step.key) };
   }
   for (const [key, fight] of engine.fights) {
@@ -198,8 +241,8 @@ function* omittedObjects(addons: DesiredAddons | undefined): Iterable<StatusObje
     const slash = apiVersion.indexOf("/");
     const group = slash < 0 ? "" : apiVersion.slice(0, slash);
     const place = `${origin.file}:${origin.line}`;
-    const message = `${place}: no label selects it${hint === undefined ? "" : `; ${hint}`}`;
-    yield { object: { group, kind, namespace, name }, state: "omitted", message, ...origin };
+    const message = `${place}: skipped: ${hint ?? UNLABELLED_ADVICE}`;
+    yield { object: { group, kind, namespace, name }, state: "omitted", message, ...origin, addon: addonOf(manifest) };
   }
 }
 
@@ -249,9 +292,18 @@ export function statusContent(report: StatusReport): string {
 export function urgentContent(report: StatusReport): string {
   const { lastChange: _, lastDrift: __, summary, leftOut, ...rest } = report;
   const { ready: ___, ...counts } = summary;
-  const { files: ____, ...left } = leftOut ?? {};
+  const { files: ____, addons: _____, ...left } = leftOut ?? {};
   const objects = report.objects.map(({ object, state, message }) => ({ object, state, message }));
   const declared = counts.paused === 0 ? "converged" : "paused";
   const phase = report.phase === "unhealthy" ? declared : report.phase;
-  return statusContent({ ...rest, phase, healthy: true, files: [], summary: counts, objects, leftOut: left });
+  return statusContent({
+    ...rest,
+    phase,
+    healthy: true,
+    files: [],
+    addons: [],
+    summary: counts,
+    objects,
+    leftOut: left,
+  });
 }

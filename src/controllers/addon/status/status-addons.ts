@@ -1,0 +1,65 @@
+import type { EngineStatus, PackageFacts, PackagesFacts } from "../../../converge/index.ts";
+import { isHeld } from "../../../converge/index.ts";
+import { compareText } from "../../../object/index.ts";
+import { addonNamed } from "../addon.ts";
+import type { PackageView } from "../packages/packages.ts";
+import type { KnownObjects } from "./status-files.ts";
+import { byUrgency } from "./status-files.ts";
+import type { AddonStatus, FileState, FileStatus } from "./status-reports.ts";
+
+/** What the status of each add-on is computed from. */
+export interface AddonsInput {
+  /** All of them, before any are left out. */
+  readonly files: readonly FileStatus[];
+  readonly engine: EngineStatus;
+  readonly known: KnownObjects;
+  readonly packages: readonly PackageView[];
+  /** The packages as the engine has them: a pinned one is not waiting to be rendered. */
+  readonly declared: PackagesFacts;
+}
+
+type Part = Pick<FileStatus, "state" | "objects" | "converged" | "ready"> & { readonly isOutOfSync?: boolean };
+
+/** One status for each add-on, by name. Pure. */
+export function addonStatuses({ files, engine, known, packages, declared }: AddonsInput): readonly AddonStatus[] {
+  const parts = new Map<string, Part[]>();
+  const add = (addon: string | undefined, part: Part): void => {
+    if (addon === undefined) return;
+    const list = parts.get(addon) ?? [];
+    if (list.push(part) === 1) parts.set(addon, list);
+  };
+  const outOfSync = (state: FileState): Part => ({ state, objects: 0, converged: 0, ready: 0, isOutOfSync: true });
+  for (const file of files) add(file.addon, file);
+  for (const { addon } of engine.kept.filter(isHeld)) add(addon, outOfSync("failed"));
+  for (const key of [...engine.failures.keys(), ...engine.blocked.keys()]) add(known.addonOf(key), outOfSync("failed"));
+  for (const { live, reason } of engine.waiting)
+    if (reason !== undefined) add(known.addonOf(live.key), outOfSync("progressing"));
+  for (const { step } of engine.paused) add(known.addonOf(step.key), outOfSync("progressing"));
+  for (const [name, facts] of declared) if (isUnderWay(facts)) add(name, outOfSync("progressing"));
+  return [...parts]
+    .sort(([a], [b]) => compareText(a, b))
+    .map(([name, own]): AddonStatus => {
+      const sum = (count: "objects" | "converged" | "ready"): number =>
+        own.reduce((total, part) => total + part[count], 0);
+      const [objects, converged, ready] = [sum("objects"), sum("converged"), sum("ready")];
+      const state = byUrgency(own)[0]?.state ?? "ready";
+      const asDeclared =
+        engine.isSynced && converged === objects && state !== "broken" && !own.some(({ isOutOfSync }) => isOutOfSync);
+      const message = packages.find((each) => each.name === name)?.message;
+      return {
+        ...addonNamed(name, packages),
+        state,
+        asDeclared,
+        healthy: engine.isSynced && ready === objects,
+        objects,
+        converged,
+        ready,
+        ...(message === undefined ? {} : { message }),
+      };
+    });
+}
+
+/** Whether a package's new render is not active yet, and has not failed. */
+export function isUnderWay({ state }: PackageFacts): boolean {
+  return state === "rendering" || state === "progressing";
+}
