@@ -297,12 +297,13 @@ describe("the table of objects", () => {
 });
 
 describe("the judge of removals", () => {
-  it("judges anew what was ignored for its uid alone, once no desired object has that uid", () => {
+  it("judges anew what was ignored for its uid alone, once no desired object has that uid", async () => {
     const bed = new Bed();
     const alike = { uid: "uid-a", isProven: false, hasLastApplied: true, isPruneDisabled: true };
     bed.declare([desired({ name: "a" })]);
     bed.objects.put(live({ name: "a" }));
     bed.objects.put(live({ name: "b" }, alike));
+    await bed.clock.advance(2_000);
     expect(bed.plan().kept).toEqual([]);
 
     bed.objects.put(live({ name: "a" }, { uid: "uid-new" }));

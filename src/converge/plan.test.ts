@@ -270,11 +270,13 @@ describe("plan", () => {
   });
 
   it("counts what is converged, and lists what is kept, waits or is blocked apart from the steps", () => {
+    const missing = new MissingTracker();
+    missing.markRemoved("ConfigMap/default/stays");
     const planned = plan(
       planInput({
         desired: [desired({ name: "ok" }), desired({ name: "later" }, { resource: undefined })],
         live: [live({ name: "ok" }), live({ name: "stays" }, { isPruneDisabled: true }), live({ name: "left" })],
-        prune: { now: 0 },
+        prune: { now: 0, missing },
       }),
     );
 

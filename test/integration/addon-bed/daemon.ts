@@ -3,12 +3,17 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
 import { systemClock } from "../../../src/async/index.ts";
+import type { PauseTarget } from "../../../src/controllers/addon/index.ts";
 import {
   AddonController,
   type AddonOptions,
   namesOf,
   type SetNames,
   type StatusReport,
+  writeConfirmation,
+  writeHold,
+  writePause,
+  writeResume,
 } from "../../../src/controllers/addon/index.ts";
 import type { PrunePolicy } from "../../../src/converge/index.ts";
 import type { JournalEntry, JournalState } from "../../../src/history/index.ts";
@@ -102,6 +107,30 @@ export class Daemon {
     rmSync(join(this.path, name), { recursive: true });
   }
 
+  /** Confirms what has this digest, as `keelson prune --confirm` does. */
+  confirm(digest: string | undefined): Promise<void> {
+    return writeConfirmation(this.#client, this.names, { ...statement(), digest: digest ?? "" });
+  }
+
+  rollback(revision: number, addon?: string): Promise<void> {
+    return writeHold(this.#client, this.names, { ...statement(), revision, addon });
+  }
+
+  resume(addon?: string): Promise<void> {
+    return writeResume(this.#client, this.names, { ...statement(), addon });
+  }
+
+  pause(target: PauseTarget): Promise<void> {
+    return writePause(this.#client, this.names, { ...statement(), target, until: Date.now() + 600_000 });
+  }
+
+  /** The status, once it lists the object of this name as not pruned for such a reason. */
+  holding(name: string, reason: RegExp): Promise<StatusReport> {
+    return this.statusWhere(`${name} is held: ${reason}`, ({ held }) =>
+      held.objects.some((each) => each.object.name === name && reason.test(each.reason)),
+    );
+  }
+
   /** Its status ConfigMap's content. */
   async status(): Promise<StatusReport | undefined> {
     const text = (await this.statusConfigMap())?.data?.["status.json"];
@@ -138,6 +167,8 @@ export class Daemon {
     this.#client.close();
   }
 }
+
+const statement = () => ({ by: "test", at: new Date().toISOString(), signal: AbortSignal.timeout(30_000) });
 
 const SETTLE_MS = 50;
 /** Of a journal that nobody reads back. */

@@ -8,7 +8,8 @@ import { RevisionRecorder } from "./revision-recorder.ts";
 import { SetDigests } from "./set-digests.ts";
 
 const { signal } = new AbortController();
-const hidden = { ...kept("b", { filter: "doubtful-source", isHidden: true }), live: live({ name: "b" }) };
+const held = kept("b", { filter: "doubtful-source", isHidden: true });
+const hidden = { ...held, live: { ...held.live, hasApplyEntry: true } };
 const contentsOf = (...names: readonly string[]): Revision["contents"] =>
   names.map((name) => {
     const { key, ref, manifest } = desired({ name });

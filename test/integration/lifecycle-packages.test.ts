@@ -1,0 +1,212 @@
+import { afterAll, beforeAll, expect, it } from "vitest";
+import type { KubeObject } from "../../src/object/index.ts";
+import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
+import {
+  Admin,
+  annotated,
+  configMap,
+  crd,
+  ensured,
+  file,
+  MODE,
+  namespace,
+  object,
+  pathOf,
+  reconciled,
+  startDaemon,
+} from "./addon-bed/index.ts";
+
+const revisions = { namespace: "keelson-system", limit: 20 };
+/** Keeps a directory from being empty. */
+const filler = (set: string) => ({ "z.yaml": file(reconciled(configMap(`${set}-z`))) });
+const account = (name: string) => object("v1", "ServiceAccount", name);
+
+const descriptor = (name: string, spec = {}, ns = "default") =>
+  JSON.stringify({
+    apiVersion: "keelson.dev/v1alpha1",
+    kind: "Addon",
+    metadata: { name, namespace: ns },
+    spec: { manifests: ["release.yaml"], ...spec },
+  });
+const packaged = (name: string, ...objects: KubeObject[]) => ({
+  [`${name}/release.yaml`]: file(...objects),
+  [`${name}/keelson.yaml`]: descriptor(name),
+});
+const valued = (name: string, a: string) => configMap(name, { a });
+const SECRETS = "/api/v1/namespaces/keelson-system/secrets";
+
+describeWithControlPlane("packages of release manifests", (plane) => {
+  let admin: Admin;
+  beforeAll(async () => {
+    admin = await Admin.of(plane());
+  });
+  afterAll(() => admin.close());
+  const live = (of: KubeObject) => admin.get(pathOf(of));
+  const gone = (of: KubeObject) => eventually(`${of.kind} ${of.metadata.name} is gone`, async () => !(await live(of)));
+
+  const has = (name: string, a: string) =>
+    eventually(`${name} is ${a}`, async () => (await live(configMap(name)))?.data.a === a);
+  const managersOf = async (of: KubeObject) =>
+    (await live(of))?.metadata.managedFields?.map(({ manager }: { manager: string }) => manager) ?? [];
+  const renders = (set: string) => admin.list(`${SECRETS}?labelSelector=keelson.dev/set=${set},keelson.dev/render`);
+
+  it("installs unlabelled objects into its namespace, and uninstalls all but CRDs and that namespace", async () => {
+    const placeless = { ...account("life"), metadata: { name: "life" } };
+    const placed = { ...placeless, metadata: { name: "life", namespace: "life-ns" } };
+    const definition = crd("life", { v1: { n: { type: "integer" } } });
+    const files = {
+      ...filler("life"),
+      ...packaged("life", placeless, definition),
+      "life/keelson.yaml": descriptor("life", {}, "life-ns"),
+    };
+    const daemon = await startDaemon(plane(), { set: "life", files });
+    const { addons } = await daemon.converged();
+    expect(addons).toMatchObject([
+      { name: "life", kind: "package", objects: 3, asDeclared: true },
+      { name: "z.yaml", kind: "file" },
+    ]);
+    expect((await live(placed))?.metadata.labels).toEqual({ [MODE]: "Reconcile", "keelson.dev/package": "life" });
+    expect(await managersOf(placed)).toEqual(["keelson-package.life"]);
+    expect(await renders("life")).toHaveLength(1);
+
+    daemon.remove("life");
+
+    await gone(placed);
+    const { held } = await daemon.holding(definition.metadata.name!, /only after confirmation/);
+    await eventually("its render is forgotten", async () => (await renders("life")).length === 0);
+    await daemon.confirm(held.digest);
+    await gone(definition);
+    expect((await live(namespace("life-ns")))?.status.phase).toBe("Active");
+  });
+
+  it("keeps the last good render active through every kind of failure, and through a restart", async () => {
+    const good = { ...filler("bad"), ...packaged("bad", valued("bad-a", "1"), account("bad-b")) };
+    let daemon = await startDaemon(plane(), { set: "bad", files: good });
+    await daemon.converged();
+    const uid = (await live(account("bad-b")))?.metadata.uid;
+    const failures = [
+      ["bad/release.yaml", `${file(valued("bad-a", "2"))}\n---\na: [`, /release\.yaml/],
+      ["bad/release.yaml", "", /has no objects/],
+      ["bad/keelson.yaml", descriptor("bad", { mdoe: "x" }), /did you mean mode/],
+      ["bad/keelson.yaml", undefined, /descriptor of package bad is missing/],
+    ] as const;
+
+    for (const [path, text, message] of failures) {
+      await daemon.stop();
+      for (const [name, content] of Object.entries(good)) daemon.write(name, content);
+      if (text === undefined) daemon.remove(path);
+      else daemon.write(path, text);
+      daemon = await startDaemon(plane(), { set: "bad", directory: daemon.path });
+      const status = await daemon.statusWhere(`${message}`, ({ addons }) => message.test(addons?.[0]?.message ?? ""));
+      expect(status).toMatchObject({ asDeclared: false, held: { objects: [] } });
+      await admin.patch(pathOf(configMap("bad-a")), { data: { a: "drift" } });
+      await has("bad-a", "1");
+    }
+
+    await daemon.stop();
+    await admin.delete(`${SECRETS}/keelson-render-bad.bad`);
+    daemon = await startDaemon(plane(), { set: "bad", directory: daemon.path });
+    await daemon.holding("bad-b", /render/);
+    expect((await live(account("bad-b")))?.metadata.uid).toBe(uid);
+  });
+
+  it("keeps the uid of an object that moves from a plain file into a package, to another, and back", async () => {
+    const moving = configMap("move-a", { a: "1", dropped: "1" });
+    const daemon = await startDaemon(plane(), {
+      set: "move",
+      files: { ...filler("move"), "a.yaml": file(reconciled(moving)) },
+    });
+    await daemon.converged();
+    const uid = (await live(moving))?.metadata.uid;
+
+    for (const [from, to] of [
+      ["a.yaml", "one"],
+      ["one", "two"],
+    ] as const) {
+      daemon.remove(from);
+      for (const [name, text] of Object.entries(packaged(to, valued("move-a", to)))) daemon.write(name, text);
+      await has("move-a", to);
+      expect((await live(moving))?.data).toEqual({ a: to });
+      expect(await managersOf(moving)).toEqual(["keelson-package.move"]);
+    }
+    daemon.remove("two");
+    daemon.write("a.yaml", file(reconciled(valued("move-a", "plain"))));
+    await has("move-a", "plain");
+
+    expect(await managersOf(moving)).toEqual(["keelson.move"]);
+    const { metadata } = await admin.find(pathOf(moving));
+    expect([metadata.uid, metadata.labels]).toEqual([uid, { [MODE]: "Reconcile" }]);
+  });
+
+  it("holds the removal of a package that adopted an object, and orphans everything once it is Unmanaged", async () => {
+    const all = [configMap("adopt-theirs"), configMap("adopt-ours"), ensured(configMap("adopt-ensured"))];
+    await admin.create("/api/v1/namespaces/default/configmaps", all[0]);
+    const daemon = await startDaemon(plane(), {
+      set: "adopt",
+      files: { ...filler("adopt"), ...packaged("adopt", ...all) },
+    });
+    await daemon.converged();
+
+    daemon.remove("adopt");
+    await daemon.holding("adopt-ours", /adopted objects/);
+    daemon.write("adopt/keelson.yaml", descriptor("adopt", { mode: "Unmanaged" }));
+
+    for (const each of all) {
+      await eventually("it is orphaned", async () => (await admin.find(pathOf(each))).metadata.labels === undefined);
+      expect(await managersOf(each)).not.toContain("keelson-package.adopt");
+    }
+    await eventually("its render is forgotten", async () => (await renders("adopt")).length === 0);
+  });
+
+  it("rolls one add-on back, but not its CRDs, while the others follow the directory", async () => {
+    const release = (a: string, ...more: KubeObject[]) =>
+      file(valued("pin-a", a), annotated(crd("pin", { v1: { n: { type: "integer" } } }), { a }), ...more);
+    const files = {
+      ...packaged("pin"),
+      "pin/release.yaml": release("1"),
+      "web/b.yaml": file(reconciled(valued("pin-b", "1"))),
+    };
+    let daemon = await startDaemon(plane(), { set: "pin", revisions, files });
+    await daemon.statusWhere("revision 1", ({ revision }) => revision === 1);
+    daemon.write("pin/release.yaml", release("2", account("pin-new")));
+    await daemon.statusWhere("revision 2", ({ revision }) => revision === 2);
+
+    await daemon.rollback(1, "pin");
+    await has("pin-a", "1");
+    await gone(account("pin-new"));
+    await daemon.stop();
+    daemon.write("pin/release.yaml", release("3"));
+    daemon.write("web/b.yaml", file(reconciled(valued("pin-b", "3"))));
+    daemon = await startDaemon(plane(), { set: "pin", revisions, directory: daemon.path });
+    await has("pin-b", "3");
+    await daemon.statusWhere("it is pinned", ({ pins, asDeclared }) => pins?.[0]?.addon === "pin" && asDeclared);
+    expect((await live(configMap("pin-a")))?.data.a).toBe("1");
+    expect((await live(crd("pin", { v1: { n: { type: "integer" } } })))?.metadata.annotations.a).toBe("2");
+
+    await daemon.resume("pin");
+    await has("pin-a", "3");
+    // The release that was rolled back never returned.
+    expect(daemon.journal.filter((line) => line.object?.name === "pin-new")).toEqual([]);
+  });
+
+  it("does not write to an add-on that is paused, or whose pinned revision is gone", async () => {
+    const write = (a: string) => ({
+      ...packaged("still", valued("still-a", a)),
+      "web/b.yaml": file(reconciled(valued("still-b", a))),
+      "c.yaml": file(reconciled(valued("still-c", a))),
+    });
+    const daemon = await startDaemon(plane(), { set: "still", revisions, files: write("1") });
+    await daemon.converged();
+    await daemon.pause({ kind: "addon", addon: "still" });
+    await daemon.rollback(99, "web/");
+    await daemon.statusWhere("the pin is rejected", ({ pins }) => pins?.[0]?.refused !== undefined);
+
+    for (const [name, text] of Object.entries(write("2"))) daemon.write(name, text);
+
+    await has("still-c", "2");
+    await daemon.statusWhere("both are paused", ({ summary }) => summary.paused === 2);
+    await daemon.resume("web/");
+    await has("still-b", "2");
+    expect((await live(configMap("still-a")))?.data.a).toBe("1");
+  });
+});
