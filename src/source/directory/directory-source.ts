@@ -25,7 +25,7 @@ export interface DirectorySourceOptions {
   readonly fastPollMs?: number;
   /** How long {@link DirectorySource.load} waits for files that are being written; default 10,000. */
   readonly loadPatienceMs?: number;
-  /** How long making objects of one file may take; default 5,000. Nothing else is done meanwhile. */
+  /** CPU milliseconds that parsing one file may take; default 5,000. Nothing else is done meanwhile. */
   readonly readWithinMs?: number;
   /** Told while the directory is watched; default: nobody is. */
   readonly heart?: Heart | undefined;

@@ -110,11 +110,11 @@ describe("TimeLimit", () => {
     expect(limit.run(() => "done")).toEqual({ kind: "done", value: "done" });
   });
 
-  it("tells work that takes too long from work that the machine has no time for", () => {
+  it("does not count time in which the work gets no CPU", () => {
     const limit = new TimeLimit(200);
     const asleep = new Int32Array(new SharedArrayBuffer(4));
 
-    expect(limit.run(() => Atomics.wait(asleep, 0, 0))).toEqual({ kind: "ended", isStarved: true });
+    expect(limit.run(() => Atomics.wait(asleep, 0, 0, 500))).toEqual({ kind: "done", value: "timed-out" });
   });
 
   it("hands on what the work throws", () => {

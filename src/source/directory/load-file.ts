@@ -6,9 +6,8 @@ import { FileError, type FileSystem } from "./file-system.ts";
 import type { ScannedFile } from "./scan.ts";
 import type { TimeLimit } from "./time-limit.ts";
 
-/** How soon a file is tried again that could not be read, one that the machine had no time for, and one that took too long. */
+/** How soon a file is tried again that could not be read, and one that took too long. */
 const RETRY_MS = 5_000;
-const RETRY_STARVED_MS = 20_000;
 const RETRY_SLOW_MS = 10 * 60_000;
 
 /** A file's content as snapshots show it. */
@@ -44,8 +43,7 @@ export function loadFile(file: ScannedFile, options: LoadOptions): LoadedFile | 
     if (previous?.digest === digest)
       return { ...previous, identity, realPath: file.readPath, warnings: warningsOf(file) };
     const loaded = options.limit.run(() => loadText(bytes, file.path, options.interner));
-    if (loaded.kind === "ended")
-      return tooSlow(file, { identity, digest, retryMs: loaded.isStarved ? RETRY_STARVED_MS : RETRY_SLOW_MS });
+    if (loaded.kind === "ended") return tooSlow(file, { identity, digest, retryMs: RETRY_SLOW_MS });
     const kept = { realPath: file.readPath, ...(isDescriptorPath(file.path) ? { bytes: Uint8Array.from(bytes) } : {}) };
     return {
       identity,

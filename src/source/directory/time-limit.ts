@@ -20,17 +20,17 @@ function isTimeout(error: unknown): boolean {
 }
 
 /** What became of the work. */
-export type Limited<T> =
-  | { readonly kind: "done"; readonly value: T }
-  /** `isStarved`: the machine did something else most of the time, or was asleep. */
-  | { readonly kind: "ended"; readonly isStarved: boolean };
+export type Limited<T> = { readonly kind: "done"; readonly value: T } | { readonly kind: "ended" };
 
-/** Of its time, that work has a processor for where nothing else keeps it. */
-const BUSY_SHARE = 0.5;
+/** Wall time of the first attempt, as a multiple of the limit: on an idle machine, one attempt decides. */
+const FIRST_ATTEMPT = 1.25;
+/** The most that the wall time grows between attempts, which bounds the CPU time if the machine becomes idle. */
+const MAX_GROWTH = 4;
 
 /**
- * Ends work that takes too long, whatever it is doing: also a regular expression, which no check of a clock reaches. The work
- * runs in this thread, so it must be done in one go; what it was changing is left as it was at that moment.
+ * Ends work that uses too much CPU time, whatever it is doing: also a regular expression, which no check of a clock reaches.
+ * V8 can interrupt only after a wall time, so work that got too little CPU starts over with more time. The work must be
+ * synchronous and repeatable.
  */
 export class TimeLimit {
   readonly #ms: number;
@@ -42,20 +42,30 @@ export class TimeLimit {
   }
 
   run<T>(work: () => T): Limited<T> {
+    for (let wallMs = this.#ms * FIRST_ATTEMPT; ; ) {
+      const before = process.cpuUsage();
+      const result = this.#attempt(work, Math.ceil(wallMs));
+      if (result.kind === "done") return result;
+      const { user, system } = process.cpuUsage(before);
+      const cpuMs = (user + system) / 1000;
+      if (cpuMs >= this.#ms) return result;
+      wallMs *= Math.min(MAX_GROWTH, (FIRST_ATTEMPT * this.#ms) / cpuMs);
+    }
+  }
+
+  #attempt<T>(work: () => T, timeout: number): Limited<T> {
     this.#runner ??= newRunner();
     const { script, context } = this.#runner;
-    let result: Limited<T> = { kind: "ended", isStarved: false };
+    let result: Limited<T> = { kind: "ended" };
     context.work = () => {
       result = { kind: "done", value: work() };
     };
-    const before = process.cpuUsage();
     try {
-      script.runInContext(context, { timeout: this.#ms });
+      script.runInContext(context, { timeout });
       return result;
     } catch (error) {
       if (!isTimeout(error)) throw error;
-      const { user, system } = process.cpuUsage(before);
-      return { kind: "ended", isStarved: (user + system) / 1000 < this.#ms * BUSY_SHARE };
+      return result;
     } finally {
       context.work = undefined;
     }
