@@ -26,7 +26,7 @@ export function workloadResource(kind: GroupKind): ApiResource | undefined {
   return WORKLOADS.get(groupKindKey(kind));
 }
 
-/** The first hundred Pods that a workload selects. */
+/** The Pods that a workload controls, among the first hundred that it selects. */
 export async function podsOf(
   client: KubeClient,
   workload: KubeObject,
@@ -81,7 +81,16 @@ async function selected(
 ): Promise<readonly KubeObject[]> {
   const labelSelector = selectorText(fieldOf(workload.spec, "selector"));
   if (labelSelector === "") return [];
-  return firstPage(client, resource, { namespace: workload.metadata.namespace, labelSelector, signal });
+  const found = await firstPage(client, resource, { namespace: workload.metadata.namespace, labelSelector, signal });
+  return found.filter((object) => isControlledBy(object, workload));
+}
+
+/** Selectors of two workloads can overlap. A Deployment names its ReplicaSets after itself and the template's hash. */
+function isControlledBy({ metadata }: KubeObject, workload: KubeObject): boolean {
+  const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
+  if (owner === undefined) return false;
+  if (workload.kind !== "Deployment" || owner.kind !== "ReplicaSet") return owner.uid === workload.metadata.uid;
+  return owner.name === `${workload.metadata.name}-${metadata.labels?.["pod-template-hash"]}`;
 }
 
 async function firstPage(
