@@ -105,8 +105,12 @@ function notFoundCode({ isStatus, message, details }: ApiStatus, asked: Asked): 
  * Words with which validation says that a field cannot change; the cause's reason may be FieldValueInvalid or
  * FieldValueForbidden, and neither words nor reason suffice alone.
  */
-const IMMUTABLE_WORDS =
-  /immutable|may not change once set|updates to .* (?:is|are) forbidden|may not change fields other than|cannot be changed|cannot change /i;
+const IMMUTABLE_WORDS: readonly RegExp[] = [
+  /immutable|updates to .* (?:is|are) forbidden|once (?:set|created)/i,
+  /(?:may|must|can) ?not (?:be )?(?:change|update|modif)/i,
+  /may not (?:add|remove|be added|be removed)|can only be modified in tandem/,
+  /only (?:deletion is|additions? .* (?:is|are)) allowed|no additions\/deletions|equal to previous value/,
+];
 
 function invalidCode({ details }: ApiStatus, asked: Asked): ErrorCode {
   // A JSON patch whose `test` fails or whose path is missing: the object is no longer what the caller looked at.
@@ -116,7 +120,8 @@ function invalidCode({ details }: ApiStatus, asked: Asked): ErrorCode {
   if (causes.some((cause) => cause.field === "metadata.uid")) return "Conflict";
   const isImmutable = causes.some(
     ({ reason, message }) =>
-      (reason === "FieldValueInvalid" || reason === "FieldValueForbidden") && IMMUTABLE_WORDS.test(message ?? ""),
+      (reason === "FieldValueInvalid" || reason === "FieldValueForbidden") &&
+      IMMUTABLE_WORDS.some((words) => words.test(message ?? "")),
   );
   return isImmutable ? "Immutable" : "Invalid";
 }

@@ -1,6 +1,13 @@
-import { KeelsonError } from "../../errors/index.ts";
+import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import type { WriteResult } from "../../kube/index.ts";
-import { describeRef, type GroupKind, groupKindKey, type KubeObject } from "../../object/index.ts";
+import {
+  describeRef,
+  fieldOf,
+  type GroupKind,
+  groupKindKey,
+  isJsonObject,
+  type KubeObject,
+} from "../../object/index.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
 import { bodyOf, type DesiredObject } from "../desired.ts";
 
@@ -19,10 +26,9 @@ export function isRecreatable(kind: GroupKind): boolean {
 
 const GONE_TIMEOUT_MS = 30_000;
 const GONE_POLL_MS = 100;
-const TRIAL = "-keelson-trial";
 
 /**
- * Deletes and creates an object whose immutable field changed. The new one is tried first, under another name and as a
+ * Deletes and creates an object whose immutable field changed. The new one is tried first as a
  * dry run: an object that would be refused must not cost the one that is there.
  */
 export async function recreate(
@@ -38,9 +44,12 @@ export async function recreate(
   }
   const { signal, tree } = work;
   const options = { fieldManager: identity.manager, signal } as const;
-  const trial = { ...tree, metadata: { ...tree.metadata, name: trialName(ref.name) } };
-  await client.create(resource, targetOf(ref), bodyOf(trial, undefined), { ...options, dryRun: true });
   const live = await client.get(resource, targetOf(ref), { signal });
+  const trial = bodyOf(withoutClaimsOf(live, tree), undefined);
+  await client.create(resource, targetOf(ref), trial, { ...options, dryRun: true }).catch((error: unknown) => {
+    // The API server checks the name last, after validation and admission.
+    if (!isKeelsonError(error, "AlreadyExists")) throw error;
+  });
   const { uid, resourceVersion } = live.metadata;
   await client.delete(resource, targetOf(ref), {
     signal,
@@ -52,7 +61,7 @@ export async function recreate(
   const deadline = clock.monotonic() + GONE_TIMEOUT_MS;
   for (;;) {
     const result = await client.apply(resource, targetOf(ref), bodyOf(tree, undefined), options).catch(ignoreImmutable);
-    // An apply on an object that still waits for its finalizers is lost with it (observations, row 27).
+    // An apply on an object that still waits for its finalizers is lost with it.
     if (result !== undefined && result.object.metadata.deletionTimestamp === undefined)
       return { ...result, created: true };
     if (clock.monotonic() > deadline) {
@@ -62,9 +71,24 @@ export async function recreate(
   }
 }
 
-/** A name of at most 63 characters: the shortest limit that a kind has. */
-export function trialName(name: string): string {
-  return `${name.slice(0, 63 - TRIAL.length).replace(/[^a-z0-9]+$/i, "")}${TRIAL}`;
+/** `tree` without what only one object in a cluster can have, and `live` has until it is deleted. */
+function withoutClaimsOf(live: KubeObject, tree: KubeObject): KubeObject {
+  if (tree.kind === "PriorityClass" && live.globalDefault === true) return { ...tree, globalDefault: false };
+  const { spec } = tree;
+  if (tree.kind !== "Service" || tree.apiVersion !== "v1" || !isJsonObject(spec)) return tree;
+  const listOf = (of: unknown, name: string): readonly unknown[] => [fieldOf(of, name) ?? []].flat();
+  const claimed = new Set([
+    ...listOf(live.spec, "clusterIPs").filter((address) => address !== "None"),
+    ...listOf(live.spec, "healthCheckNodePort"),
+    ...listOf(live.spec, "ports").flatMap((port) => listOf(port, "nodePort")),
+  ]);
+  const unclaimed = (of: unknown, name: string): unknown =>
+    listOf(of, name).some((value) => claimed.has(value)) ? undefined : fieldOf(of, name);
+  const ports = listOf(spec, "ports").map((port) =>
+    isJsonObject(port) ? { ...port, nodePort: unclaimed(port, "nodePort") } : port,
+  );
+  const addresses = ["clusterIP", "clusterIPs", "healthCheckNodePort"].map((name) => [name, unclaimed(spec, name)]);
+  return { ...tree, spec: { ...spec, ...Object.fromEntries(addresses), ports } };
 }
 
 /** While the old object is terminating its immutable fields still refuse the new one. */
