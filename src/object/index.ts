@@ -17,7 +17,9 @@ export { type FieldPath, formatPath, type PathStep } from "./field-path.ts";
 export { canonicalJson, isJsonObject, parseJson, stringifyJson } from "./json.ts";
 export { guardedPatch, type JsonPatch, type JsonPatchOperation, jsonPointer } from "./json-patch.ts";
 export { equalJson, fieldOf } from "./json-value.ts";
+export { guessKeyNames } from "./list-keys.ts";
 export {
+  becomeSoleOwner,
   CLIENT_SIDE_MANAGERS,
   coversDesired,
   type DriftedField,
@@ -33,6 +35,8 @@ export {
   fieldPathsOf,
   type GivingUp,
   giveUpPatch,
+  isLeaf,
+  itemFields,
   keepersOf,
   leakPatch,
   type ManagerOperation,
@@ -49,11 +53,15 @@ export {
   type ReleaseOptions,
   releasePatch,
   restoreOwnershipPatch,
+  shapeOf,
+  subtree,
   type TakeOverOptions,
   takeApplyEntry,
   takeOver,
   trackingReliable,
+  unionFields,
   withGivenUp,
+  withoutLeaks,
 } from "./managed-fields/index.ts";
 export { isPruneDisabled, mistypedMarks } from "./marks.ts";
 export { maskSecret, maskSecretPair } from "./mask-secret.ts";

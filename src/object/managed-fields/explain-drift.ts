@@ -206,11 +206,18 @@ function compare(search: Search, { desired, live, fields, ours, path }: Place): 
   const isEmpty = isEmptyContainer(desired);
   const isSame = equalJson(desired, live) || (isEmpty && live !== undefined && isOthers);
   if (isSame && isOurs) return;
+  if (isServerForm(desired, live, isOurs)) return;
   const isAlike = looksEqual(desired, live) && !(isEmpty && isFilled(live));
   const kind = live === undefined ? "removed" : isSame || isAlike ? "unowned" : "changed";
   const drift = { path, kind, desired, live, owner: findOwner(search, path) } as const;
   if (!isOurs) push(search.certain, drift);
   else if (!isAlike) push(search.doubtful, drift);
+}
+
+/** The API server drops a null or an empty keyed list, and fills a null or an empty map of ours with defaults. */
+function isServerForm(desired: unknown, live: unknown, isOurs: boolean): boolean {
+  if (desired === null) return isOurs || live === undefined;
+  return isEmptyContainer(desired) && (Array.isArray(desired) ? live === undefined : isOurs);
 }
 
 function isFilled(value: unknown): boolean {

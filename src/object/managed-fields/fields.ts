@@ -187,3 +187,8 @@ function unionOfNodes(nodes: readonly FieldSet[]): FieldSet {
   if (nodes.length < 2 || !nodes.some(isLeaf)) return union;
   return nodes.every(isLeaf) ? NOTHING : { ".": {}, ...union };
 }
+
+/** The subtree of a keyed list's fields that belongs to one of its live items. */
+export function itemFields(fields: FieldSet, item: unknown): FieldSet | undefined {
+  return isJsonObject(item) ? childFields(fields, { key: item }) : undefined;
+}

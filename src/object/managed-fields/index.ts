@@ -16,10 +16,10 @@ export { entryOf, type ManagerOperation, managersOf, ownsLabel, trackingReliable
 export { type DriftedField, type DriftKind, explainDrift, type FieldOwner } from "./explain-drift.ts";
 export { fieldOwners, type OwnedField, type OwnedFields } from "./field-owners.ts";
 export { fieldPathsOf } from "./field-paths.ts";
-export type { FieldSet, Ownership } from "./fields.ts";
+export { type FieldSet, isLeaf, itemFields, type Ownership, shapeOf, subtree, unionFields } from "./fields.ts";
 export { type GivingUp, giveUpPatch, withGivenUp } from "./give-up.ts";
 export { keepersOf } from "./keeper.ts";
-export { leakPatch } from "./leak-patch.ts";
+export { leakPatch, withoutLeaks } from "./leak-patch.ts";
 export { matchesDesired } from "./matches.ts";
 export {
   CLIENT_SIDE_MANAGERS,
@@ -32,4 +32,5 @@ export {
 } from "./migrate.ts";
 export { type OwnedRecord, ownedRecord } from "./record.ts";
 export { type ReleaseOptions, releasePatch } from "./release.ts";
+export { becomeSoleOwner } from "./sole-owner.ts";
 export { restoreOwnershipPatch } from "./without-fields.ts";

@@ -10,23 +10,37 @@ const BEFORE_FIRST_APPLY = "before-first-apply";
 /**
  * Removes what an apply should have removed: fields that we owned before (`ownedBefore`: fieldsV1 of our entry then),
  * that `desired` lacks, that `live` (the response of the apply) still has, and that nobody owns now. It happens where
- * our entry was lost or named a version that is gone (traps 13 to 15). Undefined where nothing leaked.
+ * our entry was lost or named a version that is gone. Undefined where nothing leaked.
  *
  * Use it only after such a loss: a field that the server itself defaulted after we dropped it is owned by nobody too.
  */
 export function leakPatch(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): JsonPatch | undefined {
+  const operations = leaks(live, ownedBefore, desired).map(
+    ({ pointer }) => ({ op: "remove", path: jsonPointer(pointer) }) as const,
+  );
+  return operations.length === 0 ? undefined : guardedPatch(live, operations);
+}
+
+/** `live` without the fields that {@link leakPatch} removes. */
+export function withoutLeaks(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): KubeObject {
+  const copy = structuredClone(live);
+  for (const { pointer } of leaks(live, ownedBefore, desired)) {
+    const parent = pointer.slice(0, -1).reduce<object>((node, step) => Reflect.get(node, step), copy);
+    if (Array.isArray(parent)) parent.splice(Number(pointer.at(-1)), 1);
+    else Reflect.deleteProperty(parent, String(pointer.at(-1)));
+  }
+  return copy;
+}
+
+function leaks(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): readonly OwnedExtra[] {
   const entries = (live.metadata.managedFields ?? []).filter((entry) => entry.manager !== BEFORE_FIRST_APPLY);
   // An empty list that we own now was no atomic one where we owned its items before.
   const shape = unionFields(shapeOf(live), ownedBefore);
   const isOwned = (path: FieldPath): boolean =>
     entries.some((entry) => ownershipOf(entry.fieldsV1, path, shape) !== "none");
   const leaked = ownedBeyond(ownedBefore, desired, live).filter((extra) => !isOwned(extra.path));
-  if (leaked.length === 0) return undefined;
   // Later list items first, so that the indices of the earlier ones stay true.
-  const operations = leaked
-    .toSorted(compareBackwards)
-    .map((extra) => ({ op: "remove", path: jsonPointer(extra.pointer) }) as const);
-  return guardedPatch(live, operations);
+  return leaked.toSorted(compareBackwards);
 }
 
 /** Total order of pointers, list indices downwards. */

@@ -30,6 +30,8 @@ export interface TakeOverOptions {
   readonly manager: string;
   /** Names of client-side managers, compared whole. Default: {@link CLIENT_SIDE_MANAGERS}. */
   readonly clientSideManagers?: readonly string[];
+  /** A manager name that we used before: its Apply and Update entries are taken over. */
+  readonly formerManager?: string | undefined;
 }
 
 /**
@@ -40,9 +42,11 @@ export interface TakeOverOptions {
  * depend on the version). Entries of subresources stay. Undefined where there is nothing to do.
  */
 export function takeOver(live: KubeObject, options: TakeOverOptions): ManagersMigration | undefined {
-  const { manager, clientSideManagers = CLIENT_SIDE_MANAGERS } = options;
+  const { manager, clientSideManagers = CLIENT_SIDE_MANAGERS, formerManager } = options;
   const names = new Set([manager, ...clientSideManagers, ...lastAppliedWriters(live)]);
-  return absorb(live, manager, (entry) => isUpdateOf(entry, names));
+  const isFormer = (entry: ManagedFieldsEntry): boolean =>
+    formerManager !== undefined && entry.manager === formerManager && (entry.subresource ?? "") === "";
+  return absorb(live, manager, (entry) => isUpdateOf(entry, names) || isFormer(entry));
 }
 
 /**
@@ -116,7 +120,8 @@ function mergeEntries(known: ManagedFieldsEntry | undefined, entry: ManagedField
   return { ...(later ?? entry), fieldsV1: unionFields(known.fieldsV1 ?? {}, entry.fieldsV1 ?? {}) };
 }
 
-function migration(
+/** The migration to these entries; undefined if `live` has them already. */
+export function migration(
   live: KubeObject,
   managedFields: readonly ManagedFieldsEntry[],
   orphaned: FieldSet,

@@ -1,0 +1,55 @@
+import { equalJson } from "../json-value.ts";
+import type { KubeObject, ManagedFieldsEntry } from "../types.ts";
+import { entryOf } from "./entry.ts";
+import { type FieldSet, isLeaf, subtree, unionFields } from "./fields.ts";
+import { type KeeperOptions, keepersOf } from "./keeper.ts";
+import { type ManagersMigration, migration } from "./migrate.ts";
+
+/** Whose fields {@link becomeSoleOwner} takes. */
+export interface SoleOwnerOptions extends KeeperOptions {
+  readonly takesFrom: (manager: string) => boolean;
+  /** Whether a server-side applier may still be at work. It then co-owns the class labels, which holds a prune. */
+  readonly mayBeActive: (manager: string) => boolean;
+}
+
+/**
+ * Removes the fields of our Apply entry from other managers' entries: a field with a second owner stays in the object when
+ * the manifest drops it. No value changes. Undefined if no field is shared.
+ */
+export function becomeSoleOwner(live: KubeObject, options: SoleOwnerOptions): ManagersMigration | undefined {
+  const { manager, classLabels, takesFrom, mayBeActive } = options;
+  const ours = entryOf(live, manager, "Apply")?.fieldsV1;
+  if (ours === undefined) return undefined;
+  const active = keepersOf(live, options).filter(mayBeActive);
+  const labels = { "f:metadata": { "f:labels": Object.fromEntries(classLabels.map((key) => [`f:${key}`, {}])) } };
+  const entries = (live.metadata.managedFields ?? []).flatMap((entry): readonly ManagedFieldsEntry[] => {
+    const { manager: name = "", subresource = "", operation, fieldsV1 = {} } = entry;
+    if (name === manager || subresource !== "" || !takesFrom(name)) return [entry];
+    const rest = unshared(fieldsV1, ours, operation === "Update" ? "update" : "apply");
+    if (equalJson(rest, fieldsV1)) return [entry];
+    const kept = operation === "Apply" && active.includes(name) ? unionFields(rest, labels) : rest;
+    return isLeaf(kept) ? [] : [{ ...entry, fieldsV1: kept }];
+  });
+  return migration(live, entries, {});
+}
+
+/**
+ * An Update entry also owns the server's defaults in the list items that it created (`created-item`), such as a probe's
+ * `timeoutSeconds`. They lose their owner, or they would keep half a probe alive after the manifest drops it.
+ */
+function unshared(theirs: FieldSet, ours: FieldSet, within: "apply" | "update" | "created-item"): FieldSet {
+  const rest: Record<string, FieldSet> = {};
+  for (const step of Object.keys(theirs)) {
+    const [child = {}, shared] = [subtree(theirs, step), subtree(ours, step)];
+    if (step === ".") {
+      if (shared === undefined) rest[step] = child;
+    } else if (shared === undefined) {
+      if (within !== "created-item" || !isLeaf(child)) rest[step] = child;
+    } else {
+      const isCreated = within === "update" && step.startsWith("k:") && "." in child;
+      const below = unshared(child, shared, isCreated ? "created-item" : within);
+      if (!isLeaf(below)) rest[step] = below;
+    }
+  }
+  return rest;
+}
