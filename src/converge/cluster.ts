@@ -11,6 +11,8 @@ export interface Cluster {
   readonly client: KubeClient;
   readonly identity: SetIdentity;
   readonly clock: Clock;
+  /** The engine sets it from its option of this name. */
+  readonly maxRetryMs?: number | undefined;
   /** Told that the loops of the engine go round; default: nobody is. */
   readonly watchdog?: Watchdog | undefined;
   /**

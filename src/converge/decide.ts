@@ -1,5 +1,6 @@
 import type { ReadinessKind } from "../readiness/index.ts";
 import type { DesiredObject } from "./desired.ts";
+import type { JobBackoff } from "./live/finished-jobs.ts";
 import { type Baseline, equalsBaseline, type LiveRecord } from "./live/record.ts";
 import type { Decision, Reason } from "./step.ts";
 
@@ -12,6 +13,7 @@ export interface ObjectFacts {
   readonly wasThere: boolean;
   /** It is gone, or going, because its work is done: see `FinishedJobs`. */
   readonly isDone: boolean;
+  readonly jobBackoff?: JobBackoff | undefined;
   /** It is known whether the object is there: a watch has told, or it was looked up. */
   readonly isKnown: boolean;
   /** Until when (wall clock, milliseconds) nothing is to be written to it; undefined: it is not paused. */
@@ -41,7 +43,8 @@ function decideUndesired({ live, isKnown }: ObjectFacts): Decision {
     return isKnown ? { kind: "candidate", live } : UNKNOWN;
   if (live === undefined || live.classLabels.length === 0) return IGNORED;
   // Labels alone prove nothing. Each Service has Endpoints with a copy of its labels: they are not to be judged again and again.
-  if (!live.hasApplyEntry && !live.hasLastApplied) return IGNORED;
+  // Controllers copy annotations too: the ControllerRevisions of a DaemonSet have its last-applied annotation.
+  if (!live.hasApplyEntry && (!live.hasLastApplied || live.hasController)) return IGNORED;
   if (live.terminating === undefined) return isKnown ? { kind: "candidate", live } : UNKNOWN;
   // What of ours hangs in its deletion is told until it is gone.
   return live.isProven && live.terminating.length > 0
@@ -59,6 +62,7 @@ function decideDesired(desired: DesiredObject, facts: ObjectFacts): Decision {
   if (!isKnown) return UNKNOWN;
   if (desired.mode === "Absent") return decideAbsent(desired, live);
   if (facts.isDone) return CONVERGED;
+  if (facts.jobBackoff !== undefined) return { kind: "blocked", detail: facts.jobBackoff.detail };
   if (live?.terminating !== undefined) return { kind: "blocked", detail: terminatingDetail(live.terminating) };
   if (live === undefined) return decideAbsence(desired, facts);
   return desired.mode === "Reconcile" ? decideReconcile(desired, live, facts.baseline) : decideEnsure(desired, live);
@@ -122,7 +126,9 @@ function decideEnsure(desired: DesiredObject, live: LiveRecord): Decision {
 export function readinessIn({
   live,
   decision,
-}: Pick<ObjectFacts, "live"> & { readonly decision: Decision }): ReadinessKind | "NotFound" | undefined {
+  jobBackoff,
+}: Pick<ObjectFacts, "live" | "jobBackoff"> & { readonly decision: Decision }): ReadinessKind | "NotFound" | undefined {
+  if (jobBackoff !== undefined) return "Failed";
   if (live !== undefined) return live.readiness;
   // A Job that has done its work may be gone.
   return decision.kind === "converged" ? "Current" : "NotFound";

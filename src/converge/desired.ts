@@ -1,6 +1,6 @@
 import type { ApiResource, Discovery } from "../kube/index.ts";
 import type { ManifestObject, Origin } from "../manifest/index.ts";
-import { namespaceOf, treeOf } from "../manifest/index.ts";
+import { namespaceOf, treeOf, withLiveIgnoredFields } from "../manifest/index.ts";
 import {
   ADOPTED_ANNOTATION,
   APPLIED_ANNOTATION,
@@ -8,6 +8,7 @@ import {
   detach,
   digestOf,
   groupVersionKindOf,
+  IGNORE_FIELDS_ANNOTATION,
   isJsonObject,
   type JsonObject,
   type KubeObject,
@@ -315,14 +316,41 @@ export function initialTree(desired: DesiredObject, identity: SetIdentity): Kube
   return desiredTree({ ...desired, manifest: { ...desired.manifest, body: initial } }, identity);
 }
 
+/** The tree to apply onto `live`: as {@link desiredTree}, with the ignored values that an apply would otherwise erase. */
+export function treeOnto(
+  live: KubeObject,
+  desired: DesiredObject,
+  { identity, isAdopted }: { readonly identity: SetIdentity; readonly isAdopted: boolean },
+): KubeObject {
+  if (!ignoresFields(desired)) return desiredTree(desired, identity, isAdopted);
+  const { manifest } = desired;
+  const whole = treeOf({ ...manifest, body: manifest.initial ?? manifest.body });
+  const body = stringifyJson(withLiveIgnoredFields(whole, live));
+  return desiredTree({ ...desired, manifest: { ...manifest, body } }, identity, isAdopted);
+}
+
+/** Whether the manifest leaves fields to other managers. */
+export function ignoresFields({ manifest }: DesiredObject): boolean {
+  return manifest.initial !== undefined || manifest.annotations[IGNORE_FIELDS_ANNOTATION] !== undefined;
+}
+
+/** A tree with `keelson.dev/applied` as the first release wrote it. That format alone is no reason to write. */
+export function withBareDigest(tree: KubeObject, { digest }: DesiredObject): KubeObject {
+  const annotations = { ...tree.metadata.annotations, [APPLIED_ANNOTATION]: digest };
+  return { ...tree, metadata: { ...tree.metadata, annotations } };
+}
+
+/** The API server reads an apply as YAML, which folds or rejects these characters unless they are escaped. */
+const NOT_YAML = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
+
 /**
  * The text of a tree, with `metadata.uid` where the object is known: an apply with a uid never re-creates by a race. With
  * `resourceVersion` it is only taken by that very version.
  */
 export function bodyOf(tree: KubeObject, uid: string | undefined, resourceVersion?: string): string {
-  if (uid === undefined) return stringifyJson(tree);
   const known = resourceVersion === undefined ? { uid } : { uid, resourceVersion };
-  return stringifyJson({ ...tree, metadata: { ...tree.metadata, ...known } });
+  const text = stringifyJson(uid === undefined ? tree : { ...tree, metadata: { ...tree.metadata, ...known } });
+  return text.replace(NOT_YAML, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
 function annotationsWith(metadata: JsonObject, { digest, ref }: DesiredObject, isAdopted: boolean): JsonObject {

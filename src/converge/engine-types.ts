@@ -75,7 +75,7 @@ export interface EngineOptions {
   readonly source?: RemovalSource;
   /** Requests at once; default 16. */
   readonly concurrency?: number;
-  /** The longest wait before a failed request is retried, in milliseconds; default and upper limit: one minute. */
+  /** The longest wait before a failed request is retried, in milliseconds. Back-offs end at one minute anyway. */
   readonly maxRetryMs?: number;
   /** Milliseconds between two self-checks, each one dry-run apply; 0 switches them off. */
   readonly selfCheckMs?: number;

@@ -14,6 +14,7 @@ import { FinishedJobs } from "./live/finished-jobs.ts";
 import { KnownKinds } from "./live/known-kinds.ts";
 import { Lookups } from "./live/lookups.ts";
 import { Reachability } from "./live/reachability.ts";
+import type { LiveRecord } from "./live/record.ts";
 import type { Scope } from "./live/scope.ts";
 import { searchElsewhere } from "./live/search.ts";
 import { checkOne } from "./live/self-check.ts";
@@ -68,7 +69,8 @@ export class Engine {
   #isDeclared = false;
   #isSearching = false;
 
-  constructor(cluster: Cluster, options: EngineOptions, state?: EngineState) {
+  constructor(given: Cluster, options: EngineOptions, state?: EngineState) {
+    const cluster = { ...given, maxRetryMs: options.maxRetryMs };
     const { client, clock, watchdog } = cluster;
     const { listener, prune, source, unwatched = [], isEager = false, concurrency = 16 } = options;
     this.#cluster = cluster;
@@ -81,7 +83,7 @@ export class Engine {
       phaseOf: (key) => phaseOfDecision(objects.get(key)?.decision),
       heart: watchdog?.heart("worker"),
     });
-    const queue = { add: (key: string) => this.#ask(key) };
+    const queue = { add: (key: string, at?: number) => this.#ask(key, at) };
     const jobs = new FinishedJobs(clock, state?.finished);
     const objects = new Objects({ queue, jobs, onStatus: () => listener.onStatus() });
     const watches = new Watches(cluster, objects, {
@@ -114,7 +116,7 @@ export class Engine {
       onChange: () => this.#askForAll(),
     };
     this.#judge = new RemovalJudge(judgePorts, state);
-    this.#reachability = new Reachability(client, clock, (isReachable, error) => this.#onReachable(isReachable, error));
+    this.#reachability = new Reachability(cluster, (isReachable, error) => this.#onReachable(isReachable, error));
     this.#worker = new Worker({ ...cluster, seen: (desired, state) => watches.seen(desired, state) }, options, {
       objects,
       watches,
@@ -277,6 +279,11 @@ export class Engine {
     return this.#objects.all;
   }
 
+  /** @deprecated Use {@link objects} or {@link object}. */
+  get records(): ReadonlyMap<string, LiveRecord> {
+    return new Map([...this.objects].flatMap(({ key, live }) => (live === undefined ? [] : [[key, live] as const])));
+  }
+
   /** Takes in what the leader before us has remembered: its holds stay. */
   remember(state: EngineState): void {
     this.#judge.remember(state);
@@ -369,7 +376,8 @@ export class Engine {
   }
 
   #askForAll(): void {
-    for (const { key, decision } of this.#objects.open) if (decision.kind === "step") this.#ask(key);
+    for (const { key, decision, jobBackoff } of this.#objects.open)
+      if (decision.kind === "step" || jobBackoff !== undefined) this.#ask(key);
     if (!this.#watches.isSynced) return;
     for (const [key, removal] of this.#judge.judge()) {
       const at = lookAgainAt(removal);

@@ -17,9 +17,18 @@ const NAMESPACE_MS = 1_000;
 /** Timers may fire a little early. */
 const TIMER_SLACK_MS = 2;
 
+/** An interval of zero must not turn retries into a busy loop. */
+const SHORTEST_LIMIT_MS = 100;
+
+/** A wait before a retry, cut to the configured limit. */
+export function limitedWait(ms: number, { maxRetryMs = ms }: { readonly maxRetryMs?: number | undefined }): number {
+  return Math.min(ms, Math.max(maxRetryMs, SHORTEST_LIMIT_MS));
+}
+
 /** What a failure stands for. */
 export interface FailurePoint {
   readonly clock: Clock;
+  readonly maxRetryMs?: number | undefined;
   readonly digest: Digest | undefined;
   readonly live: LiveRecord | undefined;
   /** The server's wish in milliseconds; Infinity: do not try again by itself. */
@@ -70,7 +79,7 @@ export function noteFailure(before: NotedFailure | undefined, error: KeelsonErro
   const count = (before?.count ?? 0) + 1;
   const isQuick = quickMs !== undefined && count <= QUICK_TRIES;
   const delay = isQuick ? quickMs * count : Math.max(backoff.next(), atLeastMs);
-  const notBefore = clock.monotonic() + delay;
+  const notBefore = clock.monotonic() + (Number.isFinite(delay) ? limitedWait(delay, at) : delay);
   const since = before?.since ?? clock.now();
   return { error, count, since, notBefore, isQuick, digest, state: stateOf(live), backoff };
 }

@@ -16,6 +16,12 @@ export type Contested =
 /** A tug of war about an object. */
 export interface Fight {
   readonly over: Contested;
+  /** @deprecated Use {@link over}. */
+  readonly manager?: string;
+  /** @deprecated Use {@link over}. */
+  readonly path?: string;
+  /** @deprecated Use {@link over}. */
+  readonly subresource?: string;
   /** Repairs in a row of the same against the same. */
   readonly count: number;
   /** Milliseconds that the next repair waits; 0 while it is not yet a fight. */
@@ -73,7 +79,9 @@ export function noteRepair(before: Contest | undefined, repaired: Repaired, now:
     rounds.set(idOf(over), { count, resumes: now + delayMs });
     if (count > worst.count) worst = { over, count, delayMs };
   }
-  return { rounds, worst, truce: now + worst.delayMs };
+  const { manager, path, subresource } =
+    worst.over.kind === "field" ? worst.over : { manager: UNKNOWN, path: "", subresource: "" };
+  return { rounds, worst: { ...worst, manager, path, subresource }, truce: now + worst.delayMs };
 }
 
 function idOf(over: Contested): string {

@@ -160,10 +160,13 @@ export class Objects {
   /** Another process has seen these Jobs finish. */
   remember(jobs: readonly FinishedJob[]): void {
     this.#ports.jobs.remember(jobs);
-    for (const { key } of jobs) {
-      const row = this.#rows.get(key);
-      if (row !== undefined) this.#change(row, {});
-    }
+    for (const { key } of jobs) this.reconsider(key);
+  }
+
+  /** Decides about an object again: the back-off of a Job may be over. */
+  reconsider(key: string): void {
+    const row = this.#rows.get(key);
+    if (row !== undefined) this.#change(row, {});
   }
 
   /** These were looked up, or need not be: where there is no record, there is no object. */
@@ -258,9 +261,7 @@ export class Objects {
     }
     // The object of a former declaration was not the one that is desired now.
     row.wasThere = desired !== undefined && (row.wasThere || live !== undefined);
-    if (desired !== undefined && live !== undefined) this.#ports.jobs.seen(desired, live);
-    const isGoing = row.isKnown && (live === undefined || live.expires === 0);
-    row.isDone = desired !== undefined && isGoing && this.#ports.jobs.isDone(desired);
+    this.#followJob(row);
     row.pausedUntil =
       desired === undefined
         ? undefined
@@ -282,6 +283,16 @@ export class Objects {
     else if (kind !== "blocked") this.setFailure(row.key, undefined);
   }
 
+  #followJob(row: Changing): void {
+    const { jobs, queue } = this.#ports;
+    const { desired, live } = row;
+    if (desired !== undefined && live !== undefined) jobs.seen(desired, live);
+    const isGoing = desired !== undefined && row.isKnown && (live === undefined || live.expires === 0);
+    row.isDone = isGoing && jobs.isDone(desired);
+    row.jobBackoff = isGoing ? jobs.backoffOf(desired) : undefined;
+    if (row.jobBackoff !== undefined) queue.add(row.key, row.jobBackoff.untilMs);
+  }
+
   #remove(row: Changing): void {
     this.setFailure(row.key, undefined);
     if (this.#candidates.has(row)) this.#ports.onStatus();
@@ -297,6 +308,7 @@ const BLANK: ObjectRow = {
   baseline: undefined,
   wasThere: false,
   isDone: false,
+  jobBackoff: undefined,
   isKnown: false,
   pausedUntil: undefined,
   source: "",

@@ -14,6 +14,8 @@ export type Reason =
   | { readonly kind: "left" }
   | { readonly kind: "unwanted" }
   | { readonly kind: "protected" }
+  /** @deprecated Never produced. */
+  | { readonly kind: "filtered"; readonly filter: string; readonly text: string }
   /** It left, and is not ours to delete; `why` says so in words. */
   | { readonly kind: "not-ours"; readonly why: string };
 
@@ -85,6 +87,10 @@ export type Decision =
   /** Nothing can be done until something else happens; `detail` says what. */
   | { readonly kind: "blocked"; readonly detail: string }
   | Paused
+  /** @deprecated Never produced: see {@link Removal}. */
+  | Kept
+  /** @deprecated Never produced: see {@link Removal}. */
+  | Waiting
   /** It carries the marks of the set and is not desired: what becomes of it is judged together with all others of the kind. */
   | { readonly kind: "candidate"; readonly live: LiveRecord }
   /** Not ours, not desired: nothing to do and nothing to say. */
@@ -183,6 +189,8 @@ export function describeReason(reason: Reason): string {
       return `drift: ${describeDrift(reason.fields)}`;
     case "mode-changed":
       return "is EnsureExists now: its label follows, nothing else";
+    case "filtered":
+      return reason.text;
     case "unwanted":
       return "must not be there";
     case "left":

@@ -9,6 +9,7 @@ import { heldChangeOf } from "./actions/held-change.ts";
 import type { Change, Executed } from "./change-set.ts";
 import { changedFields } from "./changed-fields.ts";
 import { type Cluster, targetOf } from "./cluster.ts";
+import { ignoresFields } from "./desired.ts";
 import type { EngineOptions } from "./engine-types.ts";
 import { LONGEST_WAIT_MS, mustWait, noteFailure, quickDelayOf } from "./failures.ts";
 import { type Contest, fightOf, noteRepair, type Repaired } from "./fights.ts";
@@ -86,6 +87,7 @@ export class Worker {
     const { objects } = this.#ports;
     const [term, row] = [this.#term, objects.get(key)];
     if (row === undefined || term === undefined || term.aborted) return;
+    if (row.jobBackoff !== undefined) objects.reconsider(key);
     const due = await this.#stepOf(row, term).catch(whenStopped);
     if (due === undefined || this.#isTooEarly(row, due) || (await this.#isStillThere(row, due, term))) return;
     const step = this.#admitted(due);
@@ -175,7 +177,7 @@ export class Worker {
       if ("live" in step) objects.drop(key, step.live.uid);
       return;
     }
-    if (reason.kind === "drifted") this.#noteRepair(step, reason.fields);
+    if (reason.kind === "drifted" && !isIgnoredChange(step)) this.#noteRepair(step, reason.fields);
     else if (reason.kind === "deleted" && outcome === "created") this.#noteRepair(step, "object");
     else if (reason.kind === "deleted" && step.kind === "create") this.#noteRepair(step, []);
     const isApplied = (step.kind === "apply" || step.kind === "create") && live.terminating === undefined;
@@ -232,8 +234,8 @@ export class Worker {
     const { objects } = this.#ports;
     const row = objects.get(step.key);
     const digest = "desired" in step ? step.desired.digest : undefined;
-    const { clock } = this.#cluster;
-    const failure = noteFailure(row?.failure, error, { clock, digest, live: row?.live, ...times });
+    const { clock, maxRetryMs } = this.#cluster;
+    const failure = noteFailure(row?.failure, error, { clock, maxRetryMs, digest, live: row?.live, ...times });
     objects.setFailure(step.key, failure);
     return failure.notBefore;
   }
@@ -288,6 +290,12 @@ function whenStopped(error: unknown): undefined {
 /** Whether a step repairs what others undo again and again: an object is not kept from coming back by a fight over a field. */
 function isContested({ reason }: Step, { worst }: Contest): boolean {
   return reason.kind === "drifted" || (reason.kind === "deleted" && worst.over.kind === "object");
+}
+
+/** A write to an ignored field inside an atomic list takes the list's ownership. Applying it again reverts nothing. */
+function isIgnoredChange(step: Step): boolean {
+  if (step.kind !== "apply" || !ignoresFields(step.desired)) return false;
+  return step.live.drift.length > 0 && step.live.drift.every(({ kind }) => kind === "unowned");
 }
 
 /** Whether a step is taken because of what is desired, rather than because of what somebody did in the cluster. */

@@ -10,6 +10,7 @@
  * scope of kinds), or what happens to objects that left.
  */
 
+export { withLiveIgnoredFields } from "./ignored-fields.ts";
 export { Interner } from "./interner.ts";
 export { type LoadedText, loadText, MAX_FILE_BYTES } from "./load-text.ts";
 export { DocumentLines, lineOf } from "./locate.ts";

@@ -1,4 +1,4 @@
-import { canonicalJson, type FieldPath, isJsonObject, type JsonObject } from "../object/index.ts";
+import { canonicalJson, equalJson, type FieldPath, fieldOf, isJsonObject, type JsonObject } from "../object/index.ts";
 import table from "./keyed-lists.json" with { type: "json" };
 
 /** The shape of a field; `tools/keyed-lists/table.mjs` describes it. */
@@ -16,6 +16,8 @@ export interface DuplicateKeys {
   readonly path: FieldPath;
   /** The keys that stood more than once, as people write them: `name=A`. */
   readonly keys: readonly string[];
+  /** One of them whose dropped item has an effect that the remaining item lacks. */
+  readonly lossy: string | undefined;
 }
 
 /** An object without its duplicates, and what was dropped. */
@@ -31,7 +33,7 @@ export function isBuiltIn(apiVersion: string, kind: string): boolean {
 
 /**
  * Keeps the last item of each key in every keyed list of a built-in kind, at the last one's place. `kubectl apply`
- * accepts a repeated key and the last one wins; a server-side apply is refused ("duplicate entries for key"), whatever
+ * accepts a repeated key; a server-side apply is refused ("duplicate entries for key"), whatever
  * the field validation. Lists of other kinds are left alone: their schema is in the cluster.
  */
 export function withoutDuplicateKeys(object: JsonObject): Deduplicated {
@@ -99,8 +101,41 @@ function lastOfEachKey(list: readonly unknown[], keys: readonly string[], walk: 
     last.set(name, index);
   }
   if (repeated.size === 0) return list;
-  walk.duplicates.push({ path: pathOf(walk), keys: [...repeated] });
+  const isLost = walk.step === "env" ? referencedVariables(list) : differingItems(list, keys);
+  const lossy = names.find((name, index) => {
+    const kept = last.get(name ?? "") ?? index;
+    return kept !== index && isLost(index, kept);
+  });
+  walk.duplicates.push({ path: pathOf(walk), keys: [...repeated], lossy });
   return list.filter((_, index) => names[index] === undefined || last.get(names[index] ?? "") === index);
+}
+
+/** Whether the meaning of a list changes if the item at `dropped` gives way to the one at `kept`. */
+type IsLost = (dropped: number, kept: number) => boolean;
+
+/** The last definition of a variable wins, but `$(NAME)` expands to the definition before it. */
+function referencedVariables(env: readonly unknown[]): IsLost {
+  const defined = new Map<unknown, number>();
+  const referenced = new Set<number | undefined>();
+  for (const [index, variable] of env.entries()) {
+    const value = fieldOf(variable, "value");
+    if (typeof value === "string")
+      for (const [, name] of value.matchAll(/\$\(([^()]*)\)/g)) referenced.add(defined.get(name));
+    defined.set(fieldOf(variable, "name"), index);
+  }
+  return (dropped) => referenced.has(dropped);
+}
+
+function differingItems(list: readonly unknown[], keys: readonly string[]): IsLost {
+  // A CRD's validation rule rejects the same objects whatever its message is.
+  const ignored = [...keys.map((key) => key.split("=")[0]), "message", "messageExpression"];
+  return (dropped, kept) => {
+    const item = list[dropped];
+    return (
+      isJsonObject(item) &&
+      Object.keys(item).some((name) => !ignored.includes(name) && !equalJson(item[name], fieldOf(list[kept], name)))
+    );
+  };
 }
 
 /** The item's key as people write it; undefined where a part is missing and has no default: the server says what is wrong. */

@@ -81,6 +81,8 @@ class ObjectLoader {
     const placeholder = this.#context.mayHoldPlaceholder ? findPlaceholder(normalised.object) : undefined;
     const fault = faultOfMetadata(normalised.object, identity) ?? faultOfPlaceholder(placeholder);
     if (fault !== undefined) return () => this.#problem(fault);
+    const { fault: lossy } = normalised;
+    if (lossy !== undefined) return () => this.#problem({ ...lossy, identity });
     const remarks = [...findings, ...normalised.findings, ...mistypedMarks(normalised.object.metadata)];
     // The API server may well take it: the object is applied as it stands, as kubectl would, and the place is told.
     if (placeholder !== undefined) remarks.push({ message: placeholderMessage(placeholder), path: placeholder.path });

@@ -57,7 +57,7 @@ describe("null", () => {
   it("is dropped at any depth of mappings, and kept in lists", () => {
     const spec = { replicas: null, template: { metadata: { creationTimestamp: null, labels: { a: "b", c: null } } } };
 
-    expect(result(object("Thing", { spec, list: [null, { a: null }] }, "x.dev/v1"))).toMatchObject({
+    expect(result(object("Deployment", { spec, list: [null, { a: null }] }, "apps/v1"))).toMatchObject({
       spec: { template: { metadata: { labels: { a: "b" } } } },
       list: [null, {}],
     });
@@ -141,10 +141,7 @@ describe("keyed lists", () => {
     const service = object("Service", {
       metadata,
       spec: {
-        ports: [
-          { port: 53, name: "a" },
-          { port: 53, name: "b" },
-        ],
+        ports: [{ port: 53 }, { port: 53, name: "b" }],
       },
     });
 
@@ -154,10 +151,81 @@ describe("keyed lists", () => {
     });
   });
 
+  it.each([
+    [
+      {
+        hostAliases: [
+          { ip: "::1", hostnames: ["a"] },
+          { ip: "::1", hostnames: ["b"] },
+        ],
+      },
+      "ip=::1",
+    ],
+    [
+      { containers: [{ name: "c", ports: [{ containerPort: 1, name: "a" }, { containerPort: 1 }] }] },
+      "containerPort=1",
+    ],
+    [
+      {
+        containers: [
+          {
+            name: "c",
+            env: [
+              { name: "A", value: "1" },
+              { name: "A", value: "$(A):2" },
+            ],
+          },
+        ],
+      },
+      "name=A",
+    ],
+  ])("are a fault if a dropped item has an effect: %j", (spec, key) => {
+    expect(normalise(object("Pod", { spec })).fault?.message).toContain(key);
+    expect(normalise(object("Pod", { spec: podSpec })).fault).toBeUndefined();
+  });
+
   it("are left alone in kinds whose schema is in the cluster", () => {
     const input = object("Pod", { spec: podSpec }, "x.dev/v1");
 
     expect(normalise(input)).toEqual({ object: input, findings: [] });
+  });
+});
+
+describe("fields of controllers", () => {
+  const PEM = Buffer.from("-----BEGIN CERTIFICATE-----").toString("base64");
+  const metadata = { name: "x", annotations: { "cert-manager.io/inject-ca-from": "a/b" } };
+
+  it.each([
+    [
+      "MutatingWebhookConfiguration",
+      "admissionregistration",
+      (clientConfig: object) => ({ webhooks: [{ clientConfig }] }),
+    ],
+    [
+      "CustomResourceDefinition",
+      "apiextensions",
+      (clientConfig: object) => ({ spec: { conversion: { webhook: { clientConfig } } } }),
+    ],
+    ["APIService", "apiregistration", (spec: object) => ({ spec })],
+  ])("include a blank or injected CA bundle of a %s", (kind, group, wrap) => {
+    const of = (config: object, rest = {}): JsonObject =>
+      object(kind, { ...wrap(config), ...rest }, `${group}.k8s.io/v1`);
+
+    for (const caBundle of ["", "Cg=="]) expect(result(of({ caBundle }))).toEqual(of({}));
+    expect(result(of({ caBundle: PEM }))).toEqual(of({ caBundle: PEM }));
+    expect(normalise(of({ caBundle: "eA==" }, { metadata }))).toEqual({ object: of({}, { metadata }), findings: [] });
+    const initial = of({ caBundle: PEM }, { metadata });
+    expect(normalise(initial)).toEqual({ object: of({}, { metadata }), initial, findings: [] });
+  });
+
+  it.each([
+    ["Deployment", "deployment.kubernetes.io/revision"],
+    ["DaemonSet", "deprecated.daemonset.template.generation"],
+  ])("include the counter of an exported %s", (kind, name) => {
+    const exported = object(kind, { metadata: { name: "x", annotations: { [name]: "7" } } }, "apps/v1");
+
+    expect(result(exported)).toEqual(object(kind, {}, "apps/v1"));
+    expect(messages(exported)).toEqual([expect.stringContaining(name)]);
   });
 });
 

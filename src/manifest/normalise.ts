@@ -8,9 +8,10 @@ import {
   type JsonObject,
   LAST_APPLIED_ANNOTATION,
 } from "../object/index.ts";
+import { controllerAnnotationsOf, withoutPlaceholders } from "./controller-fields.ts";
 import { stripEmptyContainers } from "./empty-containers.ts";
-import { parseFieldPath, type Selector, selectsItem, splitFieldPaths } from "./field-selector.ts";
-import { withoutDuplicateKeys } from "./keyed-lists.ts";
+import { ignoredFieldsOf, withoutIgnoredFields } from "./ignored-fields.ts";
+import { type DuplicateKeys, isBuiltIn, withoutDuplicateKeys } from "./keyed-lists.ts";
 
 /** Something that was changed in an object and that its author should know. */
 export interface Finding {
@@ -25,6 +26,8 @@ export interface Normalised {
   /** With the fields of `keelson.dev/ignore-fields`, which count where the object is created; undefined where there are none. */
   readonly initial: JsonObject | undefined;
   readonly findings: readonly Finding[];
+  /** Why the object cannot be applied without changing its meaning. */
+  readonly fault?: Finding | undefined;
 }
 
 /**
@@ -33,11 +36,13 @@ export interface Normalised {
  * - What only the server sets is stripped: status, managedFields, resourceVersion, uid, creationTimestamp, generation,
  *   selfLink, deletionTimestamp, the last-applied annotation, and our own applied annotation. One finding where it
  *   shows exported YAML: kubectl's and controller-gen's placeholders (`status: {}`, `creationTimestamp: null`) do not.
- * - null fields are dropped: a server-side apply would own them.
+ * - null fields are dropped: a server-side apply would own them. The content of a custom resource keeps them,
+ *   because null can be a value there.
+ * - Placeholders for values that a controller fills in are dropped ({@link withoutPlaceholders}).
  * - A Secret's stringData becomes data and wins over it: applied, stringData leaves removed keys in the cluster
  *   (kubernetes#108008).
  * - `rules` goes where `aggregationRule` is set: a forced apply would take the aggregated rules away, every time.
- * - In keyed lists the last of each key stays ({@link withoutDuplicateKeys}).
+ * - In keyed lists the last of each key stays ({@link withoutDuplicateKeys}); if that changes the meaning, it is a fault.
  * - Empty containers that make the server write on every apply go, those alone ({@link stripEmptyContainers}).
  * - The fields of `keelson.dev/ignore-fields` go; they are in {@link Normalised.initial}.
  */
@@ -45,15 +50,27 @@ export function normalise(input: JsonObject): Normalised {
   const findings: Finding[] = [];
   let object = withoutNulls(stripServerFields(input, findings));
   object = withData(object);
-  object = withoutAggregatedRules(object);
+  object = withoutPlaceholders(withoutAggregatedRules(object));
   const { object: unique, duplicates } = withoutDuplicateKeys(object);
   for (const { path, keys } of duplicates) {
     const message = `${formatPath(path)}: ${keys.join(" and ")} stands more than once: the last is used, remove the others`;
     findings.push({ message, path });
   }
-  object = withoutIgnoredFields(unique, findings);
+  const { paths, invalid } = ignoredFieldsOf(unique);
+  for (const text of invalid) {
+    const message = `${IGNORE_FIELDS_ANNOTATION}: "${text}" is no field that can be left to others`;
+    findings.push({ message, path: ["metadata", "annotations", IGNORE_FIELDS_ANNOTATION] });
+  }
+  object = withoutIgnoredFields(unique, paths);
   const initial = object === unique ? undefined : stripEmptyContainers(unique);
-  return { object: stripEmptyContainers(object), initial, findings };
+  return { object: stripEmptyContainers(object), initial, findings, fault: faultOf(duplicates) };
+}
+
+function faultOf(duplicates: readonly DuplicateKeys[]): Finding | undefined {
+  const found = duplicates.find(({ lossy }) => lossy !== undefined);
+  if (found === undefined) return undefined;
+  const message = `${formatPath(found.path)}: several items have the key ${found.lossy}; server-side apply accepts only one, and dropping the others would change the object: merge them`;
+  return { message, path: found.path };
 }
 
 const SERVER_FIELDS = [
@@ -72,7 +89,9 @@ function stripServerFields(object: JsonObject, findings: Finding[]): JsonObject 
   const metadata = isJsonObject(object.metadata) ? object.metadata : {};
   const annotations = isJsonObject(metadata.annotations) ? metadata.annotations : {};
   const fields = SERVER_FIELDS.filter((name) => Object.hasOwn(metadata, name));
-  const server = SERVER_ANNOTATIONS.filter((name) => Object.hasOwn(annotations, name));
+  const server = [...SERVER_ANNOTATIONS, ...controllerAnnotationsOf(object)].filter((name) =>
+    Object.hasOwn(annotations, name),
+  );
   if (fields.length === 0 && server.length === 0 && object.status === undefined) return object;
   const stripped = [
     ...(hasContent(object.status) ? ["status"] : []),
@@ -104,9 +123,13 @@ function without(object: JsonObject, names: readonly string[]): JsonObject {
 /** `Object.fromEntries` defines fields rather than assigning them, so that a `__proto__` key stays data. */
 const fromEntries = (entries: readonly (readonly [string, unknown])[]): JsonObject => Object.fromEntries(entries);
 
-/** Drops null fields at any depth; null items of lists stay, for the server to judge. */
+/** Drops null fields at any depth, of a custom resource only in its metadata; null items of lists stay, for the server to judge. */
 function withoutNulls(object: JsonObject): JsonObject {
-  return holdsNull(object) ? cleanedObject(object) : object;
+  if (!holdsNull(object)) return object;
+  const apiVersion = String(object.apiVersion);
+  // The group of a CRD has a dot.
+  if (!apiVersion.includes(".") || isBuiltIn(apiVersion, String(object.kind))) return cleanedObject(object);
+  return { ...object, metadata: cleaned(object.metadata) };
 }
 
 /** Nearly no manifest holds a null: looking first copies nothing. */
@@ -149,40 +172,4 @@ const base64 = (text: string): string => Buffer.from(text, "utf8").toString("bas
 function withoutAggregatedRules(object: JsonObject): JsonObject {
   const isRole = object.kind === "ClusterRole" && String(object.apiVersion).startsWith("rbac.authorization.k8s.io/");
   return isRole && object.aggregationRule !== undefined ? without(object, ["rules"]) : object;
-}
-
-/** Paths that name an object cannot be left to others. */
-const IDENTITY = new Set(["apiVersion", "kind", "metadata", "metadata.name", "metadata.namespace"]);
-
-function withoutIgnoredFields(object: JsonObject, findings: Finding[]): JsonObject {
-  const metadata = object.metadata;
-  const annotations = isJsonObject(metadata) ? metadata.annotations : undefined;
-  const setting = isJsonObject(annotations) ? annotations[IGNORE_FIELDS_ANNOTATION] : undefined;
-  if (typeof setting !== "string") return object;
-  let result = object;
-  for (const text of splitFieldPaths(setting)) {
-    const selectors = parseFieldPath(text);
-    if (selectors === undefined || IDENTITY.has(text.replace(/^\./, ""))) {
-      const message = `${IGNORE_FIELDS_ANNOTATION}: "${text}" is no field that can be left to others`;
-      findings.push({ message, path: ["metadata", "annotations", IGNORE_FIELDS_ANNOTATION] });
-    } else result = removeObject(result, selectors);
-  }
-  return result;
-}
-
-function removeObject(object: JsonObject, [selector, ...rest]: readonly Selector[]): JsonObject {
-  if (selector?.kind !== "field" || !Object.hasOwn(object, selector.name)) return object;
-  if (rest.length === 0) return without(object, [selector.name]);
-  const value = removeFrom(object[selector.name], rest);
-  return fromEntries(Object.entries(object).map(([name, old]) => [name, name === selector.name ? value : old]));
-}
-
-function removeFrom(value: unknown, selectors: readonly Selector[]): unknown {
-  if (isJsonObject(value)) return removeObject(value, selectors);
-  if (!Array.isArray(value)) return value;
-  const [selector, ...rest] = selectors;
-  if (selector === undefined) return value;
-  const list: readonly unknown[] = value;
-  if (rest.length === 0) return list.filter((item, index) => !selectsItem(selector, item, index));
-  return list.map((item, index) => (selectsItem(selector, item, index) ? removeFrom(item, rest) : item));
 }

@@ -1,9 +1,9 @@
 import {
-  bodyOf,
   type DesiredObject,
   desiredTree,
   dropsStoredVersion,
   initialTree,
+  previewWrite,
   refOfStep,
   type SetIdentity,
   type Step,
@@ -11,14 +11,7 @@ import {
 } from "../converge/index.ts";
 import { isKeelsonError } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
-import {
-  fieldDiff,
-  type KubeObject,
-  maskSecretPair,
-  type ObjectRef,
-  replaceParentPatches,
-  withGivenUp,
-} from "../object/index.ts";
+import { fieldDiff, type KubeObject, maskSecretPair, type ObjectRef, replaceParentPatches } from "../object/index.ts";
 import type { FieldChange, TakesReport } from "./reports.ts";
 
 /** Where a diff is looked up. */
@@ -67,12 +60,8 @@ async function diffOfApply(desired: DesiredObject, context: DiffContext): Promis
   const target = { namespace: ref.namespace, name: ref.name };
   const tree = desiredTree(desired, identity);
   const before = await client.get(resource, target, { signal }).catch(absent);
-  const options = { fieldManager: identity.manager, dryRun: true, signal } as const;
   try {
-    const initial = initialTree(desired, identity);
-    const applied =
-      before === undefined ? (initial ?? tree) : withGivenUp(before, identity.manager, { desired: tree, initial });
-    const { object } = await client.apply(resource, target, bodyOf(applied, undefined), options);
+    const object = await previewWrite(context, { desired, resource, live: before }, signal);
     const diff = changesOf(before, object);
     const isRestart = before !== undefined && RESTARTING.has(ref.kind) && diff.some(isOfPodTemplate);
     return { diff, takes: [], ...(isRestart ? { restarts: true } : {}) };
@@ -116,13 +105,12 @@ function repairOf(error: unknown, desired: DesiredObject, object: Pair): string 
 }
 
 async function diffOfCreate(desired: DesiredObject, context: DiffContext): Promise<StepDiff> {
-  const { client, identity, signal } = context;
-  const { resource, ref } = desired;
+  const { identity, signal } = context;
+  const { resource } = desired;
   if (resource === undefined) return NOTHING;
   const tree = initialTree(desired, identity) ?? desiredTree(desired, identity);
-  const options = { fieldManager: identity.manager, dryRun: true, signal } as const;
   try {
-    const { object } = await client.create(resource, ref, bodyOf(tree, undefined), options);
+    const object = await previewWrite(context, { desired, resource, live: undefined }, signal);
     return { diff: changesOf(undefined, object), takes: [] };
   } catch (error) {
     if (isKeelsonError(error, "AlreadyExists")) return NOTHING;

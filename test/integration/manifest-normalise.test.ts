@@ -59,7 +59,7 @@ spec:
     metadata: {labels: {app: twice}}
     spec:
       imagePullSecrets: [{name: a}, {name: a}]
-      volumes: [{name: v, emptyDir: {}}, {name: v, emptyDir: {medium: Memory}}]
+      volumes: [{name: v, emptyDir: {}}, {name: v, emptyDir: {}}]
       containers:
       - name: c
         image: registry.k8s.io/pause:3.10

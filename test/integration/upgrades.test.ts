@@ -1,7 +1,10 @@
 import { afterAll, beforeAll } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { Admin } from "./addon-bed/index.ts";
+import { adoptionCases } from "./adoption.case.ts";
 import { droppedValuesCases } from "./dropped-values.case.ts";
+import { kubectlParityCases } from "./kubectl-parity.case.ts";
+import { realStateCases } from "./real-state.case.ts";
 
 describeWithControlPlane("adoptions and upgrades", (plane) => {
   let admin: Admin;
@@ -10,5 +13,6 @@ describeWithControlPlane("adoptions and upgrades", (plane) => {
   });
   afterAll(() => admin.close());
 
-  droppedValuesCases(plane, () => admin);
+  for (const cases of [droppedValuesCases, adoptionCases, kubectlParityCases, realStateCases])
+    cases(plane, () => admin);
 });

@@ -4,6 +4,7 @@ import {
   describeRef,
   dropUpdateEntry,
   entryOf,
+  equalJson,
   type FieldSet,
   giveUpPatch,
   isJsonObject,
@@ -17,15 +18,14 @@ import {
 } from "../../object/index.ts";
 import type { Executed } from "../change-set.ts";
 import { type Cluster, recordOf, targetOf } from "../cluster.ts";
-import { bodyOf, type DesiredObject, desiredTree, initialTree } from "../desired.ts";
-import { observe } from "../live/observe.ts";
-import type { Baseline, LiveRecord } from "../live/record.ts";
+import { bodyOf, type DesiredObject, desiredTree, ignoresFields, initialTree, treeOnto } from "../desired.ts";
 import type { SetIdentity } from "../set.ts";
-import { identityFor } from "../set.ts";
 import type { ApplyStep, CreateStep } from "../step.ts";
+import { rejectIfHeadless } from "./headless.ts";
 import { dropsStoredVersion, migrateStorage, storageMigration } from "./migrate-storage.ts";
 import { recreate } from "./recreate.ts";
-import { takeoverOf } from "./takeover.ts";
+import { sendDroppingNulls } from "./rejected-nulls.ts";
+import { soleOwnershipOf, takeoverOf } from "./takeover.ts";
 
 /** Guards a loop of "look, patch, try again" against objects that move faster than we do. */
 const MAX_ATTEMPTS = 4;
@@ -38,7 +38,9 @@ interface Attempt {
   readonly desired: DesiredObject;
   readonly resource: ApiResource;
   readonly signal: AbortSignal;
-  readonly tree: KubeObject;
+  /** What is applied; see {@link sendApply}. */
+  tree: KubeObject;
+  readonly isAdopted: boolean;
   /** uid that the object must have; undefined where it may be created. */
   readonly uid: string | undefined;
   /** resourceVersion that the first write must find; undefined: any, and after the first write. */
@@ -52,7 +54,8 @@ interface Attempt {
 /**
  * Brings one Reconcile object to its desired state: take-over where other managers' client-side applies still hold
  * fields, then a forced server-side apply, and the second repair where an apply alone is refused for ever
- * (observations, rows 11, 17, 18). Rejects with the API server's error, classified, where none of this helps.
+ * (a changed list key or union member, or managedFields of a removed version).
+ * Rejects with the API server's error, classified, where none of this helps.
  */
 export async function applyObject(
   cluster: Cluster,
@@ -63,54 +66,58 @@ export async function applyObject(
   const { resource } = desired;
   if (resource === undefined) throw new KeelsonError("NoMatch", `${describeRef(desired.ref)}: its kind is not served`);
   const uid = step.kind === "apply" ? step.live.uid : undefined;
-  const tree = desiredTree(desired, cluster.identity, step.kind === "apply" && isAdoption(step, cluster.identity));
+  const isAdopted = step.kind === "apply" && isAdoption(step, cluster.identity);
+  const tree = desiredTree(desired, cluster.identity, isAdopted);
   const attempt: Attempt = {
     cluster,
     desired,
     resource,
     signal,
     tree,
+    isAdopted,
     uid,
     onlyAt: step.kind === "apply" && step.isBound === true ? step.live.resourceVersion : undefined,
     remarks: [],
     warnings: new Set(),
     orphaned: [],
   };
-  if (step.kind === "apply" && step.live.needsTakeover) await takeOver(attempt);
-  if (step.kind === "apply" && !step.live.isTrackingReliable) await migrateVersions(attempt);
-  const initial = initialTree(desired, cluster.identity);
-  if (step.kind === "apply" && mayGiveUp(step, tree, initial)) await giveUp(attempt, initial);
-  const isNew = step.kind === "create" && initial !== undefined && !(await isThere(attempt));
-  const result = await applyWithRepairs(isNew ? { ...attempt, tree: initial } : attempt);
-  const object = result.created && initial !== undefined ? await giveUp(attempt, initial) : undefined;
-  return finish(attempt, step, object === undefined ? result : { ...result, object });
+  if (step.kind === "apply") await prepareOwnership(attempt, step);
+  return finish(attempt, step, await applyWithRepairs(attempt));
+}
+
+/** Edits managedFields so that the apply drops the fields that were removed from the manifest, and no others. */
+async function prepareOwnership(attempt: Attempt, { live, desired, reason }: ApplyStep): Promise<void> {
+  // The record may be older than the object's move into or out of a package.
+  const hasMoved = live.hasApplyEntry && (live.package === undefined) !== (desired.manifest.package === undefined);
+  if (live.needsTakeover || hasMoved) await takeOver(attempt);
+  if (!live.isTrackingReliable) await migrateVersions(attempt);
+  if (reason.kind !== "changed") return;
+  if (live.hasInstaller === true)
+    await patchLive(attempt, (object) => soleOwnershipOf(object, attempt.cluster.identity, "change")?.patch);
+  await giveUp(attempt);
 }
 
 /** Kinds that somebody may scale. */
 const SCALED: ReadonlySet<string> = new Set(["Deployment", "ReplicaSet", "ReplicationController", "StatefulSet"]);
 
-/** Whether the file may have stopped to name a field that is to keep its value: asked before each change, as it takes a look. */
-function mayGiveUp({ reason }: ApplyStep, tree: KubeObject, initial: KubeObject | undefined): boolean {
-  if (reason.kind !== "changed") return false;
-  return (
-    initial !== undefined || (SCALED.has(tree.kind) && isJsonObject(tree.spec) && tree.spec.replicas === undefined)
-  );
-}
-
-/** Leaves fields to others, with the values that they have; the object as it is then, undefined where nothing was to do. */
-function giveUp(attempt: Attempt, initial: KubeObject | undefined): Promise<KubeObject | undefined> {
-  const { manager } = attempt.cluster.identity;
-  return patchLive(attempt, (live) => giveUpPatch(live, manager, { desired: attempt.tree, initial }));
-}
-
-async function isThere({ cluster, resource, desired, signal }: Attempt): Promise<boolean> {
-  try {
-    await cluster.client.get(resource, targetOf(desired.ref), { signal, metadataOnly: true });
-    return true;
-  } catch (error) {
-    if (isKeelsonError(error, "NotFound", "NamespaceNotFound")) return false;
-    throw error;
-  }
+/**
+ * Disowns ignored fields, and `spec.replicas` if the manifest omits it, so that they keep their values. Returns the object
+ * if it was patched. `applied` is a tree that was just applied with ignored fields in it.
+ */
+async function giveUp(attempt: Attempt, applied?: KubeObject): Promise<KubeObject | undefined> {
+  const {
+    cluster: { identity },
+    desired,
+    tree,
+    isAdopted,
+  } = attempt;
+  const omitsReplicas = SCALED.has(tree.kind) && isJsonObject(tree.spec) && tree.spec.replicas === undefined;
+  if (!omitsReplicas && !ignoresFields(desired)) return undefined;
+  const trees = {
+    desired: desiredTree(desired, identity, isAdopted),
+    initial: applied ?? initialTree(desired, identity),
+  };
+  return patchLive(attempt, (live) => giveUpPatch(live, identity.manager, trees));
 }
 
 /**
@@ -159,24 +166,72 @@ function repairFor(error: KeelsonError, attempt: Attempt): Repair | undefined {
   return undefined;
 }
 
-function recreateInstead(attempt: Attempt): Promise<WriteResult> {
+async function recreateInstead(attempt: Attempt): Promise<WriteResult> {
   attempt.remarks.push("deleted and created: an immutable field changed");
   const { cluster, desired, signal } = attempt;
-  return recreate(cluster, desired, { tree: initialTree(desired, cluster.identity) ?? attempt.tree, signal });
+  const initial = initialTree(desired, cluster.identity);
+  const result = await sendDroppingNulls(initial ?? attempt.tree, (tree) =>
+    recreate(cluster, desired, { tree, signal }),
+  );
+  return initial === undefined
+    ? result
+    : { ...result, object: (await giveUp({ ...attempt, uid: undefined, onlyAt: undefined })) ?? result.object };
 }
 
-/** Another object stands in the place of the one we know: its uid cannot be ours (observations, row 22). */
+/** Another object stands in the place of the one we know: its uid cannot be ours. */
 function isUidMismatch(error: KeelsonError): boolean {
   return error.causes.some((cause) => cause.field === "metadata.uid");
 }
 
+/** Applies the manifest. With ignored fields, the tree depends on the live object, and is valid only for that version of it. */
 async function sendApply(attempt: Attempt): Promise<WriteResult> {
-  const { cluster, resource, desired, tree, uid, onlyAt, signal } = attempt;
+  const {
+    cluster: { client, identity },
+    resource,
+    desired,
+    isAdopted,
+    signal,
+  } = attempt;
+  if (!ignoresFields(desired)) return sendTree(attempt);
+  const plain = desiredTree(desired, identity, isAdopted);
+  const live = await client.get(resource, targetOf(desired.ref), { signal }).catch((error: unknown) => {
+    if (!isKeelsonError(error, "NotFound", "NamespaceNotFound")) throw error;
+    return undefined;
+  });
+  if (live !== undefined) requireSame(attempt, live);
+  attempt.tree =
+    live === undefined ? (initialTree(desired, identity) ?? plain) : treeOnto(live, desired, { identity, isAdopted });
+  if (equalJson(attempt.tree, plain)) return sendTree(attempt);
+  const result = await sendTree(attempt, live?.metadata);
+  return { ...result, object: (await giveUp(attempt, attempt.tree)) ?? result.object };
+}
+
+async function sendTree(attempt: Attempt, onto?: KubeObject["metadata"]): Promise<WriteResult> {
+  const { cluster, resource, desired, signal } = attempt;
+  const { uid = attempt.uid, resourceVersion = attempt.onlyAt } = onto ?? {};
   const options = { fieldManager: cluster.identity.manager, force: true, signal } as const;
-  const result = await cluster.client.apply(resource, targetOf(desired.ref), bodyOf(tree, uid, onlyAt), options);
+  const result = await sendDroppingNulls(attempt.tree, (tree) =>
+    cluster.client.apply(resource, targetOf(desired.ref), bodyOf(tree, uid, resourceVersion), options),
+  );
   attempt.onlyAt = undefined;
   for (const warning of result.warnings) attempt.warnings.add(warning);
+  rejectIfHeadless(result.object, desired);
   return result;
+}
+
+/** After our first apply onto an existing object. Returns the object if other managers shared fields with us. */
+async function completeAdoption(
+  attempt: Attempt,
+  step: ApplyStep | CreateStep,
+  result: WriteResult,
+): Promise<KubeObject | undefined> {
+  const isFirst =
+    step.kind === "apply"
+      ? step.live.applied === undefined && !step.live.hasApplyEntry
+      : step.reason.kind === "missing";
+  const compute = (live: KubeObject): JsonPatch | undefined =>
+    soleOwnershipOf(live, attempt.cluster.identity, "adoption")?.patch;
+  return isFirst && !result.created && compute(result.object) !== undefined ? patchLive(attempt, compute) : undefined;
 }
 
 /** Applied by us once, as the annotation tells, and now without our entry. */
@@ -194,6 +249,8 @@ async function finish(attempt: Attempt, step: ApplyStep | CreateStep, first: Wri
     result = await sendApply(attempt);
     live = await recordOf(cluster, result.object, desired);
   }
+  const adopted = await completeAdoption(attempt, step, result);
+  if (adopted !== undefined) live = await recordOf(cluster, adopted, desired);
   if (wasWiped(step)) {
     const restored = await patchLive(attempt, (object) => restoreOwnershipPatch(object, cluster.identity.manager));
     if (restored !== undefined) {
@@ -256,7 +313,9 @@ async function takeOver(attempt: Attempt): Promise<void> {
     if (migration !== undefined) attempt.orphaned.push(migration.orphaned);
     return migration?.patch;
   });
-  if (patched !== undefined) attempt.remarks.push("took over the fields of its former client-side apply");
+  if (patched === undefined) return;
+  attempt.remarks.push("took over the fields of its former field manager");
+  await giveUp(attempt);
 }
 
 async function migrateVersions(attempt: Attempt): Promise<undefined> {
@@ -273,7 +332,7 @@ async function migrateStored(attempt: Attempt): Promise<undefined> {
   const migration = storageMigration(live, tree);
   if (migration === undefined) return;
   const { between, dropped, storage } = migration;
-  await sendApply({ ...attempt, tree: between });
+  await sendTree({ ...attempt, tree: between });
   attempt.onlyAt = undefined;
   const count = await migrateStorage(cluster, { ref, resource, migration }, signal);
   attempt.remarks.push(
@@ -282,7 +341,7 @@ async function migrateStored(attempt: Attempt): Promise<undefined> {
 }
 
 /**
- * Row 11: puts the enclosing list item or struct in place as a whole, then applies, and drops the Update entry that this
+ * Puts the enclosing list item or struct in place as a whole, then applies, and drops the Update entry that this
  * leaves. Where the server refuses the patch, nothing was written, and a wider one is tried; where it refuses the apply, one
  * for what it refuses for the same reason as before. Rejects with a refusal of an apply where none helps: what is wrong
  * with our own patches is nobody's concern.
@@ -322,22 +381,4 @@ async function applyAfter(attempt: Attempt, patched: KubeObject): Promise<WriteR
   if (entryOf(patched, manager, "Update") === undefined) return result;
   const cleaned = await patchLive(attempt, (live) => dropUpdateEntry(live, manager)?.patch);
   return cleaned === undefined ? result : { ...result, object: cleaned };
-}
-
-/** The record of what an apply would leave, by a dry run: the slow self-check compares it with the baseline. */
-export async function dryRunRecord(
-  cluster: Cluster,
-  known: { readonly desired: DesiredObject; readonly baseline: Baseline; readonly isAdopted: boolean },
-  signal: AbortSignal,
-): Promise<LiveRecord> {
-  const { client } = cluster;
-  const { desired, baseline, isAdopted } = known;
-  const identity = identityFor(cluster.identity, desired.manifest.package !== undefined);
-  const { resource, ref } = desired;
-  if (resource === undefined) throw new KeelsonError("NoMatch", `${describeRef(ref)}: its kind is not served`);
-  const body = bodyOf(desiredTree(desired, identity, isAdopted), undefined);
-  const options = { fieldManager: identity.manager, dryRun: true, signal } as const;
-  const { object } = await client.apply(resource, targetOf(ref), body, options);
-  const servedVersions = await client.discovery.versions(ref, signal);
-  return observe(object, { identity, desired, baseline, servedVersions, isSelected: true });
 }

@@ -4,6 +4,7 @@ import type { Executed } from "../change-set.ts";
 import { type Cluster, recordOf, targetOf } from "../cluster.ts";
 import { bodyOf, desiredTree, initialTree } from "../desired.ts";
 import type { EnsureStep, RelabelStep } from "../step.ts";
+import { sendDroppingNulls } from "./rejected-nulls.ts";
 
 /** Creates an EnsureExists object where it is absent. That somebody else was first is success. */
 export async function ensureObject(cluster: Cluster, step: EnsureStep, signal: AbortSignal): Promise<Executed> {
@@ -11,9 +12,12 @@ export async function ensureObject(cluster: Cluster, step: EnsureStep, signal: A
   const { desired } = step;
   const { resource, ref } = desired;
   if (resource === undefined) throw new KeelsonError("NoMatch", `${describeRef(ref)}: its kind is not served`);
-  const body = bodyOf(initialTree(desired, identity) ?? desiredTree(desired, identity), undefined);
+  const tree = initialTree(desired, identity) ?? desiredTree(desired, identity);
+  const options = { fieldManager: identity.manager, signal } as const;
   try {
-    const result = await client.create(resource, targetOf(ref), body, { fieldManager: identity.manager, signal });
+    const result = await sendDroppingNulls(tree, (sent) =>
+      client.create(resource, targetOf(ref), bodyOf(sent, undefined), options),
+    );
     const live = await recordOf(cluster, result.object, desired);
     return { outcome: "created", live, remarks: [], warnings: result.warnings };
   } catch (error) {

@@ -1,10 +1,10 @@
 import {
+  becomeSoleOwner,
   CLIENT_SIDE_MANAGERS,
   entryOf,
   type KubeObject,
   LAST_APPLIED_ANNOTATION,
   type ManagersMigration,
-  takeApplyEntry,
   takeOver,
 } from "../../object/index.ts";
 import type { ObjectIdentity } from "../set.ts";
@@ -13,15 +13,15 @@ type Owning = Pick<ObjectIdentity, "manager" | "predecessors" | "sibling">;
 
 /**
  * What has to be folded into our Apply entry before an apply of ours may be relied on to drop what left the manifest:
- * our own Update entry (an object that was only ensured), those of the set's predecessors and, on an object with kubectl's last-applied annotation, the
+ * our own Update entry (an object that was only ensured), those of the set's other field manager (an object that moved
+ * into or out of a package), those of the set's predecessors and, on an object with kubectl's last-applied annotation, the
  * entries of client-side tools. Without that annotation `kubectl create` and the like are a user's own fields, which
  * stay as they would under `kubectl apply`. Undefined where there is nothing to do.
  */
 export function takeoverOf(live: KubeObject, identity: Owning): ManagersMigration | undefined {
-  const { manager, predecessors = [], sibling = manager } = identity;
-  const moved = sibling === manager ? undefined : takeApplyEntry(live, { manager, from: sibling });
+  const { manager, predecessors = [], sibling } = identity;
   const clientSide = hasLastApplied(live) ? CLIENT_SIDE_MANAGERS : [];
-  return moved ?? takeOver(live, { manager, clientSideManagers: [sibling, ...predecessors, ...clientSide] });
+  return takeOver(live, { manager, formerManager: sibling, clientSideManagers: [...predecessors, ...clientSide] });
 }
 
 /** Whether {@link takeoverOf} finds something; cheap where it does not, as this is asked for every event. */
@@ -35,4 +35,35 @@ export function needsTakeover(live: KubeObject, identity: Owning): boolean {
 
 function hasLastApplied(live: KubeObject): boolean {
   return live.metadata.annotations?.[LAST_APPLIED_ANNOTATION] !== undefined;
+}
+
+/** Field managers of tools that install an object once and do not reconcile it. */
+const INSTALLERS: ReadonlySet<string> = new Set(["kubectl", "kubectl-create", "kubectl-replace", "helm", "kubeadm"]);
+
+/** Whether such a tool owns fields of the object. */
+export function hasInstaller({ metadata }: KubeObject): boolean {
+  return (
+    metadata.managedFields?.some(
+      ({ manager = "", subresource = "" }) => subresource === "" && INSTALLERS.has(manager),
+    ) === true
+  );
+}
+
+/**
+ * Makes us the only owner of the fields that we applied. An adoption takes them from every manager but other Keelson sets.
+ * A later change takes them from installers only, which covers objects that an older Keelson adopted. A set that names its
+ * predecessors takes from nobody else.
+ */
+export function soleOwnershipOf(
+  live: KubeObject,
+  identity: ObjectIdentity,
+  at: "adoption" | "change",
+): ManagersMigration | undefined {
+  if (identity.predecessors !== undefined) return undefined;
+  return becomeSoleOwner(live, {
+    manager: identity.manager,
+    classLabels: identity.classLabels(live.metadata.labels ?? {}),
+    takesFrom: (name) => (at === "adoption" ? identity.isOtherSet?.(name) !== true : INSTALLERS.has(name)),
+    mayBeActive: (name) => at === "change" || !INSTALLERS.has(name),
+  });
 }

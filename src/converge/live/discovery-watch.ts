@@ -3,6 +3,7 @@ import { isAborted, type KeelsonError } from "../../errors/index.ts";
 import { type ApiResource, Reflector } from "../../kube/index.ts";
 import type { GroupVersionKind } from "../../object/index.ts";
 import type { Cluster } from "../cluster.ts";
+import { LONGEST_WAIT_MS, limitedWait } from "../failures.ts";
 
 /** The kinds whose objects change what the API server serves. */
 const DEFINING: readonly GroupVersionKind[] = [
@@ -32,6 +33,7 @@ export function watchDefinitions(cluster: Cluster, listener: DefinitionListener,
       client: cluster.client,
       clock: cluster.clock,
       resource,
+      unavailableMaxMs: limitedWait(LONGEST_WAIT_MS, cluster),
       metadataOnly: true,
       project: (object) => object.metadata.resourceVersion ?? "",
       onEvent: (event) => {
@@ -50,7 +52,7 @@ export function watchDefinitions(cluster: Cluster, listener: DefinitionListener,
 
 /** Asks until discovery answers: a failure at the start must not cost the watch for good. */
 async function findServed(
-  { client, clock }: Cluster,
+  { client, clock, maxRetryMs }: Cluster,
   gvk: GroupVersionKind,
   signal: AbortSignal,
 ): Promise<ApiResource | undefined> {
@@ -61,7 +63,7 @@ async function findServed(
     } catch (error) {
       if (isAborted(error)) throw error;
     }
-    await clock.sleep(backoff.next(), signal);
+    await clock.sleep(limitedWait(backoff.next(), { maxRetryMs }), signal);
   }
 }
 

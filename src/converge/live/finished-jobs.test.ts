@@ -74,6 +74,23 @@ describe("FinishedJobs", () => {
     expect(jobs.isDone(ensured)).toBe(true);
   });
 
+  it("doubles the back-off of a failing Job up to an hour, across restarts, until it succeeds", () => {
+    let jobs = new FinishedJobs(clock);
+    const minutes: number[] = [];
+    for (const uid of "abcdefgh") {
+      jobs.seen(desired(of), live(of, { uid, expires: undefined }));
+      jobs = new FinishedJobs(clock, JSON.parse(JSON.stringify(jobs.state)));
+      for (const expires of [soon, 0]) jobs.seen(desired(of), live(of, { uid, expires, hasFailed: true }));
+      expect(jobs.isDone(desired(of))).toBe(false);
+      minutes.push(((jobs.backoffOf(desired(of))?.untilMs ?? 0) - clock.monotonic()) / 60_000);
+    }
+
+    expect(minutes).toEqual([1, 2, 4, 8, 16, 32, 60, 60]);
+    expect(jobs.backoffOf(desired(of, { digest: digest(2) }))).toBeUndefined();
+    jobs.seen(desired(of), live(of, { uid: "last", expires: 0 }));
+    expect([jobs.isDone(desired(of)), jobs.backoffOf(desired(of))]).toEqual([true, undefined]);
+  });
+
   it("goes on from what was stored, and forgets what no manifest declares", () => {
     const before = new FinishedJobs(clock);
     before.seen(desired(of), live(of, { expires: 0 }));

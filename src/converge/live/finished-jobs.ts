@@ -10,6 +10,34 @@ export interface FinishedJob {
   readonly digest: Digest;
   /** See {@link expiryOf}. */
   readonly expires: number;
+  /** How many runs of this manifest failed in a row. Absent if the Job succeeded. */
+  readonly failures?: number;
+  /** Of the last run that failed. */
+  readonly uid?: string;
+  /** When (wall clock, milliseconds) it may run again. */
+  readonly retryAt?: number;
+}
+
+/** A failed Job that its TTL removed, and that waits for its next run. */
+export interface JobBackoff {
+  /** For the status. */
+  readonly detail: string;
+  /** Monotonic. */
+  readonly untilMs: number;
+}
+
+const FIRST_RETRY_MS = 60_000;
+const LONGEST_RETRY_MS = 60 * 60_000;
+/** The expiry of a Job that is running again after a failure. */
+const NEVER = Number.MAX_SAFE_INTEGER;
+
+/** Whether an object is a failed Job, also while it is being deleted. */
+export function isFailedJob({ kind, status }: KubeObject): boolean {
+  const conditions = kind === "Job" ? fieldOf(status, "conditions") : undefined;
+  return (
+    Array.isArray(conditions) &&
+    conditions.some((each) => fieldOf(each, "type") === "Failed" && fieldOf(each, "status") === "True")
+  );
 }
 
 /**
@@ -36,28 +64,52 @@ export function expiryOf(object: KubeObject): number | undefined {
 /**
  * Remembers which Jobs have done what their manifests ask for, as long as the manifests do not change: one that is gone
  * because its time was over is not to run again. One that went before was deleted by somebody, who wants it to run again.
+ * A failed Job runs again after a back-off.
  */
 export class FinishedJobs {
-  readonly #clock: Pick<Clock, "now">;
+  readonly #clock: Pick<Clock, "now" | "monotonic">;
   readonly #jobs: Map<string, FinishedJob>;
 
-  constructor(clock: Pick<Clock, "now">, jobs: readonly FinishedJob[] = []) {
+  constructor(clock: Pick<Clock, "now" | "monotonic">, jobs: readonly FinishedJob[] = []) {
     this.#clock = clock;
     this.#jobs = new Map(jobs.map((job) => [job.key, job]));
   }
 
   /** A desired object is there, in this state. */
-  seen({ key, mode, digest }: DesiredObject, { applied, expires }: LiveRecord): void {
+  seen({ key, mode, digest }: DesiredObject, { applied, expires, hasFailed, uid }: LiveRecord): void {
     // What is to exist only is as desired whatever it was made from.
     const of = mode === "Reconcile" ? applied : digest;
-    if (expires === undefined || of === undefined) this.#jobs.delete(key);
-    else this.#jobs.set(key, { key, digest: of, expires });
+    const known = this.#jobs.get(key);
+    const failed = known?.digest === of && known?.failures !== undefined ? known : undefined;
+    if (failed !== undefined && (expires === undefined || failed.uid === uid))
+      this.#jobs.set(key, { ...failed, expires: expires ?? NEVER });
+    else if (expires === undefined || of === undefined) this.#jobs.delete(key);
+    else if (hasFailed !== true) this.#jobs.set(key, { key, digest: of, expires });
+    else {
+      const before = failed?.failures ?? 0;
+      const retryAt = this.#clock.now() + Math.min(LONGEST_RETRY_MS, FIRST_RETRY_MS * 2 ** before);
+      this.#jobs.set(key, { key, digest: of, expires, failures: before + 1, uid, retryAt });
+    }
+  }
+
+  /** The back-off of a desired object that is not there; undefined if it has none, or if that is over. */
+  backoffOf({ key, digest }: DesiredObject): JobBackoff | undefined {
+    const job = this.#jobs.get(key);
+    if (job?.digest !== digest || job.retryAt === undefined) return undefined;
+    const now = this.#clock.now();
+    const waitMs = job.retryAt - now;
+    // A wait beyond the longest means that the wall clock was set back.
+    if (job.expires > now || !(waitMs > 0 && waitMs < 2 * LONGEST_RETRY_MS)) return undefined;
+    const at = new Date(job.retryAt).toISOString().replace(/\.\d+/, "");
+    const detail = `the Job failed (run ${job.failures}) and its TTL removed it: it runs again at ${at}, or when its manifest changes`;
+    return { detail, untilMs: this.#clock.monotonic() + waitMs };
   }
 
   /** Whether a desired object that is not there has done its work. */
   isDone({ key, digest }: DesiredObject): boolean {
     const job = this.#jobs.get(key);
-    if (job === undefined || job.expires <= this.#clock.now()) return job?.digest === digest;
+    if (job === undefined || job.expires <= this.#clock.now())
+      return job?.digest === digest && job.failures === undefined;
     this.#jobs.delete(key);
     return false;
   }

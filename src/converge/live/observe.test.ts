@@ -358,3 +358,21 @@ describe("observe, with a baseline", () => {
     expect(JSON.stringify(drift)).not.toContain("aHVudGVy");
   });
 });
+
+describe("an object that the first release applied", () => {
+  it("is in sync although its annotation holds the digest alone", () => {
+    const metadata = { annotations: { "keelson.dev/applied": wanted.digest } };
+    const against = {
+      identity: IDENTITY,
+      desired: wanted,
+      baseline: undefined,
+      servedVersions: ["v1"],
+      isSelected: true,
+    };
+
+    expect(observe(liveObject({ metadata }), against)).toMatchObject({ holdsDesired: true, drift: [] });
+    expect(observe(liveObject({ metadata, data: { a: "9", b: "2" } }), against).drift).toMatchObject([
+      { path: "data.a" },
+    ]);
+  });
+});

@@ -25,11 +25,12 @@ import {
   trackingReliable,
 } from "../../object/index.ts";
 import { readinessOf } from "../../readiness/index.ts";
-import { needsTakeover } from "../actions/takeover.ts";
-import { type DesiredObject, desiredTree, placeMark } from "../desired.ts";
+import { staysHeadless } from "../actions/headless.ts";
+import { hasInstaller, needsTakeover } from "../actions/takeover.ts";
+import { type DesiredObject, placeMark, treeOnto, withBareDigest } from "../desired.ts";
 import type { ObjectIdentity, SetIdentity } from "../set.ts";
 import { identityFor, packageOf } from "../set.ts";
-import { expiryOf } from "./finished-jobs.ts";
+import { expiryOf, isFailedJob } from "./finished-jobs.ts";
 import { type Baseline, equalsBaseline, type Keeper, type LiveRecord } from "./record.ts";
 
 /** What an observation is made against. */
@@ -59,8 +60,12 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   const entry = entryOf(object, identity.manager, "Apply");
   const record = notCompared(object, entry, context);
   if (desired === undefined || desired.mode !== "Reconcile" || context.isPartial === true) return record;
+  const expected = (): KubeObject => {
+    const tree = treeOnto(object, desired, { identity, isAdopted: record.isAdopted });
+    return record.hasBareDigest === true ? withBareDigest(tree, desired) : tree;
+  };
   if (baseline === undefined || baseline.digest !== desired.digest) {
-    const tree = desiredTree(desired, identity, record.isAdopted);
+    const tree = expected();
     return Object.assign(record, compareWithText(record, { object, entry, tree, desired, identity }));
   }
   const { emptyLeaves } = baseline;
@@ -71,9 +76,7 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
     return Object.assign(record, { uid, setHash, valueHash });
   }
   // Working out what has drifted takes as long as all the rest: the repair does not wait for it.
-  fillSoon(record, "drift", () =>
-    explainDrift(object, desiredTree(desired, identity, record.isAdopted), identity.manager),
-  );
+  fillSoon(record, "drift", () => explainDrift(object, expected(), identity.manager));
   return record;
 }
 
@@ -115,6 +118,7 @@ function compareWithText(
     record.applied === desired.digest &&
     !record.needsTakeover &&
     record.isTrackingReliable &&
+    !staysHeadless(object, desired) &&
     coversDesired(fieldsV1, tree) &&
     matchesDesired(object, tree, fieldsV1);
   const drift = holdsDesired ? NO_DRIFT : explainDrift(object, tree, identity.manager);
@@ -149,6 +153,9 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
     isProven: entry !== undefined && classLabels.some((label) => ownsLabel(entry, label)),
     ownsModeLabel: entry !== undefined && mode !== undefined && ownsLabel(entry, mode),
     needsTakeover: needsTakeover(object, identity),
+    hasInstaller: hasInstaller(object),
+    hasBareDigest: applied !== undefined && place === undefined,
+    hasFailed: isFailedJob(object),
     hasLastApplied: annotations[LAST_APPLIED_ANNOTATION] !== undefined,
     isTrackingReliable: trackingReliable(object, context.servedVersions),
     keeper: keeperOf(object, identity, classLabels),

@@ -1,6 +1,8 @@
-import { Backoff, type Clock } from "../../async/index.ts";
+import { Backoff } from "../../async/index.ts";
 import type { KeelsonError } from "../../errors/index.ts";
-import { isServing, type KubeClient } from "../../kube/index.ts";
+import { isServing } from "../../kube/index.ts";
+import type { Cluster } from "../cluster.ts";
+import { limitedWait } from "../failures.ts";
 
 const BACKOFF = { baseMs: 250, maxMs: 5_000 } as const;
 
@@ -9,19 +11,13 @@ const BACKOFF = { baseMs: 250, maxMs: 5_000 } as const;
  * timeout and its own back-off, `/readyz` is asked until it answers, and then everything goes on at once.
  */
 export class Reachability {
-  readonly #client: KubeClient;
-  readonly #clock: Clock;
+  readonly #cluster: Cluster;
   readonly #onChange: (isReachable: boolean, error: KeelsonError | undefined) => void;
   #signal: AbortSignal | undefined;
   #isReachable = true;
 
-  constructor(
-    client: KubeClient,
-    clock: Clock,
-    onChange: (isReachable: boolean, error: KeelsonError | undefined) => void,
-  ) {
-    this.#client = client;
-    this.#clock = clock;
+  constructor(cluster: Cluster, onChange: (isReachable: boolean, error: KeelsonError | undefined) => void) {
+    this.#cluster = cluster;
     this.#onChange = onChange;
   }
 
@@ -43,10 +39,11 @@ export class Reachability {
   }
 
   async #ask(signal: AbortSignal): Promise<void> {
-    const backoff = new Backoff(BACKOFF, this.#clock);
+    const { client, clock } = this.#cluster;
+    const backoff = new Backoff(BACKOFF, clock);
     for (;;) {
-      await this.#clock.sleep(backoff.next(), signal);
-      if (!(await isServing(this.#client, signal))) continue;
+      await clock.sleep(limitedWait(backoff.next(), this.#cluster), signal);
+      if (!(await isServing(client, signal))) continue;
       this.#isReachable = true;
       this.#onChange(true, undefined);
       return;

@@ -33,6 +33,12 @@ export interface LiveRecord {
   readonly ownsModeLabel: boolean;
   /** An entry of another tool's client-side apply, or our own Update entry, has to be folded into our Apply entry first. */
   readonly needsTakeover: boolean;
+  /** kubectl, Helm or a similar tool owns fields of it, perhaps some of ours. */
+  readonly hasInstaller?: boolean;
+  /** `keelson.dev/applied` has the format of the first release: the digest alone. */
+  readonly hasBareDigest?: boolean;
+  /** It is a Job that failed. */
+  readonly hasFailed?: boolean;
   /** kubectl's last-applied annotation is there. */
   readonly hasLastApplied: boolean;
   /** An entry of anybody names a version that is no longer served: the server's tracking is not reliable. */

@@ -1,7 +1,10 @@
-import { dryRunRecord } from "../actions/apply.ts";
-import type { Cluster } from "../cluster.ts";
+import { sendDroppingNulls } from "../actions/rejected-nulls.ts";
+import { type Cluster, targetOf } from "../cluster.ts";
+import { bodyOf, type DesiredObject, desiredTree, ignoresFields, withBareDigest } from "../desired.ts";
 import type { Objects } from "../objects.ts";
-import { equalsBaseline } from "./record.ts";
+import { identityFor } from "../set.ts";
+import { observe } from "./observe.ts";
+import { type Baseline, equalsBaseline, type LiveRecord } from "./record.ts";
 
 /**
  * The watch on the watches: one converged object, picked at random, is compared with what an apply would make of it (a dry
@@ -19,9 +22,9 @@ export async function checkOne(cluster: Cluster, objects: Objects, signal: Abort
     return undefined;
   const { key, desired, baseline, live } = row;
   try {
-    const would = await dryRunRecord(cluster, { desired, baseline, isAdopted: live?.isAdopted === true }, signal);
+    const would = await dryRunRecord(cluster, { desired, baseline, live }, signal);
     const isMoving = objects.get(key)?.live !== live;
-    if (isMoving || equalsBaseline(would, baseline)) return undefined;
+    if (would === undefined || isMoving || equalsBaseline(would, baseline)) return undefined;
     // No state equals this baseline: the next decision is an apply.
     objects.setBaseline(key, { ...baseline, valueHash: "missed" });
     return key;
@@ -29,4 +32,25 @@ export async function checkOne(cluster: Cluster, objects: Objects, signal: Abort
     // A check that cannot be made says nothing.
     return undefined;
   }
+}
+
+/** The record of what an apply would leave. Undefined with ignored fields: that apply depends on live values, which are not kept. */
+async function dryRunRecord(
+  cluster: Cluster,
+  known: { readonly desired: DesiredObject; readonly baseline: Baseline; readonly live: LiveRecord },
+  signal: AbortSignal,
+): Promise<LiveRecord | undefined> {
+  const { client } = cluster;
+  const { desired, baseline, live } = known;
+  const { resource, ref } = desired;
+  if (resource === undefined || ignoresFields(desired)) return undefined;
+  const identity = identityFor(cluster.identity, desired.manifest.package !== undefined);
+  const tree = desiredTree(desired, identity, live.isAdopted);
+  const options = { fieldManager: identity.manager, dryRun: true, signal } as const;
+  const { object } = await sendDroppingNulls(
+    live.hasBareDigest === true ? withBareDigest(tree, desired) : tree,
+    (sent) => client.apply(resource, targetOf(ref), bodyOf(sent, undefined), options),
+  );
+  const servedVersions = await client.discovery.versions(ref, signal);
+  return observe(object, { identity, desired, baseline, servedVersions, isSelected: true });
 }

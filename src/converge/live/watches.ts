@@ -12,6 +12,7 @@ import {
 import type { Cluster } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
 import type { EngineListener } from "../engine-types.ts";
+import { LONGEST_WAIT_MS, limitedWait } from "../failures.ts";
 import type { ObjectRow, Objects } from "../objects.ts";
 import { observe } from "./observe.ts";
 import { type Baseline, baselineOf, equalsBaseline, type LiveRecord } from "./record.ts";
@@ -187,7 +188,6 @@ export class Watches {
     const { client, clock } = this.#cluster;
     const { resource, metadataOnly } = scoped;
     const { key, ...selection } = selected;
-    const isSelected = key === undefined;
     let servedVersions: readonly string[] = [resource.version];
     const heart = this.#cluster.watchdog?.heart("watches", groupKindKey(resource));
     const reflector = new Reflector<LiveRecord>({
@@ -197,7 +197,8 @@ export class Watches {
       resource,
       metadataOnly,
       ...selection,
-      project: (object) => this.#observe(object, { scoped, servedVersions, isSelected }),
+      unavailableMaxMs: limitedWait(LONGEST_WAIT_MS, this.#cluster),
+      project: (object) => this.#observe(object, { scoped, servedVersions, isSelected: key === undefined }),
       onEvent: (event) => this.#onEvent(watch, event),
     });
     const refresh = async (): Promise<void> => {

@@ -25,6 +25,7 @@ export interface TestEngineOptions {
   readonly prune?: Partial<PrunePolicy>;
   readonly state?: EngineState;
   readonly source?: RemovalSource;
+  readonly maxRetryMs?: number;
   readonly user?: string;
   readonly kubeconfig?: string;
 }
@@ -48,6 +49,7 @@ export class TestEngine {
       {
         prune: { ...PRUNE, ...options.prune },
         ...(options.source === undefined ? {} : { source: options.source }),
+        ...(options.maxRetryMs === undefined ? {} : { maxRetryMs: options.maxRetryMs }),
         listener: {
           onChange: (change) => this.changes.push(change),
           onStatus: () => {},

@@ -26,8 +26,6 @@ describe("contestedFields", () => {
       { "d.yaml": deployment({ replicas: 1 }), "h.yaml": autoscaler },
       /dns-scale scales it/,
     ],
-    ["an injected bundle", { "w.yaml": webhook(INJECT, { caBundle: "Cg==" }) }, /inject-ca-from asks for/],
-    ["an empty bundle", { "w.yaml": webhook(INJECT, { caBundle: "" }) }, /leave caBundle out/],
   ])("finds %s", (_, files, message) => {
     const found = contestedFields(snapshotOf(files));
 
@@ -38,6 +36,7 @@ describe("contestedFields", () => {
   it.each([
     ["what leaves the replicas out", { "d.yaml": deployment({}), "h.yaml": autoscaler }],
     ["what nobody scales", { "d.yaml": deployment({ replicas: 1 }) }],
+    ["a bundle that is left to its injector", { "w.yaml": webhook(INJECT, { caBundle: "Cg==" }) }],
     ["a bundle that nobody injects", { "w.yaml": webhook({}, { caBundle: "Cg==" }) }],
     ["an injected object without a bundle", { "w.yaml": webhook(INJECT, { url: "https://x.example" }) }],
   ])("has nothing against %s", (_, files) => {

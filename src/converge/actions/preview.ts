@@ -1,0 +1,99 @@
+import { isKeelsonError } from "../../errors/index.ts";
+import type { ApiResource } from "../../kube/index.ts";
+import {
+  entryOf,
+  jsonPointer,
+  type KubeObject,
+  type ManagersMigration,
+  stringifyJson,
+  unionFields,
+  withGivenUp,
+  withoutLeaks,
+} from "../../object/index.ts";
+import { type Cluster, targetOf } from "../cluster.ts";
+import { bodyOf, type DesiredObject, desiredTree, initialTree, treeOnto } from "../desired.ts";
+import { identityFor } from "../set.ts";
+import { rejectIfHeadless } from "./headless.ts";
+import { sendDroppingNulls } from "./rejected-nulls.ts";
+import { soleOwnershipOf, takeoverOf } from "./takeover.ts";
+
+/** The object of a preview. */
+export interface Previewed {
+  readonly desired: DesiredObject;
+  readonly resource: ApiResource;
+  /** Undefined if it does not exist. */
+  readonly live: KubeObject | undefined;
+}
+
+/** The object as its apply or create would leave it, from dry runs. Rejects as the write would before any repair. */
+export async function previewWrite(
+  cluster: Pick<Cluster, "client" | "identity">,
+  { desired, resource, live }: Previewed,
+  signal: AbortSignal,
+): Promise<KubeObject> {
+  const { client } = cluster;
+  const identity = identityFor(cluster.identity, desired.manifest.package !== undefined);
+  const { manager } = identity;
+  const target = targetOf(desired.ref);
+  const options = { fieldManager: manager, dryRun: true, signal } as const;
+  const verb = desired.mode === "Reconcile" ? "apply" : "create";
+  const dryRun = async (tree: KubeObject): Promise<KubeObject> =>
+    (await sendDroppingNulls(tree, (sent) => client[verb](resource, target, bodyOf(sent, undefined), options))).object;
+  const initial = initialTree(desired, identity);
+  if (live === undefined) return dryRun(initial ?? desiredTree(desired, identity));
+
+  const taken = migrated(live, takeoverOf(live, identity));
+  const prepared = migrated(taken, soleOwnershipOf(taken, identity, "change"));
+  const tree = withGivenUp(prepared, manager, {
+    desired: treeOnto(live, desired, { identity, isAdopted: false }),
+    initial,
+  });
+  const applied = await dryRun(tree);
+  rejectIfHeadless(applied, desired);
+  if (prepared === live) return applied;
+
+  // A dry run cannot build on migrated managedFields, so the fields that the take-over drops are removed here. The
+  // second dry run restores those that are defaults.
+  const kept = withGivenUp(prepared, manager, { desired: initial ?? tree, initial: undefined });
+  const rest = withoutTakenFields(applied, { prepared, kept, manager });
+  const patch = { type: "json", body: replacement(live, rest) } as const;
+  try {
+    return (await client.patch(resource, target, patch, options)).object;
+  } catch (error) {
+    if (isKeelsonError(error, "Invalid", "Conflict")) return rest;
+    throw error;
+  }
+}
+
+function migrated(live: KubeObject, migration: Pick<ManagersMigration, "managedFields"> | undefined): KubeObject {
+  return migration === undefined
+    ? live
+    : { ...live, metadata: { ...live.metadata, managedFields: migration.managedFields } };
+}
+
+/** `applied` without the fields that only we own in `prepared` and that `kept` lacks. */
+function withoutTakenFields(
+  applied: KubeObject,
+  { prepared, kept, manager }: { readonly prepared: KubeObject; readonly kept: KubeObject; readonly manager: string },
+): KubeObject {
+  const [before, after] = [prepared, applied].map((object) => entryOf(object, manager, "Apply"));
+  const managedFields = (prepared.metadata.managedFields ?? []).map((entry) =>
+    entry === before ? (after ?? entry) : entry,
+  );
+  return withoutLeaks(
+    migrated(applied, { managedFields }),
+    unionFields(before?.fieldsV1 ?? {}, after?.fieldsV1 ?? {}),
+    kept,
+  );
+}
+
+/** A JSON patch that gives `live` the content of `next`, whatever its resourceVersion is by then. */
+function replacement(live: KubeObject, next: KubeObject): string {
+  const { resourceVersion: _version, managedFields: _entries, ...metadata } = next.metadata;
+  const { metadata: _metadata, ...content } = next;
+  return stringifyJson([
+    ...Object.keys(live).flatMap((name) => (name in next ? [] : [{ op: "remove", path: jsonPointer([name]) }])),
+    ...Object.entries(content).map(([name, value]) => ({ op: "add", path: jsonPointer([name]), value })),
+    ...Object.entries(metadata).map(([name, value]) => ({ op: "add", path: jsonPointer(["metadata", name]), value })),
+  ]);
+}

@@ -1,0 +1,28 @@
+import { isKeelsonError } from "../../errors/index.ts";
+import { equalJson, isJsonObject, type KubeObject } from "../../object/index.ts";
+
+/**
+ * Sends a tree, and sends it again without the null fields that the API server rejects. In a custom resource, null is a
+ * value only if the schema allows it. Elsewhere `kubectl apply` drops it, while a server-side apply fails.
+ */
+export async function sendDroppingNulls<T>(tree: KubeObject, send: (tree: KubeObject) => Promise<T>): Promise<T> {
+  try {
+    return await send(tree);
+  } catch (error) {
+    if (!isKeelsonError(error, "Invalid", "SchemaError")) throw error;
+    // An index counts in the merged list, and all items have the same schema.
+    const rejected = new Set(
+      error.causes.map(({ field = "" }) => field.replace(/\[[^\]]*\]/g, "").replace(/^\.?/, ".")),
+    );
+    const rest = withoutNullsAt(tree, "", rejected) as KubeObject;
+    if (equalJson(rest, tree)) throw error;
+    return sendDroppingNulls(rest, send);
+  }
+}
+
+function withoutNullsAt(value: unknown, path: string, rejected: ReadonlySet<string>): unknown {
+  if (Array.isArray(value)) return value.map((item) => withoutNullsAt(item, path, rejected));
+  if (!isJsonObject(value)) return value;
+  const kept = Object.entries(value).filter(([name, child]) => child !== null || !rejected.has(`${path}.${name}`));
+  return Object.fromEntries(kept.map(([name, child]) => [name, withoutNullsAt(child, `${path}.${name}`, rejected)]));
+}

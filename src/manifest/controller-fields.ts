@@ -1,0 +1,92 @@
+/** Fields that a controller maintains, and that manifests contain by accident: as a placeholder, or from an export. */
+import { fieldOf, isJsonObject, type JsonObject, parseApiVersion } from "../object/index.ts";
+
+const LEADER = "control-plane.alpha.kubernetes.io/leader";
+const ROLLOUT = ["revision", "revision-history", "desired-replicas", "max-replicas"].map(
+  (name) => `deployment.kubernetes.io/${name}`,
+);
+
+const ANNOTATIONS: ReadonlyMap<string, readonly string[]> = new Map([
+  ["apps/Deployment", ROLLOUT],
+  ["apps/ReplicaSet", ROLLOUT],
+  ["apps/DaemonSet", ["deprecated.daemonset.template.generation"]],
+  [
+    "autoscaling/HorizontalPodAutoscaler",
+    ["autoscaling.alpha.kubernetes.io/conditions", "autoscaling.alpha.kubernetes.io/current-metrics"],
+  ],
+  ["/Endpoints", ["endpoints.kubernetes.io/last-change-trigger-time", LEADER]],
+  ["/ConfigMap", [LEADER]],
+  ["/Service", ["cloud.google.com/neg-status"]],
+]);
+
+/** The field of a kind that a controller fills in if it is empty. */
+const FILLED_IN: ReadonlyMap<string, string> = new Map([
+  ["admissionregistration.k8s.io/MutatingWebhookConfiguration", "webhooks[*].clientConfig.caBundle"],
+  ["admissionregistration.k8s.io/ValidatingWebhookConfiguration", "webhooks[*].clientConfig.caBundle"],
+  ["apiextensions.k8s.io/CustomResourceDefinition", "spec.conversion.webhook.clientConfig.caBundle"],
+  ["apiregistration.k8s.io/APIService", "spec.caBundle"],
+  ["/PersistentVolumeClaim", "spec.volumeName"],
+  ["/Pod", "spec.nodeName"],
+]);
+
+/** Annotations that ask cert-manager or OpenShift to inject a CA bundle. */
+const INJECTORS: readonly string[] = [
+  "cert-manager.io/inject-ca-from",
+  "cert-manager.io/inject-ca-from-secret",
+  "cert-manager.io/inject-apiserver-ca",
+  "service.beta.openshift.io/inject-cabundle",
+  "service.alpha.openshift.io/inject-cabundle",
+];
+
+function kindOf({ apiVersion, kind }: JsonObject): string {
+  return `${parseApiVersion(String(apiVersion)).group}/${String(kind)}`;
+}
+
+/** The annotations in which controllers keep their state on an object of this kind. */
+export function controllerAnnotationsOf(object: JsonObject): readonly string[] {
+  return ANNOTATIONS.get(kindOf(object)) ?? [];
+}
+
+/** The path of the CA bundle, if the manifest has one and also asks for it to be injected. */
+export function injectedFieldsOf(object: JsonObject): readonly string[] {
+  const path = FILLED_IN.get(kindOf(object));
+  if (path?.endsWith("caBundle") !== true || !hasInjector(object)) return [];
+  return withoutText(object, stepsOf(path), () => true) === object ? [] : [path];
+}
+
+/** Drops a blank value (`caBundle: Cg==`) of a field that a controller fills in, and an injected bundle that is no PEM. */
+export function withoutPlaceholders(object: JsonObject): JsonObject {
+  const path = FILLED_IN.get(kindOf(object));
+  if (path === undefined) return object;
+  const isPlaceholder = (text: string): boolean => {
+    if (!path.endsWith("caBundle")) return text === "";
+    const bundle = Buffer.from(text, "base64").toString();
+    return hasInjector(object) ? !bundle.includes("-----BEGIN") : bundle.trim() === "";
+  };
+  const rest = withoutText(object, stepsOf(path), isPlaceholder);
+  return isJsonObject(rest) ? rest : object;
+}
+
+function hasInjector({ metadata }: JsonObject): boolean {
+  const annotations = fieldOf(metadata, "annotations");
+  return INJECTORS.some((name) => (fieldOf(annotations, name) || "false") !== "false");
+}
+
+function stepsOf(path: string): readonly string[] {
+  return path.replace("[*]", "").split(".");
+}
+
+/** Returns `value` itself if nothing is dropped. */
+function withoutText(value: unknown, steps: readonly string[], isDropped: (text: string) => boolean): unknown {
+  const [name, ...below] = steps;
+  if (name === undefined) return typeof value === "string" && isDropped(value) ? undefined : value;
+  if (Array.isArray(value)) {
+    const items = value.map((item) => withoutText(item, steps, isDropped));
+    return items.every((item, index) => item === value[index]) ? value : items;
+  }
+  if (!isJsonObject(value)) return value;
+  const { [name]: before, ...rest } = value;
+  const after = withoutText(before, below, isDropped);
+  if (after === before) return value;
+  return after === undefined ? rest : { ...value, [name]: after };
+}

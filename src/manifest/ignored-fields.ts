@@ -1,0 +1,125 @@
+import {
+  equalJson,
+  type FieldSet,
+  fieldOf,
+  guessKeyNames,
+  IGNORE_FIELDS_ANNOTATION,
+  isJsonObject,
+  isLeaf,
+  itemFields,
+  type JsonObject,
+  type KubeObject,
+  shapeOf,
+  subtree,
+} from "../object/index.ts";
+import { injectedFieldsOf } from "./controller-fields.ts";
+import { stripEmptyContainers } from "./empty-containers.ts";
+import { parseFieldPath, type Selector, selectsItem, splitFieldPaths } from "./field-selector.ts";
+
+type Path = readonly Selector[];
+
+/** Paths that name an object cannot be left to others. */
+const IDENTITY = new Set(["apiVersion", "kind", "metadata", "metadata.name", "metadata.namespace"]);
+
+/** The fields that a manifest leaves to other managers, and the entries of `keelson.dev/ignore-fields` that are invalid. */
+export function ignoredFieldsOf(object: JsonObject): {
+  readonly paths: readonly Path[];
+  readonly invalid: readonly string[];
+} {
+  const setting = fieldOf(fieldOf(object.metadata, "annotations"), IGNORE_FIELDS_ANNOTATION);
+  const paths: Path[] = [];
+  const invalid: string[] = [];
+  for (const text of [...(typeof setting === "string" ? splitFieldPaths(setting) : []), ...injectedFieldsOf(object)]) {
+    const path = parseFieldPath(text);
+    if (path === undefined || IDENTITY.has(text.replace(/^\./, ""))) invalid.push(text);
+    else paths.push(path);
+  }
+  return { paths, invalid };
+}
+
+/** The object without the fields at these paths. */
+export function withoutIgnoredFields(object: JsonObject, paths: readonly Path[]): JsonObject {
+  return paths.reduce((rest, path) => inObject(rest, path, undefined), object);
+}
+
+/**
+ * A whole manifest as it is applied onto `live`. Ignored fields are left out, with two exceptions. An apply replaces an
+ * atomic list or map as a whole, so inside one they get their live values. In a new list item they keep the manifest's.
+ */
+export function withLiveIgnoredFields(object: JsonObject, live: KubeObject): JsonObject {
+  const root = { value: live, fields: shapeOf(live) };
+  return stripEmptyContainers(ignoredFieldsOf(object).paths.reduce((rest, path) => inObject(rest, path, root), object));
+}
+
+/** A part of the live object, with what any manager owns of it. */
+interface Live {
+  readonly value: unknown;
+  readonly fields: FieldSet | undefined;
+}
+
+/** managedFields name nothing inside an atomic value. */
+function isAtomic(live: Live | undefined): boolean {
+  return live?.fields !== undefined && isLeaf(live.fields);
+}
+
+function inValue(value: unknown, path: Path, live: Live | undefined): unknown {
+  if (path.length === 0) return undefined;
+  if (Array.isArray(value)) return inList(value, path, live);
+  return isJsonObject(value) ? inObject(value, path, live) : value;
+}
+
+function inObject(object: JsonObject, [selector, ...rest]: Path, live: Live | undefined): JsonObject {
+  if (selector?.kind !== "field") return object;
+  const { name } = selector;
+  const [declared, current] = [fieldOf(object, name), fieldOf(live?.value, name)];
+  const value = isAtomic(live)
+    ? inAtomic(declared, rest, current)
+    : inValue(declared, rest, live && { value: current, fields: subtree(live.fields, `f:${name}`) });
+  if (value !== undefined) return { ...object, [name]: value };
+  return declared === undefined ? object : Object.fromEntries(Object.entries(object).filter(([each]) => each !== name));
+}
+
+function inAtomic(declared: unknown, path: Path, current: unknown): unknown {
+  if (path.length === 0) return current;
+  // The manifest may lack the parent of the ignored field too.
+  const parent = declared ?? (Array.isArray(current) ? [] : {});
+  const value = inValue(parent, path, { value: current, fields: {} });
+  return equalJson(value, parent) ? declared : value;
+}
+
+function inList(list: readonly unknown[], [selector, ...rest]: Path, live: Live | undefined): readonly unknown[] {
+  if (selector === undefined) return list;
+  const current: readonly unknown[] = Array.isArray(live?.value) ? live.value : [];
+  if (rest.length === 0) {
+    const kept = list.filter((item, index) => !selectsItem(selector, item, index));
+    if (isAtomic(live))
+      for (const [index, item] of current.entries())
+        if (selectsItem(selector, item, index)) kept.splice(index, 0, item);
+    return kept;
+  }
+  const counterparts = counterpartsOf(list, current, rest);
+  return list.map((item, index) => {
+    if (!selectsItem(selector, item, index)) return item;
+    if (live === undefined) return inValue(item, rest, undefined);
+    const value = counterparts[index];
+    const fields = isAtomic(live) ? {} : itemFields(live.fields ?? {}, value);
+    return value === undefined ? item : inValue(item, rest, { value, fields });
+  });
+}
+
+/** The live item of each declared one: by a key such as `name`, else by equal content, else by position. */
+function counterpartsOf(list: readonly unknown[], current: readonly unknown[], ignored: Path): readonly unknown[] {
+  const [ours = [], theirs = []] = [list, current].map((items) =>
+    items.map((item) => inValue(item, ignored, undefined)),
+  );
+  const keys = guessKeyNames(ours, theirs);
+  const keyOf = (item: unknown): unknown =>
+    keys?.map((key) => fieldOf(item, key) ?? (key === "protocol" ? "TCP" : null)) ?? item;
+  const free = new Set(theirs.keys());
+  const matches = ours.map((item) => {
+    const found = [...free].find((index) => equalJson(keyOf(item), keyOf(theirs[index]))) ?? -1;
+    free.delete(found);
+    return found;
+  });
+  return matches.map((found, index) => current[found < 0 && keys === undefined && free.has(index) ? index : found]);
+}
