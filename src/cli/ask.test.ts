@@ -89,3 +89,33 @@ describe("a command that changes something", () => {
     expect(out).toMatch(/ConfigMap a\/b +its file is empty[\s\S]*Delete 1 object\? \[y\/N\]/);
   });
 });
+
+describe("keelson prune with separate confirmations", () => {
+  const foreign = {
+    object: { ...object, name: "theirs" },
+    uid: "2",
+    reason: "labels",
+    confirmable: true,
+    foreign: true,
+  } as const;
+  const changes = [{ object: { ...object, name: "as.example.test" }, digest: "d3", reason: "drops spec.x" }];
+  const all: HeldReport = { ...held, objects: [...held.objects, foreign], foreignDigest: "d2", changes };
+  const run = async (report: HeldReport, ...flags: string[]) => {
+    const { called, operations } = recorder();
+    const status = async () => ({ held: report }) as StatusView;
+    return { called, ...(await runCli(["prune", ...flags], { operations: { ...operations, status }, answer: "n" })) };
+  };
+
+  it("lists each with its digest, and asks for each", async () => {
+    const { out, called } = await run(all);
+
+    expect(out).toMatch(/a.b .*--confirm d1.*a.theirs .*--confirm d2.*drops spec.x.*--confirm d3/s);
+    expect(out).toMatch(/Delete 1 object[?].*Delete 1 object that Keelson never applied.*Apply the CRD/s);
+    expect(called).toEqual([]);
+  });
+
+  it("confirms only the first list with --yes, and never a CRD change", async () => {
+    expect((await run(all, "--yes")).called).toEqual(["confirm d1"]);
+    expect(await run({ objects: [], changes }, "--yes")).toMatchObject({ called: [], code: EXIT.changes });
+  });
+});

@@ -127,3 +127,12 @@ export const TARGET_OPERAND: Operand = {
 
 /** Follows {@link TARGET_OPERAND} in kubectl's form `deploy web`. */
 export const NAME_OPERAND: Operand = { name: "NAME", help: "the object's name, if TARGET is a kind" };
+
+/** Limits a command to one add-on. Handlers read it as {@link ADDON_OPTION}. */
+export const ADDON_OPERAND: Operand = {
+  name: "ADDON",
+  help: "only this add-on: a package, top-level folder or top-level file",
+};
+
+/** The same as a flag. */
+export const ADDON_OPTION: CommandOption = { name: "addon", value: "ADDON", help: "only this add-on" };

@@ -55,7 +55,9 @@ function bashScript(completed: readonly Completed[]): string {
   );
   const rest = completed.map(({ command, flags }) => {
     const words = flags.flatMap(spellings).join(" ");
-    const operand = command.operands.find(({ name, words: fixed }) => fixed !== undefined || LISTED.has(name));
+    const operand = command.operands
+      .slice(0, 1)
+      .find(({ name, words: fixed }) => fixed !== undefined || LISTED.has(name));
     const otherwise = operand === undefined ? "" : `else ${bashReply(operand.name, operand.words)}; `;
     return `    ${command.name}) if [[ $cur == -* ]]; then _keelson_reply ${words}; ${otherwise}fi ;;`;
   });

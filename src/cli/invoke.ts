@@ -1,8 +1,9 @@
+import { existsSync } from "node:fs";
 import type { KubectlFlagInput } from "../config/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import type { BackedInvocation } from "./command.ts";
-import { type Command, DIRECTORY_OPERAND, type Invocation } from "./command.ts";
+import { ADDON_OPERAND, type Command, DIRECTORY_OPERAND, type Invocation } from "./command.ts";
 import type { CommandFlag } from "./command-flags.ts";
 import type { Backend, CliHost } from "./host.ts";
 import { VERSION } from "./version.ts";
@@ -26,13 +27,17 @@ export interface InvokeOptions {
 
 /** Calls the command's handler with what it needs; answers the exit code. */
 export async function invokeCommand(options: InvokeOptions): Promise<number> {
-  const { command, operands, host, commands, backend } = options;
+  const { command, host, commands, backend } = options;
+  const { operands, addon } = splitAddon(options);
   const own = new Map<string, string>();
   for (const { flag, text } of options.flags) if (flag.target === "option") own.set(flag.name, text);
+  if (addon !== undefined && own.has("addon"))
+    throw new KeelsonError("InvalidFlag", `ADDON="${addon}": --addon is given too; use one of them`);
+  if (addon !== undefined) own.set("addon", addon);
   const invocation: Invocation = { host, operands, options: own, commands };
   if (command.kind === "plain") return command.run(invocation);
   if (backend === undefined) throw new KeelsonError("Internal", `${command.name} was not given its backend`);
-  const { settings, givenFlags } = readSettings(options, command, backend);
+  const { settings, givenFlags } = readSettings({ ...options, operands }, command, backend);
   const log = await (command.settings === "run"
     ? host.openDaemonLog(settings)
     : host.openCommandLog(settings.logLevel));
@@ -54,6 +59,21 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
   } finally {
     host.progress.clear();
   }
+}
+
+/** In `plan dns`, the operand is an add-on if it is no path and the directory is known otherwise. */
+function splitAddon({ command, operands, flags, host, backend }: InvokeOptions): {
+  readonly operands: readonly string[];
+  readonly addon: string | undefined;
+} {
+  const at = command.operands.indexOf(ADDON_OPERAND);
+  const [first = ""] = operands;
+  if (at !== 1 || operands.length !== 1 || !/^[^/]+\/?$/.test(first)) return { operands, addon: operands[at] };
+  const isNamed = flags.some(({ flag }) => flag.name === "filename" || flag.name === "addon-path");
+  const configured = host.environment.ADDON_PATH?.trim() || backend?.settings.addonPath.default || "";
+  return isNamed || (!existsSync(first) && existsSync(configured))
+    ? { operands: [], addon: first }
+    : { operands, addon: undefined };
 }
 
 function readSettings(

@@ -2,7 +2,7 @@ import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
 import type { ApplyReport, Outcome, OutcomeReport } from "../operations/index.ts";
 import { printHeld, printProblems } from "./print-held.ts";
-import { describeHold } from "./print-hold.ts";
+import { printPins } from "./print-hold.ts";
 import { printOmitted } from "./print-omitted.ts";
 import type { Paint } from "./print-report.ts";
 import { formatPlace, formatSummary } from "./table.ts";
@@ -26,7 +26,7 @@ export function printApply(report: ApplyReport, paint: Paint, { isShort }: Apply
     printProblems(report.problems, paint),
   ];
   const sum = `${paint.strong("Done:")} ${formatSummary(report.summary, ORDER)}\n`;
-  const hold = report.hold === undefined ? "" : `${paint.warned(escapeControls(describeHold(report.hold)))}\n`;
+  const hold = printPins(report, paint);
   return [hold, lines.join(""), ...tails, sum].filter((part) => part !== "").join("\n");
 }
 

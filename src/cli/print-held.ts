@@ -1,33 +1,58 @@
-import type { HeldReport, ProblemReport } from "../controllers/addon/index.ts";
+import type { HeldObject, HeldReport, ProblemReport } from "../controllers/addon/index.ts";
 import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
 import type { Paint } from "./print-report.ts";
 import { formatPlace, formatTitledTable } from "./table.ts";
 
-/** How a reason tells that a broken file is behind it. */
-const MEND_FIRST = "fix the file first";
+/** How the reason ends if an unreadable file holds the object. */
+const UNREADABLE = "fix the file first";
 
-/** What prune holds, and how to release it. */
-export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
-  const rowsOf = (isLeftOver: boolean): readonly string[][] =>
-    held.objects
-      .filter(({ leftOver = false }) => leftOver === isLeftOver)
-      .map(({ object, reason, confirmable }) => [
+/** What waits for a confirmation, each part with the command that gives it. */
+export function printHeld(
+  { objects, digest, foreignDigest, changes = [] }: HeldReport,
+  paint: Paint,
+  set = "",
+): string {
+  const table = (title: string, listed: readonly HeldObject[]): string =>
+    formatTitledTable(
+      title,
+      ["OBJECT", "REASON"],
+      listed.map(({ object, reason, confirmable }) => [
         describeRef(object),
         confirmable ? reason : `${reason} (cannot be confirmed)`,
-      ]);
-  const tables = [
-    formatTitledTable(paint.warned("Held, not deleted:"), ["OBJECT", "REASON"], rowsOf(false)),
-    formatTitledTable("Left over, and no trouble:", ["OBJECT", "REASON"], rowsOf(true)),
-  ];
-  const table = tables.filter((each) => each !== "").join("\n");
-  if (held.digest === undefined) return table;
-  const command = `keelson prune --confirm ${held.digest}${set === "" ? "" : ` --set ${set}`}`;
-  const isBroken = held.objects.some(({ confirmable, reason }) => confirmable && reason.includes(MEND_FIRST));
-  const advice = isBroken
-    ? `Mend the file first: what it still declares is not deleted then. To delete them all the same: ${command}`
-    : `To delete them: ${command}`;
-  return `${table}  ${escapeControls(advice)}\n`;
+      ]),
+    );
+  const command = (advice: string, of: string | undefined): string =>
+    of === undefined
+      ? ""
+      : `  ${escapeControls(`${advice}: keelson prune --confirm ${of}${set === "" ? "" : ` --set ${set}`}`)}\n`;
+  const joined = (parts: readonly string[]): string => parts.filter((part) => part !== "").join("\n");
+  const own = objects.filter(({ foreign }) => !foreign);
+  const isUnreadable = own.some(({ confirmable, reason }) => confirmable && reason.includes(UNREADABLE));
+  const advice = isUnreadable
+    ? "Fix the file first: it may still declare them. To delete them anyway"
+    : "To delete them";
+  const tables = joined([
+    table(
+      paint.warned("Held, not deleted:"),
+      own.filter(({ leftOver }) => !leftOver),
+    ),
+    table(
+      "Left over (not pruned automatically):",
+      own.filter(({ leftOver }) => leftOver),
+    ),
+  ]);
+  return joined([
+    tables + command(advice, digest === foreignDigest ? undefined : digest),
+    table(
+      "Never applied by Keelson:",
+      objects.filter(({ foreign }) => foreign),
+    ) + command("If your provider manages them, use --legacy-prune=ignore. To delete them", foreignDigest),
+    ...changes.map(
+      ({ object, reason, digest: of }) =>
+        `${paint.warned(`Held change of the CRD ${escapeControls(object.name)}:`)}\n  ${escapeControls(reason)}\n${command("To apply it and lose these values", of)}`,
+    ),
+  ]);
 }
 
 /** What is wrong with the files. */

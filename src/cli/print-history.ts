@@ -3,14 +3,15 @@ import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
 import type { HistoryReport, RevisionDiffReport, RevisionReport } from "../operations/index.ts";
 import { printFieldChange } from "./print-field-change.ts";
-import { describeHold } from "./print-hold.ts";
+import { printPins } from "./print-hold.ts";
 import type { Paint } from "./print-report.ts";
 import { countOf, formatPlace, formatTable, formatTitledTable } from "./table.ts";
 
 const HEADINGS = ["REVISION", "TIME", "OBJECTS", "ADDED", "CHANGED", "REMOVED", "RESULT", "CAUSE"];
 
 /** The revisions, oldest first. */
-export function printHistory({ revisions, hold }: HistoryReport, paint: Paint): string {
+export function printHistory(report: HistoryReport, paint: Paint): string {
+  const { revisions } = report;
   if (revisions.length === 0) return "No revisions yet: the first is stored after the directory has been applied.\n";
   const rows = revisions.map((each) => [
     String(each.revision),
@@ -19,8 +20,8 @@ export function printHistory({ revisions, hold }: HistoryReport, paint: Paint): 
     resultOf(each),
     each.cause,
   ]);
-  const held = hold === undefined ? "" : `\n${paint.warned(escapeControls(describeHold(hold)))}\n`;
-  return `${formatTable([HEADINGS, ...rows])}${held}`;
+  const pinned = printPins(report, paint);
+  return `${formatTable([HEADINGS, ...rows])}${pinned === "" ? "" : `\n${pinned}`}`;
 }
 
 function resultOf({ result, failed }: RevisionSummary): string {
@@ -51,12 +52,13 @@ export function printRevision(report: RevisionReport, paint: Paint): string {
 const SIGN = { added: "+", changed: "~", removed: "-" } as const;
 
 /** What differs between two revisions. */
-export function printRevisionDiff({ from, to, changes }: RevisionDiffReport, paint: Paint): string {
-  if (changes.length === 0) return `Revisions ${from} and ${to} are identical.\n`;
+export function printRevisionDiff({ from, to, changes, keptCrds }: RevisionDiffReport, paint: Paint): string {
+  const kept = keptCrds === undefined ? "" : `These CRDs keep their newest version: ${keptCrds.join(", ")}\n`;
+  if (changes.length === 0) return kept || `No changes from revision ${from} to ${to}.\n`;
   const parts = changes.map(({ action, object, diff, ...place }) => {
     const head = `${SIGN[action]} ${action} ${escapeControls(describeRef(object))}`;
     const at = paint.faint(` (${escapeControls(formatPlace(place))})`);
     return `${paint[action](head)}${at}\n${diff.map((change) => printFieldChange(change, paint)).join("")}`;
   });
-  return parts.join("");
+  return parts.join("") + kept;
 }

@@ -1,53 +1,68 @@
-import type { HoldReport, PauseReport } from "../controllers/addon/index.ts";
+import type { HoldReport, PauseReport, StatusReport } from "../controllers/addon/index.ts";
+import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
 import type { ResumeReport, UnpauseReport } from "../operations/index.ts";
 import type { Paint } from "./print-report.ts";
 import { formatPlace, formatTitledTable } from "./table.ts";
 
-/** A hold as one line: `Revision 7 is held: rollback by alice@cp-1 at …: the new DNS is broken`. */
-export function describeHold({ revision, by, since, reason, refused }: HoldReport): string {
-  const when = since === undefined ? "" : ` at ${since}`;
-  const why = reason === undefined ? "" : `: ${reason}`;
-  const said = `rollback by ${by}${when}${why}`;
+/** A rollback as one line: `dns/ is pinned to revision 7: rollback by alice@cp-1 at …: the new DNS is broken`. */
+export function describeHold({ addon = "The set", revision, by, since, reason, refused }: HoldReport): string {
+  const cause = `rollback by ${by}${since === undefined ? "" : ` at ${since}`}${reason === undefined ? "" : `: ${reason}`}`;
   return refused === undefined
-    ? `Revision ${revision} is held: ${said}`
-    : `Revision ${revision} cannot be held: ${refused}; ${said}`;
+    ? `${addon} is pinned to revision ${revision}: ${cause}`
+    : `${addon} cannot be pinned to revision ${revision}: ${refused}; ${cause}`;
+}
+
+/** The active rollbacks, one per line. */
+export function printPins({ hold, pins = [] }: Pick<StatusReport, "hold" | "pins">, paint: Paint): string {
+  return [hold ?? [], pins]
+    .flat()
+    .map((pin) => `${paint.warned(escapeControls(describeHold(pin)))}\n`)
+    .join("");
+}
+
+function resumeCommand({ addon }: HoldReport): string {
+  return addon === undefined ? "keelson resume" : `keelson resume ${escapeControls(addon)}`;
 }
 
 /** What the directory holds otherwise than what is held. */
-export function printWaiting({ waiting }: HoldReport, paint: Paint): string {
+export function printWaiting(hold: HoldReport, paint: Paint): string {
+  const { waiting } = hold;
   if (waiting === undefined) return "";
   const { added, changed, removed, objects } = waiting;
   if (added + changed + removed === 0) return "";
   const rows = objects.map(({ object, action, ...place }) => [describeRef(object), action, formatPlace(place)]);
-  const title = `Waiting for keelson resume (${added} added, ${changed} changed, ${removed} removed):`;
+  const title = `Waiting for ${resumeCommand(hold)} (${added} added, ${changed} changed, ${removed} removed):`;
   return formatTitledTable(paint.changed(title), ["OBJECT", "IN THE DIRECTORY", "FILE"], rows);
 }
 
 /** What is paused. */
 export function printPauses(pauses: readonly PauseReport[], paint: Paint): string {
   const rows = pauses.map((pause) => [targetOf(pause), pause.until, pause.by, pause.reason ?? "-"]);
-  return formatTitledTable(paint.warned("Paused:"), ["WHAT", "UNTIL", "BY", "REASON"], rows);
+  return formatTitledTable(paint.warned("Paused:"), ["TARGET", "UNTIL", "BY", "REASON"], rows);
 }
 
-function targetOf({ object, file }: PauseReport): string {
+function targetOf({ object, file, addon }: PauseReport): string {
+  if (addon !== undefined) return `add-on ${addon}`;
   return object === undefined ? `file ${file ?? ""}` : describeRef(object);
 }
 
 /** A rollback that was asked for. */
 export function printRollback(report: HoldReport): string {
-  return `The leader goes back to revision ${report.revision} and holds it; keelson status shows how it fares, keelson resume ends it.\n`;
+  return `${report.addon ?? "The set"} is pinned to revision ${report.revision}. keelson status shows the progress; ${resumeCommand(report)} ends the rollback.\n`;
 }
 
-/** The end of a hold. */
-export function printResume({ was }: ResumeReport): string {
-  if (was === undefined) return "Nothing was held.\n";
-  return `Revision ${was.revision} is no longer held: the leader applies the directory again.\n`;
+/** The rollbacks that ended. */
+export function printResume({ was, pins = [] }: ResumeReport): string {
+  const lines = [was ?? [], pins]
+    .flat()
+    .map(({ addon = "The set", revision }) => `${addon} is no longer pinned to revision ${revision}.\n`);
+  return lines.join("") || "Nothing was pinned.\n";
 }
 
 /** A pause that was asked for. */
 export function printPause(pause: PauseReport): string {
-  return `Nothing is written to ${targetOf(pause)} until ${pause.until}; keelson unpause ends it before.\n`;
+  return `Paused ${targetOf(pause)} until ${pause.until}; keelson unpause ends the pause early.\n`;
 }
 
 /** Pauses that ended. */

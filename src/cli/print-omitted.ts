@@ -18,6 +18,8 @@ export function printOmitted(omitted: readonly OmittedReport[], paint: Paint, to
   }
   rows.push(...[...counts].slice(0, MAX_ROWS).map(([file, count]) => [file, countOf(count, "object")]));
   if (counts.size > MAX_ROWS) rows.push([`and ${countOf(counts.size - MAX_ROWS, "more file")}`]);
+  if (omitted.every(({ hint }) => hint !== undefined))
+    return `${paint.warned(`Skipped ${countOf(total, "object")}:`)}\n${formatTable(rows, 2)}`;
   return `${paint.warned(`Skipped ${countOf(total, "object")} without a valid ${MODE_LABEL} label:`)}
 ${formatTable(rows, 2)}  Set the label to Reconcile or EnsureExists. To use a file unmodified, move it into a package
   (a folder with a keelson.yaml descriptor): keelson add NAME FILE

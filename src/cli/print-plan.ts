@@ -3,7 +3,7 @@ import { describeRef } from "../object/index.ts";
 import type { PlanReport, StepAction, StepReport } from "../operations/index.ts";
 import { printFieldChange } from "./print-field-change.ts";
 import { printHeld, printProblems } from "./print-held.ts";
-import { describeHold } from "./print-hold.ts";
+import { printPins } from "./print-hold.ts";
 import { printOmitted } from "./print-omitted.ts";
 import type { Paint } from "./print-report.ts";
 import { countOf, formatPlace, formatSummary } from "./table.ts";
@@ -48,7 +48,7 @@ export function printPlan(report: PlanReport, paint: Paint, view: PlanView = { i
     printOmitted(report.omitted, paint),
     printProblems(report.problems, paint),
   ];
-  const hold = report.hold === undefined ? "" : `${paint.warned(escapeControls(describeHold(report.hold)))}\n`;
+  const hold = printPins(report, paint);
   const lines = toldSteps(report.steps).map((step) => printStep(step, paint, view));
   if (adoption !== "") lines.push(`${SIGN.apply} ${adoption}\n`);
   return [hold, lines.join(""), ...tails, sumOf(report, paint)].filter((part) => part !== "").join("\n");

@@ -6,10 +6,11 @@ import {
   type FileStatus,
   type StatusObject,
   type StatusReport,
+  UNLABELLED_ADVICE,
 } from "../controllers/addon/index.ts";
-import { addonOfFile } from "../manifest/index.ts";
 import { describeRef, refKey } from "../object/index.ts";
 import type { OmittedReport } from "../operations/index.ts";
+import { addonOfItem, latestNotes } from "../operations/index.ts";
 import { formatAge } from "./format-age.ts";
 import { printHeld, printProblems } from "./print-held.ts";
 import { describeHold, printPauses, printWaiting } from "./print-hold.ts";
@@ -59,9 +60,9 @@ export function printStatus(report: Shown, paint: Paint, view: PrintStatusOption
     ),
     printOmitted(objects.filter(({ state }) => state === "omitted").map(withHint), paint, report.summary.omitted),
     printHeld(held, paint, set),
-    report.hold === undefined ? "" : printWaiting(report.hold, paint),
+    ...[report.hold ?? [], report.pins ?? []].flat().map((pin) => printWaiting(pin, paint)),
     printPauses(report.pauses ?? [], paint),
-    printAddons(files, paint, { now, isWhole }),
+    printAddons(report, paint, { now, isWhole }),
     printLeftOut(report),
   ]
     .filter((part) => part !== "")
@@ -69,47 +70,40 @@ export function printStatus(report: Shown, paint: Paint, view: PrintStatusOption
 }
 
 /** The add-ons that something is the matter with, and how many are well. */
-function printAddons(
-  files: readonly FileStatus[],
-  paint: Paint,
-  { now, isWhole }: Required<PrintStatusOptions>,
-): string {
-  const addons = addonsOf(files);
+function printAddons(report: StatusReport, paint: Paint, { now, isWhole }: Required<PrintStatusOptions>): string {
+  const addons = addonsOf(report);
   const shown = isWhole ? addons : addons.filter(({ state }) => state !== "ready");
   const rows = shown.map((addon) => fileRow(addon, now, paint));
   const headings = ["ADD-ON", "STATE", "IN SYNC", "READY", "LAST CHANGE", "LAST DRIFT"];
+  const notes = (report.addons ?? []).flatMap(({ name, state, message }) =>
+    message === undefined || state === "broken" ? [] : [[`${name}: ${message}`]],
+  );
   const well = addons.length - shown.length;
   const rest = well === 0 ? "" : `${countOf(well, "add-on")} in sync and ready\n`;
-  return `${formatTitledTable("Add-ons:", headings, rows)}${rest}`;
+  return `${formatTitledTable("Add-ons:", headings, rows)}${formatTable(notes, 2)}${rest}`;
 }
 
-/** Where the directory has folders, an add-on is one of them: its files count together, the worst state first. */
-function addonsOf(files: readonly FileStatus[]): readonly FileStatus[] {
-  const addons = new Map<string, FileStatus>();
+/** One entry per add-on, the worst state first. The status of an older release has only files, which are added up. */
+function addonsOf({ files = [], addons = [] }: StatusReport): readonly FileStatus[] {
+  const reported = new Map(addons.map((addon) => [addon.name, addon]));
+  const groups = new Map(addons.map(({ name }): [string, FileStatus[]] => [name, []]));
   for (const file of files) {
-    const name = addonOfFile(file.file);
-    const known = addons.get(name);
-    addons.set(name, known === undefined ? { ...file, file: name } : together(known, file));
+    const name = addonOfItem(file) ?? file.file;
+    groups.set(name, [...(groups.get(name) ?? []), file]);
   }
-  return byUrgency([...addons.values()]);
-}
-
-function together(a: FileStatus, b: FileStatus): FileStatus {
-  const lastChange = latest(a.lastChange, b.lastChange);
-  const lastDrift = latest(a.lastDrift, b.lastDrift);
-  return {
-    file: a.file,
-    state: byUrgency([a, b])[0]?.state ?? a.state,
-    objects: a.objects + b.objects,
-    converged: a.converged + b.converged,
-    ready: a.ready + b.ready,
-    ...(lastChange === undefined ? {} : { lastChange }),
-    ...(lastDrift === undefined ? {} : { lastDrift }),
-  };
-}
-
-function latest(a: ChangeNote | undefined, b: ChangeNote | undefined): ChangeNote | undefined {
-  return b === undefined || (a !== undefined && a.at >= b.at) ? a : b;
+  return byUrgency(
+    [...groups].map(([name, own]) => {
+      const sum = (key: "objects" | "converged" | "ready"): number => own.reduce((total, file) => total + file[key], 0);
+      const counts = { objects: sum("objects"), converged: sum("converged"), ready: sum("ready") };
+      return {
+        file: name,
+        state: byUrgency(own)[0]?.state ?? "ready",
+        ...counts,
+        ...latestNotes(own),
+        ...reported.get(name),
+      };
+    }),
+  );
 }
 
 function printHead(report: Shown, paint: Paint, now: number): string {
@@ -122,7 +116,13 @@ function printHead(report: Shown, paint: Paint, now: number): string {
     ["Directory:", report.path],
     ["Leader:", leaderText(report)],
     ...(report.revision === undefined ? [] : [["Revision:", String(report.revision)]]),
-    ...(report.hold === undefined ? [] : [["Hold:", describeHold(report.hold)]]),
+    ...[report.hold ?? [], report.pins ?? []].flat().map((pin) => ["Rollback:", describeHold(pin)]),
+    ...[report.suspended ?? []]
+      .flat()
+      .map(({ revision }) => [
+        "Suspended:",
+        `objects that differ from revision ${revision}, which an older release had pinned, until keelson resume`,
+      ]),
     ["Written:", `${report.updated} (${formatAge(report.updated, now)} ago)`],
     ...(lastChange === undefined ? [] : [["Last change:", noteText(lastChange, now)]]),
     ...(lastDrift === undefined ? [] : [["Last drift:", noteText(lastDrift, now)]]),
@@ -189,8 +189,8 @@ function objectRow({ object, state, since, retry, ...place }: StatusObject, now:
 
 /** In the status, the hint about a mistyped label is the end of the message. */
 function withHint(omitted: StatusObject): OmittedReport {
-  const hint = /; (label .*)/.exec(omitted.message)?.[1];
-  return hint === undefined ? omitted : { ...omitted, hint };
+  const hint = /(?:skipped:|selects it;) (.*)/.exec(omitted.message)?.[1];
+  return hint === undefined || hint === UNLABELLED_ADVICE ? omitted : { ...omitted, hint };
 }
 
 function printLeftOut({ leftOut }: StatusReport): string {

@@ -157,7 +157,7 @@ describe("printConfirm", () => {
         digest: "d",
         released: [{ object: dns, uid: "1", reason: "empty directory", confirmable: true }],
       } as ConfirmReport,
-      "Released; the daemon deletes them:\n  OBJECT                     WAS HELD\n  ConfigMap kube-system/dns  empty directory\n",
+      "Confirmed; the daemon or the next apply deletes:\n  OBJECT                     WAS HELD\n  ConfigMap kube-system/dns  empty directory\n",
     ],
   ])("prints %j", (report, text) => {
     expect(printConfirm(report, plain)).toBe(text);

@@ -73,13 +73,13 @@ describe("the program", () => {
   it.each([
     [["plon"], "unknown command 'plon'"],
     [["plan", "--bogus"], "unknown option '--bogus'"],
-    [["plan", "a", "b"], "too many arguments"],
+    [["plan", "a", "b", "c"], "too many arguments"],
     [["plan", "--addon-path"], "argument missing"],
     [["plan", "-o", "xml"], "Allowed choices are table, json, yaml"],
     [["completion"], "SHELL"],
     [["completion", "csh"], 'SHELL="csh"'],
     [["plan", "--prune-limit", "many"], '--prune-limit="many"'],
-    [["plan", "a", "--addon-path", "b"], 'DIR="a"'],
+    [["apply", "a", "--addon-path", "b"], 'DIR="a"'],
     [["prune", "--confirm", ""], '--confirm=""'],
   ])("refuses %j with exit code 2, on stderr alone", async (args, why) => {
     const { code, out, err } = await runCli(args);

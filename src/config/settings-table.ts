@@ -128,9 +128,9 @@ export class SettingsTable {
     value: "MODE",
     environment: ["KEELSON_LEGACY_PRUNE"],
     commands: PASS,
-    ...oneOf(["hold", "auto"]),
+    ...oneOf(["hold", "auto", "ignore"]),
     default: "hold",
-    help: "left-overs of the original addon manager: hold them for a confirmation, or prune them",
+    help: "labelled objects that another addon manager applied: hold them for confirmation, prune them (auto), or ignore them (as on GKE)",
   };
   /** kubectl's global flags, from KUBECTL_OPTS and the command line; the latter win. */
   readonly kubectl: Setting<KubeconfigFlags> = {

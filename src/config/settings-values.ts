@@ -7,7 +7,7 @@ export type Parsed<T> =
 export type LeaderElectMode = "follow" | "lease" | "always";
 
 /** What becomes of left-overs of the original addon manager. */
-export type LegacyPruneMode = "hold" | "auto";
+export type LegacyPruneMode = "hold" | "auto" | "ignore";
 
 /** The controllers that `keelson run` knows. */
 export type ControllerName = "addon" | "sriov" | "sriov-operator-config";

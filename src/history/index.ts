@@ -41,6 +41,7 @@ export {
   setDigest,
 } from "./revision.ts";
 export { contentOf, diffRevisions, type RevisionChange } from "./revision-diff.ts";
+export type { IndexEntry } from "./revision-index.ts";
 export { addonOfEntry } from "./revision-index.ts";
 export { type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
 export { unservedKinds } from "./served.ts";

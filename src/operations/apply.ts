@@ -12,6 +12,7 @@ import type { PassOptions, PassPorts } from "./pass-look.ts";
 import { passOptions, passPorts } from "./pass-setup.ts";
 import type { ApplyReport } from "./reports.ts";
 import { rejectOlderDaemon } from "./stored-status.ts";
+
 /** How `keelson apply` was called. */
 export interface ApplyOptions {
   /** The user named the files and configured no election: a host outside the control plane does not need leadership. */

@@ -6,6 +6,7 @@ import type { JournalCheck, JournalLine, JournalPlace, JournalQuery } from "../h
 import { followJournal, parseObjectPattern, searchJournal, verifyJournal } from "../history/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import type { AuditReport } from "./reports.ts";
+
 /** Which lines of the journal are wanted, as the command line has them. */
 export interface AuditQuery {
   /** A duration back from now, or a time. */

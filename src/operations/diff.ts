@@ -1,39 +1,56 @@
 import type { Settings } from "../config/index.ts";
 import { diffRevisions as changesBetween } from "../history/index.ts";
+import { refKey } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
+import { addonsOfRevision, requireAddon, revisionOfAddon } from "./addon-name.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { historyPorts, storeOf } from "./history-ports.ts";
 import type { RevisionDiffReport } from "./reports.ts";
+
+/** Which revisions to compare. */
+export interface DiffQuery {
+  readonly from: number;
+  /** Default: the newest. */
+  readonly to?: number | undefined;
+  readonly addon?: string | undefined;
+  /** Preview a rollback from `from` to `to`, which leaves the CRDs of packages as they are. */
+  readonly isRollback?: boolean;
+}
+
 /** What differs between two revisions. */
-export function diffRevisions(
-  settings: Settings,
-  between: { readonly from: number; readonly to?: number | undefined },
-  io: OperationIo,
-): Promise<RevisionDiffReport> {
+export function diffRevisions(settings: Settings, between: DiffQuery, io: OperationIo): Promise<RevisionDiffReport> {
   return withClient(settings, io, (client) => readRevisionDiff(historyPorts(settings, client, io), between));
 }
 
 /** What differs from one revision to another (default: the newest), Secrets masked. */
-export async function readRevisionDiff(
-  ports: HistoryPorts,
-  between: { readonly from: number; readonly to?: number | undefined },
-): Promise<RevisionDiffReport> {
+export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery): Promise<RevisionDiffReport> {
   const store = storeOf(ports);
   const { from } = between;
   const to = between.to ?? (await store.list(ports.signal)).at(-1)?.revision ?? from;
   const before = await store.load(from, ports.signal);
   const after = await store.load(to, ports.signal);
-  const changes = changesBetween(before, after).map(({ action, ref, file, line, fields }) => ({
-    action,
-    object: ref,
-    file,
-    line,
-    diff: fields.map(({ path, before: was, after: is }) => ({
-      path,
-      ...(was === undefined ? {} : { before: was }),
-      ...(is === undefined ? {} : { after: is }),
-    })),
-  }));
-  return { from, to, changes };
+  const { isRollback = false } = between;
+  const names = (isRollback ? [after] : [before, after]).flatMap(addonsOfRevision);
+  const addon = between.addon === undefined ? undefined : requireAddon(between.addon, names, `revision ${to}`);
+  const all = changesBetween(revisionOfAddon(before, addon), revisionOfAddon(after, addon));
+  const staying = before.contents.filter(
+    ({ ref, manifest }) => ref.kind === "CustomResourceDefinition" && names.includes(manifest.package?.name ?? ""),
+  );
+  const kept = new Set(isRollback ? staying.map(({ ref }) => refKey(ref)) : []);
+  const keptCrds = all.filter(({ ref }) => kept.has(refKey(ref))).map(({ ref }) => ref.name);
+  const changes = all
+    .filter(({ ref }) => !kept.has(refKey(ref)))
+    .map(({ action, ref, file, line, fields }) => ({
+      action,
+      object: ref,
+      file,
+      line,
+      diff: fields.map(({ path, before: was, after: is }) => ({
+        path,
+        ...(was === undefined ? {} : { before: was }),
+        ...(is === undefined ? {} : { after: is }),
+      })),
+    }));
+  return { from, to, changes, ...(keptCrds.length > 0 && { keptCrds }) };
 }

@@ -1,5 +1,5 @@
 import type { Settings } from "../config/index.ts";
-import { contestedFields, describeAbsence, type ProblemReport, treatmentOf } from "../controllers/addon/index.ts";
+import { contestedFields, describeAbsence, type ProblemReport, treatmentOfObject } from "../controllers/addon/index.ts";
 import { type Declaration, describeDuplicates } from "../converge/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../manifest/index.ts";
 import { namespaceOf } from "../manifest/index.ts";
@@ -23,17 +23,20 @@ export function lintReport(snapshot: ManifestSnapshot): LintReport {
   const absence = describeAbsence(snapshot);
   if (absence !== undefined) problems.push({ file: "", line: 0, message: absence });
   for (const manifest of snapshot.objects) {
-    const { origin, warnings, labels } = manifest;
-    const treatment = treatmentOf(labels);
+    const { origin, warnings } = manifest;
+    const treatment = treatmentOfObject(manifest);
     const mode = treatment.kind === "declared" ? treatment.mode : "omitted";
     objects.push({
       ...origin,
       mode,
+      ...(treatment.kind === "omitted" && treatment.hint !== undefined && { hint: treatment.hint }),
       object: refAsWritten(manifest),
       ...(manifest.package && { package: manifest.package.name }),
     });
     for (const { line, message } of warnings) problems.push(problemOf(manifest, message, line));
-    if (treatment.kind === "omitted" && treatment.hint !== undefined)
+    // A package's files are used unmodified, so a skipped hook in one is not an error.
+    const isPackageHook = manifest.package !== undefined && manifest.hooks !== undefined;
+    if (treatment.kind === "omitted" && treatment.hint !== undefined && !isPackageHook)
       problems.push(problemOf(manifest, treatment.hint));
   }
   problems.push(...duplicatesIn(snapshot));
@@ -63,7 +66,7 @@ function problemOf({ kind, name, origin }: ManifestObject, message: string, line
 function duplicatesIn({ objects }: ManifestSnapshot): readonly ProblemReport[] {
   const declarations = new Map<string, (Declaration & { readonly manifest: ManifestObject })[]>();
   for (const manifest of objects) {
-    const treatment = treatmentOf(manifest.labels);
+    const treatment = treatmentOfObject(manifest);
     if (treatment.kind === "omitted") continue;
     const key = refKey(refAsWritten(manifest));
     const known = declarations.get(key) ?? [];

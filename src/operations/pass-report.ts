@@ -63,7 +63,12 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
     const batch = plan.steps.slice(at, at + PARALLEL);
     judged.push(...(await Promise.all(batch.map((step) => judge(step, input)))));
   }
-  const steps = judged.flatMap((each) => (each.kind === "step" ? [each.report] : []));
+  const mayHold = plan.steps.some(({ kind }, at) => kind === "create" && judged[at]?.kind === "refused");
+  const noted = (step: StepReport): StepReport =>
+    mayHold && step.action === "delete"
+      ? { ...step, reason: `${step.reason}; apply may hold this, because a new object is rejected` }
+      : step;
+  const steps = judged.flatMap((each) => (each.kind === "step" ? [noted(each.report)] : []));
   const refused = judged.flatMap((each) => (each.kind === "refused" ? [each.problem] : []));
   const nothing = judged.length - steps.length - refused.length;
   steps.push(...keptSteps(plan, input.desired));
@@ -147,7 +152,8 @@ function keptSteps(plan: Plan, desired: DesiredSet): readonly StepReport[] {
   return [...kept, ...waiting, ...blocked];
 }
 
-function summaryOf(steps: readonly StepReport[], counts: Readonly<Record<string, number>>): SummaryReport {
+/** The number of steps by action, and of `unchanged` and `refused` objects. */
+export function summaryOf(steps: readonly StepReport[], counts: Readonly<Record<string, number>>): SummaryReport {
   const summary: Record<string, number> = { unchanged: counts.unchanged ?? 0 };
   for (const { action } of steps) summary[action] = (summary[action] ?? 0) + 1;
   if ((counts.refused ?? 0) > 0) summary.refused = counts.refused ?? 0;

@@ -1,5 +1,6 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
+import { KeelsonError } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import {
@@ -7,10 +8,12 @@ import {
   buildElector,
   commandSource,
   instanceName,
+  isDescriptorFile,
   isSingleFile,
   setOptions,
 } from "../setup/index.ts";
 import type { PassOptions, PassPorts } from "./pass-look.ts";
+
 /** The sources and the elector of a single pass. */
 export function passPorts(settings: Settings, io: OperationIo, client: KubeClient): PassPorts {
   return {
@@ -26,6 +29,10 @@ export function passPorts(settings: Settings, io: OperationIo, client: KubeClien
 /** The options of a single pass. One file is only a part of the set: nothing is pruned, and it is not a revision. */
 export function passOptions(settings: Settings, io: OperationIo): PassOptions {
   const isPartial = isSingleFile(settings);
-  const used = isPartial ? { ...settings, prune: false, revisions: 0 } : settings;
-  return { ...setOptions(used, instanceName(settings), io), isForced: settings.forceLeader, ...{ isPartial } };
+  if (isPartial && isDescriptorFile(settings.addonPath)) {
+    const message = `${settings.addonPath} describes a package: pass the whole add-on directory (keelson plan DIR ADDON shows one add-on)`;
+    throw new KeelsonError("InvalidFlag", message, { object: "DIR" });
+  }
+  const options = setOptions(isPartial ? { ...settings, revisions: 0 } : settings, instanceName(settings), io);
+  return { ...options, prune: { ...options.prune, isPartial }, isForced: settings.forceLeader };
 }

@@ -24,6 +24,8 @@ import { isKeelsonError, KeelsonError } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import { ChangeLog, type Logger } from "../log/index.ts";
 import type { ManifestSnapshot } from "../manifest/index.ts";
+import { refKey } from "../object/index.ts";
+import { planOfAddon } from "./addon-plan.ts";
 import { admitPlanned, type BoundPlan, desiredDigest, stalePlan, whatMoved } from "./bound-plan.ts";
 import type { Looked, PassOptions, PassPorts } from "./pass-look.ts";
 import { followConfirmation, look } from "./pass-look.ts";
@@ -36,13 +38,19 @@ import { requireLead } from "./require-lead.ts";
 const DEPENDENCIES_WITHIN_MS = 30_000;
 const LOOK_EVERY_MS = 50;
 
-/** What one pass would do. Writes nothing. */
-export async function planPass(ports: PassPorts, options: PassOptions, signal: AbortSignal): Promise<PlanReport> {
-  return reportPlan(await look(ports, options, signal), { client: ports.client, options, signal });
+/** What one pass would do, to the set or to one add-on. Writes nothing. */
+export async function planPass(
+  ports: PassPorts,
+  options: PassOptions & { readonly addon?: string | undefined },
+  signal: AbortSignal,
+): Promise<PlanReport> {
+  const looked = await look(ports, options, signal);
+  const report = await reportPlan(looked, { client: ports.client, options, signal });
+  return options.addon === undefined ? report : planOfAddon(report, looked, { text: options.addon, signal });
 }
 
 async function reportPlan(
-  { engine, directory, identity, hold, applySet }: Looked,
+  { engine, directory, identity, hold, control, applySet }: Looked,
   {
     client,
     options,
@@ -68,6 +76,11 @@ async function reportPlan(
     ...(cluster === undefined ? {} : { cluster }),
     desired: desiredDigest(engine.desired),
     ...planned,
+    steps: planned.steps.map((step) => {
+      const addon = engine.addonOf(refKey(step.object));
+      return addon === undefined ? step : { ...step, addon };
+    }),
+    ...(control.pins && { pins: control.pins.map(holdReport) }),
     ...(hold === undefined ? {} : { hold: holdReport(hold) }),
   };
 }
@@ -160,7 +173,8 @@ async function execute(
   const { root } = directory.snapshot;
   const omitted = omittedReport(directory.addons);
   const report = applyReport({ planned, changes, status, problems, held, omitted, root });
-  return hold === undefined ? report : { ...report, hold: holdReport(hold) };
+  const pins = looked.control.pins?.map(holdReport);
+  return { ...report, ...(hold && { hold: holdReport(hold) }), ...(pins && { pins }) };
 }
 
 /** The number of the newest revision, after the set that was applied has become one where it is new. */

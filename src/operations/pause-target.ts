@@ -1,10 +1,13 @@
-import { namesOf, type PauseTarget, readOwn, STATUS_KEY, type StatusReport } from "../controllers/addon/index.ts";
+import type { PauseTarget } from "../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../errors/index.ts";
 import { parseObjectPattern, type Revision, RevisionStore } from "../history/index.ts";
 import type { ApiResource } from "../kube/index.ts";
 import { describeRef, type ObjectRef, refKey } from "../object/index.ts";
+import { addonsOfRevision, findAddon, requireAddon } from "./addon-name.ts";
+import { addonsIn } from "./addon-status.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { servedKind } from "./served-kind.ts";
+import { findStatus } from "./stored-status.ts";
 
 const MANIFEST_NAME = /\.(?:ya?ml|json)$/i;
 
@@ -14,9 +17,10 @@ const MANIFEST_NAME = /\.(?:ya?ml|json)$/i;
  */
 export async function pauseTarget(ports: HistoryPorts, what: string): Promise<PauseTarget> {
   if (MANIFEST_NAME.test(what)) return { kind: "file", file: await knownFile(ports, what) };
+  if (/^(?:\.\/)?[^/]+\/?$/.test(what)) return addonTarget(await knownAddon(ports, what));
   const pattern = parseObjectPattern(what);
   if (pattern?.kind === undefined) {
-    const message = `"${what}": accepted: an object as KIND/NAMESPACE/NAME or KIND/NAME, or a file of the directory (.yaml, .yml, .json)`;
+    const message = `"${what}": accepted: an add-on, an object as KIND/NAMESPACE/NAME or KIND/NAME, or a file of the directory (.yaml, .yml, .json)`;
     throw new KeelsonError("InvalidFlag", message, { object: "TARGET" });
   }
   const { client, signal } = ports;
@@ -33,13 +37,28 @@ export async function pauseTarget(ports: HistoryPorts, what: string): Promise<Pa
   throw new KeelsonError("NotFound", message, { disposition: "user" });
 }
 
+/** An add-on that is one file is paused as that file, which older releases understand too. */
+function addonTarget(addon: string): PauseTarget {
+  return MANIFEST_NAME.test(addon) ? { kind: "file", file: addon } : { kind: "addon", addon };
+}
+
+/** The full name of an add-on of the status or the newest revision. Rejects with `NotFound` if there is none. */
+export async function knownAddon(ports: HistoryPorts, text: string): Promise<string> {
+  const { report } = await findStatus(ports);
+  const names = report === undefined ? [] : addonsIn(report);
+  return (
+    findAddon(text, names) ??
+    requireAddon(text, [...names, ...addonsOfRevision({ contents: await declaredIn(ports) })], "the set")
+  );
+}
+
 /** A path as the daemon names files: relative to its directory, which its status tells. */
 export async function fileOf(ports: HistoryPorts, path: string): Promise<string> {
-  return relativeTo((await statusOf(ports))?.path, path);
+  return relativeTo((await findStatus(ports)).report?.path, path);
 }
 
 async function knownFile(ports: HistoryPorts, path: string): Promise<string> {
-  const status = await statusOf(ports);
+  const { report: status } = await findStatus(ports);
   const file = relativeTo(status?.path, path);
   const { files, leftOut } = status ?? {};
   // A status that does not list all files cannot say that there is none.
@@ -57,11 +76,6 @@ function relativeTo(directory: string | undefined, path: string): string {
   throw new KeelsonError("InvalidFlag", `"${path}": not below the daemon's directory ${root}`, {
     object: "TARGET",
   });
-}
-
-async function statusOf({ client, set, signal }: HistoryPorts): Promise<StatusReport | undefined> {
-  const text = (await readOwn(client, namesOf(set).statusConfigMap, signal))?.data[STATUS_KEY];
-  return text === undefined ? undefined : (JSON.parse(text) as StatusReport);
 }
 
 /** In the cluster, or declared and missing there: that may be what somebody wants to be left so. */

@@ -8,7 +8,9 @@ import { withClient } from "../setup/index.ts";
 import type { HistoryPorts, Request } from "./history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf } from "./history-ports.ts";
 import { pauseTarget } from "./pause-target.ts";
-/** Pauses an object or a file. `lasting` is a duration. */
+import { rejectOlderDaemon } from "./stored-status.ts";
+
+/** Pauses an add-on, a file or an object. `lasting` is a duration. */
 export function pause(
   settings: Settings,
   asked: { readonly what: string; readonly lasting: string; readonly reason?: string | undefined },
@@ -31,6 +33,7 @@ async function requestPause(
 ): Promise<PauseReport> {
   const { client, signal, set } = ports;
   const { what, forMs, by, now, reason } = request;
+  await rejectOlderDaemon(ports);
   const target = await pauseTarget(ports, what);
   const until = now + forMs;
   const { pauses } = await controlOf(ports);

@@ -12,10 +12,11 @@ import {
 import { planPass } from "./pass.ts";
 import { passOptions, passPorts } from "./pass-setup.ts";
 import type { PlanReport } from "./reports.ts";
+
 /** What one pass would do. Writes nothing. */
-export async function plan(settings: Settings, io: OperationIo): Promise<PlanReport> {
+export async function plan(settings: Settings, io: OperationIo, addon?: string): Promise<PlanReport> {
   return withClient(settings, io, (client) =>
-    planPass(passPorts(settings, io, client), passOptions(settings, io), io.signal),
+    planPass(passPorts(settings, io, client), { ...passOptions(settings, io), addon }, io.signal),
   );
 }
 
@@ -27,6 +28,7 @@ export async function planOffline(
   settings: Settings,
   snapshot: string | undefined,
   io: OperationIo,
+  addon?: string,
 ): Promise<PlanReport> {
   const state = snapshot === undefined ? {} : { snapshot: await readSnapshot(snapshot) };
   // A state that was saved is planned against as it is: nothing may tidy it up meanwhile.
@@ -41,7 +43,7 @@ export async function planOffline(
     elector: undefined,
   };
   try {
-    return await planPass(ports, passOptions(settings, io), io.signal);
+    return await planPass(ports, { ...passOptions(settings, io), addon }, io.signal);
   } finally {
     client.close();
     await server.close();

@@ -1,4 +1,5 @@
 import type {
+  HeldChangeReport,
   HeldObject,
   HeldReport,
   HoldReport,
@@ -41,6 +42,7 @@ export interface TakesReport {
 /** One step of a plan. */
 export interface StepReport extends Place {
   readonly action: StepAction;
+  readonly addon?: string;
   readonly object: ObjectRef;
   readonly reason: string;
   readonly diff: readonly FieldChange[];
@@ -83,6 +85,10 @@ export interface PlanReport {
   readonly problems: readonly ProblemReport[];
   /** Documents that no label selects: they are not applied. */
   readonly omitted: readonly OmittedReport[];
+  /** The only add-on that is shown. */
+  readonly addon?: string;
+  /** Add-ons for which a revision is planned, instead of the directory. */
+  readonly pins?: readonly HoldReport[];
   /** The revision that is planned for, instead of the directory. */
   readonly hold?: HoldReport;
 }
@@ -177,6 +183,8 @@ export interface ApplyReport {
   readonly problems: readonly ProblemReport[];
   /** Documents that no label selects: they are not applied. */
   readonly omitted: readonly OmittedReport[];
+  /** Add-ons for which a revision was applied, instead of the directory. */
+  readonly pins?: readonly HoldReport[];
   /** The revision that was applied, instead of the directory. */
   readonly hold?: HoldReport;
 }
@@ -190,6 +198,8 @@ export interface LintObject {
   readonly line: number;
   readonly mode: LintMode;
   readonly object: ObjectRef;
+  /** Why it is omitted, unless it simply has no label. */
+  readonly hint?: string;
   /** The name of its package. */
   readonly package?: string;
 }
@@ -216,7 +226,10 @@ export interface RbacReport {
 
 /** The revisions of a set, oldest first. */
 export interface HistoryReport {
+  /** If set, only the revisions that changed this add-on are listed, and only its objects are counted. */
+  readonly addon?: string;
   readonly revisions: readonly RevisionSummary[];
+  readonly pins?: readonly HoldReport[];
   readonly hold?: HoldReport;
 }
 
@@ -224,6 +237,8 @@ export interface HistoryReport {
 export interface RevisionObjectReport extends Place {
   readonly object: ObjectRef;
   readonly mode: RevisionMode;
+  /** The name of its package. */
+  readonly package?: string;
   readonly digest: string;
   /** As it is applied; values of Secrets are masked. */
   readonly manifest: KubeObject;
@@ -246,11 +261,15 @@ export interface RevisionDiffReport {
   readonly from: number;
   readonly to: number;
   readonly changes: readonly RevisionChangeReport[];
+  /** In the preview of a rollback: CRDs of packages that differ, and keep their newest version. */
+  readonly keptCrds?: readonly string[];
 }
 
 /** The end of a hold; `was` is what ended, absent where nothing was held. */
 export interface ResumeReport {
   readonly was?: HoldReport;
+  /** The pins of single add-ons that ended. */
+  readonly pins?: readonly HoldReport[];
 }
 
 /** Pauses that ended. */
@@ -287,8 +306,11 @@ export interface AdoptReport {
   readonly problems: readonly ProblemReport[];
 }
 
-/** What a confirmation released. */
+/** What was confirmed. */
 export interface ConfirmReport {
   readonly digest: string;
+  /** The objects that will be deleted. */
   readonly released: readonly HeldObject[];
+  /** The CRD change that will be applied. */
+  readonly change?: HeldChangeReport;
 }

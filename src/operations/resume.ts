@@ -1,22 +1,42 @@
 import type { Settings } from "../config/index.ts";
 import { holdReport, namesOf, writeResume } from "../controllers/addon/index.ts";
+import { KeelsonError } from "../errors/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
+import { findAddon } from "./addon-name.ts";
 import type { HistoryPorts, Request } from "./history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf } from "./history-ports.ts";
+import { knownAddon } from "./pause-target.ts";
 import type { ResumeReport } from "./reports.ts";
-/** Ends a hold. */
-export function resume(settings: Settings, io: OperationIo): Promise<ResumeReport> {
+import { rejectOlderDaemon } from "./stored-status.ts";
+
+/** Ends the rollback of one add-on, or all rollbacks. */
+export function resume(settings: Settings, io: OperationIo, addon?: string): Promise<ResumeReport> {
   return withClient(settings, io, async (client) =>
-    requestResume(historyPorts(settings, client, io), await requestOf(client, io)),
+    requestResume(historyPorts(settings, client, io), await requestOf(client, io), addon),
   );
 }
 
-/** Asks the leader to keep the directory again. */
-export async function requestResume(ports: HistoryPorts, { by, now }: Request): Promise<ResumeReport> {
+/** Asks the leader to follow the directory again. */
+export async function requestResume(ports: HistoryPorts, { by, now }: Request, text?: string): Promise<ResumeReport> {
   const { client, signal } = ports;
-  const { hold } = await controlOf(ports);
-  if (hold === undefined) return {};
-  await writeResume(client, namesOf(ports.set), { by, at: isoOf(now), signal });
-  return { was: holdReport(hold) };
+  await rejectOlderDaemon(ports);
+  const { suspended, hold = suspended, pins = [] } = await controlOf(ports);
+  const addon =
+    text === undefined
+      ? undefined
+      : findAddon(
+          text,
+          pins.flatMap((pin) => pin.addon ?? []),
+        );
+  if (text !== undefined && hold !== undefined && addon === undefined) {
+    const message = `the whole set is pinned to revision ${hold.revision}, not ${text} alone: run keelson resume without an add-on`;
+    throw new KeelsonError("Refused", message);
+  }
+  if (text !== undefined && addon === undefined) await knownAddon(ports, text);
+  const ended = pins.filter((pin) => text === undefined || pin.addon === addon).map(holdReport);
+  const was = text === undefined ? hold : undefined;
+  if (was === undefined && ended.length === 0) return {};
+  await writeResume(client, namesOf(ports.set), { addon, by, at: isoOf(now), signal });
+  return { ...(was && { was: holdReport(was) }), ...(ended.length > 0 && { pins: ended }) };
 }

@@ -5,15 +5,24 @@ import { KeelsonError } from "../errors/index.ts";
 import { unservedKinds } from "../history/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
+import { addonsOfRevision, requireAddon, revisionOfAddon } from "./addon-name.ts";
 import type { HistoryPorts, Request } from "./history-ports.ts";
 import { historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
 import { isAlreadyActive } from "./imported-revision.ts";
-/** Goes back to a revision, and holds it. */
-export function rollback(
-  settings: Settings,
-  to: { readonly revision: number; readonly reason?: string | undefined; readonly isAgreed?: boolean },
-  io: OperationIo,
-): Promise<HoldReport> {
+import { rejectOlderDaemon } from "./stored-status.ts";
+
+/** What to roll back, and to which revision. */
+export interface RollbackTarget {
+  readonly revision: number;
+  /** Undefined: the whole set. */
+  readonly addon?: string | undefined;
+  readonly reason?: string | undefined;
+  /** The user has confirmed it, which an imported revision needs. */
+  readonly isAgreed?: boolean;
+}
+
+/** Pins the set or one add-on to a revision. */
+export function rollback(settings: Settings, to: RollbackTarget, io: OperationIo): Promise<HoldReport> {
   return withClient(settings, io, async (client) =>
     requestRollback(historyPorts(settings, client, io), { ...(await requestOf(client, io)), ...to }),
   );
@@ -23,13 +32,16 @@ export function rollback(
  * Asks the leader to go back to a revision and to hold it there. Rejects with `NotFound` where there is no such revision,
  * and with `Refused` where its set cannot exist: the API server no longer serves a kind of it.
  */
-export async function requestRollback(
-  ports: HistoryPorts,
-  request: Request & { readonly revision: number; readonly isAgreed?: boolean },
-): Promise<HoldReport> {
+export async function requestRollback(ports: HistoryPorts, request: Request & RollbackTarget): Promise<HoldReport> {
   const { client, signal } = ports;
   const { revision, by, now, reason } = request;
-  const { contents, unserved: never = [], isImported } = await storeOf(ports).load(revision, signal);
+  await rejectOlderDaemon(ports);
+  const stored = await storeOf(ports).load(revision, signal);
+  const addon =
+    request.addon === undefined
+      ? undefined
+      : requireAddon(request.addon, addonsOfRevision(stored), `revision ${revision}`);
+  const { contents, unserved: never = [], isImported } = revisionOfAddon(stored, addon);
   if (isImported && request.isAgreed !== true && !(await isAlreadyActive(ports, contents))) {
     const message = `revision ${revision} comes from a namespace where others may write: review it (keelson show ${revision}), then pass --yes`;
     throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
@@ -41,6 +53,6 @@ export async function requestRollback(
     const message = `rollback ${revision}: the API server no longer serves ${lost.join(", ")}, so the revision cannot be applied; nothing was changed`;
     throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
   }
-  await writeHold(client, namesOf(ports.set), { revision, by, at: isoOf(now), reason, signal });
-  return holdReport({ revision, by, at: now, reason });
+  await writeHold(client, namesOf(ports.set), { revision, addon, by, at: isoOf(now), reason, signal });
+  return holdReport({ revision, by, at: now, reason, ...(addon !== undefined && { addon }) });
 }

@@ -5,6 +5,7 @@ import { withClient } from "../setup/index.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { historyPorts, storeOf } from "./history-ports.ts";
 import type { RevisionReport } from "./reports.ts";
+
 /** One revision, with its objects. */
 export function showRevision(settings: Settings, revision: number, io: OperationIo): Promise<RevisionReport> {
   return withClient(settings, io, (client) => readRevision(historyPorts(settings, client, io), revision));
@@ -18,6 +19,7 @@ async function readRevision(ports: HistoryPorts, revision: number): Promise<Revi
     contents: contents.map((object) => ({
       object: object.ref,
       mode: object.mode,
+      ...(object.manifest.package && { package: object.manifest.package.name }),
       digest: object.manifest.digest,
       ...object.manifest.origin,
       manifest: contentOf(object),

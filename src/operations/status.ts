@@ -16,6 +16,8 @@ import type { KubeClient } from "../kube/index.ts";
 import { kubeLease, type StoredLease } from "../leader-election/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
+import { findAddon } from "./addon-name.ts";
+import { addonsIn, statusOfAddon } from "./addon-status.ts";
 import type { StoredStatus } from "./stored-status.ts";
 import { findStatus, parseStatus } from "./stored-status.ts";
 import { explainUnready } from "./why-unready.ts";
@@ -26,10 +28,10 @@ const FRESH_MS = 3_000;
 const RENEWED_WITHIN_MS = 5_000;
 
 /** The daemon's own record in the cluster, and whether the daemon still runs. */
-export async function status(settings: Settings, io: OperationIo): Promise<StatusView> {
+export async function status(settings: Settings, io: OperationIo, addon?: string): Promise<StatusView> {
   return withClient(settings, io, async (client) => {
     const stored = await findStatus({ client, set: settings.set, signal: io.signal });
-    const report = required(stored);
+    const report = addon === undefined ? required(stored) : statusOfAddon(required(stored), addon);
     const [explained, daemon] = await Promise.all([
       explainUnready(client, report, io.signal),
       daemonReport(client, { names: stored.names, report, signal: io.signal }),
@@ -66,6 +68,7 @@ export async function watchStatus(
   settings: Settings,
   onStatus: (report: StatusReport | undefined) => boolean,
   io: OperationIo,
+  addon?: string,
 ): Promise<boolean> {
   return withClient(settings, io, async (client) => {
     const end = new AbortController();
@@ -73,6 +76,7 @@ export async function watchStatus(
     // This fails at once without permission or a server; a watch would retry for ever.
     const found = await findStatus({ client, set: settings.set, signal });
     const current = namesOf(settings.set);
+    let failure: unknown;
     let shown = found.isOlder ? found.names : current;
     const follow = (names: SetNames): Promise<void> =>
       watchStatusText(
@@ -81,15 +85,28 @@ export async function watchStatus(
           const text = own?.data[STATUS_KEY];
           // An older daemon may be upgraded while it is watched.
           if (names === current && text !== undefined) shown = current;
-          if (names === shown && onStatus(text === undefined ? undefined : parseStatus(text, names))) end.abort();
+          try {
+            if (names === shown && onStatus(text === undefined ? undefined : selected(parseStatus(text, names), addon)))
+              end.abort();
+          } catch (error) {
+            failure = error;
+            end.abort();
+          }
         },
         signal,
       );
     await Promise.all([...new Set([shown, current])].map(follow)).catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });
+    if (failure !== undefined) throw failure;
     return end.signal.aborted;
   });
+}
+
+/** An add-on that was just added may not be in the status yet. */
+function selected(report: StatusReport, addon: string | undefined): StatusReport | undefined {
+  if (addon === undefined) return report;
+  return findAddon(addon, addonsIn(report)) === undefined ? undefined : statusOfAddon(report, addon);
 }
 
 interface Asked {

@@ -49,7 +49,11 @@ export function parseStatus(text: string, { statusConfigMap }: SetNames): Status
 /** Throws `AnotherInstance` if a daemon of the first release runs: it would not see anything that this release writes for it. */
 export async function rejectOlderDaemon(ports: SetPorts): Promise<void> {
   const { client, signal } = ports;
-  const { names, report, isOlder } = await findStatus(ports);
+  const { names, report, isOlder } = await findStatus(ports).catch((error: unknown): StoredStatus => {
+    // Permission to write the control ConfigMap is enough for a request.
+    if (!isKeelsonError(error, "Forbidden", "InvalidManifest")) throw error;
+    return { names: namesOf(ports.set), report: undefined, isOlder: false };
+  });
   if (
     !isOlder ||
     report?.leader === undefined ||

@@ -1,17 +1,20 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
 import type { PauseTarget } from "../controllers/addon/index.ts";
-import { namesOf, pauseReport, removePauses } from "../controllers/addon/index.ts";
+import { namesOf, pauseReport, removePauses, targetId } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { ObjectPattern } from "../history/index.ts";
 import { matchesPattern, parseObjectPattern } from "../history/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
+import { findAddon } from "./addon-name.ts";
 import type { HistoryPorts, Request } from "./history-ports.ts";
 import { controlOf, historyPorts } from "./history-ports.ts";
 import { fileOf } from "./pause-target.ts";
 import type { UnpauseReport } from "./reports.ts";
 import { asServed } from "./served-kind.ts";
+import { rejectOlderDaemon } from "./stored-status.ts";
+
 /** Ends pauses; `what` undefined: all. */
 export function unpause(settings: Settings, what: string | undefined, io: OperationIo): Promise<UnpauseReport> {
   const now = systemClock.now();
@@ -24,12 +27,14 @@ async function requestUnpause(
   request: Pick<Request, "now"> & { readonly what: string | undefined },
 ): Promise<UnpauseReport> {
   const { client, signal, set } = ports;
+  await rejectOlderDaemon(ports);
   const { pauses } = await controlOf(ports);
   const { what, now } = request;
-  const file = what === undefined ? undefined : await fileOf(ports, what);
-  const named = what === undefined ? undefined : parseObjectPattern(what);
+  const paused = pauses.flatMap(({ target }) => (target.kind === "object" ? [] : [targetId(target)]));
+  const name = what === undefined ? undefined : findAddon(await fileOf(ports, what), paused);
+  const named = what === undefined || name !== undefined ? undefined : parseObjectPattern(what);
   const pattern = named === undefined ? undefined : await asServed(client, named, signal);
-  const ended = what === undefined ? pauses : pauses.filter(({ target }) => isMeant(target, { file, pattern }));
+  const ended = what === undefined ? pauses : pauses.filter(({ target }) => isMeant(target, { name, pattern }));
   if (what !== undefined && ended.length === 0) {
     throw new KeelsonError("NotFound", `unpause ${what}: it is not paused`, { disposition: "user" });
   }
@@ -40,8 +45,8 @@ async function requestUnpause(
 
 function isMeant(
   target: PauseTarget,
-  what: { readonly file: string | undefined; readonly pattern: ObjectPattern | undefined },
+  what: { readonly name: string | undefined; readonly pattern: ObjectPattern | undefined },
 ): boolean {
-  if (target.kind === "file") return target.file === what.file;
-  return target.kind === "object" && what.pattern !== undefined && matchesPattern(target.ref, what.pattern);
+  if (target.kind !== "object") return targetId(target) === what.name;
+  return what.pattern !== undefined && matchesPattern(target.ref, what.pattern);
 }

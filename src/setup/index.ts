@@ -18,6 +18,6 @@ export type { Environment, OperationIo } from "./io.ts";
 export { openJournal } from "./journal.ts";
 export { isOwnFile, writeWhole } from "./own-file.ts";
 export { setOptions, toolingOf } from "./set-options.ts";
-export { addonSource, admissionSource, commandSource, isSingleFile } from "./sources.ts";
+export { addonSource, admissionSource, commandSource, isDescriptorFile, isSingleFile } from "./sources.ts";
 export { whoAsks } from "./who.ts";
 export { withClient } from "./with-client.ts";

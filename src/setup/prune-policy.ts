@@ -8,7 +8,7 @@ export function prunePolicy(settings: Settings): PrunePolicy {
     kinds: prunableKinds(settings),
     allKinds: settings.pruneAllKinds,
     isOff: !settings.prune,
-    legacy: settings.legacyPrune,
+    ...(settings.legacyPrune === "ignore" ? { legacy: "hold", ignoresLegacy: true } : { legacy: settings.legacyPrune }),
     limit: settings.pruneLimit,
     settleMs: settings.pruneSettleMs,
     isListExplicit: JSON.stringify(settings.pruneList) !== JSON.stringify(defaultPruneList()),

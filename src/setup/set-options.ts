@@ -10,6 +10,7 @@ export function setOptions(settings: Settings, instance: string, io: Pick<Operat
     source: settings.source,
     set: settings.set,
     instance,
+    intervalMs: settings.intervalMs,
     prune: prunePolicy(settings),
     isUnelected: settings.leaderElect === "always",
     admissionWait: settings.admissionWait,

@@ -44,11 +44,16 @@ export function commandSource(settings: Settings): DirectorySource {
       "Unreadable",
       `${settings.addonPath} is neither a directory nor a manifest (.yaml, .yml, .json)`,
     );
-  const isPackage =
-    isDescriptorPath(file) && parseDescriptor(nodeFileSystem.read(file, MAX_FILE_BYTES).bytes).kind !== "other";
-  const path = isPackage ? dirname(file) : file;
+  const path = isDescriptorFile(file) ? dirname(file) : file;
   const root = nodeFileSystem.realPath(dirname(path));
   const list: FileSystem["list"] = (directory) =>
     nodeFileSystem.list(directory).filter(({ name }) => directory !== root || name === basename(path));
   return new DirectorySource({ root, fileSystem: { ...nodeFileSystem, list }, settleMs: settings.settleMs });
+}
+
+/** Whether a file is the descriptor of a package. */
+export function isDescriptorFile(file: string): boolean {
+  return (
+    isDescriptorPath(resolve(file)) && parseDescriptor(nodeFileSystem.read(file, MAX_FILE_BYTES).bytes).kind !== "other"
+  );
 }

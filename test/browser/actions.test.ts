@@ -1,6 +1,7 @@
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { Overview, Revisions } from "../../src/dashboard/index.ts";
+import { descriptorOf } from "../../src/operations/files.case.ts";
 import { describeWithControlPlane, eventually, TestBedError } from "../control-plane/index.ts";
 import { configMap, DashboardDaemon, findChromium, OpenPages, startBrowser } from "./bed/index.ts";
 
@@ -77,7 +78,7 @@ if (chromium.kind === "missing") {
       await dialog(page).getByRole("button", { name: "Roll back" }).click();
 
       await becomes("a", "1");
-      await page.getByText("Held at revision 1.").waitFor();
+      await page.getByText("The set is pinned to revision 1.").waitFor();
       expect(daemon.run("history")).toContain("rollback to 1 by admin (dashboard), as claimed: the new one crashes");
       await eventually("the journal names the user", () => audit().includes("rollback to 1 by admin (dashboard)"));
 
@@ -92,7 +93,7 @@ if (chromium.kind === "missing") {
 
       await becomes("a", "2");
       await becomes("b", "9");
-      await page.getByText("Held at revision").waitFor({ state: "detached" });
+      await page.getByText("The set is pinned to revision").waitFor({ state: "detached" });
     });
 
     it("shows the way back before anybody has signed in", async () => {
@@ -208,6 +209,34 @@ if (chromium.kind === "missing") {
       await page.getByLabel("Token").fill(plane().tokenFor("admin"));
       await page.getByRole("dialog").getByRole("button", { name: "Sign in" }).click();
       await eventually("it may be done now", () => dialog(page).getByRole("button", { name: "Pause" }).isEnabled());
+    });
+
+    it("rolls back and pauses one package, while the others follow the directory", async () => {
+      const revisions = async () => (await daemon.get<Revisions>("/revisions?addon=cni")).revisions.length;
+      daemon.write("net/keelson.yaml", descriptorOf("cni"));
+      for (const version of [1, 2]) {
+        daemon.write("net/release.yaml", configMap("cni", { v: String(version) }));
+        await eventually(`version ${version} is a revision`, async () => (await revisions()) === version);
+      }
+      const page = await visit("addons");
+
+      await page.getByRole("link", { name: "Revisions of cni" }).click();
+      await page.getByRole("button", { name: "Roll back to" }).click();
+      await dialog(page).getByRole("button", { name: "Roll back" }).click();
+      await becomes("cni", "1");
+      daemon.write("b.yaml", configMap("b", { v: "10" }));
+      await becomes("b", "10");
+      await page.getByRole("region", { name: "cni is pinned" }).getByRole("button").click();
+      await dialog(page).getByRole("button", { name: "Resume" }).click();
+      await becomes("cni", "2");
+
+      await page.goto(daemon.page("addons"));
+      await page.getByRole("button", { name: "Pause… cni" }).click();
+      await dialog(page).getByRole("button", { name: "Pause" }).click();
+      await page.getByRole("button", { name: "Unpause… cni" }).waitFor();
+      expect(daemon.run("unpause", "cni")).toBe("add-on cni is no longer paused.\n");
+      const { fields } = await daemon.get<{ fields: { path: string }[] }>("/object?key=ConfigMap/default/cni");
+      expect(fields.find(({ path }) => path === "data.v")).toMatchObject({ isOurs: true });
     });
 
     it("tells revisions and their differences", async () => {

@@ -1,14 +1,8 @@
 import { batch, computed, type ReadonlySignal, type Signal, signal } from "@preact/signals";
 import { type Context, createContext } from "preact";
 import { useContext } from "preact/hooks";
-import type {
-  ActionRequest,
-  LiveEvent,
-  Me,
-  ObjectRowView,
-  Overview,
-  TimelineEntry,
-} from "../../src/dashboard/api/types.ts";
+import type { ActionRequest, Me } from "../../src/dashboard/api/action-types.ts";
+import type { LiveEvent, ObjectRowView, Overview, TimelineEntry } from "../../src/dashboard/api/types.ts";
 import { type Api, ApiFailure } from "./api/client.ts";
 import { afterFailure, type Loaded } from "./api/loaded.ts";
 import { type ClusterWords, clusterWords, givenContext } from "./cluster.ts";

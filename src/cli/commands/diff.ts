@@ -1,5 +1,5 @@
 import { KeelsonError } from "../../errors/index.ts";
-import { type Command, OUTPUT_OPTION } from "../command.ts";
+import { ADDON_OPTION, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { parseRevision } from "../revision-operand.ts";
 
@@ -15,7 +15,7 @@ export const diffCommand: Command = {
     { name: "A", help: "number of the earlier revision", required: true },
     { name: "B", help: "number of the later revision; default: the newest" },
   ],
-  options: [OUTPUT_OPTION],
+  options: [ADDON_OPTION, OUTPUT_OPTION],
   examples: [{ args: "diff 7 9", does: "what changed from revision 7 to 9" }],
   exitCodes: [
     { code: EXIT.ok, meaning: "whether they differ or not" },
@@ -31,7 +31,7 @@ export const diffCommand: Command = {
     }
     const from = parseRevision(operands[0], "A");
     const to = operands[1] === undefined ? undefined : parseRevision(operands[1], "B");
-    const report = await operations.diffRevisions(settings, { from, to }, io);
+    const report = await operations.diffRevisions(settings, { from, to, addon: options.get("addon") }, io);
     const { printReport } = await import("../print-report.ts");
     const { printRevisionDiff } = await import("../print-history.ts");
     printReport(host, options, { report, print: printRevisionDiff });

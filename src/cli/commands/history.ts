@@ -1,4 +1,4 @@
-import { type Command, OUTPUT_OPTION } from "../command.ts";
+import { ADDON_OPERAND, ADDON_OPTION, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
 /** The revisions of the set. */
@@ -9,14 +9,14 @@ export const historyCommand: Command = {
   summary: "list the revisions of the set or of one add-on",
   description:
     "Every applied version of the set is stored in the cluster as a revision. Lists their time, cause, changes and result. With ADDON, lists the revisions that changed this add-on.",
-  operands: [],
-  options: [OUTPUT_OPTION],
+  operands: [ADDON_OPERAND],
+  options: [ADDON_OPTION, OUTPUT_OPTION],
   examples: [{ args: "history", does: "the revisions, newest last" }],
   exitCodes: [{ code: EXIT.ok, meaning: "success, even if there are no revisions" }],
   settings: "history",
   takesDirectory: false,
   async run({ operations, settings, io, host, options }) {
-    const report = await operations.history(settings, io);
+    const report = await operations.history(settings, io, options.get("addon"));
     const { printReport } = await import("../print-report.ts");
     const { printHistory } = await import("../print-history.ts");
     printReport(host, options, { report, print: printHistory });

@@ -11,14 +11,15 @@ export const namesCommand: Command = {
   description:
     "Prints the objects (KIND/NAMESPACE/NAME), files and add-ons of the latest revision, one per line. A kind may have any of kubectl's names: deploy/, deployments.apps/.",
   operands: [{ name: "BEGINNING", help: "print only names with this prefix" }],
-  options: [],
+  options: [{ name: "addons", help: "print only add-ons" }],
   examples: [{ args: "names deploy/", does: "the Deployments of the set" }],
   exitCodes: [],
   settings: "history",
   takesDirectory: false,
   async run(invocation) {
-    const { host, operands } = invocation;
+    const { host, operands, options } = invocation;
     const { matchesPattern } = await import("../../history/index.ts");
+    const { addonOfFile } = await import("../../manifest/index.ts");
     const { escapeControls } = await import("../../log/index.ts");
     const beginning = operands[0] ?? "";
     const slash = beginning.indexOf("/");
@@ -30,7 +31,10 @@ export const namesCommand: Command = {
         written === undefined || matchesPattern(object, { kind: written.toLowerCase(), namespace: undefined, name });
       return isMeant ? [`${written ?? kind.toLowerCase()}/${namespace}/${name}`] : [];
     });
-    const all = new Set([...objects, ...declared.map(({ file = "" }) => file)]);
+    const addons = declared.map((each) => each.package ?? addonOfFile(each.file ?? ""));
+    const all = new Set(
+      options.has("addons") ? addons : [...objects, ...declared.map(({ file = "" }) => file), ...addons],
+    );
     const lines = [...all].filter((each) => each.startsWith(beginning)).map((each) => `${escapeControls(each)}\n`);
     host.stdout.write(lines.join(""));
     return EXIT.ok;

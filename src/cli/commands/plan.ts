@@ -1,6 +1,8 @@
 import { KeelsonError } from "../../errors/index.ts";
 import type { PlanReport } from "../../operations/index.ts";
 import {
+  ADDON_OPERAND,
+  ADDON_OPTION,
   type BackedInvocation,
   type Command,
   type CommandOption,
@@ -24,8 +26,9 @@ export const planCommand: Command = {
   summary: "preview the changes that apply would make",
   description:
     "Compares a directory or one file with the cluster, and shows each step with its reason and changed fields. Writes nothing. --offline compares with a saved state (keelson sandbox --save) or an empty cluster.",
-  operands: [DIRECTORY_OPERAND],
+  operands: [DIRECTORY_OPERAND, ADDON_OPERAND],
   options: [
+    ADDON_OPTION,
     ...FILENAME_OPTIONS,
     { name: "offline", help: "plan without a cluster: against --snapshot, or against an empty cluster" },
     { name: "snapshot", value: "PATH", help: "with --offline: the saved state to plan against" },
@@ -69,8 +72,8 @@ export const planCommand: Command = {
       return EXIT.ok;
     }
     const report = await (options.has("offline")
-      ? operations.planOffline(settings, snapshot, io)
-      : operations.plan(settings, io));
+      ? operations.planOffline(settings, snapshot, io, options.get("addon"))
+      : operations.plan(settings, io, options.get("addon")));
     await printPlanned(report, { host, options });
     const changes = changesIn(report) > 0;
     if (report.problems.length > 0) return EXIT.user;

@@ -1,37 +1,39 @@
 import type { HeldReport } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
+import { escapeControls } from "../../log/index.ts";
+import type { ConfirmReport } from "../../operations/index.ts";
 import { isAgreed, isInteractive, YES_OPTION } from "../ask.ts";
 import { type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import type { Paint } from "../print-report.ts";
 import { countOf } from "../table.ts";
 
-/** Releases held deletes. */
+/** Confirms held deletions and CRD changes. */
 export const pruneCommand: Command = {
   kind: "backed",
   name: "prune",
   group: "act",
-  summary: "delete what is held or left over",
+  summary: "delete held and leftover objects",
   description:
-    "Lists the objects that left the directory and are held or left over, with the reason. On a terminal it asks, and the daemon deletes them then; a script names the digest of the list that somebody has read. A list that has changed since is refused.",
+    "Lists the objects that were removed from the directory but not pruned, and deletes them after you confirm. A script passes the list's digest, which is rejected if the list has changed. Objects that Keelson never applied, and each CRD change that would drop stored values, are confirmed separately.",
   operands: [],
   options: [
     {
       name: "confirm",
       value: "DIGEST",
-      help: "release the list with this digest, as status, plan and this command print it",
+      help: "delete the objects in the list with this digest, or apply the held CRD change with it (printed by status, plan and prune)",
     },
     YES_OPTION,
     OUTPUT_OPTION,
   ],
   examples: [
-    { args: "prune", does: "what is held or left over, and the question whether it is to go" },
-    { args: "prune --confirm 3f2a9c", does: "in a script, with the digest of the list that was read" },
+    { args: "prune", does: "list the objects and ask before deleting them" },
+    { args: "prune --confirm 3f2a9c", does: "delete a reviewed list in a script" },
   ],
   exitCodes: [
-    { code: EXIT.ok, meaning: "released, or nothing is held" },
-    { code: EXIT.changes, meaning: "listed, and not released" },
-    { code: EXIT.user, meaning: "refused: the held list is another one by now" },
+    { code: EXIT.ok, meaning: "confirmed, or nothing is held" },
+    { code: EXIT.changes, meaning: "listed, but not confirmed" },
+    { code: EXIT.user, meaning: "the list has changed; nothing was deleted" },
   ],
   settings: "prune",
   takesDirectory: false,
@@ -53,17 +55,25 @@ export const pruneCommand: Command = {
   },
 };
 
-/** Lists what is held, and asks: its digest, or the exit code where nothing is to be released. */
+/** Lists what is held, and asks: its digest, or the exit code if nothing is confirmed. */
 async function agreedDigest(invocation: BackedInvocation): Promise<string | number> {
   const { operations, settings, io, host, options } = invocation;
   const { held } = await operations.status(settings, io);
   const { printReport } = await import("../print-report.ts");
   const { printHeld } = await import("../print-held.ts");
   const print = (report: HeldReport, paint: Paint): string =>
-    report.objects.length === 0 ? "Nothing is held or left over.\n" : printHeld(report, paint, settings.set);
+    printHeld(report, paint, settings.set) || "Nothing is held or left over.\n";
   printReport(host, options, { report: held, print });
-  if (held.objects.length === 0) return EXIT.ok;
-  if (held.digest === undefined || (!isInteractive(invocation) && !options.has("yes"))) return EXIT.changes;
-  const count = held.objects.filter(({ confirmable }) => confirmable).length;
-  return (await isAgreed(`Delete ${countOf(count, "object")}?`, invocation)) ? held.digest : EXIT.changes;
+  if (held.objects.length + (held.changes?.length ?? 0) === 0) return EXIT.ok;
+  if (!isInteractive(invocation)) return (options.has("yes") ? held.digest : undefined) ?? EXIT.changes;
+  const { confirmationsOf } = await import("../../operations/index.ts");
+  // The control ConfigMap has room for one confirmation at a time.
+  for (const confirmation of confirmationsOf(held))
+    if (await isAgreed(questionOf(confirmation), invocation)) return confirmation.digest;
+  return EXIT.changes;
+}
+
+function questionOf({ released, change }: ConfirmReport): string {
+  if (change !== undefined) return `Apply the CRD ${escapeControls(change.object.name)} and lose these values?`;
+  return `Delete ${countOf(released.length, "object")}${released[0]?.foreign ? " that Keelson never applied" : ""}?`;
 }

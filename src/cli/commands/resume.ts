@@ -1,4 +1,4 @@
-import { type Command, OUTPUT_OPTION } from "../command.ts";
+import { ADDON_OPERAND, ADDON_OPTION, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
 /** The end of a rollback's hold. */
@@ -9,14 +9,14 @@ export const resumeCommand: Command = {
   summary: "end a rollback and follow the directory again",
   description:
     "Unpins one add-on, or everything. The leader then applies the directory, including all changes made since the rollback.",
-  operands: [],
-  options: [OUTPUT_OPTION],
+  operands: [ADDON_OPERAND],
+  options: [ADDON_OPTION, OUTPUT_OPTION],
   examples: [{ args: "resume", does: "follow the directory again" }],
   exitCodes: [{ code: EXIT.ok, meaning: "the request is stored for the leader" }],
   settings: "history",
   takesDirectory: false,
   async run({ operations, settings, io, host, options }) {
-    const report = await operations.resume(settings, io);
+    const report = await operations.resume(settings, io, options.get("addon"));
     const { printReport } = await import("../print-report.ts");
     const { printResume } = await import("../print-hold.ts");
     printReport(host, options, { report, print: printResume });

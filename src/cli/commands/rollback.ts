@@ -1,7 +1,9 @@
+import { KeelsonError } from "../../errors/index.ts";
+import type { RollbackTarget } from "../../operations/index.ts";
 import { isAgreed as isConfirmed, isInteractive, YES_OPTION } from "../ask.ts";
-import { type BackedInvocation, type Command, type CommandOption, OUTPUT_OPTION } from "../command.ts";
+import { ADDON_OPTION, type BackedInvocation, type Command, type CommandOption, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { parseRevision, REVISION_OPERAND } from "../revision-operand.ts";
+import { parseRevision } from "../revision-operand.ts";
 
 /** Why, for journal, history and status. */
 export const REASON_OPTION: CommandOption = {
@@ -18,14 +20,19 @@ export const rollbackCommand: Command = {
   summary: "roll back the set or one add-on to a revision",
   description:
     "The leader applies the revision and pins it: changes to the directory wait until keelson resume. With ADDON, only this add-on is rolled back and the others follow the directory. Fails if the API server no longer serves a kind in the revision.",
-  operands: [REVISION_OPERAND],
+  operands: [
+    { name: "ADDON", help: "only this add-on; omit it to roll back the whole set" },
+    { name: "REV", help: "number of a revision; with ADDON, the default is its previous version" },
+  ],
   options: [
+    ADDON_OPTION,
     REASON_OPTION,
     { name: "dry-run", help: "preview the changes without rolling back" },
     YES_OPTION,
     OUTPUT_OPTION,
   ],
   examples: [
+    { args: "rollback calico", does: "undo the last change of one add-on" },
     { args: "rollback 7 --dry-run", does: "preview a rollback" },
     { args: 'rollback 7 --reason "DNS fails"', does: "roll back the whole set to revision 7" },
   ],
@@ -37,15 +44,20 @@ export const rollbackCommand: Command = {
   settings: "history",
   takesDirectory: false,
   async run(invocation) {
-    const { operations, settings, io, host, options, operands } = invocation;
-    const revision = parseRevision(operands[0], "REV");
+    const { operations, settings, io, host, options } = invocation;
+    const { revision, addon } = await targetOf(invocation);
     if (options.has("dry-run") || isInteractive(invocation)) {
-      await showChanges(revision, invocation);
+      await showChanges({ revision, addon }, invocation);
       if (options.has("dry-run")) return EXIT.ok;
-      if (!(await isConfirmed(`Go back to revision ${revision}, and hold it?`, invocation))) return EXIT.changes;
+      if (!(await isConfirmed(`Roll back ${addon ?? "all add-ons"} to revision ${revision}?`, invocation)))
+        return EXIT.changes;
     }
     const isAgreed = options.has("yes") || isInteractive(invocation);
-    const report = await operations.rollback(settings, { revision, reason: options.get("reason"), isAgreed }, io);
+    const report = await operations.rollback(
+      settings,
+      { revision, addon, reason: options.get("reason"), isAgreed },
+      io,
+    );
     const { printReport } = await import("../print-report.ts");
     const { printRollback } = await import("../print-hold.ts");
     printReport(host, options, { report, print: printRollback });
@@ -53,11 +65,29 @@ export const rollbackCommand: Command = {
   },
 };
 
-/** What differs from the set in force, the newest, to the revision. */
-async function showChanges(to: number, { operations, settings, io, host, options }: BackedInvocation): Promise<void> {
+/** Reads `REV`, `ADDON`, `ADDON REV` or `REV ADDON`. */
+async function targetOf({ operations, settings, io, options, operands }: BackedInvocation): Promise<RollbackTarget> {
+  const at = operands.findLastIndex((operand) => /^\d+$/.test(operand));
+  const [addon, extra] = [options.get("addon"), ...operands.filter((_, index) => index !== at)].filter(
+    (each) => each !== undefined,
+  );
+  if (extra !== undefined)
+    throw new KeelsonError("InvalidFlag", `"${extra}": accepted: one add-on and one revision number`);
+  if (addon === undefined || at >= 0) return { revision: parseRevision(operands[at], "REV"), addon };
+  const { revisions } = await operations.history(settings, io, addon);
+  const previous = revisions.slice(0, -1).findLast(({ objects }) => objects > 0);
+  if (previous === undefined) throw new KeelsonError("Refused", `the history has no earlier version of ${addon}`);
+  return { revision: previous.revision, addon };
+}
+
+/** Prints what the rollback would change. */
+async function showChanges(
+  { revision: to, addon }: RollbackTarget,
+  { operations, settings, io, host, options }: BackedInvocation,
+): Promise<void> {
   const { revisions } = await operations.history(settings, io);
   const from = revisions.at(-1)?.revision ?? to;
-  const report = await operations.diffRevisions(settings, { from, to }, io);
+  const report = await operations.diffRevisions(settings, { from, to, addon, isRollback: true }, io);
   const { printReport } = await import("../print-report.ts");
   const { printRevisionDiff } = await import("../print-history.ts");
   printReport(host, options, { report, print: printRevisionDiff });

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
 import type { StatusReport } from "../../controllers/addon/index.ts";
 import { escapeControls } from "../../log/index.ts";
-import { type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
+import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import type { OutputStream } from "../output-stream.ts";
 
@@ -13,8 +13,9 @@ export const statusCommand: Command = {
   summary: "show the status of all add-ons, or of one",
   description:
     "Shows which add-ons and objects are out of sync or not ready, which prunes are held and why, and whether the daemon is running. --watch shows a live view on a terminal; otherwise it prints one line, or with -o json one object, per change.",
-  operands: [],
+  operands: [ADDON_OPERAND],
   options: [
+    ADDON_OPTION,
     { name: "all", short: "A", help: "also list the add-ons that are in sync and ready" },
     { name: "watch", short: "w", help: "show changes until interrupted" },
     OUTPUT_OPTION,
@@ -29,10 +30,10 @@ export const statusCommand: Command = {
   async run(invocation) {
     const { operations, settings, io, host, options } = invocation;
     if (options.get("watch") === "true") return watch(invocation);
-    const report = await operations.status(settings, io);
+    const report = await operations.status(settings, io, options.get("addon"));
     const { printReport } = await import("../print-report.ts");
     const { printStatus } = await import("../print-status.ts");
-    const isWhole = options.has("all");
+    const isWhole = options.has("all") || options.has("addon");
     printReport(host, options, { report, print: (status, paint) => printStatus(status, paint, { isWhole }) });
     return EXIT.ok;
   },
@@ -61,6 +62,7 @@ async function watch(invocation: BackedInvocation): Promise<number> {
       return false;
     },
     io,
+    options.get("addon"),
   );
   return EXIT.ok;
 }
@@ -73,9 +75,10 @@ async function viewOf({
   const { formatYaml, paintFor } = await import("../print-report.ts");
   const { printStatus, statusLines } = await import("../print-status.ts");
   const format = options.get("output");
-  const isWhole = options.has("all");
+  const isWhole = options.has("all") || options.has("addon");
   return (report, before) => {
-    if (report === undefined) return "no daemon has written a status for this set yet\n";
+    if (report === undefined)
+      return `no daemon has written a status for this ${options.has("addon") ? "add-on" : "set"} yet\n`;
     if (format === "json") return `${escapeControls(JSON.stringify(report))}\n`;
     if (format === "yaml") return `---\n${formatYaml(report)}`;
     if (host.stdout.isTerminal) {

@@ -2,7 +2,7 @@ import { withTimeout } from "../../async/index.ts";
 import type { StatusReport } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
-import { type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
+import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { countOf } from "../table.ts";
 
@@ -17,8 +17,9 @@ export const waitCommand: Command = {
   summary: "wait until add-ons are in sync or ready",
   description:
     "Waits until the condition has been true for two seconds, for all add-ons or for ADDON. converged: every object is in sync, no file has an error and no prune is held. ready: converged, and every object is ready by the rules of kstatus.",
-  operands: [],
+  operands: [ADDON_OPERAND],
   options: [
+    ADDON_OPTION,
     {
       name: "for",
       value: "STATE",
@@ -66,7 +67,7 @@ export const waitCommand: Command = {
     if (isReady && last?.asDeclared === true) last = await invocation.operations.explainStatus(settings, last, io);
     const lacking =
       last === undefined
-        ? "no daemon has written a status"
+        ? `no daemon has written a status${options.has("addon") ? ` for the add-on ${options.get("addon")}` : ""}`
         : (missing(last, isReady) ?? "the condition was met for less than two seconds");
     const message = `not ${isReady ? "ready" : "converged"} within ${options.get("timeout")}: ${lacking}`;
     throw new KeelsonError("Timeout", message);
@@ -74,12 +75,12 @@ export const waitCommand: Command = {
 };
 
 async function until(
-  { operations, settings, io }: BackedInvocation,
+  { operations, settings, io, options }: BackedInvocation,
   signal: AbortSignal,
   isEnough: (report: StatusReport | undefined) => boolean,
 ): Promise<boolean> {
   try {
-    return await operations.watchStatus(settings, isEnough, { ...io, signal });
+    return await operations.watchStatus(settings, isEnough, { ...io, signal }, options.get("addon"));
   } catch (error) {
     if (isAborted(error)) return false;
     throw error;
@@ -112,6 +113,7 @@ function notAsDeclared(report: StatusReport): string {
   if (problem !== undefined)
     return problem.file === "" ? problem.message : `${problem.file}:${problem.line}: ${problem.message}`;
   if (count("held") > 0) return `${countOf(count("held"), "delete")} held: see keelson status`;
+  if (count("desired") === 0) return objects[0]?.message ?? report.message ?? "no objects have been applied";
   return `${count("converged")} of ${count("desired")} are in sync`;
 }
 

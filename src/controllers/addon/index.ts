@@ -35,6 +35,7 @@ export {
   pauseReport,
   removePauses,
   staleConfirmation,
+  targetId,
   writeConfirmation,
   writeHold,
   writePause,

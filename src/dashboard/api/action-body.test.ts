@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { parseActionOrder, parseActionRequest } from "./action-body.ts";
-import type { ActionRequest } from "./types.ts";
+import type { ActionRequest } from "./action-types.ts";
 
 const requests: readonly ActionRequest[] = [
   { kind: "rollback", revision: 7 },

@@ -1,5 +1,6 @@
 import { isJsonObject } from "../../object/index.ts";
-import type { ActionName, ActionOrder, ActionRequest, PauseTargetView } from "./types.ts";
+import type { ActionName, ActionOrder, ActionRequest } from "./action-types.ts";
+import type { PauseTargetView } from "./types.ts";
 
 /** Every action, as in `/api/v1/actions/NAME`. */
 export const ACTION_NAMES: readonly ActionName[] = ["rollback", "resume", "pause", "unpause", "confirm-prune"];
@@ -10,13 +11,16 @@ const LONGEST_PAUSE_MS = 31 * 24 * 3_600_000;
 /** Reads what a client sent; undefined where it is no action. */
 export function parseActionRequest(body: unknown): ActionRequest | undefined {
   if (!isJsonObject(body)) return undefined;
+  // A malformed add-on must not widen the action to the whole set.
+  if (body.addon !== undefined && !isText(body.addon)) return undefined;
+  const addon = isText(body.addon) ? { addon: body.addon } : {};
   switch (body.kind) {
     case "rollback":
       return isRevision(body.revision)
-        ? { kind: "rollback", revision: body.revision, ...reasonOf(body.reason) }
+        ? { kind: "rollback", revision: body.revision, ...addon, ...reasonOf(body.reason) }
         : undefined;
     case "resume":
-      return { kind: "resume" };
+      return { kind: "resume", ...addon };
     case "pause": {
       const target = parseTarget(body.target);
       const { forMs } = body;
@@ -44,6 +48,7 @@ export function parseActionOrder(name: ActionName, body: unknown): ActionOrder |
 function parseTarget(target: unknown): PauseTargetView | undefined {
   if (!isJsonObject(target)) return undefined;
   if (target.kind === "object" && isText(target.key)) return { kind: "object", key: target.key };
+  if (target.kind === "addon" && isText(target.addon)) return { kind: "addon", addon: target.addon };
   if (target.kind === "file" && isText(target.file)) return { kind: "file", file: target.file };
   return undefined;
 }

@@ -1,17 +1,7 @@
+import type { ActionPreview, ActionRequest, ActionResult } from "./action-types.ts";
 import type { WorkloadPods } from "./pod-types.ts";
 import type { SriovStatus } from "./sriov-types.ts";
-import type {
-  ActionPreview,
-  ActionRequest,
-  ActionResult,
-  Addon,
-  ObjectDetail,
-  ObjectRowView,
-  Overview,
-  RevisionDiff,
-  Revisions,
-  TimelineEntry,
-} from "./types.ts";
+import type { Addon, ObjectDetail, ObjectRowView, Overview, RevisionDiff, Revisions, TimelineEntry } from "./types.ts";
 
 /** Who is told that something happened. Called synchronously; must not throw. */
 export interface DashboardListener {
@@ -40,9 +30,9 @@ export interface DashboardSource {
   pods(key: string, viewer: Viewer): Promise<WorkloadPods>;
   /** The SR-IOV operator's policies and nodes. Rejects with `NotFound` where that does not run here. */
   sriov(): Promise<SriovStatus>;
-  revisions(signal: AbortSignal): Promise<Revisions>;
+  revisions(signal: AbortSignal, addon?: string): Promise<Revisions>;
   /** Rejects with `NotFound` where one of them is not kept. */
-  diff(from: number, to: number, signal: AbortSignal): Promise<RevisionDiff>;
+  diff(from: number, to: number, signal: AbortSignal, addon?: string): Promise<RevisionDiff>;
   /** Tells `listener` from now on; the returned function ends that. */
   subscribe(listener: DashboardListener): () => void;
 }

@@ -5,9 +5,9 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { KeelsonError } from "../../errors/index.ts";
 import { type Answer, type Ask, ask, ServerBed } from "../../http/server-bed.case.ts";
+import type { ActionPreview, ActionRequest } from "./action-types.ts";
 import type { DashboardActions, DashboardSource } from "./ports.ts";
 import { dashboardRoutes } from "./routes.ts";
-import type { ActionPreview, ActionRequest } from "./types.ts";
 
 const bed = new ServerBed();
 let pages: string;

@@ -4,11 +4,11 @@ import type { Reply, Route, RouteRequest } from "../../http/index.ts";
 import { bearerToken } from "../../http/index.ts";
 import { digestOf } from "../../object/index.ts";
 import { ACTION_NAMES, parseActionOrder, parseActionRequest } from "./action-body.ts";
+import type { ActionName, ActionPreview, ActionRequest, Me } from "./action-types.ts";
 import { LiveHub } from "./live-hub.ts";
 import { pageRoutes } from "./pages.ts";
 import type { Actor, DashboardActions, DashboardSource } from "./ports.ts";
 import { answering, errorAnswer } from "./reply.ts";
-import type { ActionName, ActionPreview, ActionRequest, Me } from "./types.ts";
 
 /** Where the API stands. */
 const API_PATH = "/api/v1";
@@ -46,8 +46,10 @@ function readRoutes({ source, clock = systemClock }: DashboardRoutesOptions): re
     get("/object", ({ query, signal }) => source.object(query.get("key") ?? "", signal)),
     { path: `${API_PATH}/pods`, respond: (request) => podsAnswer(source, request) },
     get("/sriov", () => source.sriov()),
-    get("/revisions", ({ signal }) => source.revisions(signal)),
-    get("/diff", ({ query, signal }) => source.diff(revisionIn(query, "from"), revisionIn(query, "to"), signal)),
+    get("/revisions", ({ query, signal }) => source.revisions(signal, query.get("addon") || undefined)),
+    get("/diff", ({ query, signal }) =>
+      source.diff(revisionIn(query, "from"), revisionIn(query, "to"), signal, query.get("addon") || undefined),
+    ),
     {
       path: `${API_PATH}/events`,
       respond: () => ({

@@ -46,6 +46,8 @@ export interface ObjectRowView extends ObjectName {
   readonly readiness: ReadinessView;
   /** Why the state or the readiness is what it is; absent where there is nothing to say. */
   readonly message?: string;
+  /** `calico`, `dns/` or `web.yaml`. */
+  readonly addon?: string;
   /** Path relative to the directory. */
   readonly file?: string;
   /** From 1. */
@@ -62,6 +64,7 @@ export interface AttentionRow extends ObjectRowView {
 
 /** Something wrong with the files or the settings. */
 export interface ProblemView {
+  readonly addon?: string;
   /** "" where no file is meant. */
   readonly file: string;
   /** From 1; 0 where the whole file is meant. */
@@ -78,11 +81,17 @@ export interface HeldObjectView extends ObjectName {
   readonly confirmable: boolean;
   /** It is no trouble: nothing would delete it by itself. */
   readonly leftOver?: true;
+  /** Keelson never applied it. */
+  readonly foreign?: true;
 }
 
 /** What prune holds; `digest` names exactly the confirmable objects and is absent where there is none. */
 export interface HeldList {
   readonly digest?: string;
+  /** Confirms the foreign objects; `digest` covers them only if there are no others. */
+  readonly foreignDigest?: string;
+  /** CRD changes that would drop stored values. */
+  readonly changes?: readonly { readonly name: string; readonly reason: string; readonly digest: string }[];
   readonly objects: readonly HeldObjectView[];
   /** All that are confirmable; `objects` may be cut. */
   readonly confirmable: number;
@@ -135,13 +144,16 @@ export interface PauseView {
   readonly reason?: string;
 }
 
-/** One object by its key, or all objects of a file. */
+/** One object by its key, or all objects of an add-on or a file. */
 export type PauseTargetView =
+  | { readonly kind: "addon"; readonly addon: string }
   | { readonly kind: "object"; readonly key: string }
   | { readonly kind: "file"; readonly file: string };
 
 /** The set stays at a revision; changes of the directory wait. */
 export interface HoldView {
+  /** Absent if the whole set is pinned. */
+  readonly addon?: string;
   readonly revision: number;
   readonly since?: string;
   readonly by?: string;
@@ -210,6 +222,7 @@ export interface Overview {
   /** The newest revision; absent where none is kept. */
   readonly revision?: Pick<RevisionView, "revision"> & Partial<RevisionView>;
   readonly hold?: HoldView;
+  readonly pins?: readonly HoldView[];
   readonly pauses: readonly PauseView[];
   readonly counts: Counts;
   readonly problems: readonly ProblemView[];
@@ -220,7 +233,7 @@ export interface Overview {
   readonly recent: readonly TimelineEntry[];
 }
 
-/** An add-on: a folder of the directory with all that is in it, or a file that is in none. */
+/** A package, top-level folder or top-level file; `path` is its name. */
 export interface Addon extends AddonFile {
   /** By path; the add-on itself where it is a file. */
   readonly files: readonly AddonFile[];
@@ -312,6 +325,7 @@ export interface Revisions {
   /** Newest first. */
   readonly revisions: readonly RevisionView[];
   readonly hold?: HoldView;
+  readonly pins?: readonly HoldView[];
   /** Why there is none to show; absent where there is. */
   readonly unavailable?: string;
 }
@@ -328,65 +342,15 @@ export interface RevisionDiff {
   readonly from: number;
   readonly to: number;
   readonly objects: readonly ObjectDiff[];
+  /** CRDs that a rollback leaves at their newest version. */
+  readonly keptCrds?: readonly string[];
   /** Objects that were left out. */
   readonly more: number;
-}
-
-/** What a person asks for. `forMs` is milliseconds. */
-export type ActionRequest =
-  | { readonly kind: "rollback"; readonly revision: number; readonly reason?: string }
-  | { readonly kind: "resume" }
-  | { readonly kind: "pause"; readonly target: PauseTargetView; readonly forMs: number; readonly reason?: string }
-  | { readonly kind: "unpause"; readonly target: PauseTargetView }
-  | { readonly kind: "confirm-prune"; readonly digest: string };
-
-/** Names of the actions, as in `/api/v1/actions/NAME`. */
-export type ActionName = ActionRequest["kind"];
-
-/** What an action would do to one object. */
-export interface PlannedStep {
-  readonly action: "create" | "apply" | "delete" | "release" | "hold" | "keep" | "none";
-  readonly object: ObjectName;
-  readonly reason: string;
-  readonly changes: readonly FieldChangeView[];
-}
-
-/** What an action would do; shown before it is done. */
-export interface ActionPreview {
-  /** One sentence. */
-  readonly summary: string;
-  /** The first 200. */
-  readonly steps: readonly PlannedStep[];
-  readonly more: number;
-  /** Things to think of: what goes with a deleted object, what waits. */
-  readonly warnings: readonly string[];
-  /** Why it cannot be done; absent where it can. */
-  readonly refused?: string;
-  /** Names what was shown: doing something else than that is refused. */
-  readonly digest: string;
-}
-
-/** Body of `POST /api/v1/actions/NAME`; `digest` is that of the preview. */
-export interface ActionOrder {
-  readonly request: ActionRequest;
-  readonly digest: string;
-}
-
-/** What became of it. */
-export interface ActionResult {
-  readonly message: string;
 }
 
 /** Body of every answer that is no success. */
 export interface ErrorView {
   readonly error: string;
-}
-
-/** Who asks, and what they may do. */
-export interface Me {
-  readonly user: string;
-  /** Actions that this user has the right to. */
-  readonly may: readonly ActionName[];
 }
 
 /** One server-sent event: `event:` is the kind, `data:` this as JSON. */

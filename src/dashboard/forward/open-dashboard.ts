@@ -5,7 +5,7 @@ import { SRIOV_LEASE } from "../../controllers/sriov/api/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import { defineResource, type KubeClient, type KubeconfigFlags, ownToken } from "../../kube/index.ts";
 import { kubeLease } from "../../leader-election/index.ts";
-import { fieldOf, type KubeObject, PART_OF_LABEL } from "../../object/index.ts";
+import { type KubeObject, PART_OF_LABEL } from "../../object/index.ts";
 import { readStatus, requestToken, sriovNamespace } from "../../operations/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { loadCluster, withClient } from "../../setup/index.ts";
@@ -41,10 +41,8 @@ export async function openDashboard(settings: Settings, options: OpenDashboardOp
     if (found === undefined) {
       const [leader = ""] = leaders;
       const status = await readStatus(client, settings, io).catch(() => undefined);
-      const address = status?.instance === leader ? fieldOf(status.leader, "dashboard") : undefined;
-      options.onDirections?.(
-        directionsTo(leader, address?.toString(), { hostname: settings.hostname, port: options.port }),
-      );
+      const address = status?.instance === leader ? status.leader?.dashboard : undefined;
+      options.onDirections?.(directionsTo(leader, address, { hostname: settings.hostname, port: options.port }));
       return {};
     }
     return {

@@ -1,8 +1,10 @@
 import type { Clock } from "../../async/index.ts";
+import type { HoldReport, StatusReport } from "../../controllers/addon/index.ts";
 import {
   type AddonView,
   type PauseTarget as ControlTarget,
   removePauses,
+  targetId,
   writeConfirmation,
   writePause,
 } from "../../controllers/addon/index.ts";
@@ -11,9 +13,11 @@ import { type Journal, RevisionStore, unservedKinds } from "../../history/index.
 import type { KubeClient } from "../../kube/index.ts";
 import type { Logger } from "../../log/index.ts";
 import { parseRefKey } from "../../object/index.ts";
-import { requestResume, requestRollback } from "../../operations/index.ts";
+import type { RollbackTarget } from "../../operations/index.ts";
+import { requestResume, requestRollback, revisionOfAddon } from "../../operations/index.ts";
+import type { ActionRequest, ActionResult } from "../api/action-types.ts";
 import type { Actor, DashboardActions } from "../api/ports.ts";
-import type { ActionRequest, ActionResult, PauseTargetView } from "../api/types.ts";
+import type { PauseTargetView } from "../api/types.ts";
 import { controlOf } from "./control.ts";
 import type { DashboardHistory } from "./history.ts";
 import { type Preview, previewPause, previewPrune, previewResume, previewRollback, refusal } from "./previews.ts";
@@ -46,9 +50,9 @@ export class DashboardControls implements DashboardActions {
       case "confirm-prune":
         return previewPrune(view, request.digest);
       case "rollback":
-        return this.#previewRollback(view, request.revision, signal);
+        return this.#previewRollback(view, request, signal);
       case "resume":
-        return previewResume(view.status().hold);
+        return previewResume(resumed(view.status(), request.addon));
       case "pause":
       case "unpause":
         return previewPause(view, request, isPaused(view, request.target));
@@ -77,10 +81,10 @@ export class DashboardControls implements DashboardActions {
     const told = { by, at: new Date(now).toISOString(), signal };
     switch (request.kind) {
       case "rollback":
-        await requestRollback(history.ports(signal), { by, now, revision: request.revision, reason: request.reason });
+        await requestRollback(history.ports(signal), { ...request, by, now });
         return `Rolling back to revision ${request.revision}.`;
       case "resume":
-        await requestResume(history.ports(signal), { by, now });
+        await requestResume(history.ports(signal), { by, now }, request.addon);
         return "The directory is applied again.";
       case "pause": {
         const until = now + request.forMs;
@@ -93,21 +97,28 @@ export class DashboardControls implements DashboardActions {
         return `${wordsOf(request.target)} is no longer paused.`;
       case "confirm-prune":
         await writeConfirmation(client, names, { digest: request.digest, ...told });
-        return "The held prune is confirmed.";
+        return "Confirmed.";
       default:
         return assertNever(request);
     }
   }
 
-  async #previewRollback(view: AddonView, revision: number, signal: AbortSignal): Promise<Preview> {
+  async #previewRollback(view: AddonView, { revision, addon }: RollbackTarget, signal: AbortSignal): Promise<Preview> {
     const { client, history } = this.#ports;
     const { revision: newest } = view;
     if (newest === undefined) return refusal("No revision is known yet.");
     if (newest === revision) return refusal("This revision is already active.");
     const { set, revisionNamespace: namespace } = history.ports(signal);
-    const { contents } = await new RevisionStore({ client, set, namespace }).load(revision, signal);
+    const { contents } = revisionOfAddon(
+      await new RevisionStore({ client, set, namespace }).load(revision, signal),
+      addon,
+    );
     const unserved = await unservedKinds(contents, client.discovery, signal);
-    return previewRollback(await history.diff(newest, revision, signal), unserved);
+    return previewRollback(
+      await history.diff({ from: newest, to: revision, addon, isRollback: true }, signal),
+      unserved,
+      addon,
+    );
   }
 
   /** The journal is the leader's. What the control ConfigMap tells, the leader puts down itself. */
@@ -122,14 +133,18 @@ export class DashboardControls implements DashboardActions {
   }
 }
 
+function resumed({ hold, suspended, pins = [] }: StatusReport, addon: string | undefined): HoldReport | undefined {
+  return addon === undefined ? (hold ?? suspended) : pins.find((pin) => pin.addon === addon);
+}
+
 function isPaused(view: AddonView, target: PauseTargetView): boolean {
   return controlOf(view.status()).pauses.some((pause) => JSON.stringify(pause.target) === JSON.stringify(target));
 }
 
 function targetOf(target: PauseTargetView): ControlTarget {
-  return target.kind === "file" ? target : { kind: "object", ref: parseRefKey(target.key) };
+  return target.kind !== "object" ? target : { kind: "object", ref: parseRefKey(target.key) };
 }
 
 function wordsOf(target: PauseTargetView): string {
-  return shortText(target.kind === "file" ? target.file : target.key, 300);
+  return shortText(targetId(targetOf(target)), 300);
 }

@@ -29,7 +29,8 @@ export function addonsOf(
   for (const problem of problems) if (problem.file !== "") contentOf(problem.file).problems.push(problem);
   const addons = new Map<string, string[]>();
   for (const file of [...contents.keys()].sort()) {
-    const name = addonOfFile(file);
+    const content = contentOf(file);
+    const name = content.rows[0]?.addon ?? content.problems[0]?.addon ?? addonOfFile(file);
     addons.set(name, [...(addons.get(name) ?? []), file]);
   }
   return [...addons].map(([name, paths]) => {
@@ -41,7 +42,8 @@ export function addonsOf(
     if (first?.path === name) return { ...first, files };
     const all = paths.map(contentOf);
     const together = { rows: all.flatMap((each) => each.rows), problems: all.flatMap((each) => each.problems) };
-    return { ...fileOf(name, together), files };
+    const pause = pauses.find(({ target }) => target.kind === "addon" && target.addon === name);
+    return { ...fileOf(name, together), files, ...(pause && { pause }) };
   });
 }
 

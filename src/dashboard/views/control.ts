@@ -1,7 +1,8 @@
 import type { HoldReport, PauseReport, StatusReport } from "../../controllers/addon/index.ts";
 import type { DesiredObject } from "../../converge/index.ts";
+import { addonOf } from "../../manifest/index.ts";
 import { refKey } from "../../object/index.ts";
-import type { HoldView, PauseView } from "../api/types.ts";
+import type { HoldView, PauseTargetView, PauseView } from "../api/types.ts";
 import { shortText } from "./texts.ts";
 
 /** What people have told the daemon and is in force. */
@@ -11,14 +12,19 @@ export interface ControlView {
 }
 
 /** Reads it from a status. */
-export function controlOf({ hold, pauses = [] }: Pick<StatusReport, "hold" | "pauses">): ControlView {
+export function controlOf({
+  suspended,
+  hold = suspended,
+  pauses = [],
+}: Pick<StatusReport, "suspended" | "hold" | "pauses">): ControlView {
   return { hold: hold === undefined ? undefined : holdOf(hold), pauses: pauses.flatMap(pauseFrom) };
 }
 
 /** A hold as the pages show it. */
-export function holdOf({ revision, since, by, reason, waiting, refused }: HoldReport): HoldView {
+export function holdOf({ addon, revision, since, by, reason, waiting, refused }: HoldReport): HoldView {
   const why = refused ?? reason;
   return {
+    ...(addon === undefined ? {} : { addon }),
     revision,
     by: shortText(by, 200),
     ...(since === undefined ? {} : { since }),
@@ -27,18 +33,22 @@ export function holdOf({ revision, since, by, reason, waiting, refused }: HoldRe
   };
 }
 
-function pauseFrom({ object, file, until, by, reason }: PauseReport): readonly PauseView[] {
+function pauseFrom({ addon, object, file, until, by, reason }: PauseReport): readonly PauseView[] {
   const said = { until, by: shortText(by, 200), ...(reason === undefined ? {} : { reason: shortText(reason) }) };
+  if (addon !== undefined) return [{ target: { kind: "addon", addon }, ...said }];
   if (object !== undefined) return [{ target: { kind: "object", key: refKey(object) }, ...said }];
   return file === undefined ? [] : [{ target: { kind: "file", file }, ...said }];
 }
 
 /** The pause that an object is under. */
-export function pauseOf(
-  { pauses }: ControlView,
-  { key, origin }: Pick<DesiredObject, "key" | "origin">,
-): PauseView | undefined {
-  return pauses.find(({ target }) => (target.kind === "file" ? target.file === origin.file : target.key === key));
+export function pauseOf({ pauses }: ControlView, desired: DesiredObject): PauseView | undefined {
+  return pauses.find(({ target }) => isTargeted(desired, target));
+}
+
+/** Whether a pause of this target covers an object. */
+export function isTargeted({ key, origin, manifest }: DesiredObject, target: PauseTargetView): boolean {
+  if (target.kind === "addon") return target.addon === addonOf(manifest);
+  return target.kind === "file" ? target.file === origin.file : target.key === key;
 }
 
 /** A pause in words. */

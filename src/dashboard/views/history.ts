@@ -1,5 +1,6 @@
 import type { RevisionSummary } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
+import type { DiffQuery } from "../../operations/index.ts";
 import { type HistoryPorts, readHistory, readRevisionDiff } from "../../operations/index.ts";
 import type { FieldChangeView, ObjectDiff, RevisionDiff, Revisions, RevisionView } from "../api/types.ts";
 import { holdOf } from "./control.ts";
@@ -33,15 +34,19 @@ export class DashboardHistory {
     return { ...this.#place, signal };
   }
 
-  async revisions(signal: AbortSignal): Promise<Revisions> {
-    const { revisions, hold } = await readHistory(this.ports(signal));
+  async revisions(signal: AbortSignal, addon?: string): Promise<Revisions> {
+    const { revisions, hold, pins } = await readHistory(this.ports(signal), addon);
     const newestFirst = revisions.map(revisionOf).sort((a, b) => b.revision - a.revision);
-    this.#known = newestFirst[0] ?? this.#known;
-    return { revisions: newestFirst, ...(hold === undefined ? {} : { hold: holdOf(hold) }) };
+    if (addon === undefined) this.#known = newestFirst[0] ?? this.#known;
+    return {
+      revisions: newestFirst,
+      ...(pins && { pins: pins.map(holdOf) }),
+      ...(hold === undefined ? {} : { hold: holdOf(hold) }),
+    };
   }
 
-  async diff(from: number, to: number, signal: AbortSignal): Promise<RevisionDiff> {
-    const { changes } = await readRevisionDiff(this.ports(signal), { from, to });
+  async diff(query: DiffQuery, signal: AbortSignal): Promise<RevisionDiff> {
+    const { changes, ...rest } = await readRevisionDiff(this.ports(signal), query);
     const objects = changes.slice(0, MAX_OBJECTS).map(
       ({ action, object, diff }): ObjectDiff => ({
         object: nameOf(object),
@@ -49,7 +54,7 @@ export class DashboardHistory {
         changes: action === "changed" ? changesOf(diff) : [],
       }),
     );
-    return { from, to, objects, more: Math.max(0, changes.length - MAX_OBJECTS) };
+    return { ...rest, objects, more: Math.max(0, changes.length - MAX_OBJECTS) };
   }
 
   /** What is known of the newest revision; the rest is looked up, and `onKnown` called. Asks nobody without a number. */

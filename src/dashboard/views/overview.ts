@@ -1,6 +1,6 @@
 import type { AddonView, StatusReport } from "../../controllers/addon/index.ts";
 import { refKey } from "../../object/index.ts";
-import { workloadResource } from "../../operations/index.ts";
+import { confirmationsOf, workloadResource } from "../../operations/index.ts";
 import {
   type AttentionRow,
   type ClusterName,
@@ -16,6 +16,7 @@ import {
   type TimelineEntry,
 } from "../api/types.ts";
 import type { ControlView } from "./control.ts";
+import { holdOf } from "./control.ts";
 import { nameOf } from "./rows.ts";
 import { shortText } from "./texts.ts";
 
@@ -70,6 +71,7 @@ export function overviewOf(input: OverviewInput): Overview {
     leader: leaderOf(view),
     ...(revision === undefined ? {} : { revision }),
     ...(hold === undefined ? {} : { hold }),
+    ...(status.pins && { pins: status.pins.map(holdOf) }),
     pauses,
     counts: countsOf(rows),
     problems: problemsOf(status).slice(0, MAX_PROBLEMS),
@@ -106,20 +108,29 @@ export function phaseOf({ phase }: Pick<StatusReport, "phase">): PhaseView {
 
 /** What is wrong with the files, with messages of bounded length. */
 export function problemsOf({ problems }: StatusReport): readonly ProblemView[] {
-  return problems.map(({ file, line, message }) => ({ file, line, message: shortText(message) }));
+  return problems.map((problem) => ({ ...problem, message: shortText(problem.message) }));
 }
 
 function heldOf({ held }: StatusReport): HeldList {
-  const { digest, objects } = held;
+  const { digest, foreignDigest, objects, changes } = held;
   return {
     ...(digest === undefined ? {} : { digest }),
-    confirmable: objects.filter(({ confirmable }) => confirmable).length,
-    objects: objects.slice(0, MAX_HELD).map(({ object, uid, reason, confirmable, leftOver }) => ({
+    ...(foreignDigest === undefined ? {} : { foreignDigest }),
+    ...(changes && {
+      changes: changes.map((change) => ({
+        name: change.object.name,
+        reason: shortText(change.reason),
+        digest: change.digest,
+      })),
+    }),
+    confirmable: confirmationsOf(held)[0]?.released.length ?? 0,
+    objects: objects.slice(0, MAX_HELD).map(({ object, uid, reason, confirmable, leftOver, foreign }) => ({
       ...nameOf(object),
       key: refKey(object),
       uid,
       reason: shortText(reason),
       confirmable,
+      ...(foreign && { foreign }),
       ...(leftOver === true ? { leftOver } : {}),
     })),
   };

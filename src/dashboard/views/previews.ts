@@ -1,6 +1,8 @@
-import { type AddonView, type HoldReport, heldDigest } from "../../controllers/addon/index.ts";
+import { type AddonView, confirmedBy, type HoldReport, heldDigest, heldReport } from "../../controllers/addon/index.ts";
 import type { ObjectRef } from "../../object/index.ts";
-import type { ActionPreview, ActionRequest, PauseTargetView, PlannedStep, RevisionDiff } from "../api/types.ts";
+import type { ActionPreview, ActionRequest, PlannedStep } from "../api/action-types.ts";
+import type { PauseTargetView, RevisionDiff } from "../api/types.ts";
+import { isTargeted } from "./control.ts";
 import { nameOf } from "./rows.ts";
 import { shortText } from "./texts.ts";
 
@@ -24,26 +26,37 @@ const TAKES: Readonly<Record<string, string>> = {
 
 /** The held deletes. Pure. */
 export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: string): Preview {
-  const { kept } = engine.status();
-  const held = kept.filter(({ isConfirmable }) => isConfirmable);
-  const now = heldDigest(kept);
-  if (now === undefined) return refusal("Nothing is held any more.");
-  if (now !== digest) return refusal("The list of held objects has changed: close this dialog and review it again.");
+  const status = engine.status();
+  const change = heldReport([], status.failures).changes?.find((each) => each.digest === digest);
+  if (change !== undefined)
+    return previewOf(
+      "The CRD is updated.",
+      [stepOf("apply", change.object, change.reason)],
+      ["These stored values are lost permanently."],
+    );
+  if (heldDigest(status.kept) === undefined) return refusal("Nothing is held any more.");
+  const covered = new Set(confirmedBy(digest, status));
+  const held = status.kept.filter(({ live }) => covered.has(live.uid));
+  if (held.length === 0) return refusal("The list of held objects has changed: close this dialog and review it again.");
+  const foreign = held[0]?.isForeign
+    ? ["Keelson never applied these objects. They may belong to your provider's addon manager."]
+    : [];
   const steps = held.map(({ live, reason }) => stepOf("delete", live.ref, reason));
   const summary = `${counted(held.length, "object is", "objects are")} deleted from the cluster.`;
-  return previewOf(summary, steps, warningsOf(steps));
+  return previewOf(summary, steps, [...foreign, ...warningsOf(steps)]);
 }
 
 /** What is otherwise in a revision than in the newest one. Pure. */
-export function previewRollback(diff: RevisionDiff, unserved: readonly string[]): Preview {
-  const { to, objects, more } = diff;
+export function previewRollback(diff: RevisionDiff, unserved: readonly string[], addon = "The set"): Preview {
+  const { to, objects, more, keptCrds } = diff;
   const steps = objects.map(({ object, change, changes }): PlannedStep => {
     const reason = change === "removed" ? `not in revision ${to}` : `as in revision ${to}`;
     return { action: ACTIONS[change], object, reason, changes };
   });
   const total = objects.length + more;
-  const summary = `The set becomes that of revision ${to} (${counted(total, "object differs", "objects differ")}) and stays so until somebody resumes.`;
-  const warnings = ["Changes of the directory wait until then.", ...warningsOf(steps)];
+  const summary = `${addon} is rolled back to revision ${to} (${counted(total, "object differs", "objects differ")}) and stays pinned until you resume.`;
+  const warnings = ["Changes to its files wait until then.", ...warningsOf(steps)];
+  if (keptCrds !== undefined) warnings.push(`These CRDs keep their newest version: ${keptCrds.join(", ")}.`);
   const preview = { ...previewOf(summary, steps, warnings), more };
   if (unserved.length === 0) return preview;
   const kinds = unserved.join(", ");
@@ -59,7 +72,7 @@ export function previewResume(hold: HoldReport | undefined): Preview {
     return stepOf(ACTIONS[action], object, action === "removed" ? "not in the directory" : place);
   });
   const total = added + changed + removed;
-  const summary = `Revision ${hold.revision} is no longer held, and the directory is applied again: ${counted(total, "object differs", "objects differ")}.`;
+  const summary = `${hold.addon ?? "The set"} is unpinned from revision ${hold.revision} and follows the directory again: ${counted(total, "object differs", "objects differ")}.`;
   return { ...previewOf(summary, steps, warningsOf(steps)), more: Math.max(0, total - steps.length) };
 }
 
@@ -74,7 +87,8 @@ export function previewPause(
   const { target } = request;
   const number = numberOf(view, target);
   if (request.kind === "unpause" && !isPaused) return refusal("It is not paused.");
-  if (request.kind === "pause" && number === 0) return refusal("The directory declares no such object or file.");
+  if (request.kind === "pause" && number === 0)
+    return refusal("The directory declares no such add-on, file or object.");
   const objects = counted(number, "object", "objects");
   const summary =
     request.kind === "unpause"
@@ -87,7 +101,7 @@ function numberOf({ engine }: Pick<AddonView, "engine">, target: PauseTargetView
   const { objects } = engine.desired;
   if (target.kind === "object") return objects.has(target.key) ? 1 : 0;
   let number = 0;
-  for (const { origin } of objects.values()) if (origin.file === target.file) number += 1;
+  for (const desired of objects.values()) if (isTargeted(desired, target)) number += 1;
   return number;
 }
 

@@ -9,6 +9,7 @@ import {
   readinessIn,
   type Standing,
 } from "../../converge/index.ts";
+import { addonOf } from "../../manifest/index.ts";
 import { type ObjectRef, parseRefKey } from "../../object/index.ts";
 import type { ObjectName, ObjectRowView, ObjectState } from "../api/types.ts";
 import { shortText } from "./texts.ts";
@@ -41,7 +42,7 @@ function rowOf(known: Known, { state, message }: Shown): ObjectRowView {
   return {
     ...nameOf(ref ?? NOBODY),
     key,
-    ...(desired === undefined ? {} : { mode: desired.mode }),
+    ...(desired === undefined ? {} : { mode: desired.mode, addon: addonOf(desired.manifest) }),
     state,
     readiness: readinessIn(known) ?? "Unknown",
     ...(said === "" ? {} : { message: shortText(said) }),

@@ -165,12 +165,12 @@ export class DashboardData implements DashboardSource, Spectator {
     return this.#sriov.status();
   }
 
-  revisions(signal: AbortSignal): Promise<Revisions> {
-    return this.#ports.history.revisions(signal);
+  revisions(signal: AbortSignal, addon?: string): Promise<Revisions> {
+    return this.#ports.history.revisions(signal, addon);
   }
 
-  diff(from: number, to: number, signal: AbortSignal): Promise<RevisionDiff> {
-    return this.#ports.history.diff(from, to, signal);
+  diff(from: number, to: number, signal: AbortSignal, addon?: string): Promise<RevisionDiff> {
+    return this.#ports.history.diff({ from, to, addon }, signal);
   }
 
   #rowsOf(view: AddonView): readonly ObjectRowView[] {

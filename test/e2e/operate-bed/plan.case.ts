@@ -153,7 +153,7 @@ spec:
 
     const { out } = inSet("omitted", "plan", path);
 
-    expect(out).toContain("without a valid addonmanager.kubernetes.io/mode label:");
+    expect(out).toMatch(/^Skipped \d object/m);
     expect(out).toMatch(/a\.yaml:1 +ConfigMap default\/omitted-a +label .*did you mean Reconcile\?/);
   });
 

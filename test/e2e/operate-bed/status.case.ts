@@ -62,7 +62,7 @@ export function statusCases({ directory, daemon, keelson, start, kubectl }: Bed)
     expect(alive.state).toBe("running");
     const text = of("status").out;
     expect(text).toMatch(/bad\.yaml:\d+ /);
-    expect(text).toMatch(/Mend the file first: .*keelson prune --confirm v1:[0-9a-f]+ --set status/);
+    expect(text).toMatch(/Fix the file first: .*keelson prune --confirm v1:[0-9a-f]+ --set status/);
 
     running.child.kill("SIGKILL");
     await running.ended;

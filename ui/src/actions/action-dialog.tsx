@@ -1,7 +1,7 @@
 import { type Signal, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
-import type { ActionPreview, ActionRequest, PlannedStep } from "../../../src/dashboard/api/types.ts";
+import type { ActionPreview, ActionRequest, PlannedStep } from "../../../src/dashboard/api/action-types.ts";
 import { useLoaded } from "../api/loaded.ts";
 import { count, kindOf, nameOf, oneLine } from "../format.ts";
 import { Changes } from "../parts/changes.tsx";
@@ -21,7 +21,6 @@ export function ActionDialog({ request: first }: { readonly request: ActionReque
   const attempt = useSignal(0);
   const subject = JSON.stringify(forPreview(request.value));
   const { state, again } = useLoaded(subject, () => store.api.preview(forPreview(request.value)), attempt.value);
-  const words = wordsOf(request.value);
   const may = store.me.value?.may.includes(request.value.kind) ?? true;
   const act = async (digest: string): Promise<void> => {
     isBusy.value = true;
@@ -38,6 +37,7 @@ export function ActionDialog({ request: first }: { readonly request: ActionReque
     }
   };
   const preview = state.value.kind === "ready" ? state.value.value : undefined;
+  const words = wordsOf(request.value, preview);
   const canAct = may && preview !== undefined && preview.refused === undefined && !isBusy.value;
   return (
     <Dialog title={words.title}>

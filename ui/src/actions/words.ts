@@ -1,4 +1,4 @@
-import type { ActionRequest } from "../../../src/dashboard/api/types.ts";
+import type { ActionPreview, ActionRequest } from "../../../src/dashboard/api/action-types.ts";
 import { oneLine } from "../format.ts";
 
 /** How an action is called: the dialog's title, its button, and whether it can destroy something. */
@@ -9,21 +9,28 @@ export interface ActionWords {
 }
 
 /** The words for an action. */
-export function wordsOf(request: ActionRequest): ActionWords {
+export function wordsOf(request: ActionRequest, preview?: ActionPreview): ActionWords {
   switch (request.kind) {
     case "rollback":
-      return { title: `Roll back to revision ${request.revision}`, verb: "Roll back", isDangerous: true };
+      return {
+        title: `Roll back ${oneLine(request.addon ?? "all add-ons", 100)} to revision ${request.revision}`,
+        verb: "Roll back",
+        isDangerous: true,
+      };
     case "resume":
-      return { title: "Resume the directory", verb: "Resume", isDangerous: false };
+      return { title: `Resume ${oneLine(request.addon ?? "all add-ons", 100)}`, verb: "Resume", isDangerous: false };
     case "pause":
       return { title: `Pause ${targetOf(request.target)}`, verb: "Pause", isDangerous: false };
     case "unpause":
       return { title: `Unpause ${targetOf(request.target)}`, verb: "Unpause", isDangerous: false };
     case "confirm-prune":
+      if (preview?.steps[0]?.action === "apply")
+        return { title: "Confirm the CRD change", verb: "Apply and lose these values", isDangerous: true };
       return { title: "Confirm the held prune", verb: "Delete these objects", isDangerous: true };
   }
 }
 
 function targetOf(target: (ActionRequest & { readonly kind: "pause" })["target"]): string {
+  if (target.kind === "addon") return oneLine(target.addon, 100);
   return oneLine(target.kind === "file" ? target.file : target.key, 100);
 }

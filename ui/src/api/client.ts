@@ -1,12 +1,14 @@
-import type { WorkloadPods } from "../../../src/dashboard/api/pod-types.ts";
-import type { SriovStatus } from "../../../src/dashboard/api/sriov-types.ts";
 import type {
   ActionOrder,
   ActionPreview,
   ActionRequest,
   ActionResult,
-  Addon,
   Me,
+} from "../../../src/dashboard/api/action-types.ts";
+import type { WorkloadPods } from "../../../src/dashboard/api/pod-types.ts";
+import type { SriovStatus } from "../../../src/dashboard/api/sriov-types.ts";
+import type {
+  Addon,
   ObjectDetail,
   ObjectRowView,
   Overview,
@@ -71,11 +73,11 @@ export class Api {
   sriov(): Promise<SriovStatus> {
     return this.#get("/sriov");
   }
-  revisions(): Promise<Revisions> {
-    return this.#get("/revisions");
+  revisions(addon: string): Promise<Revisions> {
+    return this.#get("/revisions", { addon });
   }
-  diff(from: number, to: number): Promise<RevisionDiff> {
-    return this.#get("/diff", { from: String(from), to: String(to) });
+  diff(from: number, to: number, addon: string): Promise<RevisionDiff> {
+    return this.#get("/diff", { from: String(from), to: String(to), addon });
   }
   /** What an action would do. Does nothing. */
   preview(request: ActionRequest): Promise<ActionPreview> {

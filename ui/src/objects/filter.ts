@@ -9,7 +9,7 @@ export interface Filter {
   readonly namespace: string;
   /** A state, or `trouble`, or `not-ready`. */
   readonly state: string;
-  /** A file, or a folder (`dns/`). */
+  /** An add-on, a file, or a folder (`dns/`). */
   readonly file: string;
 }
 
@@ -40,7 +40,7 @@ export function filterRows(rows: Iterable<ObjectRowView>, filter: Filter): reado
 function passes(row: ObjectRowView, filter: Filter, words: readonly string[]): boolean {
   if (filter.kind !== "" && kindKey(row) !== filter.kind) return false;
   if (filter.namespace !== "" && row.namespace !== filter.namespace) return false;
-  if (filter.file !== "" && !isIn(row.file, filter.file)) return false;
+  if (filter.file !== "" && row.addon !== filter.file && !isIn(row.file, filter.file)) return false;
   if (!isInState(row, filter.state)) return false;
   if (words.length === 0) return true;
   const text = `${row.kind} ${row.namespace}/${row.name} ${row.file ?? ""} ${row.message ?? ""}`.toLowerCase();

@@ -16,11 +16,7 @@ export function Pauses({ pauses }: { readonly pauses: readonly PauseView[] }): J
           <li key={JSON.stringify(pause.target)} class="pause">
             <Status look={STATES.paused} small />
             <span class="row-name">
-              {pause.target.kind === "file" ? (
-                <a href={hrefOf("objects", { file: pause.target.file })}>{oneLine(pause.target.file, 200)}</a>
-              ) : (
-                <a href={hrefOf("object", { key: pause.target.key })}>{oneLine(pause.target.key, 200)}</a>
-              )}
+              <TargetLink target={pause.target} />
             </span>
             <span class="row-message">
               until {fullTime(pause.until)}
@@ -41,4 +37,10 @@ export function Pauses({ pauses }: { readonly pauses: readonly PauseView[] }): J
       </ul>
     </Panel>
   );
+}
+
+function TargetLink({ target }: Pick<PauseView, "target">): JSX.Element {
+  if (target.kind === "object") return <a href={hrefOf("object", { key: target.key })}>{oneLine(target.key, 200)}</a>;
+  const name = target.kind === "file" ? target.file : target.addon;
+  return <a href={hrefOf("objects", { file: name })}>{oneLine(name, 200)}</a>;
 }

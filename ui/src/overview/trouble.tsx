@@ -120,23 +120,65 @@ function Place({ file, line }: { readonly file: string; readonly line: number })
   );
 }
 
-/** What is not deleted before somebody says so. */
-function HeldPrunes({ held }: { readonly held: HeldList }): JSX.Element | null {
-  const store = useStore();
-  const { digest, objects, confirmable } = held;
-  if (objects.length === 0) return null;
-  const release =
-    digest === undefined ? undefined : (
-      <button
-        type="button"
-        class="button button-small"
-        onClick={() => (store.dialog.value = { kind: "action", request: { kind: "confirm-prune", digest } })}
-      >
-        Confirm prune of {confirmable}…
-      </button>
-    );
+/** What waits for a confirmation. Each panel is confirmed separately. */
+function HeldPrunes({ held }: { readonly held: HeldList }): JSX.Element {
+  const { digest, foreignDigest, objects, confirmable, changes = [] } = held;
+  const own = objects.filter(({ foreign }) => !foreign);
   return (
-    <Panel title={objects.some(isHeld) ? "Held prunes" : "Left over"} aside={release}>
+    <>
+      {changes.map((change) => (
+        <Panel
+          key={change.digest}
+          title={`Held change of ${oneLine(change.name, 100)}`}
+          aside={<Confirm digest={change.digest} label="Confirm change…" />}
+        >
+          <p class="pad">{oneLine(change.reason, 600)}</p>
+        </Panel>
+      ))}
+      <HeldPanel
+        title={own.some(isHeld) ? "Held prunes" : "Left over"}
+        objects={own}
+        confirm={
+          <Confirm digest={digest === foreignDigest ? undefined : digest} label={`Confirm prune of ${confirmable}…`} />
+        }
+      />
+      <HeldPanel
+        title="Never applied by Keelson"
+        objects={objects.filter(({ foreign }) => foreign)}
+        confirm={<Confirm digest={foreignDigest} label="Delete…" />}
+      />
+    </>
+  );
+}
+
+function Confirm({
+  digest,
+  label,
+}: {
+  readonly digest: string | undefined;
+  readonly label: string;
+}): JSX.Element | null {
+  const { dialog } = useStore();
+  if (digest === undefined) return null;
+  return (
+    <button
+      type="button"
+      class="button button-small"
+      onClick={() => (dialog.value = { kind: "action", request: { kind: "confirm-prune", digest } })}
+    >
+      {label}
+    </button>
+  );
+}
+
+function HeldPanel({
+  title,
+  objects,
+  confirm,
+}: Pick<HeldList, "objects"> & { readonly title: string; readonly confirm: JSX.Element }): JSX.Element | null {
+  if (objects.length === 0) return null;
+  return (
+    <Panel title={title} aside={confirm}>
       <ul class="rows">
         {objects.slice(0, SHOWN).map((object) => {
           const look = isHeld(object) ? STATES.held : STATES.kept;

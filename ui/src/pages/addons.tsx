@@ -1,6 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import type { ActionRequest, Addon, AddonFile, ObjectState } from "../../../src/dashboard/api/types.ts";
+import type { ActionRequest } from "../../../src/dashboard/api/action-types.ts";
+import type { Addon, AddonFile, ObjectState, PauseTargetView } from "../../../src/dashboard/api/types.ts";
 import { useLoaded } from "../api/loaded.ts";
 import { count, fullTime, oneLine } from "../format.ts";
 import { rankOf } from "../objects/filter.ts";
@@ -22,10 +23,10 @@ export function AddonsPage(): JSX.Element {
         <h1>Add-ons</h1>
         <label class="search">
           <Icon name="search" />
-          <span class="hidden">Filter by file</span>
+          <span class="hidden">Filter by name or file</span>
           <input
             type="search"
-            placeholder="Filter by file"
+            placeholder="Filter by name or file"
             value={text.value}
             onInput={(event) => (text.value = event.currentTarget.value)}
           />
@@ -34,7 +35,9 @@ export function AddonsPage(): JSX.Element {
       <Ready state={state.value} again={again} rows={8}>
         {(addons) => (
           <Addons
-            addons={addons.filter(({ files }) => files.some(({ path }) => path.toLowerCase().includes(word)))}
+            addons={addons.filter((addon) =>
+              [addon, ...addon.files].some(({ path }) => path.toLowerCase().includes(word)),
+            )}
             isAll={word === ""}
           />
         )}
@@ -113,6 +116,7 @@ function AddonCard({ addon }: { readonly addon: Addon }): JSX.Element {
       ))}
       <p class="card-line">{summaryOf(addon)}</p>
       <FilesOf addon={addon} />
+      <ActionsOf addon={addon} />
     </li>
   );
 }
@@ -124,6 +128,7 @@ function WellAddon({ addon }: { readonly addon: Addon }): JSX.Element {
       <a href={hrefOf("objects", { file: addon.path })}>{oneLine(addon.path, 160)}</a>
       <span class="muted">{count(addon.objects, "object")}</span>
       <FilesOf addon={addon} />
+      <ActionsOf addon={addon} />
     </li>
   );
 }
@@ -135,10 +140,28 @@ function summaryOf({ objects, states, ready }: AddonFile): string {
   return [count(objects, "object"), ...others, ...(ready < objects ? [`${ready} ready`] : [])].join(" · ");
 }
 
-/** The files of a folder, out of the way until they are wanted; repairs are paused by file. */
-function FilesOf({ addon }: { readonly addon: Addon }): JSX.Element {
+function ActionsOf({ addon }: { readonly addon: Addon }): JSX.Element {
+  const { path, files } = addon;
+  const overview = useStore().overview.value;
+  const pin = overview.kind === "ready" ? overview.value.pins?.find((each) => each.addon === path) : undefined;
+  return (
+    <span class="addon-actions">
+      {pin !== undefined && <Status look={{ tone: "hold", label: `Pinned to revision ${pin.revision}` }} small />}
+      <a href={hrefOf("history", { addon: path })}>
+        Revisions<span class="hidden"> of {oneLine(path, 100)}</span>
+      </a>
+      <PauseOf
+        file={addon}
+        target={files[0]?.path === path ? { kind: "file", file: path } : { kind: "addon", addon: path }}
+      />
+    </span>
+  );
+}
+
+/** The files of a folder or package, collapsed. A single file is listed only if it has a pause of its own. */
+function FilesOf({ addon }: { readonly addon: Addon }): JSX.Element | null {
   const [only, second] = addon.files;
-  if (only !== undefined && second === undefined) return <PauseOf file={only} />;
+  if (second === undefined && (only?.path === addon.path || only?.pause === undefined)) return null;
   return (
     <details class="files">
       <summary>{count(addon.files.length, "file")}</summary>
@@ -149,7 +172,7 @@ function FilesOf({ addon }: { readonly addon: Addon }): JSX.Element {
             {!isWell(file) && (
               <Status look={file.state === "converged" ? READINESS[file.readiness] : STATES[file.state]} small />
             )}
-            <PauseOf file={file} />
+            <PauseOf file={file} target={{ kind: "file", file: file.path }} />
           </li>
         ))}
       </ul>
@@ -157,9 +180,14 @@ function FilesOf({ addon }: { readonly addon: Addon }): JSX.Element {
   );
 }
 
-function PauseOf({ file: { path, pause } }: { readonly file: AddonFile }): JSX.Element {
+function PauseOf({
+  file: { path, pause },
+  target,
+}: {
+  readonly file: AddonFile;
+  readonly target: PauseTargetView;
+}): JSX.Element {
   const store = useStore();
-  const target = { kind: "file", file: path } as const;
   const request: ActionRequest =
     pause === undefined ? { kind: "pause", target, forMs: TWO_HOURS } : { kind: "unpause", target };
   return (

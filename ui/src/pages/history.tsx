@@ -3,7 +3,7 @@ import type { ObjectDiff, Overview, Revisions, RevisionView } from "../../../src
 import { type Loaded, useLoaded } from "../api/loaded.ts";
 import { count, fullTime, kindOf, nameOf, oneLine } from "../format.ts";
 import { Changes } from "../parts/changes.tsx";
-import { HoldBanner } from "../parts/hold-banner.tsx";
+import { HoldBanners } from "../parts/hold-banner.tsx";
 import { Empty, Panel, Ready } from "../parts/panel.tsx";
 import { Status, type Tone } from "../parts/status.tsx";
 import { Ago } from "../parts/time.tsx";
@@ -13,11 +13,17 @@ import { useStore } from "../store.ts";
 /** What the set was, when and why it changed, and the way back. */
 export function HistoryPage(): JSX.Element {
   const store = useStore();
-  const { state, again } = useLoaded("history", () => store.api.revisions(), versionOf(store.overview.value));
+  const addon = useAddon();
+  const { state, again } = useLoaded(
+    `history ${addon}`,
+    () => store.api.revisions(addon),
+    versionOf(store.overview.value),
+  );
   return (
     <div class="page">
       <header class="page-head">
-        <h1>History</h1>
+        <h1>History{addon !== "" && ` of ${oneLine(addon, 100)}`}</h1>
+        {addon !== "" && <a href={hrefOf("history")}>All add-ons</a>}
       </header>
       <Ready state={state.value} again={again} rows={8}>
         {(value) => <HistoryOf history={value} />}
@@ -26,16 +32,25 @@ export function HistoryPage(): JSX.Element {
   );
 }
 
+/** The add-on that the page is limited to; "" for the whole set. */
+function useAddon(): string {
+  return useStore().route.value.params.get("addon") ?? "";
+}
+
 /** Revisions are read from the cluster: again when there is another one or another hold, not at every change. */
 function versionOf(overview: Loaded<Overview>): number {
   if (overview.kind !== "ready") return 0;
-  const { revision, hold } = overview.value;
-  return (revision?.revision ?? 0) + (hold === undefined ? 0.5 : 0) + (hold?.revision ?? 0) * 1_000_000;
+  const { revision, hold, pins = [] } = overview.value;
+  return (
+    (revision?.revision ?? 0) +
+    (hold === undefined ? 0.5 : 0) +
+    pins.reduce((sum, pin) => sum + pin.revision, hold?.revision ?? 0) * 1_000_000
+  );
 }
 
 function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
   const store = useStore();
-  const { revisions, hold } = history;
+  const { revisions } = history;
   const [newest] = revisions;
   if (newest === undefined) {
     return (
@@ -50,7 +65,7 @@ function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
   const before = revisions[revisions.indexOf(chosen) + 1];
   return (
     <>
-      {hold !== undefined && <HoldBanner hold={hold} />}
+      <HoldBanners {...history} />
       <div class="columns columns-narrow-left">
         <div class="column">
           <ol class="revisions">
@@ -78,11 +93,12 @@ function RevisionItem(props: {
   readonly isInForce: boolean;
 }): JSX.Element {
   const { revision, isChosen, isInForce } = props;
+  const addon = useAddon();
   return (
     <li>
       <a
         class={`revision${isChosen ? " is-chosen" : ""}`}
-        href={hrefOf("history", { revision: String(revision.revision) })}
+        href={hrefOf("history", { addon, revision: String(revision.revision) })}
         aria-current={isChosen ? "true" : undefined}
       >
         <span class="revision-number">{revision.revision}</span>
@@ -114,6 +130,7 @@ function RevisionPanel(props: {
 }): JSX.Element {
   const store = useStore();
   const { revision, before, isInForce } = props;
+  const addon = useAddon();
   // Who looks at the newest wants to leave it: the way back is there without a search.
   const back = isInForce ? before?.revision : revision.revision;
   const rollback =
@@ -121,7 +138,12 @@ function RevisionPanel(props: {
       <button
         type="button"
         class="button"
-        onClick={() => (store.dialog.value = { kind: "action", request: { kind: "rollback", revision: back } })}
+        onClick={() =>
+          (store.dialog.value = {
+            kind: "action",
+            request: { kind: "rollback", revision: back, ...(addon !== "" && { addon }) },
+          })
+        }
       >
         Roll back to {back}…
       </button>
@@ -143,7 +165,8 @@ function RevisionPanel(props: {
 
 function DiffOf({ from, to }: { readonly from: number; readonly to: number }): JSX.Element {
   const store = useStore();
-  const { state, again } = useLoaded(`${from} ${to}`, () => store.api.diff(from, to), 0);
+  const addon = useAddon();
+  const { state, again } = useLoaded(`${from} ${to} ${addon}`, () => store.api.diff(from, to, addon), 0);
   return (
     <Ready state={state.value} again={again}>
       {(diff) => (

@@ -4,7 +4,7 @@ import { fullTime, oneLine } from "../format.ts";
 import { Headline } from "../overview/headline.tsx";
 import { Pauses } from "../overview/pauses.tsx";
 import { Trouble } from "../overview/trouble.tsx";
-import { HoldBanner } from "../parts/hold-banner.tsx";
+import { HoldBanners } from "../parts/hold-banner.tsx";
 import { Empty, Panel, Ready } from "../parts/panel.tsx";
 import { Ago } from "../parts/time.tsx";
 import { Timeline } from "../parts/timeline.tsx";
@@ -25,11 +25,11 @@ export function OverviewPage(): JSX.Element {
 }
 
 function OverviewOf({ overview }: { readonly overview: Overview }): JSX.Element {
-  const { hold, pauses, recent } = overview;
+  const { pauses, recent } = overview;
   return (
     <>
       <Headline overview={overview} />
-      {hold !== undefined && <HoldBanner hold={hold} />}
+      <HoldBanners {...overview} />
       <div class="columns">
         <div class="column">
           <Trouble overview={overview} />

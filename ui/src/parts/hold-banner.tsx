@@ -1,20 +1,35 @@
 import type { JSX } from "preact";
-import type { HoldView } from "../../../src/dashboard/api/types.ts";
+import type { HoldView, Overview } from "../../../src/dashboard/api/types.ts";
 import { count, oneLine } from "../format.ts";
 import { useStore } from "../store.ts";
 import { Icon } from "./icon.tsx";
 import { Ago } from "./time.tsx";
 
-/** The set stays at a revision: nobody should wonder why a file has no effect. */
-export function HoldBanner({ hold }: { readonly hold: HoldView }): JSX.Element {
+/** The active rollbacks, which explain why a changed file has no effect. */
+export function HoldBanners({ hold, pins = [] }: Pick<Overview, "hold" | "pins">): JSX.Element {
+  return (
+    <>
+      {[hold ?? [], pins].flat().map((each) => (
+        <HoldBanner key={each.addon ?? ""} hold={each} />
+      ))}
+    </>
+  );
+}
+
+function HoldBanner({ hold }: { readonly hold: HoldView }): JSX.Element {
   const store = useStore();
+  const { addon } = hold;
+  const name = oneLine(addon ?? "The set", 100);
   const waiting = hold.waiting ?? 0;
   return (
-    <section class="banner banner-big tone-hold" aria-label="Hold">
+    <section class="banner banner-big tone-hold" aria-label={`${name} is pinned`}>
       <Icon name="hold" size={20} />
       <div class="banner-text">
-        <strong>Held at revision {hold.revision}.</strong> Changes of the directory wait
-        {waiting > 0 ? ` (${count(waiting, "object")})` : ""} until somebody resumes.
+        <strong>
+          {name} is pinned to revision {hold.revision}.
+        </strong>{" "}
+        Changes to its files wait
+        {waiting > 0 ? ` (${count(waiting, "object")})` : ""} until you resume.
         <p class="muted">
           {hold.by !== undefined && <>By {oneLine(hold.by, 80)}</>}
           {hold.since !== undefined && (
@@ -29,7 +44,9 @@ export function HoldBanner({ hold }: { readonly hold: HoldView }): JSX.Element {
       <button
         type="button"
         class="button"
-        onClick={() => (store.dialog.value = { kind: "action", request: { kind: "resume" } })}
+        onClick={() =>
+          (store.dialog.value = { kind: "action", request: { kind: "resume", ...(addon !== undefined && { addon }) } })
+        }
       >
         Resume…
       </button>

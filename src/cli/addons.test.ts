@@ -1,0 +1,204 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { CONFIG_MAPS } from "../controllers/addon/index.ts";
+import { fieldOf } from "../object/index.ts";
+import { descriptorOf, directoryWith, type Files, labelled, unlabelled, writeFiles } from "../operations/files.case.ts";
+import { clientOfServer, startServer } from "../setup/index.ts";
+import * as operations from "./operations.ts";
+import { runCli } from "./test-host.case.ts";
+
+const version = (value: string): Files => ({
+  "net/keelson.yaml": descriptorOf("cni").replace("cni", "cni, namespace: default"),
+  "net/release.yaml": unlabelled("cni", value),
+  "dns/core.yaml": labelled("dns", value),
+  "UP.YAML": labelled("web", value),
+});
+
+/** The real commands on an embedded API server, to which version 1 has been applied from a workstation. */
+async function cluster() {
+  const server = await startServer({ controllers: false });
+  const client = clientOfServer(server);
+  onTestFinished(async () => {
+    client.close();
+    await server.close();
+  });
+  const [root, home] = [directoryWith(version("1")), directoryWith({})];
+  const environment = {
+    HOME: home,
+    KEELSON_STATE_DIR: home,
+    ADMISSION_CONTROLS_PATH: join(home, "none"),
+    ADDON_PATH: ` ${root}\n`,
+    KUBECTL_OPTS: `--server=${client.server}`,
+    KEELSON_SETTLE: " 0s ",
+    KEELSON_PRUNE_SETTLE: "0s",
+  };
+  const run = (line: string) =>
+    runCli(
+      line.split(" ").map((word) => word.replace("DIR", root)),
+      { operations, environment },
+    );
+  const json = async (line: string) => JSON.parse((await run(`${line} -o json`)).out);
+  const apply = async (files: Files = {}): Promise<void> => {
+    writeFiles(root, files);
+    expect(await run("apply -R -f DIR")).toMatchObject({ code: 0, err: "" });
+  };
+  const value = async (name: string) =>
+    fieldOf((await client.get(CONFIG_MAPS, { namespace: "default", name })).data, "v");
+  const values = async () => (await Promise.all(["cni", "dns", "web"].map(value))).join(" ");
+  const create = (path: string, object: object) => client.raw("POST", path, { body: JSON.stringify(object) });
+  await apply();
+  return { root, run, json, apply, values, create };
+}
+
+describe("one add-on", () => {
+  it("is rolled back and resumed while the others follow the directory", async () => {
+    const { run, json, apply, values } = await cluster();
+    await apply({ "dns/core.yaml": labelled("dns", "2"), "late.yaml": labelled("late") });
+    await apply(version("3"));
+
+    expect(await json("history cni")).toMatchObject({
+      revisions: [
+        { revision: 1, added: 1 },
+        { revision: 3, changed: 1 },
+      ],
+    });
+    expect((await json("rollback cni --dry-run")).changes).toMatchObject([{ object: { name: "cni" } }]);
+    expect((await run("rollback late 1")).err).toContain('revision 1 has no add-on "late"');
+    await run("rollback cni");
+    await run("rollback 2 dns");
+    await apply(version("4"));
+
+    expect(await values()).toBe("1 2 4");
+    for (const command of ["status", "plan", "history"])
+      expect((await run(command)).out).toContain("dns/ is pinned to revision 2");
+    await run("resume dns");
+    await apply();
+    expect(await values()).toBe("1 4 4");
+    await run("resume");
+    await apply();
+    expect(await values()).toBe("4 4 4");
+  });
+
+  it.each([
+    ["cni", "1 2 2"],
+    ["dns", "2 1 2"],
+    ["UP", "2 2 1"],
+    ["UP.YAML", "2 2 1"],
+    ["cm dns", "2 1 2"],
+  ])("is paused and unpaused as %s", async (target, expected) => {
+    const { run, apply, values } = await cluster();
+
+    expect(await run(`-n default pause ${target}`)).toMatchObject({ code: 0 });
+    await apply(version("2"));
+    expect(await values()).toBe(expected);
+
+    await run(`unpause ${target}`);
+    await apply();
+    expect(await values()).toBe("2 2 2");
+  });
+
+  it("has its own plan, status and wait, whatever is wrong with another", async () => {
+    const { root, run, json } = await cluster();
+    writeFiles(root, { ...version("2"), "dns.yaml": "a: [" });
+
+    for (const line of ["plan cni", "plan DIR cni", "plan --addon cni"])
+      expect(await json(line)).toMatchObject({
+        steps: [{ addon: "cni" }],
+        summary: { apply: 1, unchanged: 0 },
+        problems: [],
+      });
+    await run("apply DIR");
+
+    expect(await json("status cni")).toMatchObject({ phase: "converged", summary: { desired: 1 }, problems: [] });
+    expect(await json("status dns.yaml")).toMatchObject({ phase: "degraded" });
+    expect((await run("wait cni --timeout 20s")).code).toBe(0);
+    expect((await run("wait absent --timeout 200ms")).code).toBe(4);
+    expect((await run("wait dns")).err).toContain("ambiguous: use dns.yaml or dns/");
+    expect((await run("status typo")).err).toContain("it has UP.YAML, cni, dns.yaml, dns/");
+  });
+
+  it("that was removed has its deletions in its plan, and in no other", async () => {
+    const { root, json } = await cluster();
+    rmSync(join(root, "dns"), { recursive: true });
+
+    expect((await json("plan dns")).steps).toMatchObject([{ action: "delete", object: { name: "dns" } }]);
+    expect((await json("plan cni")).steps).toEqual([]);
+  });
+
+  it("that is a package is ours for fsck and --explain", async () => {
+    const { json } = await cluster();
+
+    expect((await json("fsck")).findings).toEqual([]);
+    expect((await json("plan --explain cm/cni")).owners).toMatchObject([{ manager: "keelson-package", isOurs: true }]);
+  });
+});
+
+describe("keelson apply", () => {
+  it("of one file prunes nothing, and leaves history and later prunes as they are", async () => {
+    const { root, run, json, values } = await cluster();
+    writeFiles(root, version("2"));
+
+    expect((await json("lint DIR/net/keelson.yaml")).objects).toMatchObject([{ package: "cni" }]);
+    expect(await json("apply DIR/dns/core.yaml")).toMatchObject({
+      summary: { configured: 1 },
+      held: { objects: [] },
+      problems: [],
+    });
+
+    expect(await values()).toBe("1 2 1");
+    expect((await json("history")).revisions).toHaveLength(1);
+    expect((await run("apply -f DIR/dns -f DIR/net")).code).toBe(2);
+    rmSync(join(root, "UP.YAML"));
+    expect((await json("apply DIR")).summary).toMatchObject({ deleted: 1 });
+  });
+
+  it("needs leadership without DIR, with an election, and on a control-plane node", async () => {
+    const { run, create } = await cluster();
+    const spec = {
+      holderIdentity: "cp-2_x",
+      leaseDurationSeconds: 3600,
+      renewTime: new Date().toISOString().replace("Z", "000Z"),
+    };
+    await create("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases", {
+      metadata: { name: "kube-controller-manager" },
+      spec,
+    });
+
+    expect((await run("apply DIR")).code).toBe(0);
+    expect((await run("apply")).code).toBe(5);
+    expect((await run("apply DIR --leader-elect true")).code).toBe(5);
+    await create("/api/v1/nodes", {
+      metadata: { name: "cp-1", labels: { "node-role.kubernetes.io/control-plane": "" } },
+    });
+    expect((await run("apply DIR")).code).toBe(5);
+  });
+});
+
+it("names the missing label and the descriptor once, however many objects lack it", async () => {
+  const { run, apply } = await cluster();
+  await apply({ "big.yaml": Array.from({ length: 460 }, (_, at) => unlabelled(`u${at}`)).join("") });
+
+  for (const line of ["lint", "plan", "apply DIR", "status"]) {
+    const { out } = await run(line);
+    expect(out).toMatch(/460 objects without .*addonmanager.kubernetes.io\/mode.*keelson\.yaml/s);
+    expect(out.split("\n").length).toBeLessThan(30);
+  }
+});
+
+it("reads the first release's status from kube-system, unless there is a current one", async () => {
+  const { json, create } = await cluster();
+  const { asDeclared: _, healthy: __, addons: ___, ...older } = { ...(await json("status")), instance: "older" };
+  for (const name of ["keelson-status", "keelson-status-old"])
+    await create("/api/v1/namespaces/kube-system/configmaps", {
+      metadata: { name },
+      data: { "status.json": JSON.stringify(older) },
+    });
+
+  expect(await json("status dns --set old")).toMatchObject({ instance: "older", asDeclared: true, healthy: true });
+  expect((await json("status")).instance).not.toBe("older");
+});
+
+it.each(["diff addons", "diff -f addons"])("keelson %s points to plan", async (line) => {
+  expect(await runCli(line.split(" "))).toMatchObject({ code: 2, err: expect.stringContaining("keelson plan") });
+});

@@ -1,0 +1,95 @@
+import type { ChangeNote, FileStatus, HeldReport, StatusReport } from "../controllers/addon/index.ts";
+import { addonOfFile } from "../manifest/index.ts";
+import { refKey } from "../object/index.ts";
+import { requireAddon } from "./addon-name.ts";
+
+/** The add-on of an entry of a status. Older releases wrote only the file. */
+export function addonOfItem({ addon, file }: { readonly addon?: string; readonly file?: string }): string | undefined {
+  return addon ?? (file === undefined || file === "" ? undefined : addonOfFile(file));
+}
+
+/** The names of the add-ons in a status. */
+export function addonsIn({ addons = [], files = [], objects, held, pins = [] }: StatusReport): readonly string[] {
+  const items = [...files, ...objects, ...held.objects, ...pins];
+  return [...addons.map(({ name }) => name), ...items.flatMap((item) => addonOfItem(item) ?? [])];
+}
+
+/** The held objects of one add-on. It has no digest if that would also confirm objects that it does not show. */
+export function heldOfAddon({ digest, objects }: HeldReport, addon: string): HeldReport {
+  const own = objects.filter((each) => each.addon === addon);
+  const covered = objects.filter(({ confirmable, foreign }) => confirmable && foreign !== true);
+  const isComplete = digest !== undefined && covered.length > 0 && covered.every((each) => each.addon === addon);
+  return { objects: own, ...(isComplete && { digest }) };
+}
+
+/** A status as if the set had only this add-on. Throws `NotFound` if it has no such add-on. Pure. */
+export function statusOfAddon(report: StatusReport, text: string): StatusReport {
+  const name = requireAddon(text, addonsIn(report), "the status");
+  const { lastChange: _, lastDrift: __, ...rest } = report;
+  const isOwn = (item: Parameters<typeof addonOfItem>[0]): boolean => addonOfItem(item) === name;
+  const files = (report.files ?? []).filter(isOwn);
+  const objects = report.objects.filter(isOwn);
+  const keys = new Set(objects.map(({ object }) => refKey(object)));
+  const changes = report.held.changes?.filter(({ object }) => keys.has(refKey(object)));
+  const own: StatusReport = {
+    ...rest,
+    ...latestNotes(files),
+    addons: (report.addons ?? []).filter((each) => each.name === name),
+    files,
+    objects,
+    held: { ...heldOfAddon(report.held, name), ...(changes && { changes }) },
+    problems: report.problems.filter((problem) => isOwn(problem) || addonOfItem(problem) === undefined),
+    pins: (report.pins ?? []).filter(isOwn),
+    pauses: (report.pauses ?? []).filter((pause) =>
+      pause.object === undefined
+        ? isOwn(pause) || files.some(({ file }) => file === pause.file)
+        : keys.has(refKey(pause.object)),
+    ),
+  };
+  return { ...own, ...verdictOf(own) };
+}
+
+/** The last change and the last drift of several files. */
+export function latestNotes(files: readonly FileStatus[]): Pick<FileStatus, "lastChange" | "lastDrift"> {
+  const latest = (key: "lastChange" | "lastDrift"): ChangeNote | undefined =>
+    files.flatMap((file) => file[key] ?? []).sort((a, b) => (a.at < b.at ? 1 : -1))[0];
+  const [lastChange, lastDrift] = [latest("lastChange"), latest("lastDrift")];
+  return { ...(lastChange && { lastChange }), ...(lastDrift && { lastDrift }) };
+}
+
+function verdictOf(own: StatusReport): Pick<StatusReport, "summary" | "phase" | "asDeclared" | "healthy" | "message"> {
+  const { files = [], objects, held, problems, addons: [addon] = [] } = own;
+  const sum = (key: "objects" | "converged" | "ready"): number =>
+    addon?.[key] ?? files.reduce((total, file) => total + file[key], 0);
+  const count = (state: string): number => objects.filter((each) => each.state === state).length;
+  const summary = {
+    desired: sum("objects"),
+    converged: sum("converged"),
+    ready: sum("ready"),
+    failed: count("failed"),
+    blocked: count("waiting"),
+    fighting: count("fighting"),
+    paused: count("paused"),
+    omitted: count("omitted"),
+    kept: held.objects.length,
+    held: held.objects.filter(({ confirmable, leftOver }) => confirmable && leftOver !== true).length,
+    leftOver: held.objects.filter(({ leftOver }) => leftOver).length,
+    problems: problems.filter(({ file }) => file !== "").length,
+  };
+  const asDeclared =
+    addon?.asDeclared ??
+    (summary.desired > 0 && summary.converged === summary.desired && summary.problems + summary.paused === 0);
+  const healthy = addon?.healthy ?? (summary.desired > 0 && summary.ready === summary.desired);
+  const hasFailed = (addon === undefined ? files : [addon]).some(
+    ({ state }) => state === "broken" || state === "failed",
+  );
+  const phases = {
+    starting: own.phase === "starting",
+    converged: asDeclared && healthy,
+    unhealthy: asDeclared,
+    degraded: hasFailed || (summary.desired === 0 && summary.omitted > 0),
+    paused: summary.paused > 0,
+  };
+  const phase = Object.entries(phases).find(([, applies]) => applies)?.[0] ?? "progressing";
+  return { summary, phase, asDeclared, healthy, ...(addon?.message !== undefined && { message: addon.message }) };
+}
