@@ -1,4 +1,5 @@
 import type { Finalizable, FinalizerOptions } from "../../../controller/index.ts";
+import { isKeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import { fieldOf, type KubeObject } from "../../../object/index.ts";
 import {
@@ -113,12 +114,17 @@ export async function adoptOffload(
     await adoptObject(client, live, { resource: MACHINE_CONFIGS, fieldManager: MANAGER, fields, verb: "update" });
   }
   if (inherited === undefined) return;
-  await adoptObject(client, inherited, {
-    resource: POOLS,
-    fieldManager: MANAGER,
-    fields: [FINALIZER_FIELD],
-    verb: "patch",
-  });
+  try {
+    await adoptObject(client, inherited, {
+      resource: POOLS,
+      fieldManager: MANAGER,
+      fields: [FINALIZER_FIELD],
+      verb: "patch",
+    });
+  } catch (error) {
+    // Adopting the MachineConfig has lifted the hold, and a running controller may have been faster.
+    if (live === undefined || !isKeelsonError(error, "Conflict", "NotFound")) throw error;
+  }
 }
 
 /** What a write does, for Events and the plan. */
