@@ -1,9 +1,11 @@
 import { afterAll, beforeAll, describe } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { Admin } from "../integration/addon-bed/index.ts";
+import { installNodeCrds } from "../integration/sriov-nodes/cluster.ts";
 import { addon } from "./controllers/addon.ts";
 import { controllerCases } from "./controllers/cases.ts";
 import { sriovConfig } from "./controllers/sriov-config.ts";
+import { sriovNodeControllers } from "./controllers/sriov-nodes.ts";
 import { tiny } from "./controllers/tiny.ts";
 
 describeWithControlPlane(
@@ -12,6 +14,7 @@ describeWithControlPlane(
     let admin: Admin;
     beforeAll(async () => {
       admin = await Admin.of(plane());
+      await installNodeCrds(plane());
       // Add-ons wait for it; nobody else makes it here.
       const metadata = { name: "default", namespace: "kube-system" };
       await admin.create("/api/v1/namespaces/kube-system/serviceaccounts", {
@@ -22,7 +25,7 @@ describeWithControlPlane(
     });
     afterAll(() => admin.close());
 
-    for (const subject of [tiny, sriovConfig, addon]) {
+    for (const subject of [tiny, sriovConfig, addon, ...sriovNodeControllers]) {
       describe(subject.name, () => controllerCases(subject, { plane, admin: () => admin }));
     }
   },

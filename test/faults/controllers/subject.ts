@@ -22,6 +22,10 @@ export interface SubjectBed {
 export interface RunningSubject {
   /** Path of an object that it keeps: made again where somebody deletes it. */
   readonly kept: string;
+  /** Makes a write of {@link kept} necessary; default: deletes it. */
+  disturb?(): Promise<void>;
+  /** Whether that write is done; default: the object exists. */
+  isRepaired?(): Promise<boolean>;
   /** Requests that write {@link kept}. */
   readonly keeping: FaultMatch;
   /** Requests by which it writes down what {@link change} has brought. */
@@ -32,6 +36,6 @@ export interface RunningSubject {
   hasTold(): Promise<boolean>;
   /** Asks for a regular stop, and resolves when it has ended. */
   stop(): Promise<void>;
-  /** Whether what it writes last at a stop is there. */
-  hasSaidGoodbye(): Promise<boolean>;
+  /** Whether what it writes last at a stop is there; absent if it writes nothing then. */
+  hasSaidGoodbye?(): Promise<boolean>;
 }

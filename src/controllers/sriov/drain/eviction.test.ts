@@ -1,5 +1,6 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import type { Term } from "../../../controller/index.ts";
+import { KeelsonError } from "../../../errors/index.ts";
 import { fencedClient } from "../../../kube/index.ts";
 import { Cluster } from "./cluster.case.ts";
 import { Eviction } from "./eviction.ts";
@@ -82,4 +83,21 @@ describe("the eviction of a node's Pods while it is being cordoned", () => {
 
     expect(isOver).toBe(true);
   });
+});
+
+it.each([
+  "Conflict",
+  "DisruptionBudget",
+  "TooManyRequests",
+  "NamespaceTerminating",
+  "Forbidden",
+  "ServerError",
+] as const)("like kubectl drain, does not count a Pod as gone after the response %s", async (code) => {
+  await cluster.addPod("n1");
+  const raw = () => Promise.reject(new KeelsonError(code, "not now"));
+  const client = { ...fencedClient(cluster.client, () => {}), raw };
+  const eviction = evictionOf("n1");
+
+  expect(await eviction.look({ ...cluster.term, client })).toMatchObject([{ heldBy: "not now" }]);
+  expect(await eviction.look(cluster.term)).toEqual([]);
 });

@@ -39,7 +39,7 @@ export async function simulateNodes(options: SimulationOptions, signal: AbortSig
   const states = new Informer<KubeObject>({ resource: NODE_STATES, namespace, project: (object) => object });
   const daemons = new Controller({
     name: "simulated-config-daemons",
-    concurrency: nodes,
+    concurrency: Math.max(1, nodes),
     watches: [watch(states, ({ target }) => [target.name]), watch(requests, ({ target }) => [target.name])],
     async reconcile(name, term) {
       const state = states.get({ namespace, name });

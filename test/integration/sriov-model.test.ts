@@ -1,0 +1,171 @@
+// Random edits, applied to two clusters: one whose operator is killed, restarted and failed over between any two writes,
+// and one whose operator is left alone. KEELSON_SEED and KEELSON_SRIOV_SEQUENCES choose other and more sequences.
+import { expect, it, onTestFinished } from "vitest";
+import { systemClock } from "../../src/async/index.ts";
+import { Informer } from "../../src/controller/index.ts";
+import {
+  CURRENT_ANNOTATION,
+  listObjects,
+  NODE_STATES,
+  NODES,
+  POLICIES,
+  SRIOV_NETWORKS,
+} from "../../src/controllers/sriov/api/index.ts";
+import { DEFINITIONS } from "../../src/controllers/sriov/networks/definition.ts";
+import { PLUGIN_LABEL } from "../../src/controllers/sriov/policies/marks.ts";
+import { simulateNodes } from "../../src/controllers/sriov/simulation/index.ts";
+import { silentLogger } from "../../src/log/index.ts";
+import { generator, TEST_SEED } from "../seed.ts";
+import type { Live } from "./addon-bed/index.ts";
+import { policy, SriovCluster, until } from "./sriov-nodes/cluster.ts";
+import { type Edit, Model, WORKERS } from "./sriov-nodes/model.ts";
+import { Replica } from "./sriov-nodes/replica.ts";
+
+const SEQUENCES = Number(process.env.KEELSON_SRIOV_SEQUENCES ?? 3);
+const ROUNDS = 10;
+
+/** `NIC#FIRST-LAST` by policy. */
+function groupsOf(state: Live | undefined): Map<string, string> {
+  const nics: Live[] = state?.spec?.interfaces ?? [];
+  return new Map(
+    nics.flatMap((nic) => nic.vfGroups.map((group: Live) => [group.policyName, `${nic.name}#${group.vfRange}`])),
+  );
+}
+
+/** A cluster with simulated config daemons, whose every change is checked against the invariants. */
+class Run {
+  readonly violations: string[] = [];
+  readonly cluster: SriovCluster;
+  readonly #model: Model;
+  #probes = 0;
+
+  constructor(cluster: SriovCluster, model: Model) {
+    this.cluster = cluster;
+    this.#model = model;
+  }
+
+  async start(): Promise<this> {
+    const { cluster } = this;
+    const { client, namespace } = cluster;
+    for (const name of WORKERS) await cluster.addNode(name, { role: "worker" });
+    await cluster.addNode("probe", { role: "probe" });
+    const ports = { client, clock: systemClock, log: silentLogger };
+    const nodes = new Informer({ resource: NODES, project: (node) => (node as Live).spec?.unschedulable === true });
+    nodes.follow(() => {
+      const cordoned = [...nodes.values()].filter(Boolean).length;
+      if (cordoned > this.#model.maxUnavailable) this.violations.push(`${cordoned} nodes are cordoned`);
+    });
+    const states = new Informer({ resource: NODE_STATES, namespace, project: (state) => groupsOf(state as Live) });
+    states.follow(({ target, before = [], after }) => {
+      for (const [name, range] of before) {
+        const isLost = after !== undefined && (after.get(name) ?? "") < range;
+        if (isLost && !this.#model.shrunk.has(name)) this.violations.push(`${target.name} lost VFs of ${name}`);
+      }
+    });
+    const end = new AbortController();
+    for (const informer of [nodes, states]) informer.start(ports, end.signal);
+    const daemons = simulateNodes({ ...ports, namespace, nodes: 0 }, end.signal);
+    onTestFinished(() => {
+      end.abort();
+      return daemons;
+    });
+    return this;
+  }
+
+  /** Until the operator has seen every edit so far, which a policy for the probe node shows, and matches the model. */
+  async converge(isOver: () => boolean = () => false): Promise<void> {
+    this.#probes += 1;
+    const resourceName = `probe${this.#probes}`;
+    await this.cluster.apply(POLICIES, "probe", policy({ resourceName, numVfs: 0, nodeSelector: { role: "probe" } }));
+    await until(async () => {
+      if (isOver()) return;
+      expect(await this.cluster.pluginOf("probe")).toContain(`"${resourceName}"`);
+      await this.#expectModel();
+    });
+  }
+
+  async #expectModel(): Promise<void> {
+    const { cluster } = this;
+    const { nodes, policies, rdmaMode, vlans } = this.#model;
+    for (const name of nodes) {
+      const state = await cluster.get(NODE_STATES, name);
+      const resources: Live[] = JSON.parse((await cluster.pluginOf(name)) ?? "").resourceList ?? [];
+      expect(groupsOf(state)).toEqual(policies);
+      expect(state?.spec.system?.rdmaMode).toBe(rdmaMode);
+      expect(new Map(resources.map((each) => [each.resourceName, each.selectors.pfNames.join()]))).toEqual(policies);
+      expect((await cluster.get(NODES, name))?.metadata.labels[PLUGIN_LABEL]).toBe(
+        policies.size > 0 ? "Enabled" : "Disabled",
+      );
+    }
+    const definitions = (await listObjects(cluster.client, DEFINITIONS)) as readonly Live[];
+    expect(new Map(definitions.map(({ metadata, spec }) => [metadata.name, JSON.parse(spec.config).vlan]))).toEqual(
+      vlans,
+    );
+  }
+
+  /** What the operator has written. Throws until every node is configured and no drain or cordon is left. */
+  async endState(): Promise<readonly unknown[]> {
+    const { cluster } = this;
+    const result: unknown[] = [];
+    const vfs = (part: Live): string[] => part.interfaces.map((nic: Live) => `${nic.name} ${nic.numVfs}`).sort();
+    for (const name of this.#model.nodes) {
+      const state = await cluster.get(NODE_STATES, name);
+      expect(vfs(state?.status)).toEqual(vfs(state?.spec));
+      expect(state?.metadata.annotations[CURRENT_ANNOTATION]).toBe("Idle");
+      expect(await cluster.isCordoned(name)).toBe(false);
+      result.push(state?.spec, await cluster.pluginOf(name));
+    }
+    for (const resource of [SRIOV_NETWORKS, DEFINITIONS]) {
+      for (const { metadata, spec } of await listObjects(cluster.client, resource))
+        result.push([metadata.name, metadata.finalizers, spec]);
+    }
+    return result;
+  }
+}
+
+const seeds = Array.from({ length: SEQUENCES }, (_, index) => TEST_SEED + index);
+
+it.for(seeds)(
+  "the SR-IOV controllers keep their invariants through edits, kills and failovers: seed %i",
+  async (seed, { onTestFailed }) => {
+    const model = new Model(generator(seed));
+    const calm = await new Run(await SriovCluster.embedded(), model).start();
+    const rough = await new Run(await SriovCluster.embedded(), model).start();
+    const history: string[] = [];
+    onTestFailed(() => void process.stderr.write(`${history.join("\n")}\n`));
+    const run = async (edit: Edit): Promise<void> => {
+      history.push(edit.title);
+      await Promise.all([edit.run(calm.cluster), edit.run(rough.cluster)]);
+    };
+    const converge = async (): Promise<void> => {
+      await Promise.all([calm.converge(), rough.converge()]);
+      model.shrunk.clear();
+    };
+    new Replica(calm.cluster).lead();
+    let [leader, follower] = [new Replica(rough.cluster).lead(), new Replica(rough.cluster)];
+    for (const edit of model.everythingValid()) await run(edit);
+
+    for (let round = 0; round < ROUNDS; round += 1) {
+      const edit = model.next();
+      if (edit.isInvalid) await converge();
+      const [writes, fault] = [model.pick([0, 1, 2, 3, 4, 5, 6, 7, 9, 12]), model.pick(["kill", "failover", "stop"])];
+      if (fault !== "stop") leader.cutOffAfter(writes);
+      await run(edit);
+      await rough.converge(() => leader.isCutOff);
+      history.push(`${fault} after ${writes} writes`);
+      if (fault === "failover") leader.follow();
+      else await (fault === "kill" ? leader.kill() : leader.controllers.stop());
+      const meanwhile = model.next();
+      if (!meanwhile.isInvalid) await run(meanwhile);
+      [leader, follower] = fault === "failover" ? [follower, leader] : [new Replica(rough.cluster), follower];
+      leader.lead();
+      if (meanwhile.isInvalid) await converge().then(() => run(meanwhile));
+    }
+    await converge();
+    for (const edit of model.everythingValid()) await run(edit);
+    await converge();
+
+    await until(async () => expect(await rough.endState()).toEqual(await calm.endState()));
+    expect([...calm.violations, ...rough.violations]).toEqual([]);
+  },
+);

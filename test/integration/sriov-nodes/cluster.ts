@@ -1,0 +1,131 @@
+import { vi } from "vitest";
+import {
+  CONFIG_MAPS,
+  CONFIGS,
+  findObject,
+  MACHINE_CONFIG_POOLS,
+  MACHINE_CONFIGS,
+  NODE_STATES,
+  NODES,
+  PODS,
+} from "../../../src/controllers/sriov/api/index.ts";
+import { OperatorBed } from "../../../src/controllers/sriov/api/operator-bed.case.ts";
+import { NAMESPACES } from "../../../src/controllers/sriov/networks/controller.ts";
+import { DEFINITIONS } from "../../../src/controllers/sriov/networks/definition.ts";
+import { PLUGIN_MAP } from "../../../src/controllers/sriov/policies/index.ts";
+import { CARDS } from "../../../src/controllers/sriov/simulation/node.ts";
+import type { ApiResource, KubeClient, Target } from "../../../src/kube/index.ts";
+import { apiVersionOf } from "../../../src/object/index.ts";
+import type { ControlPlane } from "../../control-plane/index.ts";
+import type { Live } from "../addon-bed/index.ts";
+import { definitionOf, installDefinitions, MACHINE_CONFIG, NETWORK_ATTACHMENT } from "../sriov-bed/index.ts";
+
+/** Polls until `probe` no longer throws. */
+export function until<T>(probe: () => T | Promise<T>): Promise<T> {
+  return vi.waitFor(probe, { timeout: 30_000, interval: 25 });
+}
+
+/** Installs every CRD that the node controllers use on a real control plane. */
+export function installNodeCrds(plane: ControlPlane): Promise<void> {
+  const pool = { ...MACHINE_CONFIG, kind: "MachineConfigPool", plural: "machineconfigpools" };
+  return installDefinitions(plane, [NETWORK_ATTACHMENT, MACHINE_CONFIG, pool].map(definitionOf));
+}
+
+/** An operator namespace as a user sees it. Its config selects only the nodes that {@link addNode} creates. */
+export class SriovCluster {
+  readonly client: KubeClient;
+  readonly namespace: string;
+
+  constructor(client: KubeClient, namespace: string) {
+    this.client = client;
+    this.namespace = namespace;
+  }
+
+  /** On an embedded API server that ends with the test. */
+  static async embedded(): Promise<SriovCluster> {
+    const bed = await OperatorBed.start([DEFINITIONS, MACHINE_CONFIGS, MACHINE_CONFIG_POOLS]);
+    return new SriovCluster(bed.frame.client, "sriov").install();
+  }
+
+  async install(): Promise<this> {
+    await this.apply(NAMESPACES, this.namespace);
+    await this.apply(CONFIGS, "default", { spec: { configDaemonNodeSelector: { operator: this.namespace } } });
+    return this;
+  }
+
+  async addNode(name: string, labels: object = {}): Promise<void> {
+    await this.apply(NODES, name, { metadata: { labels: { operator: this.namespace, ...labels } } });
+  }
+
+  /** Reports NICs as the config daemon does, once the node state exists. */
+  async reportNics(name: string): Promise<void> {
+    const patch = { type: "merge", body: JSON.stringify({ status: { interfaces: CARDS } }) } as const;
+    const options = { fieldManager: "daemon", subresource: "status" };
+    await until(() => this.client.patch(NODE_STATES, this.#target(NODE_STATES, name), patch, options));
+  }
+
+  async addPluginPod(nodeName: string): Promise<void> {
+    const spec = { nodeName, containers: [{ name: "c", image: "example.test/plugin" }] };
+    await this.apply(PODS, `plugin-${nodeName}`, { metadata: { labels: { app: "sriov-device-plugin" } }, spec });
+  }
+
+  /** Server-side apply as a user. */
+  async apply(
+    resource: ApiResource,
+    name: string,
+    parts: { readonly metadata?: object; readonly spec?: object } = {},
+  ): Promise<void> {
+    const object = {
+      apiVersion: apiVersionOf(resource),
+      kind: resource.kind,
+      ...parts,
+      metadata: { name, ...parts.metadata },
+    };
+    await this.client.apply(resource, this.#target(resource, name), JSON.stringify(object), { fieldManager: "user" });
+  }
+
+  async patch(resource: ApiResource, name: string, patch: object, fieldManager = "editor"): Promise<void> {
+    await this.client.patch(
+      resource,
+      this.#target(resource, name),
+      { type: "merge", body: JSON.stringify(patch) },
+      { fieldManager },
+    );
+  }
+
+  get(resource: ApiResource, name: string): Promise<Live | undefined> {
+    return findObject(this.client, resource, this.#target(resource, name)) as Promise<Live | undefined>;
+  }
+
+  async delete(resource: ApiResource, name: string): Promise<void> {
+    if ((await this.get(resource, name)) !== undefined)
+      await this.client.delete(resource, this.#target(resource, name));
+  }
+
+  /** `numVfs` of the first NIC in a node state's spec. */
+  async vfsOf(node: string): Promise<number | undefined> {
+    return (await this.get(NODE_STATES, node))?.spec?.interfaces?.[0]?.numVfs;
+  }
+
+  /** A node's entry in the device plugin's ConfigMap. */
+  async pluginOf(node: string): Promise<string | undefined> {
+    return (await this.get(CONFIG_MAPS, PLUGIN_MAP))?.data?.[node];
+  }
+
+  async vlanOf(network: string): Promise<number | undefined> {
+    return JSON.parse((await this.get(DEFINITIONS, network))?.spec.config ?? "{}").vlan;
+  }
+
+  async isCordoned(node: string): Promise<boolean> {
+    return (await this.get(NODES, node))?.spec?.unschedulable === true;
+  }
+
+  #target({ namespaced }: ApiResource, name: string): Target {
+    return { namespace: namespaced ? this.namespace : "", name };
+  }
+}
+
+/** A policy for four VFs of the first simulated NIC. */
+export function policy(spec: object = {}): object {
+  return { spec: { resourceName: "a", nodeSelector: {}, numVfs: 4, nicSelector: { pfNames: ["ens1f0"] }, ...spec } };
+}

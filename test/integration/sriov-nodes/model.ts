@@ -1,0 +1,172 @@
+// What a user may expect of the SR-IOV controllers after a sequence of edits. It shares no logic with them.
+import { NODE_STATES, NODES, POLICIES, POOLS, SRIOV_NETWORKS } from "../../../src/controllers/sriov/api/index.ts";
+import { policy, type SriovCluster } from "./cluster.ts";
+
+export const WORKERS: readonly string[] = ["n1", "n2", "n3"];
+/** Two policies share a NIC, the third has its own. */
+const POLICY_PLACES = [
+  { name: "a", nic: "ens1f0", first: 0 },
+  { name: "b", nic: "ens1f0", first: 4 },
+  { name: "c", nic: "ens1f1", first: 0 },
+];
+const POLICY_TYPOS = [
+  { nicSelector: { pfNames: ["ens1f0#0_3"] } },
+  { nicSelector: { pfNames: ["ens1f0#3-0"] }, numVfs: 1 },
+  { nicSelector: { pfNames: null } },
+  { resourceName: "example.test/x", priority: 99 },
+  { nodeSelector: { "not a": "label" } },
+];
+const NETWORK_TYPOS = [{ ipam: "{" }, { networkNamespace: "Not_Valid" }, { resourceName: "example.test/a" }];
+const POOL_TYPOS = [{ nodeSelector: { matchLabels: { role: "not valid" } } }, { maxUnavailable: "some" }];
+
+/** One action of a user. */
+export interface Edit {
+  readonly title: string;
+  /** An invalid edit keeps what was applied before, so that has to be known: the cluster converges first. */
+  readonly isInvalid?: boolean;
+  readonly run: (cluster: SriovCluster) => Promise<void>;
+}
+
+/** Draws random edits, and tracks their expected result. */
+export class Model {
+  /** `pfNames` entry of the last valid version of each policy. */
+  readonly policies: Map<string, string> = new Map();
+  readonly vlans: Map<string, number> = new Map();
+  readonly nodes: Set<string> = new Set(WORKERS);
+  rdmaMode: string | undefined;
+  readonly maxUnavailable: number;
+  /** Policies from which a valid edit has taken VFs since the cluster last converged. */
+  readonly shrunk: Set<string> = new Set();
+  readonly #invalidPolicies = new Set<string>();
+  readonly #random: () => number;
+  #serial = 0;
+  #isPoolInvalid = false;
+
+  constructor(random: () => number) {
+    this.#random = random;
+    this.maxUnavailable = this.pick([1, 1, 2]);
+  }
+
+  pick<T>(items: readonly T[]): T {
+    return items[Math.floor(this.#random() * items.length)] as T;
+  }
+
+  /** Valid versions of all policies and of the pool. */
+  everythingValid(): readonly Edit[] {
+    return [this.#setPool(), ...POLICY_PLACES.map((place) => this.#setPolicy(place))];
+  }
+
+  next(): Edit {
+    const place = this.pick(POLICY_PLACES);
+    const draws = [
+      () => this.#setPolicy(place),
+      () => this.#setPolicy(place),
+      () => this.#breakPolicy(place.name),
+      () => this.#deletePolicy(place.name),
+      () => this.#editNetwork(),
+      () => this.#editNetwork(),
+      () => this.#editPool(),
+      () => this.#editNode(),
+      () => this.#editNode(),
+    ];
+    return this.pick(draws)() ?? this.next();
+  }
+
+  #setPolicy({ name, nic, first }: (typeof POLICY_PLACES)[number]): Edit {
+    const pfName = `${nic}#${first}-${first + this.pick([1, 2, 3])}`;
+    if (pfName < (this.policies.get(name) ?? "")) this.shrunk.add(name);
+    this.policies.set(name, pfName);
+    this.#invalidPolicies.delete(name);
+    const spec = {
+      resourceName: name,
+      priority: 10,
+      numVfs: this.pick([8, 9, 10]),
+      nicSelector: { pfNames: [pfName] },
+      nodeSelector: { role: "worker" },
+    };
+    return {
+      title: `policy ${name}: ${pfName} of ${spec.numVfs}`,
+      async run(cluster) {
+        if ((await cluster.get(POLICIES, name)) === undefined) return cluster.apply(POLICIES, name, policy(spec));
+        await cluster.patch(POLICIES, name, { spec: { ...spec, nodeSelector: { "not a": null } } });
+      },
+    };
+  }
+
+  #breakPolicy(name: string): Edit | undefined {
+    if (!this.policies.has(name)) return undefined;
+    const spec = this.pick(POLICY_TYPOS);
+    this.#invalidPolicies.add(name);
+    return {
+      title: `policy ${name}: ${JSON.stringify(spec)}`,
+      isInvalid: true,
+      run: (cluster) => cluster.patch(POLICIES, name, { spec }),
+    };
+  }
+
+  #deletePolicy(name: string): Edit | undefined {
+    if (!this.policies.delete(name)) return undefined;
+    this.#invalidPolicies.delete(name);
+    this.shrunk.add(name);
+    return { title: `delete policy ${name}`, run: (cluster) => cluster.delete(POLICIES, name) };
+  }
+
+  #editNetwork(): Edit {
+    this.#serial += 1;
+    // A deleted name is not used again: its finalizer may still be waiting for an operator.
+    const [name = `net${this.#serial}`] = this.vlans.keys();
+    const action = this.vlans.has(name) ? this.pick(["set", "break", "delete"]) : "set";
+    const title = `${action} network ${name}`;
+    if (action === "delete") {
+      this.vlans.delete(name);
+      return { title, run: (cluster) => cluster.delete(SRIOV_NETWORKS, name) };
+    }
+    const isInvalid = action === "break";
+    const spec = { resourceName: "a", vlan: this.#serial, ...(isInvalid && this.pick(NETWORK_TYPOS)) };
+    if (!isInvalid) this.vlans.set(name, spec.vlan);
+    return { title, isInvalid, run: (cluster) => cluster.apply(SRIOV_NETWORKS, name, { spec }) };
+  }
+
+  #setPool(typo?: object): Edit {
+    if (typo === undefined) this.rdmaMode = this.pick(["shared", "exclusive"]);
+    const { rdmaMode, maxUnavailable } = this;
+    const spec = { rdmaMode, maxUnavailable, nodeSelector: { matchLabels: { role: "worker" } }, ...typo };
+    return {
+      title: `pool: ${JSON.stringify(spec)}`,
+      isInvalid: typo !== undefined,
+      run: (cluster) => cluster.apply(POOLS, "pool", { spec }),
+    };
+  }
+
+  #editPool(): Edit {
+    const action = this.rdmaMode === undefined ? "set" : this.pick(["set", "break", "delete"]);
+    this.#isPoolInvalid = action === "break";
+    if (action !== "delete") return this.#setPool(this.#isPoolInvalid ? this.pick(POOL_TYPOS) : undefined);
+    this.rdmaMode = undefined;
+    return { title: "delete pool", run: (cluster) => cluster.delete(POOLS, "pool") };
+  }
+
+  #editNode(): Edit | undefined {
+    const name = this.pick(WORKERS);
+    if (this.nodes.has(name) && this.pick([true, false, false])) {
+      this.nodes.delete(name);
+      return { title: `delete node ${name}`, run: (cluster) => cluster.delete(NODES, name) };
+    }
+    // An invalid input gives nothing to a new node state.
+    if (this.#invalidPolicies.size > 0 || this.#isPoolInvalid) return undefined;
+    if (this.nodes.has(name)) return { title: "delete the node states", run: deleteNodeStates };
+    this.nodes.add(name);
+    return {
+      title: `add node ${name}`,
+      async run(cluster) {
+        await cluster.delete(NODE_STATES, name);
+        await cluster.addNode(name, { role: "worker" });
+      },
+    };
+  }
+}
+
+/** All of them, as when the config is recreated: that includes any that is in mid-drain. */
+async function deleteNodeStates(cluster: SriovCluster): Promise<void> {
+  for (const name of WORKERS) await cluster.delete(NODE_STATES, name);
+}

@@ -1,0 +1,145 @@
+import { setMaxListeners } from "node:events";
+import { onTestFinished } from "vitest";
+import { systemClock } from "../../../src/async/index.ts";
+import { FOLLOWING, ToldElector } from "../../../src/controller/frame-bed.case.ts";
+import { Informer, Manager } from "../../../src/controller/index.ts";
+import {
+  CONFIG_MAPS,
+  CONFIGS,
+  NODE_STATES,
+  NODES,
+  POLICIES,
+  POOLS,
+  parseConfig,
+  parseNodePool,
+  parsePolicy,
+  SUPPORTED_NICS,
+} from "../../../src/controllers/sriov/api/index.ts";
+import { createDrainController, projectNode, projectNodeState } from "../../../src/controllers/sriov/drain/index.ts";
+import { createNetworkController } from "../../../src/controllers/sriov/networks/index.ts";
+import {
+  createPolicyController,
+  PLUGIN_MAP,
+  projectPluginMap,
+  projectPolicyNode,
+  projectPolicyNodeState,
+} from "../../../src/controllers/sriov/policies/index.ts";
+import { createOffloadController } from "../../../src/controllers/sriov/pools/index.ts";
+import { KeelsonError } from "../../../src/errors/index.ts";
+import { fencedClient, type KubeClient, type RecordedEvent } from "../../../src/kube/index.ts";
+import type { LeaderElector } from "../../../src/leader-election/index.ts";
+import { silentLogger } from "../../../src/log/index.ts";
+import { isJsonObject } from "../../../src/object/index.ts";
+
+export const RESOURCE_PREFIX = "example.test";
+
+export interface ControllersOptions {
+  readonly client: KubeClient;
+  readonly namespace: string;
+  readonly elector?: LeaderElector;
+  /** The name of the only controller to run. */
+  readonly only?: string;
+}
+
+export interface Controllers {
+  readonly events: readonly RecordedEvent[];
+  /** Stops gracefully. */
+  stop(): Promise<void>;
+}
+
+/** Runs the policy, network, offload and drain controllers in this process, at most until the test ends. */
+export function startControllers({
+  client,
+  namespace,
+  elector = new ToldElector(),
+  only,
+}: ControllersOptions): Controllers {
+  // As the CLI does: all informers listen to one signal.
+  setMaxListeners(0);
+  const events: RecordedEvent[] = [];
+  const recorder = {
+    record: (event: RecordedEvent) => void events.push(event),
+    dropped: 0,
+    flush: async () => {},
+    close: () => {},
+  };
+  const ports = { clock: systemClock, log: silentLogger };
+  const options = { ...ports, recorder, namespace, resourcePrefix: RESOURCE_PREFIX, informers: informersOf(namespace) };
+  const manager = new Manager({ ...ports, client, elector }, { name: "sriov", drainWithinMs: 300 });
+  for (const controller of [
+    createPolicyController({ ...options, staleStateMinutes: 30 }),
+    createNetworkController(options),
+    createOffloadController({ ...options, hasMachineConfigs: true }),
+    createDrainController({ ...options, hasMachineConfigs: false }),
+  ]) {
+    if (only === undefined || only === controller.name) manager.add(controller);
+  }
+  const abort = new AbortController();
+  const ended = manager.run(abort.signal);
+  const stop = (): Promise<void> => {
+    abort.abort();
+    return ended;
+  };
+  onTestFinished(stop);
+  return { events, stop };
+}
+
+function informersOf(namespace: string) {
+  const named = (name: string) => ({ resource: CONFIG_MAPS, namespace, fieldSelector: `metadata.name=${name}` });
+  return {
+    configs: new Informer({ resource: CONFIGS, namespace, project: parseConfig }),
+    nodes: new Informer({ resource: NODES, project: (node) => ({ ...projectPolicyNode(node), ...projectNode(node) }) }),
+    nodeStates: new Informer({
+      resource: NODE_STATES,
+      namespace,
+      project: (state) => ({ ...projectPolicyNodeState(state), ...projectNodeState(state) }),
+    }),
+    policies: new Informer({ resource: POLICIES, namespace, project: parsePolicy }),
+    pools: new Informer({ resource: POOLS, namespace, project: parseNodePool }),
+    supportedNics: new Informer({ ...named(SUPPORTED_NICS), project: ({ data }) => (isJsonObject(data) ? data : {}) }),
+    pluginMaps: new Informer({ ...named(PLUGIN_MAP), project: projectPluginMap }),
+  };
+}
+
+/** An operator process that can be cut off between any two writes. It starts as a follower. */
+export class Replica {
+  readonly controllers: Controllers;
+  readonly #elector = new ToldElector(FOLLOWING);
+  #writesLeft = 0;
+  #terms = 0;
+
+  constructor({ client, namespace }: ControllersOptions) {
+    const limited = fencedClient(client, () => {
+      this.#writesLeft -= 1;
+      if (this.isCutOff) throw new KeelsonError("NotLeader", "cut off");
+    });
+    this.controllers = startControllers({ client: limited, namespace, elector: this.#elector });
+  }
+
+  /** It has attempted more writes than it was allowed. */
+  get isCutOff(): boolean {
+    return this.#writesLeft < 0;
+  }
+
+  cutOffAfter(writes: number): void {
+    this.#writesLeft = writes;
+  }
+
+  lead(): this {
+    this.#writesLeft = Number.POSITIVE_INFINITY;
+    this.#terms += 1;
+    this.#elector.tell({ kind: "leading", holder: "me", term: String(this.#terms) });
+    return this;
+  }
+
+  follow(): void {
+    this.cutOffAfter(0);
+    this.#elector.tell(FOLLOWING);
+  }
+
+  /** Ends without the writes of a graceful stop. */
+  kill(): Promise<void> {
+    this.follow();
+    return this.controllers.stop();
+  }
+}
