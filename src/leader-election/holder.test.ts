@@ -9,7 +9,8 @@ describe("isHolder", () => {
     ["cp-10_5b1f", "cp-1", false],
     ["cp-1-b_5b1f", "cp-1", false],
     ["cp-1", "cp-1.example.com", false],
-    ["CP-1_5b1f", "cp-1", false],
+    ["CP-1_5b1f", "cp-1", true],
+    ["edge-01", "Edge-01", true],
     ["", "cp-1", false],
     ["cp-1_5b1f", "", false],
   ])("says of holder %j on host %j: %j", (holder, hostname, expected) => {
