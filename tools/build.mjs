@@ -23,6 +23,7 @@ const MAX_KIB = { "daemon.cjs": 1000, other: 2000 };
 const APART = {
   "src/apiserver/index.ts": "apiserver.cjs",
   "src/metrics/index.ts": "metrics.cjs",
+  "src/kube/socks.ts": "socks.cjs",
 };
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");

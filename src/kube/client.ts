@@ -4,6 +4,7 @@ import { isJsonObject, type KubeObject, parseJson, stringifyJson } from "../obje
 import type { ClusterConfig } from "./cluster-config.ts";
 import { Dialer } from "./dialer.ts";
 import { CachedDiscovery } from "./discovery.ts";
+import type { LoginOptions } from "./exec-plugin.ts";
 import { impersonationHeaders } from "./headers.ts";
 import { Identity, type ReadConfig } from "./identity.ts";
 import type {
@@ -51,6 +52,9 @@ export interface ClientSettings {
    * impersonation stay those of `config`, and what names another server is not taken.
    */
   readonly readConfig?: ReadConfig | undefined;
+  readonly login?: Omit<LoginOptions, "signal"> | undefined;
+  /** No back-off is longer, whatever `Retry-After` says. Default: no limit beyond the built-in ones. */
+  readonly maxRetryDelayMs?: number | undefined;
 }
 
 /** A client of one cluster. Makes no request of its own. */
@@ -73,29 +77,39 @@ class HttpKubeClient implements KubeClient {
   readonly defaultNamespace: string;
   readonly server: string;
   readonly discovery: Discovery;
+  readonly maxRetryDelayMs: number | undefined;
+  readonly #closed = new AbortController();
   readonly #clock: Clock;
   readonly #transport: Transport;
   readonly #requester: Requester;
   readonly #observer: ClientObserver;
 
-  constructor({ config, clock, observer = {}, userAgent = "keelson", maxSockets = 16, readConfig }: ClientSettings) {
+  constructor(settings: ClientSettings) {
+    const { config, clock, observer = {}, userAgent = "keelson", maxSockets = 16 } = settings;
+    const { readConfig, login, maxRetryDelayMs } = settings;
     const server = new URL(config.server);
     const { serverName, insecureSkipVerify } = config.tls;
     const dialer = new Dialer({ server, serverName, insecureSkipVerify, proxyUrl: config.proxyUrl, clock });
     this.defaultNamespace = config.namespace;
     this.server = config.server;
+    this.maxRetryDelayMs = maxRetryDelayMs;
     this.#clock = clock;
     this.#observer = observer;
     this.#transport = new Transport({ server, dialer, clock, maxSockets });
     this.#requester = new Requester({
       transport: this.#transport,
-      identity: new Identity(config, clock, readConfig),
+      identity: new Identity(config, clock, { ...login, readConfig, maxRetryDelayMs, signal: this.#closed.signal }),
+      maxRetryDelayMs,
       clock,
       timeoutMs: config.requestTimeoutMs,
       headers: { "user-agent": userAgent, ...impersonationHeaders(config.impersonation) },
       observer,
     });
     this.discovery = new CachedDiscovery(this.#requester);
+  }
+
+  authenticate(signal?: AbortSignal): Promise<void> {
+    return this.#requester.authenticate(signal);
   }
 
   async get(resource: ApiResource, target: Target, options: GetOptions = {}): Promise<KubeObject> {
@@ -271,6 +285,7 @@ class HttpKubeClient implements KubeClient {
   }
 
   close(): void {
+    this.#closed.abort();
     this.#transport.close();
   }
 

@@ -10,6 +10,9 @@ export type PemSource =
 export interface TlsSettings {
   /** Left out: the system's roots. */
   readonly certificateAuthority?: PemSource | undefined;
+  /** SSL_CERT_FILE and SSL_CERT_DIR: locations of the system's roots. */
+  readonly rootsFile?: string | undefined;
+  readonly rootsDirectories?: string | undefined;
   readonly clientCertificate?: PemSource | undefined;
   readonly clientKey?: PemSource | undefined;
   /** Name to expect in the server's certificate, where it differs from the URL's host. */
@@ -31,10 +34,25 @@ export interface ExecPlugin {
   readonly installHint?: string | undefined;
 }
 
+/** A kubeconfig's `auth-provider`. */
+export interface AuthProvider {
+  readonly name: string;
+  readonly config: Readonly<Record<string, string>>;
+  /** The kubeconfig file and the user entry that refreshed tokens are saved to. */
+  readonly file: string;
+  readonly user: string;
+}
+
+/** The `oidc` auth-provider, with the variables that apply to connections to its issuer. */
+export interface OidcProvider extends AuthProvider {
+  readonly env: Environment;
+}
+
 /** Who we are, beyond the client certificate in {@link TlsSettings}. */
 export type Authentication =
   | { readonly kind: "none" }
-  | { readonly kind: "token"; readonly token: string }
+  /** With `oidc`, the token is an ID token that is refreshed when it expires. */
+  | { readonly kind: "token"; readonly token: string; readonly oidc?: OidcProvider | undefined }
   /** `fallback` is sent until the file can be read. */
   | { readonly kind: "token-file"; readonly path: string; readonly fallback?: string | undefined }
   | { readonly kind: "basic"; readonly username: string; readonly password: string }
@@ -57,7 +75,7 @@ export interface ClusterConfig {
   readonly tls: TlsSettings;
   readonly authentication: Authentication;
   readonly impersonation?: Impersonation | undefined;
-  /** `http://` or `https://` CONNECT proxy. */
+  /** An `http://` or `https://` CONNECT proxy, or a `socks5://` proxy. */
   readonly proxyUrl?: string | undefined;
   /** Of a whole call with its retries; 0: none. */
   readonly requestTimeoutMs: number;

@@ -1,8 +1,9 @@
 import { readFile } from "node:fs/promises";
 import type { Clock } from "../async/index.ts";
 import { assertNever, KeelsonError, messageOf } from "../errors/index.ts";
-import type { Authentication, ExecPlugin } from "./cluster-config.ts";
-import { type PluginCredential, runExecPlugin } from "./exec-plugin.ts";
+import type { Authentication } from "./cluster-config.ts";
+import { type LoginOptions, type PluginCredential, runExecPlugin } from "./exec-plugin.ts";
+import { OidcTokens } from "./oidc.ts";
 
 /** What identifies us on one request. Compared by identity: another object is another credential. */
 export interface Credential {
@@ -19,13 +20,26 @@ export interface CredentialSource {
   renew(used: Credential): Promise<boolean>;
 }
 
+/** How credentials that need a login are obtained. */
+export interface CredentialOptions extends LoginOptions {
+  readonly maxRetryDelayMs?: number | undefined;
+}
+
 /** The source for one way to authenticate. */
-export function createCredentialSource(authentication: Authentication, clock: Clock): CredentialSource {
+export function createCredentialSource(
+  authentication: Authentication,
+  clock: Clock,
+  options: CredentialOptions = {},
+): CredentialSource {
+  const pauseMs = Math.min(PLUGIN_PAUSE_MS, options.maxRetryDelayMs ?? PLUGIN_PAUSE_MS);
   switch (authentication.kind) {
     case "none":
       return fixed(undefined);
-    case "token":
-      return fixed(`Bearer ${authentication.token}`);
+    case "token": {
+      if (authentication.oidc === undefined) return fixed(`Bearer ${authentication.token}`);
+      const tokens = new OidcTokens(authentication.oidc, clock);
+      return new PluginCredentials(() => tokens.current(), clock, pauseMs);
+    }
     case "basic": {
       const { username, password } = authentication;
       return fixed(`Basic ${Buffer.from(`${username}:${password}`).toString("base64")}`);
@@ -33,7 +47,7 @@ export function createCredentialSource(authentication: Authentication, clock: Cl
     case "token-file":
       return new TokenFile(authentication.path, authentication.fallback, clock);
     case "exec":
-      return new PluginCredentials(authentication.plugin, clock);
+      return new PluginCredentials(() => runExecPlugin(authentication.plugin, clock, options), clock, pauseMs);
     default:
       return assertNever(authentication);
   }
@@ -107,17 +121,19 @@ const PLUGIN_PAUSE_MS = 5_000;
 /** Renewal starts this long before the end, or a tenth of the life before it where that is less. */
 const MAX_RENEWAL_LEAD_MS = 60_000;
 
-/** Credentials of an exec plugin: one run at a time, renewed in the background before they expire. */
+/** Credentials of an exec plugin or an OIDC issuer: one run at a time, renewed in the background before they expire. */
 class PluginCredentials implements CredentialSource {
-  readonly #plugin: ExecPlugin;
+  readonly #fetch: () => Promise<PluginCredential>;
+  readonly #pauseMs: number;
   readonly #clock: Clock;
   #held: Held | undefined;
   #failed: { readonly error: unknown; readonly at: number } | undefined;
   #running: Promise<Held> | undefined;
   #renewedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(plugin: ExecPlugin, clock: Clock) {
-    this.#plugin = plugin;
+  constructor(fetch: () => Promise<PluginCredential>, clock: Clock, pauseMs: number) {
+    this.#fetch = fetch;
+    this.#pauseMs = pauseMs;
     this.#clock = clock;
   }
 
@@ -134,7 +150,7 @@ class PluginCredentials implements CredentialSource {
     if (this.#held?.credential === used) {
       const now = this.#clock.monotonic();
       // Whoever is refused while the plugin runs waits for its answer too.
-      if (this.#running === undefined && now - this.#renewedAt < PLUGIN_PAUSE_MS) return false;
+      if (this.#running === undefined && now - this.#renewedAt < this.#pauseMs) return false;
       this.#renewedAt = now;
       await this.#run();
     }
@@ -143,7 +159,7 @@ class PluginCredentials implements CredentialSource {
 
   #run(): Promise<Held> {
     const failed = this.#failed;
-    if (failed !== undefined && this.#clock.monotonic() - failed.at < PLUGIN_PAUSE_MS)
+    if (failed !== undefined && this.#clock.monotonic() - failed.at < this.#pauseMs)
       return Promise.reject(failed.error);
     this.#running ??= this.#load().finally(() => {
       this.#running = undefined;
@@ -153,7 +169,7 @@ class PluginCredentials implements CredentialSource {
 
   async #load(): Promise<Held> {
     try {
-      const answer = await runExecPlugin(this.#plugin, this.#clock);
+      const answer = await this.#fetch();
       this.#failed = undefined;
       this.#held = heldOf(answer, this.#clock);
       return this.#held;

@@ -10,7 +10,7 @@ export interface DialerOptions {
   /** Expected in the server's certificate instead of the URL's host. */
   readonly serverName?: string | undefined;
   readonly insecureSkipVerify: boolean;
-  /** http or https URL of a CONNECT proxy; user and password in it are sent to the proxy. */
+  /** URL of a CONNECT or SOCKS5 proxy; user and password in it are sent to the proxy. */
   readonly proxyUrl?: string | undefined;
   readonly clock: Clock;
 }
@@ -21,7 +21,7 @@ const CONNECT_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_PROBE_MS = 30_000;
 
 /**
- * Opens connections to one API server, through a CONNECT proxy where one is set. All sockets share the last TLS session
+ * Opens connections to one API server, through a proxy if one is set. All sockets share the last TLS session
  * of the server, so that a reconnect costs no full handshake.
  */
 export class Dialer {
@@ -46,7 +46,10 @@ export class Dialer {
   }
 
   #open(): Promise<Socket> {
-    if (this.#options.proxyUrl !== undefined) return this.#tunnel(new URL(this.#options.proxyUrl));
+    if (this.#options.proxyUrl !== undefined) {
+      const proxy = new URL(this.#options.proxyUrl);
+      return proxy.protocol.startsWith("socks") ? this.#socks(proxy) : this.#tunnel(proxy);
+    }
     const socket = connectTcp({ host: this.#host, port: this.#port });
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEP_ALIVE_PROBE_MS);
@@ -58,7 +61,7 @@ export class Dialer {
     const name = serverName ?? this.#host;
     const options: ConnectionOptions = {
       socket: transport,
-      host: this.#host,
+      host: name,
       rejectUnauthorized: !insecureSkipVerify,
       ALPNProtocols: ["http/1.1"],
       ...(context !== undefined && { secureContext: context }),
@@ -103,6 +106,20 @@ export class Dialer {
       };
       socket.once("error", fail).once("close", onClose).once(event, onEvent);
     });
+  }
+
+  async #socks(proxy: URL): Promise<Socket> {
+    const { connectSocks } = await import("./socks.ts");
+    try {
+      const socket = await connectSocks(proxy, { host: this.#host, port: this.#port }, CONNECT_TIMEOUT_MS);
+      return socket
+        .setNoDelay(true)
+        .setKeepAlive(true, KEEP_ALIVE_PROBE_MS)
+        .on("error", () => {});
+    } catch (error) {
+      // Not kept as the cause: the library's error contains the proxy's password.
+      throw new KeelsonError("Unreachable", `proxy ${proxy.host}: ${messageOf(error)}`);
+    }
   }
 
   #tunnel(proxy: URL): Promise<Socket> {

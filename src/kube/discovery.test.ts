@@ -276,3 +276,18 @@ describe("discovery group by group", () => {
     expect(await clientFor(server.url).discovery.versions(deployment)).toEqual(["v1", "v1beta1"]);
   });
 });
+
+test.each([400, 401, 403])("HTTP %d from one group leaves the other groups discoverable", async (code) => {
+  const documents: Record<string, unknown> = {
+    "/api": { versions: ["v1"] },
+    "/api/v1": { resources: [{ name: "pods", kind: "Pod" }] },
+    "/apis": { groups: [{ name: "metrics.k8s.io", versions: [{ version: "v1" }] }] },
+  };
+  const server = await startServer(({ path }, response) =>
+    respond(response, path in documents ? 200 : code, documents[path] ?? {}),
+  );
+  const { discovery } = clientFor(server.url);
+
+  expect(await discovery.all()).toMatchObject([{ kind: "Pod" }]);
+  expect(discovery.unavailableGroups()).toEqual(["metrics.k8s.io"]);
+});

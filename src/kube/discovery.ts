@@ -125,7 +125,10 @@ export class CachedDiscovery implements Discovery {
       } catch (error) {
         // Removed since the list was read.
         if (isKeelsonError(error, "NotFound", "NoMatch")) return [];
-        if (!isKeelsonError(error, "ServerError")) throw error;
+        // As in client-go, one group's failure (an aggregated API that distrusts the front proxy, say) hides no other.
+        const isOfGroup =
+          gv.group !== "" && isKeelsonError(error) && (error.httpStatus !== undefined || error.code === "Timeout");
+        if (!isOfGroup && !isKeelsonError(error, "ServerError")) throw error;
         return [{ ...gv, resources: [], isStale: true }];
       }
     });

@@ -1,8 +1,9 @@
 import { spawn } from "node:child_process";
-import type { Clock } from "../async/index.ts";
+import { abortError, type Clock } from "../async/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import { isJsonObject } from "../object/index.ts";
 import type { ExecPlugin } from "./cluster-config.ts";
+import { parseClientYaml } from "./kubeconfig-yaml.ts";
 
 /** What an exec plugin returned. */
 export interface PluginCredential {
@@ -12,33 +13,52 @@ export interface PluginCredential {
   readonly expiresAt: number | undefined;
 }
 
+/** How an exec plugin reaches the user. By default it runs unattended. */
+export interface LoginOptions {
+  /** Receives the plugin's stderr as it arrives: a device code, for example. */
+  readonly onOutput?: ((text: string) => void) | undefined;
+  /** Whether stdin is a terminal that the plugin may use. It then also writes to stderr itself. */
+  readonly hasTerminal?: boolean | undefined;
+  /** Default one minute. */
+  readonly timeoutMs?: number | undefined;
+  /** Ends a running plugin. */
+  readonly signal?: AbortSignal | undefined;
+}
+
 const TIMEOUT_MS = 60_000;
 const MAX_OUTPUT = 1 << 20;
 const MAX_STDERR = 1024;
 
 /**
- * Runs a client-go credential plugin once. It gets no terminal: Keelson runs unattended.
+ * Runs a client-go credential plugin once.
  *
  * @throws KeelsonError CredentialPlugin, with the end of the plugin's stderr
  */
-export async function runExecPlugin(plugin: ExecPlugin, clock: Clock): Promise<PluginCredential> {
-  if (plugin.interactiveMode === "Always") {
+export async function runExecPlugin(
+  plugin: ExecPlugin,
+  clock: Clock,
+  login: LoginOptions = {},
+): Promise<PluginCredential> {
+  if (plugin.interactiveMode === "Always" && login.hasTerminal !== true) {
     throw failure(plugin, "asks for a terminal (interactiveMode: Always), and there is none");
   }
-  const output = await run(plugin, clock);
+  const output = await run(plugin, clock, login);
   return parseCredential(output, plugin);
 }
 
-function run(plugin: ExecPlugin, clock: Clock): Promise<string> {
+function run(plugin: ExecPlugin, clock: Clock, login: LoginOptions): Promise<string> {
+  const { timeoutMs = TIMEOUT_MS } = login;
+  const interactive = login.hasTerminal === true && plugin.interactiveMode !== "Never";
   const request = {
     kind: "ExecCredential",
     apiVersion: plugin.apiVersion,
-    spec: { ...(plugin.cluster !== undefined && { cluster: plugin.cluster }), interactive: false },
+    spec: { ...(plugin.cluster !== undefined && { cluster: plugin.cluster }), interactive },
   };
   return new Promise((resolve, reject) => {
     const child = spawn(plugin.command, [...plugin.args], {
       env: { ...plugin.env, KUBERNETES_EXEC_INFO: JSON.stringify(request) },
-      stdio: ["ignore", "pipe", "pipe"],
+      stdio: interactive ? ["inherit", "pipe", "inherit"] : ["ignore", "pipe", "pipe"],
+      signal: login.signal,
     });
     let stdout = "";
     let stderr = "";
@@ -47,20 +67,28 @@ function run(plugin: ExecPlugin, clock: Clock): Promise<string> {
       killedFor = why;
       child.kill("SIGKILL");
       // A grandchild may hold the pipes open for ever.
-      child.stdout.destroy();
-      child.stderr.destroy();
+      child.stdout?.destroy();
+      child.stderr?.destroy();
     };
-    const cancelTimeout = clock.after(TIMEOUT_MS, () => kill(`gave no answer in ${TIMEOUT_MS / 1000} s`));
-    child.stdout.setEncoding("utf8").on("data", (text: string) => {
+    const cancelTimeout = clock.after(timeoutMs, () => kill(`gave no answer in ${timeoutMs / 1000} s`));
+    child.stdout?.setEncoding("utf8").on("data", (text: string) => {
       stdout += text;
       if (stdout.length > MAX_OUTPUT) kill("writes without end");
     });
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    child.stderr?.setEncoding("utf8").on("data", (text: string) => {
       stderr = (stderr + text).slice(-MAX_STDERR);
+      for (const line of printable(text).split("\n")) if (line !== "") login.onOutput?.(line);
     });
+    // A browser that the plugin started keeps stderr open, so success does not wait for "close".
+    const finish = (): void => {
+      if (child.exitCode !== 0 || child.stdout?.readableEnded !== true) return;
+      cancelTimeout();
+      resolve(stdout);
+    };
+    child.once("exit", finish).stdout?.once("end", finish);
     child.once("error", (error) => {
       cancelTimeout();
-      reject(failure(plugin, startFailure(error, plugin)));
+      reject(login.signal?.aborted ? abortError() : failure(plugin, startFailure(error, plugin)));
     });
     child.once("close", (code, signal) => {
       cancelTimeout();
@@ -106,12 +134,12 @@ function parseCredential(output: string, plugin: ExecPlugin): PluginCredential {
 
 function parseAnswer(output: string, plugin: ExecPlugin): { readonly [field: string]: unknown } {
   try {
-    const value: unknown = JSON.parse(output);
+    const value = parseClientYaml(output);
     if (isJsonObject(value)) return value;
   } catch {
     // The text may hold a credential, so neither it nor the parser's message is shown.
   }
-  throw failure(plugin, "did not print an ExecCredential in JSON");
+  throw failure(plugin, "did not print an ExecCredential in JSON or YAML");
 }
 
 function failure(plugin: ExecPlugin, what: string): KeelsonError {

@@ -14,6 +14,7 @@ export function fencedClient(client: KubeClient, check: () => void, signal?: Abo
   return {
     defaultNamespace: client.defaultNamespace,
     server: client.server,
+    maxRetryDelayMs: client.maxRetryDelayMs,
     discovery: client.discovery,
     get: (resource, target, options = {}) => client.get(resource, target, ending(options)),
     list: (resource, options = {}) => client.list(resource, ending(options)),

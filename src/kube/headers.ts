@@ -28,13 +28,18 @@ export function impersonationHeaders(impersonation: Impersonation | undefined): 
   if (impersonation === undefined) return {};
   const { user, uid, groups, extra } = impersonation;
   return {
-    "impersonate-user": user,
-    ...(uid !== undefined && { "impersonate-uid": uid }),
-    ...(groups.length > 0 && { "impersonate-group": [...groups] }),
+    "impersonate-user": asBytes(user),
+    ...(uid !== undefined && { "impersonate-uid": asBytes(uid) }),
+    ...(groups.length > 0 && { "impersonate-group": groups.map(asBytes) }),
     ...Object.fromEntries(
-      Object.entries(extra).map(([key, values]) => [`impersonate-extra-${encodeExtraKey(key)}`, [...values]]),
+      Object.entries(extra).map(([key, values]) => [`impersonate-extra-${encodeExtraKey(key)}`, values.map(asBytes)]),
     ),
   };
+}
+
+/** Node sends headers as Latin-1, and the API server reads UTF-8. */
+function asBytes(text: string): string {
+  return Buffer.from(text).toString("latin1");
 }
 
 /** Whatever may not stand in a header name is encoded, and the percent sign itself. */

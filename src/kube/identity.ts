@@ -2,7 +2,12 @@ import type { SecureContext } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../async/index.ts";
 import type { ClusterConfig } from "./cluster-config.ts";
-import { type Credential, type CredentialSource, createCredentialSource } from "./credentials.ts";
+import {
+  type Credential,
+  type CredentialOptions,
+  type CredentialSource,
+  createCredentialSource,
+} from "./credentials.ts";
 import { TlsMaterial } from "./tls-material.ts";
 
 /** Gives the configuration as its files say now. Rejects where they cannot be read. */
@@ -15,6 +20,10 @@ export interface Proof {
   readonly context: SecureContext | undefined;
 }
 
+interface IdentityOptions extends CredentialOptions {
+  readonly readConfig?: ReadConfig | undefined;
+}
+
 /** A kubeconfig changes rarely, and what it held before stays valid a while. */
 const REREAD_MS = 60_000;
 
@@ -25,6 +34,7 @@ const REREAD_MS = 60_000;
 export class Identity {
   readonly #clock: Clock;
   readonly #readConfig: ReadConfig | undefined;
+  readonly #options: CredentialOptions;
   #config: ClusterConfig;
   #credentials: CredentialSource;
   #tls: TlsMaterial | undefined;
@@ -32,12 +42,13 @@ export class Identity {
   #reading: Promise<void> | undefined;
 
   /** Without `readConfig` the configuration stays as it is; the files that it names are read again all the same. */
-  constructor(config: ClusterConfig, clock: Clock, readConfig?: ReadConfig) {
+  constructor(config: ClusterConfig, clock: Clock, { readConfig, ...options }: IdentityOptions = {}) {
+    this.#options = options;
     this.#clock = clock;
     this.#readConfig = readConfig;
     this.#config = config;
     this.#readAt = clock.monotonic();
-    this.#credentials = createCredentialSource(config.authentication, clock);
+    this.#credentials = createCredentialSource(config.authentication, clock, options);
     this.#tls = tlsOf(config, clock);
   }
 
@@ -84,7 +95,7 @@ export class Identity {
     if (config.server !== server) return;
     this.#config = config;
     if (!isDeepStrictEqual(config.authentication, authentication)) {
-      this.#credentials = createCredentialSource(config.authentication, this.#clock);
+      this.#credentials = createCredentialSource(config.authentication, this.#clock, this.#options);
     }
     if (!isDeepStrictEqual(config.tls, tls)) this.#tls = tlsOf(config, this.#clock);
   }

@@ -6,6 +6,9 @@ import type { ClusterConfig, Environment, KubeconfigFlags, PemSource } from "./c
 import { proxyFromEnvironment } from "./proxy-environment.ts";
 import { requestTimeoutOf } from "./request-timeout.ts";
 
+/** The `origin` of a configuration that comes from the Pod's ServiceAccount. */
+export const IN_CLUSTER = "in-cluster service account";
+
 export interface InClusterSources {
   readonly env: Environment;
   /** `server`, `token`, `certificateAuthority`, `namespace` and the impersonation override the service account's. */
@@ -38,7 +41,7 @@ export async function inClusterConfig(sources: InClusterSources): Promise<Cluste
     impersonation: impersonationOf(flags),
     proxyUrl: flags.proxyUrl || proxyFromEnvironment(env, new URL(server)),
     requestTimeoutMs: requestTimeoutOf(flags.requestTimeout),
-    origin: "in-cluster service account",
+    origin: IN_CLUSTER,
   };
 }
 

@@ -24,7 +24,9 @@ export type {
 } from "./cluster-config.ts";
 export type { EventRecorder, EventRecorderOptions, RecordedEvent } from "./event-recorder.ts";
 export { createEventRecorder } from "./event-recorder.ts";
+export type { LoginOptions } from "./exec-plugin.ts";
 export { fencedClient } from "./fenced-client.ts";
+export { IN_CLUSTER } from "./in-cluster.ts";
 export { isServing, requireServing } from "./is-serving.ts";
 export type {
   ApplyOptions,

@@ -162,6 +162,10 @@ export interface KubeClient {
   /** URL of the API server. */
   readonly server: string;
   readonly discovery: Discovery;
+  /** Upper limit of the back-off of requests, and of reflectors that use this client. */
+  readonly maxRetryDelayMs?: number | undefined;
+  /** Obtains credentials now, which may run a login plugin. Requests do this themselves if needed. */
+  authenticate?(signal?: AbortSignal): Promise<void>;
   get(resource: ApiResource, target: Target, options?: GetOptions): Promise<KubeObject>;
   /** Pages, newest state, in the server's order. `Expired` where the list takes longer than the server keeps versions. */
   list(resource: ApiResource, options?: ListOptions): AsyncIterable<ListPage>;

@@ -190,8 +190,7 @@ describe("a kubeconfig that cannot be used says why", () => {
     ],
     ["groups of nobody", { user: "token: t, as-groups: [a]" }, "need the user to impersonate"],
     ["a removed auth provider", { user: "auth-provider: {name: gcp}" }, "auth-provider gcp is not supported"],
-    ["a SOCKS proxy", { cluster: "proxy-url: 'socks5://u:secret@proxy:1080'" }, "SOCKS proxies are not supported"],
-    ["another proxy", { cluster: "proxy-url: 'ftp://proxy'" }, "scheme must be http or https"],
+    ["another proxy", { cluster: "proxy-url: 'ftp://u:secret@proxy'" }, "scheme must be http, https or socks5"],
     ["a proxy that is no URL", { cluster: "proxy-url: 'proxy:x:y'" }, "proxy-url"],
     [
       "a plugin without command",
@@ -218,7 +217,6 @@ describe("a kubeconfig that cannot be used says why", () => {
     ["no base64", { cluster: "certificate-authority-data: '%%'" }, "is no base64"],
     ["groups that are no list", { user: "as: x, as-groups: a" }, "must be a list"],
     ["groups that are numbers", { user: "as: x, as-groups: [1]" }, "must be a list of texts"],
-    ["a name twice", { head: "clusters: []" }, "is no YAML"],
   ])("%s", async (_, parts, message) => {
     home.write(".kube/config", kubeconfig(parts));
 
@@ -261,11 +259,11 @@ describe("a kubeconfig that cannot be used says why", () => {
   test("names every problem at once", async () => {
     home.write(
       ".kube/config",
-      kubeconfig({ user: "tokenFile: nowhere, as-uid: '1'", cluster: "proxy-url: 'socks5://x'" }),
+      kubeconfig({ user: "tokenFile: nowhere, as-uid: '1'", cluster: "proxy-url: 'ftp://x'" }),
     );
 
     await expect(home.load()).rejects.toMatchObject({
-      message: expect.stringMatching(/SOCKS.*impersonate.*tokenFile/),
+      message: expect.stringMatching(/scheme.*impersonate.*tokenFile/),
     });
   });
 });

@@ -1,8 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { dirname, isAbsolute, join, resolve } from "node:path";
-import { loadAll, YAML11_SCHEMA } from "js-yaml";
 import { KeelsonError, messageOf } from "../errors/index.ts";
+import type { AuthProvider } from "./cluster-config.ts";
 import { Fields } from "./kubeconfig-fields.ts";
+import { decodeKubeconfig, parseClientYaml } from "./kubeconfig-yaml.ts";
 
 /** `clusters[].cluster`. Texts are "" where absent; paths are absolute. */
 export interface ClusterEntry {
@@ -42,7 +43,7 @@ export interface UserEntry {
   readonly asUid: string;
   readonly asGroups: readonly string[];
   readonly asUserExtra: Readonly<Record<string, readonly string[]>>;
-  readonly authProvider: string;
+  readonly authProvider: AuthProvider | undefined;
   readonly exec: ExecEntry | undefined;
 }
 
@@ -87,7 +88,7 @@ export const NO_USER: UserEntry = {
   asUid: "",
   asGroups: [],
   asUserExtra: {},
-  authProvider: "",
+  authProvider: undefined,
   exec: undefined,
 };
 
@@ -95,7 +96,7 @@ export const NO_USER: UserEntry = {
 export async function readKubeconfig(path: string): Promise<Kubeconfig | undefined> {
   let text: string;
   try {
-    text = await readFile(path, "utf8");
+    text = decodeKubeconfig(await readFile(path));
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
     throw new KeelsonError("InvalidKubeconfig", `${path}: cannot be read: ${messageOf(error)}`, { cause: error });
@@ -111,7 +112,7 @@ export function parseKubeconfig(text: string, path: string): Kubeconfig {
   return {
     currentContext: config.text("current-context"),
     clusters: named(config, "cluster", (fields) => clusterEntry(fields, folder)),
-    users: named(config, "user", (fields) => userEntry(fields, folder)),
+    users: named(config, "user", (fields, name) => userEntry(fields, resolve(path), name)),
     contexts: named(config, "context", contextEntry),
   };
 }
@@ -134,8 +135,7 @@ export function mergeKubeconfigs(configs: readonly Kubeconfig[]): Kubeconfig {
 
 function parseYaml(text: string, path: string): unknown {
   try {
-    // kubectl reads YAML 1.1 (`yes` is a boolean), and of several documents the first.
-    return loadAll(text, { schema: YAML11_SCHEMA })[0];
+    return parseClientYaml(text);
   } catch (error) {
     throw new KeelsonError("InvalidKubeconfig", `${path}${placeOf(error)}: is no YAML: ${reasonOf(error)}`);
   }
@@ -162,13 +162,13 @@ function requireOwnKind(config: Fields): void {
   throw new KeelsonError("InvalidKubeconfig", `${config.place}: is ${apiVersion} ${kind}, and no v1 Config`);
 }
 
-function named<V>(config: Fields, what: string, read: (fields: Fields) => V): Map<string, V> {
+function named<V>(config: Fields, what: string, read: (fields: Fields, name: string) => V): Map<string, V> {
   const entries = new Map<string, V>();
   for (const item of config.list(`${what}s`)) {
     const entry = new Fields(item, `${config.place}: ${what}s[${entries.size}]`);
     const name = entry.text("name");
     if (entries.has(name)) throw config.invalid(`${what}s`, `hold the name ${JSON.stringify(name)} twice`);
-    entries.set(name, read(new Fields(entry.value(what), `${config.place}: ${what} ${name}`)));
+    entries.set(name, read(new Fields(entry.value(what), `${config.place}: ${what} ${name}`), name));
   }
   return entries;
 }
@@ -190,7 +190,8 @@ function clusterEntry(fields: Fields, folder: string): ClusterEntry {
   };
 }
 
-function userEntry(fields: Fields, folder: string): UserEntry {
+function userEntry(fields: Fields, file: string, name: string): UserEntry {
+  const folder = dirname(file);
   const extra = fields.fields("as-user-extra");
   return {
     clientCertificate: absolute(fields.text("client-certificate"), folder),
@@ -205,9 +206,15 @@ function userEntry(fields: Fields, folder: string): UserEntry {
     asUid: fields.text("as-uid"),
     asGroups: fields.texts("as-groups"),
     asUserExtra: Object.fromEntries(extra.keys().map((key) => [key, extra.texts(key)])),
-    authProvider: fields.has("auth-provider") ? fields.fields("auth-provider").text("name") || "unnamed" : "",
+    authProvider: fields.has("auth-provider") ? authProvider(fields.fields("auth-provider"), file, name) : undefined,
     exec: fields.has("exec") ? execEntry(fields.fields("exec"), folder) : undefined,
   };
+}
+
+function authProvider(fields: Fields, file: string, user: string): AuthProvider {
+  const values = fields.fields("config");
+  const config = Object.fromEntries(values.keys().map((key) => [key, values.text(key)]));
+  return { name: fields.text("name") || "unnamed", config, file, user };
 }
 
 function execEntry(fields: Fields, folder: string): ExecEntry {

@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { messageOf } from "../errors/index.ts";
 import type { ClusterEntry, ExecEntry, UserEntry } from "./kubeconfig-file.ts";
+import { isProxyUrl } from "./proxy-environment.ts";
 
 /** The entries in force, after flags. */
 export interface ChosenEntries {
@@ -39,12 +40,7 @@ function* proxyProblems(proxyUrl: string, clusterName: string): Iterable<string>
     yield `${where} is no URL`;
     return;
   }
-  const { protocol } = new URL(proxyUrl);
-  if (protocol.startsWith("socks")) {
-    yield `${where}: SOCKS proxies are not supported: give an http:// or https:// proxy that allows CONNECT`;
-  } else if (protocol !== "http:" && protocol !== "https:") {
-    yield `${where}: scheme must be http or https`;
-  }
+  if (!isProxyUrl(proxyUrl)) yield `${where}: scheme must be http, https or socks5`;
 }
 
 function* userProblems({ user, userName }: ChosenEntries): Iterable<string> {
@@ -64,10 +60,18 @@ function* userProblems({ user, userName }: ChosenEntries): Iterable<string> {
   if (user.as === "" && (user.asUid !== "" || user.asGroups.length > 0 || Object.keys(user.asUserExtra).length > 0)) {
     yield `user ${userName}: as-uid, as-groups and as-user-extra need the user to impersonate (as)`;
   }
-  if (user.authProvider !== "") {
-    yield `user ${userName}: auth-provider ${user.authProvider} is not supported: use an exec plugin`;
-  }
+  yield* providerProblems(user, userName);
   if (user.exec !== undefined) yield* execProblems(user.exec, userName);
+}
+
+function* providerProblems({ authProvider, exec }: UserEntry, userName: string): Iterable<string> {
+  if (authProvider === undefined) return;
+  const where = `user ${userName}: auth-provider ${authProvider.name}`;
+  if (exec !== undefined) yield `${where} and exec exclude each other`;
+  if (authProvider.name !== "oidc") yield `${where} is not supported: use an exec plugin`;
+  else
+    for (const key of ["idp-issuer-url", "client-id"])
+      if (!authProvider.config[key]) yield `${where}: ${key} is missing`;
 }
 
 const EXEC_VERSIONS = ["client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1"];

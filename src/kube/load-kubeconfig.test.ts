@@ -192,7 +192,7 @@ describe("the search", () => {
   }
   const pod = { KUBERNETES_SERVICE_HOST: "10.96.0.1", KUBERNETES_SERVICE_PORT: "443" };
 
-  test("takes --kubeconfig first, then $KUBECONFIG, the service account, and ~/.kube/config", async () => {
+  test("takes --kubeconfig first, then $KUBECONFIG, then ~/.kube/config, also in a Pod", async () => {
     const serviceAccountDirectory = writeServiceAccount();
     const flagged = home.write("flagged", kubeconfig().replace("api:6443", "flagged"));
     const listed = home.write("listed", kubeconfig().replace("api:6443", "listed"));
@@ -205,7 +205,24 @@ describe("the search", () => {
       await serverOf({}, { ...pod, KUBECONFIG: listed }),
       await serverOf({}, { ...pod, KUBECONFIG: "" }),
       await serverOf({}, {}),
-    ]).toEqual(["https://flagged", "https://listed", "https://10.96.0.1:443", "https://home"]);
+    ]).toEqual(["https://flagged", "https://listed", "https://home", "https://home"]);
+  });
+
+  test.each([{ context: "x" }, { cluster: "x" }, { user: "x" }])(
+    "%j never selects the ServiceAccount",
+    async (flags) => {
+      const loading = home.load({ flags, env: pod, serviceAccountDirectory: writeServiceAccount() });
+
+      await expect(loading).rejects.toMatchObject({ code: "InvalidKubeconfig" });
+    },
+  );
+
+  test("uses the ServiceAccount if ~/.kube/config is empty", async () => {
+    home.write(".kube/config", "");
+
+    const { server } = await home.load({ env: pod, serviceAccountDirectory: writeServiceAccount() });
+
+    expect(server).toBe("https://10.96.0.1:443");
   });
 
   test("a --kubeconfig that does not exist is an error", async () => {

@@ -16,8 +16,8 @@ export interface KubeconfigSources {
 }
 
 /**
- * Finds the cluster: `flags.kubeconfig`, else the files of $KUBECONFIG merged, else the in-cluster service account,
- * else `~/.kube/config`; then the flags override.
+ * Finds the cluster in kubectl's order: `flags.kubeconfig`, the merged files of $KUBECONFIG, `~/.kube/config`, and last the
+ * Pod's ServiceAccount. Flags override what is found.
  *
  * Unlike kubectl, a $KUBECONFIG of which no file exists is an error: falling back to the service account or to
  * localhost:8080 would act on a cluster that nobody named.
@@ -26,15 +26,8 @@ export interface KubeconfigSources {
  */
 export async function loadKubeconfig(sources: KubeconfigSources): Promise<ClusterConfig> {
   const { flags, env, home } = sources;
-  if (flags.kubeconfig) return loadFiles([flags.kubeconfig], sources);
-  const listed = (env.KUBECONFIG ?? "").split(delimiter).filter((path) => path !== "");
-  if (listed.length > 0) return loadFiles(listed, sources);
-  const inCluster = await inClusterConfig(sources);
-  if (inCluster !== undefined) return inCluster;
-  return loadFiles([join(home, ".kube", "config")], sources);
-}
-
-async function loadFiles(paths: readonly string[], { flags, env }: KubeconfigSources): Promise<ClusterConfig> {
+  const named = flags.kubeconfig ? [flags.kubeconfig] : (env.KUBECONFIG ?? "").split(delimiter).filter(Boolean);
+  const paths = named.length > 0 ? named : [join(home, ".kube", "config")];
   const found: Kubeconfig[] = [];
   const places: string[] = [];
   for (const path of new Set(paths)) {
@@ -43,6 +36,10 @@ async function loadFiles(paths: readonly string[], { flags, env }: KubeconfigSou
     found.push(kubeconfig);
     places.push(path);
   }
+  const kubeconfig = mergeKubeconfigs(found);
+  const selectsEntry = Boolean(flags.context || flags.cluster || flags.user || kubeconfig.currentContext);
+  const inCluster = named.length > 0 || selectsEntry ? undefined : await inClusterConfig(sources);
+  if (inCluster !== undefined) return inCluster;
   if (found.length === 0 && !flags.server) {
     throw new KeelsonError(
       "InvalidKubeconfig",
@@ -50,5 +47,5 @@ async function loadFiles(paths: readonly string[], { flags, env }: KubeconfigSou
     );
   }
   const place = places.length === 0 ? "flags" : places.join(", ");
-  return resolveKubeconfig({ kubeconfig: mergeKubeconfigs(found), flags, env, place });
+  return resolveKubeconfig({ kubeconfig, flags, env, place });
 }

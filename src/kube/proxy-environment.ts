@@ -8,20 +8,22 @@ import type { Environment } from "./cluster-config.ts";
  * proxied; an entry of NO_PROXY is a domain with its subdomains, `.domain` for the subdomains alone, an address, a CIDR
  * block or `*`, and may end in a port.
  *
- * @throws KeelsonError InvalidKubeconfig where the proxy is a SOCKS one or no URL
+ * @throws KeelsonError InvalidKubeconfig if the variable is not the URL of a proxy
  */
 export function proxyFromEnvironment(env: Environment, server: URL): string | undefined {
   const name = server.protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY";
   const value = env[name] || env[name.toLowerCase()];
   if (!value || isExempt(server, env.NO_PROXY || env.no_proxy || "")) return undefined;
   const url = value.includes("://") ? value : `http://${value}`;
-  if (!URL.canParse(url) || !/^https?:/i.test(url)) {
-    throw new KeelsonError(
-      "InvalidKubeconfig",
-      `${name}: must be the http:// or https:// URL of a proxy that allows CONNECT`,
-    );
+  if (!isProxyUrl(url)) {
+    throw new KeelsonError("InvalidKubeconfig", `${name}: must be the http://, https:// or socks5:// URL of a proxy`);
   }
   return url;
+}
+
+/** Whether the dialer can use this proxy. As in Go, socks5h is the same as socks5: the proxy resolves names. */
+export function isProxyUrl(url: string): boolean {
+  return URL.canParse(url) && /^(https?|socks5h?):\/\//i.test(url);
 }
 
 function isExempt(server: URL, noProxy: string): boolean {

@@ -241,19 +241,6 @@ describe("Reflector", () => {
     ]);
   });
 
-  test("falls back where the server takes the initial events for a plain watch and never ends them", async () => {
-    const server = await script(
-      stream(line("ADDED", configMap("a"))),
-      stream(line("ADDED", configMap("a"))),
-      (response) => respond(response, 200, { metadata: { resourceVersion: "10" }, items: [configMap("a")] }),
-    );
-    const bed = reflect(server);
-    await until("the object has come", () => bed.events.length === 1);
-    await advanceUntil(bed, "it is synced", () => bed.reflector.synced, 1_000);
-
-    expect(server.requests[2]?.query.get("watch")).toBeNull();
-  });
-
   test.each([
     [401, "Unauthorized"],
     [403, "Forbidden"],

@@ -2,8 +2,13 @@ import { abortError, Backoff, type Clock, type Heart, Signal } from "../async/in
 import { type ErrorCode, isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import type { KubeObject } from "../object/index.ts";
 import { allowManyListeners } from "./abort-listener.ts";
-import type { Selection, WatchEvent } from "./kube-client.ts";
+
+import { ConnectionFailure } from "./connection-failure.ts";
+import { IdleTimeout } from "./idle-timeout.ts";
+
 import type { KubeReader } from "./kube-reader.ts";
+
+
 import { RecordStore } from "./record-store.ts";
 import type { ReflectorEvent } from "./reflector-event.ts";
 import { type ApiResource, describeTarget, type Target } from "./resource.ts";
@@ -30,13 +35,15 @@ const BOOKMARK_SILENCE_MS = 150_000;
 /** Beyond the end that the server was asked to keep. */
 const END_SLACK_MS = 30_000;
 /** Initial events come in one go, once the server's cache is fresh enough. */
-const LISTING_SILENCE_MS = 60_000;
+const LISTING_SILENCE_MS = 15_000;
 /** Beyond the time at which a stream or a pause ends by itself. */
 const HEART_SLACK_MS = 2 * 60_000;
 /** Pages of a list, each repeated until it times out. */
 const LIST_WITHIN_MS = 15 * 60_000;
-/** Silent initial lists after which the server is taken for one that ignores `sendInitialEvents`. */
-const MAX_SILENT_LISTS = 2;
+/** WatchLists that are cut before their end, after which a plain list is used. */
+const MAX_UNFINISHED_LISTS = 2;
+/** Watches that are shortened for a load balancer often carry no bookmark. After this long without one, the server is checked. */
+const UNCONFIRMED_MS = 10 * 60_000;
 /** A stream that ends sooner was refused rather than ended. */
 const SHORT_STREAM_MS = 1_000;
 
@@ -61,6 +68,7 @@ export class Reflector<R> {
   readonly #options: ReflectorOptions<R>;
   readonly #store: RecordStore<R> = new RecordStore();
   readonly #wake = new Signal();
+  readonly #idle: IdleTimeout;
   readonly #breakBackoff: Backoff;
   readonly #unavailableBackoff: Backoff;
   /** Where to resume; undefined: list first. */
@@ -68,7 +76,11 @@ export class Reflector<R> {
   #isListing = false;
   #synced = false;
   #hasWatchList = true;
-  #silentLists = 0;
+  #unfinishedLists = 0;
+  /** When the initial events last made progress. */
+  #listedAt = 0;
+  /** When an event or a check last showed that the server knows our resourceVersion. */
+  #confirmedAt = 0;
   /** The server sends bookmarks on its own: their absence means something. */
   #hasBookmarks = false;
   #eventsOfStream = 0;
@@ -81,6 +93,7 @@ export class Reflector<R> {
 
   constructor(options: ReflectorOptions<R>) {
     this.#options = options;
+    this.#idle = new IdleTimeout(options.clock);
     this.#breakBackoff = new Backoff({ baseMs: 100, maxMs: 5_000, jitter: 0.5 }, options.clock);
     this.#unavailableBackoff = new Backoff({ baseMs: 1_000, maxMs: options.unavailableMaxMs ?? 60_000 }, options.clock);
   }
@@ -127,19 +140,42 @@ export class Reflector<R> {
   /** One stream, with the list before it where needed. Returns how long to wait before the next. */
   async #stream(signal: AbortSignal): Promise<number> {
     const { clock } = this.#options;
-    const start = clock.monotonic();
+    const isShortened = this.#idle.watchSeconds !== undefined;
+    let start: number | undefined;
     this.#eventsOfStream = 0;
+    this.#isListing = false;
     try {
       if (this.#isInDoubt) await this.#askServer(signal);
-      if (this.#resourceVersion === undefined && !this.#hasWatchList) await this.#list(signal);
+      this.#isInDoubt = false;
+      const usesWatchList = this.#hasWatchList && this.#unfinishedLists < MAX_UNFINISHED_LISTS;
+      if (this.#resourceVersion === undefined && !usesWatchList) await this.#list(signal);
+      start = clock.monotonic();
       await this.#watch(signal);
     } catch (error) {
       if (isAborted(error)) throw error;
+      const isCut =
+        start !== undefined && isKeelsonError(error, "Unreachable") && !(error instanceof ConnectionFailure);
+      if (isCut && this.#noteCut()) return 0;
       this.#isInDoubt = true;
       return signal.aborted ? 0 : this.#waitAfter(error);
     }
-    const lasted = clock.monotonic() - start;
-    this.#isInDoubt = lasted < this.#timeoutSeconds * 1000 - ENDS_EARLY_MS;
+    return this.#waitAfterEnd(clock.monotonic() - start, isShortened);
+  }
+
+  /** Returns whether a load balancer's idle timeout cut the stream, so that it can resume at once. */
+  #noteCut(): boolean {
+    if (!this.#isListing) return this.#idle.noteCut();
+    this.#unfinishedLists += 1;
+    return false;
+  }
+
+  #waitAfterEnd(lasted: number, isShortened: boolean): number {
+    const isEarly = this.#isListing || lasted < this.#timeoutSeconds * 1000 - (isShortened ? 500 : ENDS_EARLY_MS);
+    if (isEarly ? this.#noteCut() : isShortened) {
+      this.#isInDoubt = this.#options.clock.monotonic() - this.#confirmedAt > UNCONFIRMED_MS;
+      return 0;
+    }
+    this.#isInDoubt = isEarly;
     if (lasted < SHORT_STREAM_MS) return this.#breakBackoff.next();
     // Nothing at all, not even a bookmark: our resourceVersion may lie in the future of a restored etcd, where the server
     // would keep silent for ever.
@@ -155,6 +191,7 @@ export class Reflector<R> {
     try {
       for await (const { resourceVersion } of client.list(resource, smallest)) {
         if (this.#resourceVersion !== undefined && isOlder(resourceVersion, this.#resourceVersion)) this.#forget();
+        this.#confirmedAt = this.#options.clock.monotonic();
         break;
       }
     } catch (error) {
@@ -191,7 +228,9 @@ export class Reflector<R> {
     this.#options.heart?.expect("opening a stream", LIST_WITHIN_MS);
     // Spread, so that all the kinds' streams do not end at once; long where bookmarks tell that a stream is alive.
     const baseSeconds = this.#hasBookmarks ? 1_800 : 300;
-    const timeoutSeconds = Math.round(baseSeconds * (1 + clock.random()));
+    const timeoutSeconds = this.#idle.watchSeconds ?? Math.round(baseSeconds * (1 + clock.random()));
+    this.#idle.noteActivity();
+    this.#listedAt = clock.monotonic();
     this.#timeoutSeconds = timeoutSeconds;
     return client.watch(resource, {
       ...this.#selection(),
@@ -205,7 +244,8 @@ export class Reflector<R> {
   }
 
   #silenceMs(timeoutSeconds: number): number {
-    if (this.#isListing) return LISTING_SILENCE_MS;
+    // A server that ignores `sendInitialEvents` may keep sending other events; they do not extend the wait.
+    if (this.#isListing) return Math.max(1, this.#listedAt + LISTING_SILENCE_MS - this.#options.clock.monotonic());
     return this.#hasBookmarks ? BOOKMARK_SILENCE_MS : timeoutSeconds * 1000 + END_SLACK_MS;
   }
 
@@ -221,6 +261,9 @@ export class Reflector<R> {
 
   #take(event: WatchEvent): void {
     this.#eventsOfStream += 1;
+    this.#idle.noteActivity();
+    this.#confirmedAt = this.#options.clock.monotonic();
+    if (event.type === "ADDED") this.#listedAt = this.#confirmedAt;
     switch (event.type) {
       case "BOOKMARK":
         if (event.initialEventsEnd) this.#finishList(event.resourceVersion);
@@ -271,7 +314,7 @@ export class Reflector<R> {
     for (const [target, last] of this.#store.endList()) this.#tellDelete(target, last);
     this.#isListing = false;
     this.#resourceVersion = resourceVersion;
-    this.#silentLists = 0;
+    this.#unfinishedLists = 0;
     this.#refusals = 0;
     this.#unavailable = undefined;
     this.#unavailableBackoff.reset();
@@ -283,12 +326,14 @@ export class Reflector<R> {
   #waitAfter(thrown: unknown): number {
     const error = asKeelsonError(thrown, this.#options.resource);
     const wait = Math.max(this.#breakBackoff.next(), error.retryAfterMs ?? 0);
+    // As in client-go, the next attempt is a plain list: an old etcd makes the server reject WatchList with HTTP 500.
+    const isOfServer = isKeelsonError(error, "ServerError", "Timeout") && !(error instanceof ConnectionFailure);
+    if (this.#isListing && isOfServer) this.#unfinishedLists = MAX_UNFINISHED_LISTS;
     switch (error.code) {
       case "Expired":
+      case "Timeout":
         this.#resourceVersion = undefined;
         return wait;
-      case "Timeout":
-        return this.#waitAfterSilence(wait);
       case "Unauthorized":
       case "Forbidden":
       case "NotFound":
@@ -304,13 +349,6 @@ export class Reflector<R> {
         this.#refusals += 1;
         return this.#refusals < MAX_REFUSALS ? wait : Math.max(wait, this.#waitUnavailable(error));
     }
-  }
-
-  #waitAfterSilence(wait: number): number {
-    this.#resourceVersion = undefined;
-    if (this.#isListing && this.#eventsOfStream > 0) this.#silentLists += 1;
-    if (this.#silentLists >= MAX_SILENT_LISTS) this.#hasWatchList = false;
-    return wait;
   }
 
   /** Servers without WatchList refuse its parameters: 422, or 400 from some aggregated ones. */
@@ -336,7 +374,8 @@ export class Reflector<R> {
     return error.code === "Unauthorized" ? Math.min(wait, UNAUTHORIZED_MAX_MS) : wait;
   }
 
-  async #pause(ms: number, signal: AbortSignal): Promise<void> {
+  async #pause(wait: number, signal: AbortSignal): Promise<void> {
+    const ms = Math.min(wait, this.#options.client.maxRetryDelayMs ?? wait, this.#options.unavailableMaxMs ?? wait);
     this.#options.heart?.expect("waiting to try again", ms + HEART_SLACK_MS);
     const cancel = this.#options.clock.after(ms, () => this.#wake.notify());
     try {

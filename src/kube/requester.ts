@@ -1,5 +1,6 @@
-import { Backoff, type Clock, throwIfAborted } from "../async/index.ts";
+import { Backoff, type Clock, throwIfAborted, waitFor } from "../async/index.ts";
 import { isKeelsonError, type KeelsonError } from "../errors/index.ts";
+import { allowManyListeners } from "./abort-listener.ts";
 import { parseStatus } from "./api-status.ts";
 import { classify } from "./classify.ts";
 import { ConnectionFailure, isTrustFailure } from "./connection-failure.ts";
@@ -40,6 +41,7 @@ export interface RequesterOptions {
   readonly clock: Clock;
   /** Of a call with its retries; 0: none. */
   readonly timeoutMs: number;
+  readonly maxRetryDelayMs?: number | undefined;
   /** On every request: user agent, impersonation. */
   readonly headers: Readonly<Record<string, string | string[]>>;
   readonly observer: ClientObserver;
@@ -62,9 +64,18 @@ export class Requester {
     this.#options = options;
   }
 
+  /** Waits for credentials. A login can take minutes, and does not count towards the timeout of a request. */
+  async authenticate(signal: AbortSignal | undefined): Promise<void> {
+    throwIfAborted(signal);
+    allowManyListeners(signal);
+    const proof = this.#options.identity.current();
+    await (signal === undefined ? proof : waitFor(proof, signal));
+  }
+
   /** The answer below 400 (304 included). Rejects with a classified error. */
   async send(call: ApiCall): Promise<ApiAnswer> {
-    const { clock, timeoutMs } = this.#options;
+    const { clock, timeoutMs, maxRetryDelayMs = Number.POSITIVE_INFINITY } = this.#options;
+    await this.authenticate(call.signal);
     const deadline = timeoutMs > 0 ? clock.monotonic() + timeoutMs : Number.POSITIVE_INFINITY;
     const retries = new Retries(call, clock, deadline);
     for (;;) {
@@ -74,7 +85,7 @@ export class Requester {
       } catch (error) {
         const wait = call.once === true ? undefined : retries.waitAfter(error);
         if (wait === undefined) throw error;
-        if (wait > 0) await clock.sleep(wait, call.signal);
+        if (wait > 0) await clock.sleep(Math.min(wait, maxRetryDelayMs), call.signal);
       }
     }
   }
@@ -82,6 +93,7 @@ export class Requester {
   /** The stream of a watch; one attempt. Its `release` must be called. */
   async open(call: ApiCall): Promise<WireStream> {
     const { clock, transport } = this.#options;
+    await this.authenticate(call.signal);
     const deadline = clock.monotonic() + (this.#options.timeoutMs || HEADERS_TIMEOUT_MS);
     const stream = await this.#authorized(call, (headers, context) =>
       this.#observed(call, () => transport.open(this.#wire(call, { headers, context, deadline, pool: "watch" }))),

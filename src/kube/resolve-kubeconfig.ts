@@ -49,7 +49,7 @@ export async function resolveKubeconfig(source: KubeconfigToResolve): Promise<Cl
   return {
     server: server.href.replace(/\/+$/, ""),
     namespace: chosen.namespace || "default",
-    tls: isTls ? tlsSettings(chosen) : { insecureSkipVerify: false },
+    tls: isTls ? tlsSettings(chosen, source.env) : { insecureSkipVerify: false },
     authentication: isTls ? await authenticationOf(chosen, source.env) : { kind: "none" },
     impersonation:
       user.as === ""
@@ -131,8 +131,10 @@ function serverUrl(server: string, place: string): URL {
   return url;
 }
 
-function tlsSettings({ cluster, user }: ChosenEntries): TlsSettings {
+function tlsSettings({ cluster, user }: ChosenEntries, env: Environment): TlsSettings {
   return {
+    rootsFile: env.SSL_CERT_FILE,
+    rootsDirectories: env.SSL_CERT_DIR,
     certificateAuthority: pemSource(cluster.certificateAuthority, cluster.certificateAuthorityData),
     clientCertificate: pemSource(user.clientCertificate, user.clientCertificateData),
     clientKey: hasCertificate(user) ? pemSource(user.clientKey, user.clientKeyData) : undefined,
@@ -153,6 +155,9 @@ async function authenticationOf(chosen: ChosenEntries, env: Environment): Promis
   if (user.token !== "") return { kind: "token", token: headerText(user.token) };
   if (user.username !== "" || user.password !== "") {
     return { kind: "basic", username: user.username, password: user.password };
+  }
+  if (user.authProvider !== undefined) {
+    return { kind: "token", token: user.authProvider.config["id-token"] ?? "", oidc: { ...user.authProvider, env } };
   }
   if (user.exec === undefined || hasCertificate(user)) return { kind: "none" };
   return { kind: "exec", plugin: await execPlugin(user.exec, chosen, env) };

@@ -1,9 +1,10 @@
-import { readFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
+import { delimiter, join } from "node:path";
 import { createSecureContext, type SecureContext } from "node:tls";
 import type { Clock } from "../async/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import type { PemSource, TlsSettings } from "./cluster-config.ts";
-import type { Credential } from "./credentials.ts";
+import type { PluginCredential } from "./exec-plugin.ts";
 
 /** Certificate files rotate rarely, and the old ones stay valid a while. */
 const RECHECK_MS = 60_000;
@@ -34,7 +35,7 @@ export class TlsMaterial {
   #context: SecureContext | undefined;
   #checkedAt = Number.NEGATIVE_INFINITY;
   #checking: Promise<Pems> | undefined;
-  #usedCertificate: Credential["certificate"];
+  #usedCertificate: PluginCredential["certificate"];
 
   constructor(settings: TlsSettings, clock: Clock) {
     this.#settings = settings;
@@ -46,7 +47,7 @@ export class TlsMaterial {
    *
    * @throws KeelsonError InvalidKubeconfig where a file cannot be read or holds no PEM, and no good one was read before
    */
-  async context(certificate: Credential["certificate"]): Promise<SecureContext> {
+  async context(certificate: PluginCredential["certificate"]): Promise<SecureContext> {
     const pems = await this.#currentPems();
     if (this.#context !== undefined && pems === this.#pems && certificate === this.#usedCertificate)
       return this.#context;
@@ -87,27 +88,32 @@ export class TlsMaterial {
 
 async function readPems(settings: TlsSettings): Promise<Pems> {
   const [ca, cert, key] = await Promise.all([
-    settings.insecureSkipVerify ? undefined : readAuthority(settings.certificateAuthority),
+    settings.insecureSkipVerify ? undefined : readAuthority(settings),
     readPem(settings.clientCertificate, "client-certificate"),
     readPem(settings.clientKey, "client-key"),
   ]);
   return { ca, cert, key };
 }
 
-async function readAuthority(source: PemSource | undefined): Promise<string | undefined> {
-  if (source === undefined) return readSystemRoots();
+async function readAuthority(settings: TlsSettings): Promise<string | undefined> {
+  const source = settings.certificateAuthority;
+  if (source === undefined) return readSystemRoots(settings);
   const pem = await readPem(source, "certificate-authority");
   // OpenSSL takes text without any certificate for an empty set of roots, and would then trust nobody.
   if (pem?.includes("-----BEGIN CERTIFICATE-----")) return pem;
   throw new KeelsonError("InvalidKubeconfig", `certificate-authority${placeOf(source)}: holds no PEM certificate`);
 }
 
-async function readSystemRoots(): Promise<string | undefined> {
-  for (const path of SYSTEM_ROOTS) {
-    const text = await readFile(path, "utf8").catch(() => undefined);
-    if (text !== undefined) return text;
+async function readSystemRoots({ rootsFile, rootsDirectories = "" }: TlsSettings): Promise<string | undefined> {
+  const read = (path: string): Promise<string> => readFile(path, "utf8").catch(() => "");
+  let roots = "";
+  for (const path of SYSTEM_ROOTS) roots ||= await read(path);
+  // Go still scans /etc/ssl/certs if SSL_CERT_FILE is set, so in effect the variables add to the system's roots.
+  if (rootsFile) roots += `\n${await read(rootsFile)}`;
+  for (const directory of rootsDirectories.split(delimiter).filter(Boolean)) {
+    for (const name of await readdir(directory).catch(() => [])) roots += `\n${await read(join(directory, name))}`;
   }
-  return undefined;
+  return roots || undefined;
 }
 
 async function readPem(source: PemSource | undefined, what: string): Promise<string | undefined> {
@@ -128,6 +134,8 @@ function buildContext({ ca, cert, key }: Pems): SecureContext {
   try {
     return createSecureContext({
       minVersion: "TLSv1.2",
+      // Go trusts every certificate that it is given; by default OpenSSL needs a self-signed one.
+      allowPartialTrustChain: true,
       ...(ca !== undefined && { ca }),
       ...(cert !== undefined && { cert }),
       ...(key !== undefined && { key }),

@@ -233,7 +233,8 @@ class Exchange {
       );
     }
     this.#unlink = onAbort(wire.signal, () => this.stop(abortError(wire.signal)));
-    sent.end(wire.body);
+    // With a string, Node would encode the headers together with it, as UTF-8 instead of byte by byte.
+    sent.end(wire.body === undefined ? undefined : Buffer.from(wire.body));
   }
 
   /** `reading`, with its failures told as those of the connection. */

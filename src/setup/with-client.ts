@@ -1,3 +1,4 @@
+import { isatty } from "node:tty";
 import { systemClock, withTimeout } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
@@ -11,6 +12,9 @@ const AGAIN_AFTER_MS = 500;
 /** Silence that is worth a word. */
 const SAY_AFTER_MS = 1_000;
 
+/** A user may have to finish a login in a browser. Device codes expire after about this long. */
+const LOGIN_WITHIN_MS = 15 * 60_000;
+
 const NAMESPACES = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
 
 /**
@@ -23,8 +27,9 @@ export async function withClient<T>(
   io: OperationIo,
   work: (client: KubeClient) => Promise<T>,
 ): Promise<T> {
-  const client = await connect(settings, io);
+  const client = await connect(settings, io, { login: { hasTerminal: isatty(0), timeoutMs: LOGIN_WITHIN_MS } });
   try {
+    await client.authenticate?.(io.signal);
     await untilAnswered(client, settings, io);
     return await work(client);
   } finally {

@@ -1,4 +1,4 @@
-import { generateKeyPairSync, randomBytes, sign } from "node:crypto";
+import { generateKeyPairSync, randomBytes, sign, X509Certificate } from "node:crypto";
 
 /** A private key and the self-signed certificate for it, both PEM. */
 export interface Certificate {
@@ -8,22 +8,22 @@ export interface Certificate {
 
 /**
  * Makes a certificate for https://127.0.0.1 and https://localhost, and for a client of this name, which is its own authority,
- * good for a year.
+ * unless `issuer` signs it. It is valid for a year.
  * node:crypto signs but does not write X.509, so the few DER structures (RFC 5280) are written here.
  */
-export function createLoopbackCertificate(name = "keelson test proxy"): Certificate {
+export function createLoopbackCertificate(name = "keelson test proxy", issuer?: Certificate): Certificate {
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const body = sequence(
     explicit(0, tlv(0x02, [2])), // version 3
     tlv(0x02, [0x01, ...randomBytes(15)]),
     ecdsaWithSha256,
-    commonName(name),
+    commonName(issuer === undefined ? name : new X509Certificate(issuer.certificate).subject.slice("CN=".length)),
     sequence(utcTime(Date.now() - hourMs), utcTime(Date.now() + 365 * 24 * hourMs)),
     commonName(name),
     publicKey.export({ type: "spki", format: "der" }),
     explicit(3, sequence(...extensions)),
   );
-  const signature = sign("sha256", body, privateKey);
+  const signature = sign("sha256", body, issuer?.key ?? privateKey);
   return {
     key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
     certificate: pem(sequence(body, ecdsaWithSha256, tlv(0x03, [0, ...signature]))),

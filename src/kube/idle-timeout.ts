@@ -1,0 +1,50 @@
+import type { Clock } from "../async/index.ts";
+
+/** A stream that is cut after less silence was not idle. */
+const MIN_IDLE_MS = 4_000;
+/** Bookmarks arrive every minute, so a longer silence has another cause. */
+const MAX_IDLE_MS = 75_000;
+/** Relative difference up to which two silences count as equally long. */
+const TOLERANCE = 0.15;
+/** The load balancer may be reconfigured, or the match may have been chance. */
+const VALID_MS = 3_600_000;
+
+/**
+ * Detects the idle timeout of a load balancer: two watches in a row are cut after equally long silences. Later watches ask
+ * the API server to end them before that. A regular end proves that the server was still there, so they resume without a list.
+ */
+export class IdleTimeout {
+  readonly #clock: Clock;
+  #activeAt = 0;
+  #lastSilenceMs = 0;
+  #detected: { readonly ms: number; readonly at: number } | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** How long a watch may last; undefined if no idle timeout is known. */
+  get watchSeconds(): number | undefined {
+    const detected = this.#detected;
+    if (detected === undefined || this.#clock.monotonic() - detected.at > VALID_MS) return undefined;
+    return Math.floor((detected.ms * (1 - TOLERANCE)) / 1000);
+  }
+
+  /** A watch was opened, or received an event. */
+  noteActivity(): void {
+    this.#activeAt = this.#clock.monotonic();
+  }
+
+  /** A watch was cut. Returns whether an idle timeout explains it. */
+  noteCut(): boolean {
+    const at = this.#clock.monotonic();
+    const ms = at - this.#activeAt;
+    const last = this.#lastSilenceMs;
+    this.#lastSilenceMs = ms;
+    const isIdle = ms >= MIN_IDLE_MS && ms <= MAX_IDLE_MS && Math.abs(ms - last) <= ms * TOLERANCE;
+    // If the server should have ended this watch sooner, the server is gone.
+    if (!isIdle || ms >= (this.watchSeconds ?? Number.POSITIVE_INFINITY) * 1000) return false;
+    this.#detected = { ms: Math.min(ms, last), at };
+    return true;
+  }
+}
