@@ -29,6 +29,7 @@ export async function connectWhenConfigured(
   const found = new AbortController();
   let serving: Promise<void> | undefined;
   let missing = "";
+  let awaited = "";
   const components = () => [{ name: "kubeconfig", ok: false, message: missing }];
   try {
     for (;;) {
@@ -36,10 +37,11 @@ export async function connectWhenConfigured(
         const config = await loadCluster(settings, io);
         return { client: await connect(settings, io, { ...listeners, config }), config };
       } catch (error) {
-        if (!isKeelsonError(error, "InvalidKubeconfig")) throw error;
+        if (!isKeelsonError(error) || isAborted(error) || error.code === "InvalidFlag") throw error;
         missing = error.message;
+        awaited = error.code === "InvalidKubeconfig" ? "a kubeconfig" : "the API server";
       }
-      const message = "waiting for a kubeconfig: {error}";
+      const message = `waiting for ${awaited}: {error}`;
       changeLog.report({ key: "kubeconfig", level: "warn", message, fields: { error: missing } });
       const health = { components, loops: () => [] };
       serving ??= serveHealth(settings, { log, health }, AbortSignal.any([signal, found.signal]));

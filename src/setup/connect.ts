@@ -2,7 +2,14 @@ import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
 import { SRIOV_LEASE } from "../controllers/sriov/api/index.ts";
 import { messageOf } from "../errors/index.ts";
-import { type ApiResource, type ClusterConfig, createClient, type KubeClient, loadKubeconfig } from "../kube/index.ts";
+import {
+  type ApiResource,
+  type ClusterConfig,
+  createClient,
+  type KubeClient,
+  type LoginOptions,
+  loadKubeconfig,
+} from "../kube/index.ts";
 import {
   alwaysLeader,
   CONTROLLER_MANAGER_LEASE,
@@ -17,6 +24,7 @@ import {
 import { ChangeLog, type Logger } from "../log/index.ts";
 import type { RequestMeter } from "../metrics/index.ts";
 import { groupKindKey } from "../object/index.ts";
+import { withDefaultNamespace } from "./default-namespace.ts";
 import { instanceName, isInstanceGone } from "./instance.ts";
 import type { OperationIo } from "./io.ts";
 
@@ -49,6 +57,8 @@ export interface RequestListeners {
 export interface ConnectOptions extends RequestListeners {
   /** What {@link loadCluster} has answered: a kubeconfig may be a pipe, which is read once. */
   readonly config?: ClusterConfig;
+  /** Default: a login plugin runs unattended. */
+  readonly login?: LoginOptions;
 }
 
 /** The cluster that the settings and the environment name. */
@@ -56,19 +66,21 @@ export function loadCluster(settings: Settings, { environment: env }: OperationI
   return loadKubeconfig({ flags: settings.kubectl, env, home: env.HOME ?? "/" });
 }
 
-/** Connects to that cluster. Makes no request. */
+/** Connects to that cluster. Makes no request, except in Keelson's own Pod ({@link withDefaultNamespace}). */
 export async function connect(
   settings: Settings,
   io: OperationIo,
-  { health, meter, config: known }: ConnectOptions = {},
+  { health, meter, login, config: known }: ConnectOptions = {},
 ): Promise<KubeClient> {
   const load = (): Promise<ClusterConfig> => loadCluster(settings, io);
-  const config = known ?? (await load());
+  const config = await withDefaultNamespace(known ?? (await load()), settings, io.signal);
   const changeLog = new ChangeLog(io.log);
   return createClient({
     config,
     readConfig: () => readAgain(load, config, changeLog),
     clock: systemClock,
+    maxRetryDelayMs: settings.intervalMs,
+    login: { ...login, onOutput: (text) => io.log.warn("credential plugin: {text}", { text }) },
     observer: {
       onRequest: ({ verb, resource, code, ms, isAborted }) => {
         if (isAborted) return;
