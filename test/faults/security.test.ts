@@ -48,7 +48,7 @@ const ATTACKS: readonly Attack[] = [
     act: ({ kubectl, set }) => {
       const { metadata, ...rest } = configMap(`${set}-victim`);
       const annotations = { "keelson.dev/applied": `v1:${"0".repeat(32)}` };
-      return kubectl({ ...rest, metadata: { ...metadata, annotations } }, "--field-manager=keelson");
+      return kubectl({ ...rest, metadata: { ...metadata, annotations } }, `--field-manager=keelson.${set}`);
     },
   },
   {

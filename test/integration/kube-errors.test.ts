@@ -323,11 +323,17 @@ describeWithControlPlane(
     });
 
     it("hands out the server's warnings", async () => {
-      const endpoints = { apiVersion: "v1", kind: "Endpoints", metadata: { name: "old", namespace: "default" } };
+      const metadata = { name: "old", namespace: "default" };
+      const spec = { containers: [{ name: "c", image: "i" }], nodeSelector: { "beta.kubernetes.io/os": "linux" } };
 
-      const { warnings, created } = await apply(endpoints);
+      const { warnings, created } = await apply({
+        apiVersion: "v1",
+        kind: "PodTemplate",
+        metadata,
+        template: { spec },
+      });
 
-      expect(warnings).toEqual([expect.stringContaining("v1 Endpoints is deprecated")]);
+      expect(warnings).toEqual([expect.stringContaining("deprecated since v1.14")]);
       expect(created).toBe(true);
     });
 

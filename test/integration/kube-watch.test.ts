@@ -105,7 +105,9 @@ describeWithControlPlane(
         expect(versions.size).toBe(1);
       });
 
-      it("initial events end with a bookmark, and the stream in order at its time", async () => {
+      it("initial events end with a bookmark, and the stream in order at its time", async ({ skip }) => {
+        const { minor } = JSON.parse((await client.raw("GET", "/version")).body);
+        skip(Number.parseInt(minor, 10) < 34, "WatchList is off by default");
         await put("a", "1");
         const events: WatchEvent[] = [];
 
@@ -204,7 +206,10 @@ describeWithControlPlane(
         );
 
         const after = story().slice(before);
-        expect(after.filter((event) => event !== "synced").sort()).toEqual([
+        // After an outage etcd may have been restored, so the relist reports unchanged objects too. Depending on when it
+        // runs, those include the ones that are changed afterwards.
+        const relisted = ["synced", "upsert same=1", "upsert changed=1", "upsert gone=1"];
+        expect(after.filter((event) => !relisted.includes(event)).sort()).toEqual([
           "delete gone=1",
           "upsert changed=2",
           "upsert new=1",
