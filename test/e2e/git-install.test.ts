@@ -1,0 +1,59 @@
+import { execFile } from "node:child_process";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { expect, it, onTestFinished } from "vitest";
+import { repositoryRoot } from "../control-plane/index.ts";
+
+async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
+  return (await promisify(execFile)(program, args, { cwd })).stdout;
+}
+
+const CONSUMER = `import { clientOfApiServer, startApiServer } from "keelson";
+import { execFile } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { promisify } from "node:util";
+const server = await startApiServer();
+writeFileSync("kubeconfig", server.kubeconfig);
+const flags = ["--kubeconfig=kubeconfig", "--leader-elect=false", "--state-dir=state"];
+await promisify(execFile)("node_modules/.bin/keelson", ["apply", "node_modules/keelson/examples/addons", ...flags]);
+const client = clientOfApiServer(server);
+console.log((await client.raw("GET", "/api/v1/namespaces/intranet/configmaps/banner")).status);
+client.close();
+await server.close();
+`;
+
+it("npm installs the program, the library and its types from a git URL", { timeout: 600_000 }, async () => {
+  const work = mkdtempSync(join(tmpdir(), "keelson-git-"));
+  onTestFinished(() => rmSync(work, { recursive: true }), 60_000);
+  const [origin, project] = [join(work, "origin"), join(work, "project")];
+  // A repository of the working tree, so that uncommitted changes are tested too.
+  for (const file of (await run(repositoryRoot, "git", "ls-files", "-z")).split("\0")) {
+    if (file !== "" && existsSync(join(repositoryRoot, file))) cpSync(join(repositoryRoot, file), join(origin, file));
+  }
+  await run(origin, "git", "init", "--quiet");
+  await run(origin, "git", "add", ".");
+  await run(
+    origin,
+    "git",
+    "-c",
+    "user.name=test",
+    "-c",
+    "user.email=test@localhost",
+    "commit",
+    "--quiet",
+    "-m",
+    "test",
+  );
+  mkdirSync(project);
+  writeFileSync(join(project, "package.json"), '{"private": true, "type": "module"}');
+  writeFileSync(join(project, "main.ts"), CONSUMER);
+
+  await run(project, "npm", "install", "--prefer-offline", "--no-audit", "--no-fund", `git+file://${origin}`);
+
+  const modules = join(repositoryRoot, "node_modules");
+  const types = ["--types", "node", "--typeRoots", join(modules, "@types"), "--skipLibCheck"];
+  await run(project, join(modules, ".bin/tsc"), "--strict", "--module", "nodenext", ...types, "main.ts");
+  expect(await run(project, "node", "main.js")).toMatch(/200/);
+});
