@@ -20,7 +20,7 @@ spec:
             summary: No Keelson is scraped
             description: Nobody keeps the cluster's add-ons as declared, or Prometheus cannot see who does.
         - alert: KeelsonNoLeader
-          expr: sum by (job, controller) (keelson_leader) == 0
+          expr: sum by (cluster, job, controller) (keelson_leader) == 0
           for: 5m
           labels:
             severity: critical
@@ -60,13 +60,22 @@ spec:
             summary: "Not everything is healthy: {{ $labels.controller }}"
             description: "`keelson status` lists what is not ready, and why. It was so last at keelson_last_healthy_timestamp_seconds."
         - alert: KeelsonObjectsFailed
-          expr: sum by (job, instance, controller, code) (keelson_objects_failed) > 0 and on (job, instance, controller) keelson_leader == 1
+          expr: sum by (cluster, job, instance, controller, code) (keelson_objects_failed) > 0 and on (job, instance, controller) keelson_leader == 1
           for: 10m
           labels:
             severity: warning
           annotations:
             summary: "Objects that cannot be applied: {{ $value }}, {{ $labels.code }} ({{ $labels.controller }})"
             description: "`keelson status` names them. What the code means: docs/reference/errors.md."
+        # Deprecated in favour of KeelsonNotHealthy; kept for routes and silences that name it.
+        - alert: KeelsonObjectsNotReady
+          expr: sum by (cluster, job, instance, controller, readiness) (keelson_objects{readiness=~"Failed|NotFound|InProgress|Terminating"}) > 0 and on (job, instance, controller) keelson_leader == 1
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $value }} objects have been {{ $labels.readiness }} for half an hour ({{ $labels.controller }})"
+            description: The objects are in sync but not ready. `keelson status` shows the cause.
         - alert: KeelsonProblems
           expr: keelson_problems > 0 and on (job, instance, controller) keelson_leader == 1
           for: 10m
@@ -76,7 +85,7 @@ spec:
             summary: "Problems in what Keelson reads: {{ $value }} ({{ $labels.controller }})"
             description: "`keelson status` names file and line. Objects of a broken file are neither changed nor deleted."
         - alert: KeelsonPrunesHeld
-          expr: sum by (job, instance, controller, reason) (keelson_prunes_held) > 0 and on (job, instance, controller) keelson_leader == 1
+          expr: sum by (cluster, job, instance, controller, reason) (keelson_prunes_held) > 0 and on (job, instance, controller) keelson_leader == 1
           for: 1h
           labels:
             severity: info
@@ -92,7 +101,7 @@ spec:
             summary: "Objects that somebody changes back again and again: {{ $value }} ({{ $labels.controller }})"
             description: Keelson backs off. `keelson status` names field and manager; leave the field out of the file, or stop the other.
         - alert: KeelsonMuchDrift
-          expr: sum by (job, instance, controller, manager) (increase(keelson_drift_repairs_total[1h])) > 30
+          expr: sum by (cluster, job, instance, controller, manager) (increase(keelson_drift_repairs_total[1h])) > 30
           labels:
             severity: warning
           annotations:
@@ -108,8 +117,8 @@ spec:
             description: Rights are missing, or an aggregated API server does not answer. Their drift is seen at the interval only.
         - alert: KeelsonApiErrors
           expr: |
-            sum by (job, instance) (rate(keelson_api_requests_total{code=~"0|403|429|5.."}[10m]))
-              / sum by (job, instance) (rate(keelson_api_requests_total[10m])) > 0.1
+            sum by (cluster, job, instance) (rate(keelson_api_requests_total{code=~"0|403|429|5.."}[10m]))
+              / sum by (cluster, job, instance) (rate(keelson_api_requests_total[10m])) > 0.1
           for: 15m
           labels:
             severity: warning
@@ -117,7 +126,7 @@ spec:
             summary: "{{ $value | humanizePercentage }} of the requests of Keelson on {{ $labels.instance }} fail"
             description: Code 0 means no answer, 403 a missing right, 429 throttling.
         - alert: KeelsonWatchesBreak
-          expr: sum by (job, instance, reason) (increase(keelson_watch_restarts_total{reason!="ended"}[15m])) > 100
+          expr: sum by (cluster, job, instance, reason) (increase(keelson_watch_restarts_total{reason!="ended"}[15m])) > 100
           for: 15m
           labels:
             severity: warning

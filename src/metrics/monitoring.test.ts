@@ -27,7 +27,13 @@ function metricsIn(expression: string): readonly string[] {
   return names.map((name) => (Object.hasOwn(METRICS, name) ? name : name.replace(/_(?:bucket|sum|count)$/, "")));
 }
 
-const ALL_LABELS = new Set(["job", "instance", "le", ...Object.values(METRICS).flatMap(({ labels }) => labels)]);
+const ALL_LABELS = new Set([
+  "cluster",
+  "job",
+  "instance",
+  "le",
+  ...Object.values(METRICS).flatMap(({ labels }) => labels),
+]);
 
 /** Labels in braces that their metric does not have. */
 function wrongSelectors(expression: string): readonly string[] {
