@@ -80,6 +80,8 @@ spec:
               readOnly: true
             - name: state
               mountPath: /var/lib/keelson
+            - name: tmp
+              mountPath: /tmp
       volumes:
         - name: addons
           # Made by `keelson configmaps DIR`. Without them Keelson waits for the directory, and deletes nothing.
@@ -95,6 +97,9 @@ spec:
               - configMap: { name: keelson-addons-8, optional: true }
         - name: state
           emptyDir: {}
+        # Charts are rendered here, and their output may contain Secrets.
+        - name: tmp
+          emptyDir: { medium: Memory, sizeLimit: 128Mi }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -60,6 +60,8 @@ spec:
           readOnly: true
         - name: state
           mountPath: /var/lib/keelson
+        - name: tmp
+          mountPath: /tmp
   # What comes later than the Pod is found within a second.
   volumes:
     - name: kubeconfig
@@ -70,3 +72,6 @@ spec:
       hostPath: { path: /etc/kubernetes/admission-controls, type: DirectoryOrCreate }
     - name: state
       hostPath: { path: /var/lib/keelson, type: DirectoryOrCreate }
+    # Charts are rendered here, and their output may contain Secrets.
+    - name: tmp
+      emptyDir: { medium: Memory, sizeLimit: 128Mi }

@@ -268,6 +268,7 @@ describeWithControlPlane("deploy on an API server", (plane) => {
       expect([...objects.keys()].sort()).toEqual([
         "ConfigMap ops keelson-addons",
         "Deployment ops adder",
+        "ResourceQuota ops adder",
         "Service ops adder",
         "ServiceAccount ops adder",
       ]);

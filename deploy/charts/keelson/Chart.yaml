@@ -1,7 +1,7 @@
 apiVersion: v2
 name: keelson
-description: Keeps a Kubernetes cluster's add-ons as declared
+description: Reconciles a Kubernetes cluster's add-ons
 type: application
 version: 0.2.0
 appVersion: v0.2.0
-kubeVersion: ">=1.22.0-0"
+kubeVersion: ">=1.30.0-0"

@@ -18,6 +18,14 @@ env: []
 # -- Add-ons: file name to manifest. They stand in the ConfigMap `addonsConfigMap`; where it is empty, keep that yourself.
 addons: {}
 addonsConfigMap: keelson-addons
+# -- Namespace of manifests that name none. Empty: `default` for a new installation; an existing one keeps its namespace.
+defaultNamespace: ""
+# -- Manage another cluster: a Secret in the release's namespace with its kubeconfig (docs/guides/many-clusters.md).
+kubeconfigSecret: ""
+# -- Cluster API: value. Kamaji: admin.svc or admin.conf.
+kubeconfigSecretKey: value
+# -- The `cluster` label on metrics. Default: kubeconfigSecret without -kubeconfig or -admin-kubeconfig.
+clusterName: ""
 rbac:
   # -- false: you give the rights, those of `keelson rbac DIR` say.
   create: true
@@ -33,7 +41,11 @@ service: true
 # -- A PodMonitor for the Prometheus operator, with an account that may read metrics; labels are for its selector.
 podMonitor: false
 podMonitorLabels: {}
+# -- With kubeconfigSecret: a Secret whose key `token` is a token of the workload cluster that may get /metrics.
+podMonitorTokenSecret: ""
 priorityClassName: system-cluster-critical
+# -- A ResourceQuota for a system priority class. Without one, GKE rejects the Pods.
+resourceQuota: true
 resources:
   requests:
     cpu: 5m

@@ -1,4 +1,4 @@
 {{- define "keelson.labels" -}}
-app.kubernetes.io/name: {{ .Values.name }}
+app.kubernetes.io/name: {{ include "keelson.name" . }}
 app.kubernetes.io/part-of: keelson
 {{- end -}}

@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $.Values.addonsConfigMap }}
+  name: {{ include "keelson.addons" $ }}
   namespace: {{ $.Release.Namespace }}
   labels:
     {{- include "keelson.labels" $ | nindent 4 }}

@@ -1,7 +1,7 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ .Values.name }}
+  name: {{ include "keelson.name" . }}
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "keelson.labels" . | nindent 4 }}
@@ -9,13 +9,16 @@ spec:
   replicas: {{ .Values.replicas }}
   selector:
     matchLabels:
-      app.kubernetes.io/name: {{ .Values.name }}
+      app.kubernetes.io/name: {{ include "keelson.name" . }}
   template:
     metadata:
       labels:
         {{- include "keelson.labels" . | nindent 8 }}
     spec:
-      serviceAccountName: {{ .Values.name }}
+      serviceAccountName: {{ include "keelson.name" . }}
+      {{- if .Values.kubeconfigSecret }}
+      automountServiceAccountToken: false
+      {{- end }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
@@ -31,7 +34,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
-              app.kubernetes.io/name: {{ .Values.name }}
+              app.kubernetes.io/name: {{ include "keelson.name" . }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -48,6 +51,15 @@ spec:
             - --leader-elect={{ .Values.leaderElect }}
             - --addon-path=/etc/keelson/addons
             - --http-address=:10270
+            {{- if .Values.kubeconfigSecret }}
+            - --kubeconfig=/etc/keelson/cluster/kubeconfig
+            {{- end }}
+            {{- with include "keelson.cluster" . }}
+            - {{ printf "--cluster-name=%s" . | quote }}
+            {{- end }}
+            {{- with include "keelson.defaultNamespace" . }}
+            - {{ printf "--namespace=%s" . | quote }}
+            {{- end }}
             {{- range .Values.args }}
             - {{ . | quote }}
             {{- end }}
@@ -81,22 +93,40 @@ spec:
               readOnly: true
             - name: state
               mountPath: /var/lib/keelson
+            - name: tmp
+              mountPath: /tmp
+            {{- if .Values.kubeconfigSecret }}
+            # No subPath: the kubelet would not update the file when the Secret is rotated.
+            - name: kubeconfig
+              mountPath: /etc/keelson/cluster
+              readOnly: true
+            {{- end }}
       volumes:
+        {{- with .Values.kubeconfigSecret }}
+        - name: kubeconfig
+          secret:
+            secretName: {{ . | quote }}
+            items:
+              - {key: {{ $.Values.kubeconfigSecretKey | default "value" | quote }}, path: kubeconfig}
+        {{- end }}
         - name: addons
           projected:
             sources:
-              - configMap: {name: {{ .Values.addonsConfigMap }}, optional: true}
+              - configMap: {name: {{ include "keelson.addons" $ }}, optional: true}
               {{- range $number := untilStep 2 9 1 }}
-              - configMap: {name: {{ $.Values.addonsConfigMap }}-{{ $number }}, optional: true}
+              - configMap: {name: {{ include "keelson.addons" $ }}-{{ $number }}, optional: true}
               {{- end }}
         - name: state
           emptyDir: {}
+        # Charts are rendered here, and their output may contain Secrets.
+        - name: tmp
+          emptyDir: { medium: Memory, sizeLimit: 128Mi }
 {{- if .Values.podDisruptionBudget }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ .Values.name }}
+  name: {{ include "keelson.name" . }}
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "keelson.labels" . | nindent 4 }}
@@ -104,5 +134,5 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels:
-      app.kubernetes.io/name: {{ .Values.name }}
+      app.kubernetes.io/name: {{ include "keelson.name" . }}
 {{- end }}

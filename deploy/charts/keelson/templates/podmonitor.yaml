@@ -1,9 +1,12 @@
 {{- if .Values.podMonitor }}
-{{- $reader := printf "%s-metrics-reader" .Values.name }}
+{{- $reader := printf "%s-metrics-reader" (include "keelson.name" .) }}
+{{- if .Values.kubeconfigSecret }}
+{{- $reader = required "podMonitor with kubeconfigSecret needs podMonitorTokenSecret: the workload cluster authenticates scrapes" .Values.podMonitorTokenSecret }}
+{{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ .Values.name }}
+  name: {{ include "keelson.name" . }}
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "keelson.labels" . | nindent 4 }}
@@ -13,7 +16,7 @@ metadata:
 spec:
   selector:
     matchLabels:
-      app.kubernetes.io/name: {{ .Values.name }}
+      app.kubernetes.io/name: {{ include "keelson.name" . }}
   podMetricsEndpoints:
     - port: http
       scheme: https
@@ -21,6 +24,7 @@ spec:
       tlsConfig: {insecureSkipVerify: true}
       authorization:
         credentials: {name: {{ $reader }}, key: token}
+{{- if not .Values.kubeconfigSecret }}
 ---
 # Who scrapes says who it is by this token, which may read metrics and nothing else.
 apiVersion: v1
@@ -67,4 +71,5 @@ subjects:
   - kind: ServiceAccount
     name: {{ $reader }}
     namespace: {{ .Release.Namespace }}
+{{- end }}
 {{- end }}

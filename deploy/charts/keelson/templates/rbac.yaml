@@ -2,17 +2,17 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ .Values.name }}
+  name: {{ include "keelson.name" . }}
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "keelson.labels" . | nindent 4 }}
 {{- end }}
-{{- if .Values.rbac.create }}
+{{- if and .Values.rbac.create (not .Values.kubeconfigSecret) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ .Values.name }}
+  name: {{ include "keelson.name" . }}
   labels:
     {{- include "keelson.labels" . | nindent 4 }}
 rules:
@@ -21,15 +21,15 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ .Values.name }}
+  name: {{ include "keelson.name" . }}
   labels:
     {{- include "keelson.labels" . | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ .Values.name }}
+  name: {{ include "keelson.name" . }}
 subjects:
   - kind: ServiceAccount
-    name: {{ .Values.name }}
+    name: {{ include "keelson.name" . }}
     namespace: {{ .Release.Namespace }}
 {{- end }}

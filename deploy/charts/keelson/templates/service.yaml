@@ -2,13 +2,13 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Values.name }}
+  name: {{ include "keelson.name" . }}
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "keelson.labels" . | nindent 4 }}
 spec:
   selector:
-    app.kubernetes.io/name: {{ .Values.name }}
+    app.kubernetes.io/name: {{ include "keelson.name" . }}
   ports:
     - name: http
       port: 10270

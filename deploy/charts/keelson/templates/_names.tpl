@@ -1,0 +1,30 @@
+{{/* Releases for workload clusters can share a namespace, so their objects are named after the release by default. */}}
+{{- define "keelson.name" -}}
+{{- if and .Values.kubeconfigSecret (eq .Values.name "keelson") }}{{ .Release.Name }}{{ else }}{{ .Values.name }}{{ end -}}
+{{- end -}}
+
+{{- define "keelson.addons" -}}
+{{- if and .Values.kubeconfigSecret .Values.addons (eq .Values.addonsConfigMap "keelson-addons") -}}
+{{ include "keelson.name" . }}-addons
+{{- else -}}
+{{ .Values.addonsConfigMap }}
+{{- end -}}
+{{- end -}}
+
+{{- define "keelson.cluster" -}}
+{{ .Values.clusterName | default (.Values.kubeconfigSecret | default "" | trimSuffix "-kubeconfig" | trimSuffix "-admin") }}
+{{- end -}}
+
+{{/*
+The namespace of manifests that name none. In keelson-system the program decides. Elsewhere it would use the Pod's namespace,
+so a new release passes `default`, and an upgrade keeps that. `helm template` cannot tell the two apart and passes nothing.
+*/}}
+{{- define "keelson.defaultNamespace" -}}
+{{- if .Values.defaultNamespace -}}
+{{ .Values.defaultNamespace }}
+{{- else if and (not .Values.kubeconfigSecret) (ne .Release.Namespace "keelson-system") -}}
+{{- $live := lookup "apps/v1" "Deployment" .Release.Namespace .Values.name | toJson -}}
+{{- $isNew := and .Release.IsInstall (lookup "apps/v1" "Deployment" .Release.Namespace "") -}}
+{{- if or $isNew (contains "\"--namespace=default\"" $live) }}default{{ end -}}
+{{- end -}}
+{{- end -}}
