@@ -23,7 +23,8 @@ const PAGES = [
   "examples/addons/README.md",
   "examples/sriov/README.md",
   ...readdirSync(join(repositoryRoot, "docs/guides"))
-    .filter((name) => name.endsWith(".md"))
+    // sriov-guide.test.ts runs the SR-IOV guide on a real control plane.
+    .filter((name) => name.endsWith(".md") && name !== "sriov.md")
     .map((name) => `docs/guides/${name}`),
 ];
 
