@@ -242,17 +242,14 @@ describe("connections", () => {
     onTestFinished(() => void mute.close());
     const connected = new Promise((resolve) => mute.once("connection", resolve));
     const stop = new AbortController();
-    const started = performance.now();
     const outcome = expect(
       send(`https://127.0.0.1:${(mute.address() as AddressInfo).port}`, stop.signal),
-    ).rejects.toMatchObject({ code });
+    ).rejects.toMatchObject({ code, message: expect.not.stringContaining("no connection in") });
     await connected;
 
     if (code === "Aborted") stop.abort();
 
     await outcome;
-    // Sooner than a connection attempt is given up.
-    expect(performance.now() - started).toBeLessThan(5_000);
   });
 
   test("does not repeat a get that is asked for once", async () => {

@@ -30,6 +30,8 @@ const RULES = [{ apiGroups: [""], resources: ["configmaps"], verbs: ["get", "lis
 interface Attack {
   /** The row of docs/reference/security.md. */
   readonly right: string;
+  /** Whether the victim reaches the prune guard, which must hold it. */
+  readonly isHeld?: true;
   /** Acts on the add-on and on an object of others, `victim`. */
   readonly act: (as: {
     readonly kubectl: (input: unknown, ...args: string[]) => Promise<void>;
@@ -45,6 +47,7 @@ const ATTACKS: readonly Attack[] = [
   },
   {
     right: "make an object look like one of Keelson's",
+    isHeld: true,
     act: ({ kubectl, set }) => {
       const { metadata, ...rest } = configMap(`${set}-victim`);
       const annotations = { "keelson.dev/applied": `v1:${"0".repeat(32)}` };
@@ -109,7 +112,7 @@ describeWithControlPlane(
       await eventually("what left is pruned", async () => !(await admin.get(configMapPath(`${set}-b`))), PATIENT);
     }
 
-    it.for(ATTACKS)("deletes nothing through it who may $right", async ({ act }, context) => {
+    it.for(ATTACKS)("deletes nothing through it who may $right", async ({ act, isHeld }, context) => {
       const set = fresh("attack");
       await admin.create(CONFIG_MAPS, manifest("v1", "ConfigMap", { name: `${set}-victim` }, { data: { kept: "1" } }));
       const files = { "a.yaml": file(configMap(`${set}-a`)), "b.yaml": file(configMap(`${set}-b`)) };
@@ -123,6 +126,8 @@ describeWithControlPlane(
       await act({ kubectl: asSomeone, set });
       await prunesWhatLeaves(keelson, set);
 
+      if (isHeld)
+        await keelson.statusWhere(admin, "the victim is held", ({ held }) => JSON.stringify(held).includes("-victim"));
       await expectSurvival(admin, before);
       expect(await admin.list(`${RBAC}/clusterrolebindings`)).not.toContainEqual(
         expect.objectContaining({ subjects: [expect.objectContaining({ name: "someone" })] }),
