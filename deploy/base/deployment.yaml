@@ -57,8 +57,8 @@ spec:
               containerPort: 10270
           resources:
             requests:
-              cpu: 5m
-              memory: 64Mi
+              cpu: 100m
+              memory: 96Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

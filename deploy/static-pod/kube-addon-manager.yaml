@@ -27,8 +27,8 @@ spec:
           value: --kubeconfig=/etc/kubernetes/addon-manager/kubeconfig
       resources:
         requests:
-          cpu: 5m
-          memory: 64Mi
+          cpu: 100m
+          memory: 96Mi
       # Root, as the original: it reads a kubeconfig of mode 0600 and writes to the host. Nothing else of root is left.
       securityContext:
         runAsUser: 0

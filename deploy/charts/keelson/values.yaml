@@ -48,8 +48,8 @@ priorityClassName: system-cluster-critical
 resourceQuota: true
 resources:
   requests:
-    cpu: 5m
-    memory: 64Mi
+    cpu: 100m
+    memory: 96Mi
 nodeSelector:
   kubernetes.io/os: linux
 tolerations:
