@@ -4,7 +4,7 @@ import { writeConfirmation } from "../../src/controllers/addon/index.ts";
 import { decodeState } from "../../src/controllers/addon/status/state.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import type { Source } from "../../src/source/index.ts";
-import { eventually } from "../control-plane/index.ts";
+import { eventually, pause } from "../control-plane/index.ts";
 import {
   Admin,
   CLUSTER_SERVICE,
@@ -432,8 +432,15 @@ describeWithApiServer(
         .filter(({ uri }) => !uri.includes("keelson-status"));
       expect(lists.map(({ verb, uri }) => `${verb} ${uri}`)).toEqual([]);
 
-      elector.set({ kind: "following", holder: "them", reason: "they lead" });
+      // The audit log lists a write when it ends, so those that the leader sent must end before the count.
       const writes = async () => (await requests()).filter(({ verb }) => WRITES.includes(verb)).length;
+      await daemon.converged();
+      await eventually("the leader has finished writing", async () => {
+        const seen = await writes();
+        await pause(1_000);
+        return (await writes()) === seen;
+      });
+      elector.set({ kind: "following", holder: "them", reason: "they lead" });
       const count = await writes();
       await admin.patch(pathOf(configMap("lead-a")), { data: { a: "9" } });
       daemon.write("b.yaml", file(reconciled(configMap("lead-b"))));
@@ -441,9 +448,7 @@ describeWithApiServer(
         "the file has been read",
         () => daemon.controller.components().find(({ name }) => name === "source")?.ok,
       );
-      await eventually("a while has passed", async () => (await daemon.statusConfigMap()) !== null, {
-        intervalMs: 400,
-      });
+      await pause(500);
       expect(await writes()).toBe(count);
 
       elector.set({ kind: "leading", holder: "us", term: "2" });
