@@ -1,4 +1,7 @@
 import type { KubeClient } from "./kube-client.ts";
 
 /** A client that cannot write: what a controller has outside a leadership term. */
-export type KubeReader = Pick<KubeClient, "defaultNamespace" | "server" | "discovery" | "get" | "list" | "watch">;
+export type KubeReader = Pick<
+  KubeClient,
+  "defaultNamespace" | "server" | "maxRetryDelayMs" | "discovery" | "get" | "list" | "watch"
+>;

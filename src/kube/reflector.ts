@@ -2,12 +2,11 @@ import { abortError, Backoff, type Clock, type Heart, Signal } from "../async/in
 import { type ErrorCode, isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import type { KubeObject } from "../object/index.ts";
 import { allowManyListeners } from "./abort-listener.ts";
-
 import { ConnectionFailure } from "./connection-failure.ts";
 import { IdleTimeout } from "./idle-timeout.ts";
+import type { Selection, WatchEvent } from "./kube-client.ts";
 
 import type { KubeReader } from "./kube-reader.ts";
-
 
 import { RecordStore } from "./record-store.ts";
 import type { ReflectorEvent } from "./reflector-event.ts";

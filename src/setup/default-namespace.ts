@@ -1,7 +1,8 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import { namesOf, readOwn, SYSTEM_NAMESPACE, stateOf } from "../controllers/addon/index.ts";
-import { type ClusterConfig, createClient, IN_CLUSTER } from "../kube/index.ts";
+import { decodeState, namesOf, readOwn, STATE_KEY, SYSTEM_NAMESPACE } from "../controllers/addon/index.ts";
+import { isKeelsonError } from "../errors/index.ts";
+import { type ClusterConfig, createClient, IN_CLUSTER, type KubeClient } from "../kube/index.ts";
 
 /**
  * Chooses the namespace for manifests that name none, if Keelson runs in a Pod in keelson-system without `--namespace`.
@@ -19,13 +20,24 @@ export async function withDefaultNamespace(
   if (!settings.controllers.includes("addon")) return config;
   const client = createClient({ config: { ...config, requestTimeoutMs: 10_000 }, clock: systemClock });
   try {
-    const names = namesOf(settings.set);
-    const state = await stateOf({ client, names }, await readOwn(client, names.statusConfigMap, signal), signal);
-    const source = state === undefined ? "" : state.source?.source;
+    const name = namesOf(settings.set).statusConfigMap;
+    const saved = (await readOwn(client, name, signal))?.data[STATE_KEY];
+    if (saved === undefined && (await hasFormerState(client, name, signal))) return config;
+    const source = saved === undefined ? "" : decodeState(saved)?.source?.source;
     if (source === "") return { ...config, namespace: "default" };
-    // The earliest format records no source. That release used the Pod's namespace.
+    // Imported state records no namespace. Earlier releases used the Pod's.
     return { ...config, namespace: /\(([a-z0-9-]+)\)$/.exec(source ?? "")?.[1] ?? config.namespace };
   } finally {
     client.close();
+  }
+}
+
+/** The first release kept its state in kube-system. Others can write there, so only its existence counts. */
+async function hasFormerState(client: KubeClient, name: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    return (await readOwn(client, `kube-system/${name}`, signal)) !== undefined;
+  } catch (error) {
+    if (isKeelsonError(error, "Forbidden")) return false;
+    throw error;
   }
 }
