@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import type { LiveRecord } from "../live/record.ts";
 import { desired, desiredSet, live, pruneContext } from "../samples.case.ts";
@@ -236,6 +237,15 @@ describe("judgePrune", () => {
     const judged = judgePrune(live({}, { keeper, hasApplyEntry: false, isProven: false }), pruneContext());
 
     expect(judged?.verdict.kind).toBe("ignore");
+  });
+
+  it("has each rule that keeps or orphans an add-on's object in the reference", () => {
+    const page = readFileSync(new URL("../../../docs/reference/prune.md", import.meta.url), "utf8");
+    // A directory reports these two as doubtful-source.
+    const withoutSource = ["behind-a-problem", "source-was-empty"];
+    const rules = rows.filter(({ verdict, filter }) => verdict !== "ignore" && !withoutSource.includes(filter));
+
+    expect(rules.map(({ filter }) => filter).filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
   });
 
   it("deletes what passes every row", () => {
