@@ -42,6 +42,8 @@ export interface DaemonOptions {
   /** Instead of the directory. */
   readonly source?: Source;
   readonly intervalMs?: number;
+  /** `--source`. */
+  readonly sourceName?: string;
   /** Default: none are made. */
   readonly revisions?: AddonOptions["revisions"];
 }
@@ -86,6 +88,7 @@ export class Daemon {
       instance,
       isUnelected,
       admissionWait: false,
+      source: options.sourceName,
       ...(options.revisions !== undefined && { revisions: options.revisions }),
       ...(options.lease !== undefined && { leader: { election: "lease", lease: options.lease } }),
     };
