@@ -71,7 +71,10 @@ async function report(
     rights,
     objects: rbacObjects(rights, { name, namespace, serviceAccount, madeNamespaces }),
     pruneList: prunedKindsOf(desired, pruned),
-    watchedForPruneOnly: pruned.length - prunedKindsOf(desired, pruned).length,
+    // An explicit prune list would also limit what is pruned of packages, so none is suggested for them.
+    watchedForPruneOnly: snapshot.objects.some((each) => each.package !== undefined)
+      ? 0
+      : pruned.length - prunedKindsOf(desired, pruned).length,
     problems: [...problemsOf(snapshot), ...unknownKinds(desired), ...unknownKinds(admission)],
   };
 }
