@@ -17,6 +17,7 @@ import { pauseCommand } from "./commands/pause.ts";
 import { planCommand } from "./commands/plan.ts";
 import { pruneCommand } from "./commands/prune.ts";
 import { rbacCommand } from "./commands/rbac.ts";
+import { refreshCommand } from "./commands/refresh.ts";
 import { renderCommand } from "./commands/render.ts";
 import { resumeCommand } from "./commands/resume.ts";
 import { rollbackCommand } from "./commands/rollback.ts";
@@ -47,6 +48,7 @@ export const COMMANDS: readonly Command[] = [
   fsckCommand,
   adoptCommand,
   pruneCommand,
+  refreshCommand,
   historyCommand,
   showCommand,
   diffCommand,

@@ -39,6 +39,8 @@ export interface Invocation {
   readonly operands: readonly string[];
   /** Options of the command by long name; switches are "true". */
   readonly options: ReadonlyMap<string, string>;
+  /** Every value of an option that is `repeated`. */
+  readonly allOf: (option: string) => readonly string[];
   /** All commands, for those that are about commands. */
   readonly commands: readonly Command[];
 }

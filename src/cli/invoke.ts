@@ -34,7 +34,9 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
   if (addon !== undefined && own.has("addon"))
     throw new KeelsonError("InvalidFlag", `ADDON="${addon}": --addon is given too; use one of them`);
   if (addon !== undefined) own.set("addon", addon);
-  const invocation: Invocation = { host, operands, options: own, commands };
+  const allOf = (name: string): readonly string[] =>
+    options.flags.filter(({ flag }) => flag.name === name).map(({ text }) => text);
+  const invocation: Invocation = { host, operands, options: own, allOf, commands };
   if (command.kind === "plain") return command.run(invocation);
   if (backend === undefined) throw new KeelsonError("Internal", `${command.name} was not given its backend`);
   const { settings, givenFlags } = readSettings({ ...options, operands }, command, backend);

@@ -4,6 +4,7 @@ export { openDashboard } from "../dashboard/index.ts";
 export {
   add,
   adopt,
+  adoptRelease,
   apply,
   applyPlan,
   audit,
@@ -21,6 +22,7 @@ export {
   plan,
   planOffline,
   rbac,
+  refresh,
   resume,
   rollback,
   showRevision,

@@ -2,6 +2,7 @@ import { describeRef } from "../object/index.ts";
 import type { LintReport } from "../operations/index.ts";
 import { printProblems } from "./print-held.ts";
 import { printOmitted } from "./print-omitted.ts";
+import { printCharts } from "./print-packages.ts";
 import type { Paint } from "./print-report.ts";
 import { countOf, formatPlace, formatTitledTable } from "./table.ts";
 
@@ -15,7 +16,14 @@ export function printLint(report: LintReport, paint: Paint): string {
   const ignored = formatTitledTable(paint.strong("Ignored files:"), ["FILE", "REASON"], leftOut);
   const omitted = report.objects.filter(({ mode }) => mode === "omitted");
   const sum = `${countOf(report.objects.length, "object")}, ${omitted.length} of them omitted; ${countOf(report.problems.length, "problem")}\n`;
-  return [objects, ignored, printOmitted(omitted, paint), printProblems(report.problems, paint), sum]
+  return [
+    objects,
+    printCharts(report.charts ?? [], paint),
+    ignored,
+    printOmitted(omitted, paint),
+    printProblems(report.problems, paint),
+    sum,
+  ]
     .filter((part) => part !== "")
     .join("\n");
 }

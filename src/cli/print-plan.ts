@@ -5,6 +5,7 @@ import { printFieldChange } from "./print-field-change.ts";
 import { printHeld, printProblems } from "./print-held.ts";
 import { printPins } from "./print-hold.ts";
 import { printOmitted } from "./print-omitted.ts";
+import { printPackagePlans } from "./print-packages.ts";
 import type { Paint } from "./print-report.ts";
 import { countOf, formatPlace, formatSummary } from "./table.ts";
 
@@ -51,7 +52,9 @@ export function printPlan(report: PlanReport, paint: Paint, view: PlanView = { i
   const hold = printPins(report, paint);
   const lines = toldSteps(report.steps).map((step) => printStep(step, paint, view));
   if (adoption !== "") lines.push(`${SIGN.apply} ${adoption}\n`);
-  return [hold, lines.join(""), ...tails, sumOf(report, paint)].filter((part) => part !== "").join("\n");
+  return [hold, printPackagePlans(report.packages), lines.join(""), ...tails, sumOf(report, paint)]
+    .filter((part) => part !== "")
+    .join("\n");
 }
 
 /** Steps that are told one by one: what is held or kept has a table of its own, and what is merely adopted a number. */

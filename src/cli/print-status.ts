@@ -15,6 +15,7 @@ import { formatAge } from "./format-age.ts";
 import { printHeld, printProblems } from "./print-held.ts";
 import { describeHold, printPauses, printWaiting } from "./print-hold.ts";
 import { printOmitted } from "./print-omitted.ts";
+import { printCharts, printPackageWarnings } from "./print-packages.ts";
 import type { Paint } from "./print-report.ts";
 import { stateCell } from "./print-state.ts";
 import type { TableRow } from "./table.ts";
@@ -63,6 +64,8 @@ export function printStatus(report: Shown, paint: Paint, view: PrintStatusOption
     ...[report.hold ?? [], report.pins ?? []].flat().map((pin) => printWaiting(pin, paint)),
     printPauses(report.pauses ?? [], paint),
     printAddons(report, paint, { now, isWhole }),
+    printCharts(report.addons ?? [], paint),
+    printPackageWarnings(report.addons ?? [], paint),
     printLeftOut(report),
   ]
     .filter((part) => part !== "")

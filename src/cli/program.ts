@@ -82,6 +82,7 @@ function buildProgram({ host, version }: ProgramOptions): Commander {
   return new Commander(host.programName)
     .description("Reconciles the add-ons of a Kubernetes cluster.")
     .version(`keelson ${version}`, "--version", "print the version")
+    .enablePositionalOptions()
     .exitOverride()
     .helpOption("-h, --help", "show this help")
     .configureOutput({

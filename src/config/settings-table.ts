@@ -17,6 +17,7 @@ import {
   TRUTH,
 } from "./settings-kinds.ts";
 import { parseKubectlOptions } from "./settings-kubectl.ts";
+import { HELM, KUSTOMIZE, REGISTRY_CONFIG } from "./settings-packages.ts";
 import { defaultPruneList, parsePruneList } from "./settings-prune-list.ts";
 import * as values from "./settings-values.ts";
 
@@ -254,6 +255,9 @@ export class SettingsTable {
     accepts: "a path",
     help: "directory of the audit journal",
   };
+  readonly helm: Setting<string | undefined> = HELM;
+  readonly kustomize: Setting<string | undefined> = KUSTOMIZE;
+  readonly registryConfig: Setting<string | undefined> = REGISTRY_CONFIG;
   /** Where health and metrics are served; undefined: nowhere. */
   readonly httpAddress: Setting<values.HttpAddress | undefined> = {
     flag: "--http-address",

@@ -7,6 +7,7 @@ import type { Failure } from "./failures.ts";
 import type { Fight } from "./fights.ts";
 import type { FinishedJob } from "./live/finished-jobs.ts";
 import type { PruneScope } from "./live/scope.ts";
+import type { PackageHold } from "./packages.ts";
 import type { ChangesState } from "./prune/changes.ts";
 import type { MissingState } from "./prune/missing.ts";
 import type { RemovalSource } from "./prune/removal-source.ts";
@@ -25,6 +26,8 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds"> {
   readonly isListExplicit?: boolean;
   /** The desired objects are only a part of the set: nothing that they lack is pruned, orphaned or listed. Default false. */
   readonly isPartial?: boolean;
+  /** Looks up the hold of a package, also of one that was removed. Default: there is none. */
+  readonly packageHold?: (name: string) => PackageHold | undefined;
   readonly limit: PruneLimit | undefined;
   /** Milliseconds that a file must have been gone before anything of it is deleted. */
   readonly settleMs: number;

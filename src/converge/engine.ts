@@ -267,6 +267,11 @@ export class Engine {
     return desired === undefined ? live && this.#judge.lastAddonOf(live) : addonOf(desired.manifest);
   }
 
+  /** Whether an add-on is paused as a whole. */
+  isAddonPaused(addon: string): boolean {
+    return this.#judge.isPaused(addon);
+  }
+
   /** How one object stands. */
   standingOf(key: string): Standing {
     const row = this.#objects.get(key);

@@ -16,6 +16,17 @@ export interface PackageFacts {
   readonly state: "current" | "rendering" | "progressing" | "failed" | "unmanaged";
   /** The error, or what it waits for. */
   readonly message?: string | undefined;
+  /** The render that waits for its pre hooks has new objects. They may have moved here from another add-on. */
+  readonly isGrowing?: boolean;
+  /** Names the hooks that start once these objects are applied. */
+  readonly stage?: string | undefined;
+}
+
+/** Holds every deletion of a package's objects until a user confirms it. */
+export interface PackageHold {
+  readonly reason: string;
+  /** What confirmed deletions still wait for. */
+  readonly waitsFor?: string;
 }
 
 /** The packages of a source, by name. One whose name cannot be read is listed as its folder, with a trailing slash. */

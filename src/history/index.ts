@@ -26,7 +26,7 @@ export {
   verifyJournal,
 } from "./journal-reader.ts";
 export { matchesPattern, type ObjectPattern, parseObjectPattern } from "./object-pattern.ts";
-export type { Render, RenderHead } from "./render-store.ts";
+export type { Capabilities, HookEvent, HookRun, PackageRecord, Render, RenderDetails } from "./package-record.ts";
 export { RenderStore } from "./render-store.ts";
 export type { RevisionSource } from "./revision.ts";
 export {

@@ -1,10 +1,11 @@
 import * as v from "valibot";
-import { KeelsonError } from "../errors/index.ts";
+import { Limiter } from "../async/index.ts";
+import { isKeelsonError, KeelsonError } from "../errors/index.ts";
 import type { ManifestObject } from "../manifest/index.ts";
 import { withPackage } from "../manifest/index.ts";
-import type { Digest } from "../object/index.ts";
 import { fieldOf } from "../object/index.ts";
 import { packText } from "./pack.ts";
+import type { PackageRecord, Render, RenderDetails } from "./package-record.ts";
 import { manifestOfBody } from "./revision.ts";
 import type { PackRef } from "./revision-index.ts";
 import { PACKAGE_REF } from "./revision-index.ts";
@@ -12,97 +13,125 @@ import { ownLabels, ownSelector, renderName } from "./revision-secrets.ts";
 import type { SecretStoreOptions } from "./secret-store.ts";
 import { SecretStore } from "./secret-store.ts";
 
-/** The objects that a package rendered to. */
-export interface Render {
-  readonly name: string;
-  /** The package's folder, relative to the directory. */
-  readonly folder: string;
-  /** The input digest that it was rendered from. */
-  readonly input: Digest;
-  readonly objects: readonly ManifestObject[];
-}
-
-/** What the Secret `keelson-render.NAME` says about a package's active render. */
-export interface RenderHead extends Omit<Render, "objects"> {
+interface PackedRender extends RenderDetails {
   readonly pack: PackRef;
 }
+
+/** The content of the Secret `keelson-render.NAME`. */
+type Head = PackageRecord<PackedRender>;
+
+/** Returns the objects of a render if they are in memory already. */
+type InMemory = (render: RenderDetails) => readonly ManifestObject[] | undefined;
 
 const RENDER_LABEL = "keelson.dev/render";
 const HEAD_KEY = "render.json";
 
-const HEAD: v.GenericSchema<string, RenderHead> = v.pipe(
+const FLAG = v.optional(v.boolean());
+const TEXTS = v.array(v.string());
+
+const RENDER = v.object({
+  folder: v.string(),
+  input: v.string(),
+  namespace: v.string(),
+  pack: v.object({ name: v.string(), chunks: v.number() }),
+  warnings: v.optional(TEXTS),
+  chart: v.optional(v.object({ name: v.string(), version: v.string(), appVersion: v.exactOptional(v.string()) })),
+  blank: v.optional(TEXTS),
+  expiry: v.optional(v.object({ object: v.string(), at: v.number() })),
+  isUpgrade: FLAG,
+  capabilities: v.optional(v.object({ version: v.string(), apis: v.string(), unavailable: TEXTS })),
+  holdsRemovals: FLAG,
+  needsRefresh: FLAG,
+});
+
+const RUN = v.object({
+  id: v.string(),
+  event: v.picklist(["pre-install", "post-install", "pre-upgrade", "post-upgrade", "pre-delete", "post-delete"]),
+  done: v.number(),
+  failures: v.number(),
+  failure: v.optional(v.object({ message: v.string(), retryAt: v.number() })),
+});
+
+const HEAD: v.GenericSchema<string, Head> = v.pipe(
   v.string(),
   v.parseJson(),
   v.object({
     name: v.string(),
-    folder: v.string(),
-    input: v.string(),
-    pack: v.object({ name: v.string(), chunks: v.number() }),
+    active: v.optional(RENDER),
+    next: v.optional(RENDER),
+    run: v.optional(RUN),
+    isInstalled: v.boolean(),
+    owesHooks: FLAG,
+    isMigrating: FLAG,
+    refreshed: v.optional(v.number()),
   }),
 );
 
-/** A pack has two lines for each object: this one, and the body. */
+/** A pack has two lines for each object: this one, and the body. A chart's hooks have no package. */
 const ENTRY = v.pipe(
   v.string(),
   v.parseJson(),
   v.object({
     digest: v.string(),
     origin: v.object({ file: v.string(), line: v.number() }),
-    package: PACKAGE_REF,
+    package: v.exactOptional(PACKAGE_REF),
     initial: v.exactOptional(v.string()),
-    hooks: v.exactOptional(v.array(v.string())),
+    hooks: v.exactOptional(TEXTS),
   }),
 );
 
-/** The active render of each package, in Secrets. A render is complete before the head points to it. */
+/** The record of each package, in Secrets. A render is complete before a head points to it. */
 export class RenderStore {
   readonly #options: SecretStoreOptions;
   readonly #secrets: SecretStore;
+  /** Collecting must not see a pack whose head is not written yet. */
+  readonly #writes: Limiter = new Limiter(1);
+  /** The packs that heads point to, so that recording a hook's progress does not write them again. */
+  #packs: WeakMap<Render["objects"], PackRef> = new WeakMap();
 
   constructor(options: SecretStoreOptions) {
     this.#options = options;
     this.#secrets = new SecretStore(options);
   }
 
-  /** All heads, in one request. A damaged one is left out: its render counts as lost. */
-  async heads(signal: AbortSignal): Promise<readonly RenderHead[]> {
-    const secrets = await this.#secrets.list(ownSelector(this.#options.set, RENDER_LABEL), signal, true);
-    return secrets.flatMap(({ data }) => {
-      const head = v.safeParse(HEAD, Buffer.from(String(fieldOf(data, HEAD_KEY)), "base64").toString());
-      return head.success ? [head.output] : [];
-    });
-  }
-
-  /** The objects of a render. Rejects with `Unreadable` if they are damaged or gone. */
-  async load({ name, pack }: RenderHead, signal: AbortSignal): Promise<readonly ManifestObject[]> {
-    const lines = (await this.#secrets.readPack(pack, [], signal)).split("\n");
-    const objects: ManifestObject[] = [];
-    for (let at = 0; at + 1 < lines.length; at += 2) {
-      const entry = v.safeParse(ENTRY, lines[at]);
-      if (!entry.success) throw new KeelsonError("Unreadable", `the stored render of package ${name} is damaged`);
-      objects.push(
-        withPackage({ ...manifestOfBody(lines[at + 1] ?? "", entry.output), ...entry.output }, entry.output.package),
-      );
+  /** All records. A damaged head or render is left out: it counts as lost. */
+  async load(inMemory: InMemory, signal: AbortSignal): Promise<readonly PackageRecord[]> {
+    const unpack = (render: PackedRender | undefined): Promise<Render | undefined> | undefined =>
+      render &&
+      this.#unpack(render, inMemory, signal).catch((error: unknown) => {
+        if (!isKeelsonError(error, "Unreadable")) throw error;
+        return undefined;
+      });
+    const records: PackageRecord[] = [];
+    for (const head of await this.#heads(signal)) {
+      const [active, next] = [await unpack(head.active), await unpack(head.next)];
+      const hasHooks = (head.next === undefined ? active : next) !== undefined;
+      records.push({ ...head, active, next, run: hasHooks ? head.run : undefined });
     }
-    return objects;
+    return records;
   }
 
-  /** Makes a render the active one. */
-  async save({ objects, ...render }: Render, signal: AbortSignal): Promise<void> {
+  /** Replaces a package's record. */
+  save(record: PackageRecord, signal: AbortSignal): Promise<void> {
     const { set, namespace } = this.#options;
-    const lines = objects.map(
-      ({ digest, origin, package: of, initial, hooks, body }) =>
-        `${JSON.stringify({ digest, origin, package: of, initial, hooks })}\n${body}\n`,
-    );
-    const head: RenderHead = {
-      ...render,
-      pack: await this.#secrets.writePack(await packText(lines.join("")), { kind: "render" }, signal),
-    };
-    const name = renderName(set, render.name);
-    const metadata = { name, namespace, labels: { ...ownLabels(set), [RENDER_LABEL]: render.name } };
-    const data = { [HEAD_KEY]: Buffer.from(JSON.stringify(head)).toString("base64") };
-    const body = JSON.stringify({ apiVersion: "v1", kind: "Secret", type: RENDER_LABEL, metadata, data });
-    await this.#secrets.write("apply", { name, body }, signal);
+    const name = renderName(set, record.name);
+    const metadata = { name, namespace, labels: { ...ownLabels(set), [RENDER_LABEL]: record.name } };
+    return this.#writes.run(async () => {
+      try {
+        const head: Head = {
+          ...record,
+          active: await this.#pack(record.active, signal),
+          next: await this.#pack(record.next, signal),
+        };
+        const data = { [HEAD_KEY]: Buffer.from(JSON.stringify(head)).toString("base64") };
+        const body = JSON.stringify({ apiVersion: "v1", kind: "Secret", type: RENDER_LABEL, metadata, data });
+        await this.#secrets.write("apply", { name, body }, signal);
+      } catch (error) {
+        // It is unknown which packs the head points to now.
+        this.#packs = new WeakMap();
+        throw error;
+      }
+    }, signal);
   }
 
   /** Deletes a package's head. */
@@ -111,8 +140,53 @@ export class RenderStore {
   }
 
   /** Deletes the renders that no head points to. Revisions have their own copies. */
-  async collect(signal: AbortSignal): Promise<void> {
-    const needed = (await this.heads(signal)).map(({ pack }) => pack.name);
-    await this.#secrets.collectPacks("render", new Set(needed), signal);
+  collect(signal: AbortSignal): Promise<void> {
+    return this.#writes.run(async () => {
+      const renders = (await this.#heads(signal)).flatMap(({ active, next }) => [active, next]);
+      await this.#secrets.collectPacks("render", new Set(renders.flatMap((each) => each?.pack.name ?? [])), signal);
+    }, signal);
   }
+
+  async #heads(signal: AbortSignal): Promise<readonly Head[]> {
+    const secrets = await this.#secrets.list(ownSelector(this.#options.set, RENDER_LABEL), signal, true);
+    return secrets.flatMap(({ data }) => {
+      const head = v.safeParse(HEAD, Buffer.from(String(fieldOf(data, HEAD_KEY)), "base64").toString());
+      return head.success ? [head.output] : [];
+    });
+  }
+
+  async #pack(render: Render | undefined, signal: AbortSignal): Promise<PackedRender | undefined> {
+    if (render === undefined) return undefined;
+    const { objects, hooks, ...details } = render;
+    const pack =
+      this.#packs.get(objects) ??
+      (await this.#secrets.writePack(
+        await packText([...objects, ...hooks].map(linesOf).join("")),
+        { kind: "render" },
+        signal,
+      ));
+    this.#packs.set(objects, pack);
+    return { ...details, pack };
+  }
+
+  async #unpack({ pack, ...details }: PackedRender, inMemory: InMemory, signal: AbortSignal): Promise<Render> {
+    const known = inMemory(details);
+    if (known !== undefined) return { ...details, objects: known, hooks: [] };
+    const lines = (await this.#secrets.readPack(pack, [], signal)).split("\n");
+    const objects: ManifestObject[] = [];
+    const hooks: ManifestObject[] = [];
+    for (let at = 0; at + 1 < lines.length; at += 2) {
+      const entry = v.safeParse(ENTRY, lines[at]);
+      if (!entry.success) throw new KeelsonError("Unreadable", `the stored render of ${details.folder} is damaged`);
+      const manifest = { ...manifestOfBody(lines[at + 1] ?? "", entry.output), ...entry.output };
+      if (manifest.package === undefined) hooks.push(manifest);
+      else objects.push(withPackage(manifest, manifest.package));
+    }
+    this.#packs.set(objects, pack);
+    return { ...details, objects, hooks };
+  }
+}
+
+function linesOf({ digest, origin, package: of, initial, hooks, body }: ManifestObject): string {
+  return `${JSON.stringify({ digest, origin, package: of, initial, hooks })}\n${body}\n`;
 }

@@ -47,6 +47,8 @@ export interface ManifestObject extends ManifestIdentity {
   readonly package?: PackageRef;
   /** The events of its `helm.sh/hook` annotation; absent without one. */
   readonly hooks?: readonly string[];
+  /** In plans only: the fields that its chart generates in each render, and its digest without their values. */
+  readonly generated?: { readonly fields: readonly string[]; readonly digest: Digest };
 }
 
 /** What a package's descriptor says about each of its objects. */

@@ -16,7 +16,10 @@ import { isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import type { ManifestObject } from "../manifest/index.ts";
 import { loadText } from "../manifest/index.ts";
 import { fieldOf } from "../object/index.ts";
+import type { ChartReference } from "../render/index.ts";
+import { readChartArchive } from "../render/index.ts";
 import type { OperationIo } from "../setup/index.ts";
+import { renderSettings } from "../setup/index.ts";
 import {
   DESCRIPTOR_API_VERSION,
   DESCRIPTOR_FILE,
@@ -25,6 +28,8 @@ import {
   parseDescriptor,
   ruleFor,
 } from "../source/index.ts";
+import type { AddedFile } from "./add-chart.ts";
+import { chartArchive, valuesFile } from "./add-chart.ts";
 import { descriptorTree, withField } from "./add-descriptor.ts";
 
 /** What `keelson add` is asked for. */
@@ -32,6 +37,10 @@ export interface AddOptions {
   readonly name: string;
   /** Manifests or one chart archive; `-` is standard input. */
   readonly files: readonly string[];
+  /** A chart to download. */
+  readonly chart?: ChartReference | undefined;
+  /** Values files of a chart. They are added to those of an existing package, or replace the file of the same name. */
+  readonly values?: readonly string[];
   /** These two keep their value in an existing descriptor if they are undefined. */
   readonly namespace: string | undefined;
   readonly mode: string | undefined;
@@ -50,20 +59,21 @@ export interface AddReport {
   readonly removed: readonly string[];
 }
 
-interface Input {
-  /** In the package's folder. */
-  readonly path: string;
-  readonly bytes: Buffer;
+interface Input extends AddedFile {
   readonly objects: readonly ManifestObject[];
 }
 
 /** Copies files into a package, and creates or updates its descriptor. Everything is checked before anything is written. */
-export async function add({ addonPath }: Settings, options: AddOptions, io: OperationIo): Promise<AddReport> {
+export async function add(settings: Settings, options: AddOptions, io: OperationIo): Promise<AddReport> {
+  const { addonPath } = settings;
+  const values = (options.values ?? []).map(valuesFile);
   const inputs: Input[] = [];
+  if (options.chart !== undefined)
+    inputs.push({ ...(await chartArchive(options.chart, renderSettings(settings, io), io.signal)), objects: [] });
   for (const file of options.files) inputs.push(await readInput(file, options.name));
   const found = findPackages(await loadDirectoryOnce(addonPath, io.signal)).find(({ name }) => name === options.name);
   try {
-    return writePackage(join(addonPath, found?.folder ?? options.name), inputs, options);
+    return writePackage(join(addonPath, found?.folder ?? options.name), { inputs, values }, options);
   } catch (cause) {
     if (isKeelsonError(cause)) throw cause;
     throw new KeelsonError("Unreadable", `cannot write to ${addonPath} (--addon-path): ${messageOf(cause)}`, { cause });
@@ -81,8 +91,7 @@ async function readInput(file: string, name: string): Promise<Input> {
   }
   const base = basename(file);
   if (isChart(base)) {
-    if (bytes.toString("hex", 0, 2) !== "1f8b")
-      throw rejected(`${file} is not a gzip archive: download the chart again`);
+    await readChartArchive(bytes, file);
     return { path: base, bytes, objects: [] };
   }
   const { objects, problems } = loadText(bytes, file);
@@ -92,23 +101,34 @@ async function readInput(file: string, name: string): Promise<Input> {
   return { path: isUsable ? base : "manifests.yaml", bytes, objects };
 }
 
-function writePackage(folder: string, inputs: readonly Input[], options: AddOptions): AddReport {
-  const files = inputs.map(({ path }) => path);
+function writePackage(
+  folder: string,
+  { inputs, values }: { readonly inputs: readonly Input[]; readonly values: readonly AddedFile[] },
+  options: AddOptions,
+): AddReport {
+  const files = [...inputs, ...values].map(({ path }) => path);
   const twice = files.find((path, at) => files.indexOf(path) !== at);
   if (twice !== undefined) throw rejected(`two files would be stored as ${twice}: rename one`);
   const before = existingDescriptor(folder, options.name);
-  const text = nextDescriptor(before, files, options);
+  const described = nextDescriptor(before, files.slice(0, inputs.length), options);
+  const listed = [fieldOf(fieldOf(descriptorTree(described), "spec"), "valuesFiles") ?? []]
+    .flat()
+    .map((path) => posix.normalize(String(path)));
+  const text =
+    values.length === 0
+      ? described
+      : withField(described, ["spec", "valuesFiles"], [...new Set([...listed, ...values.map(({ path }) => path)])]);
   const parsed = parseDescriptor(text);
   if (parsed.kind !== "valid")
     throw rejected(`invalid package: ${parsed.kind === "invalid" ? parsed.errors[0]?.message : text}`);
   const previous = before === undefined ? [] : listedFiles(before).filter((path) => existsSync(join(folder, path)));
   if (!options.replace) requireSuccessors(folder, previous, inputs);
-  const contents = [...inputs, { path: DESCRIPTOR_FILE, bytes: Buffer.from(text) }];
+  const contents = [...inputs, ...values, { path: DESCRIPTOR_FILE, bytes: Buffer.from(text) }];
   const changed = contents.filter(
     ({ path, bytes }) => !existsSync(join(folder, path)) || !bytes.equals(readFileSync(join(folder, path))),
   );
   const other = changed.find(
-    ({ path }) => ![...previous, DESCRIPTOR_FILE].includes(path) && existsSync(join(folder, path)),
+    ({ path }) => ![...previous, ...listed, DESCRIPTOR_FILE].includes(path) && existsSync(join(folder, path)),
   );
   if (other !== undefined)
     throw rejected(`${join(folder, other.path)} exists and is not a manifest of the package: rename one of the two`);

@@ -30,10 +30,10 @@ import {
   takeApplyEntry,
 } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
-import { addonSource, toolingOf, withClient } from "../setup/index.ts";
+import { toolingOf, withClient } from "../setup/index.ts";
 import type { Source } from "../source/index.ts";
-import { expandPackages } from "../source/index.ts";
 import { type ForeignSet, findForeignSet, listMembers, type Member } from "./adopt-source.ts";
+import { loadOffline } from "./render-packages.ts";
 import type { AdoptedReport, AdoptReport } from "./reports.ts";
 
 /** What an adoption is handed. */
@@ -75,7 +75,7 @@ export async function adopt(
   // `-n` is where the parent is, as kubectl has it; a manifest without a namespace means what it means to the daemon.
   const { namespace, ...kubectl } = settings.kubectl;
   return withClient({ ...settings, kubectl }, io, (client) => {
-    const ports = { client, log: io.log, source: addonSource(settings) };
+    const ports = { client, log: io.log, source: { load: async () => (await loadOffline(settings, io)).snapshot } };
     const options = { ...what, namespace, set: settings.set, tooling: toolingOf(io) };
     return adoptPass(ports, options, io.signal);
   });
@@ -122,7 +122,7 @@ async function declaredBy(
   of: { readonly client: KubeClient; readonly applySet: string; readonly signal: AbortSignal },
 ): Promise<{ readonly desired: DesiredSet; readonly problems: readonly ProblemReport[] }> {
   const { client, applySet, signal } = of;
-  const snapshot = expandPackages(await source.load(signal));
+  const snapshot = await source.load(signal);
   const absence = describeAbsence(snapshot);
   if (absence !== undefined) throw new KeelsonError("Unreadable", absence);
   const { discovery, defaultNamespace } = client;

@@ -1,7 +1,7 @@
 import type { DesiredSet, Step } from "../converge/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import { type Digest, describeRef, digestOf, isJsonObject, refKey } from "../object/index.ts";
-import { bareStep } from "./pass-report.ts";
+import { bareStep, plannedDigest } from "./pass-report.ts";
 import type { PlanReport, StepAction, StepReport } from "./reports.ts";
 
 /** What of a plan is held against the present: its own account of where it was made, and its steps. */
@@ -23,7 +23,9 @@ const ACTIONS: ReadonlySet<string> = new Set<StepAction>([
 
 /** The digest of a desired set: every declared object with its mode and its content, wherever its file stands. */
 export function desiredDigest(desired: DesiredSet): Digest {
-  return digestOf([...desired.objects.values()].map(({ key, mode, digest }) => [key, mode, digest]).sort());
+  const objects = [...desired.objects.values()].map((each) => [each.key, each.mode, plannedDigest(each)]);
+  // The input of a package also covers its hooks.
+  return digestOf([...objects, ...[...(desired.packages ?? [])].map(([name, { input }]) => [name, input])].sort());
 }
 
 /**
@@ -152,7 +154,7 @@ export function admitPlanned(
 }
 
 function isCreationOf(planned: StepReport, step: Step): boolean {
-  return (step.kind === "create" || step.kind === "ensure") && planned.digest === step.desired.digest;
+  return (step.kind === "create" || step.kind === "ensure") && planned.digest === plannedDigest(step.desired);
 }
 
 function isSameStep(planned: StepReport, step: Step): boolean {

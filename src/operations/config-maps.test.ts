@@ -5,7 +5,14 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import type { ManifestSnapshot } from "../manifest/index.ts";
 import { addonOf } from "../manifest/index.ts";
 import type { KubeObject } from "../object/index.ts";
-import { DirectorySource, expandPackages, nodeFileSystem, withBundles } from "../source/index.ts";
+import {
+  DirectorySource,
+  findPackages,
+  nodeFileSystem,
+  renderManifests,
+  withBundles,
+  withPackages,
+} from "../source/index.ts";
 import { configMaps } from "./config-maps.ts";
 import { descriptorOf, directoryWith, type Files, labelled, unlabelled, writeFiles } from "./files.case.ts";
 
@@ -73,7 +80,12 @@ describe("a bundle", () => {
     onTestFinished(() => stop.abort());
     let seen: string[] = [];
     const onSnapshot = (snapshot: ManifestSnapshot): void => {
-      seen = expandPackages(snapshot).objects.map((each) => `${addonOf(each)} ${each.name}`);
+      const packages = findPackages(snapshot).map((found) => ({
+        problems: [],
+        ...found,
+        objects: found.kind === "valid" ? renderManifests(found) : [],
+      }));
+      seen = withPackages(snapshot, packages).objects.map((each) => `${addonOf(each)} ${each.name}`);
     };
     void sourceOn(root).watch({ onSnapshot, onWarning: () => {} }, stop.signal);
 

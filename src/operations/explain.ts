@@ -11,7 +11,7 @@ import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
 import type { Looked, PassOptions, PassPorts } from "./pass-look.ts";
 import { look } from "./pass-look.ts";
-import { omittedReport } from "./pass-report.ts";
+import { maskGenerated, omittedReport } from "./pass-report.ts";
 import { passOptions, passPorts } from "./pass-setup.ts";
 import { diffOfStep } from "./plan-diff.ts";
 import type { ExplainReport, FieldChange, OwnerReport } from "./reports.ts";
@@ -149,7 +149,7 @@ async function stepOf(
   const context = { client: ports.client, identity: looked.identity, signal, steps };
   try {
     const { diff, remark } = await diffOfStep(step, context);
-    return { decision: remark === undefined ? decision : `${decision}; ${remark}`, diff };
+    return { decision: remark === undefined ? decision : `${decision}; ${remark}`, diff: maskGenerated(step, diff) };
   } catch (error) {
     if (!isKeelsonError(error) || error.code === "Aborted") throw error;
     return { decision: `${decision}; the API server rejects it: ${messageOf(error)}`, diff: [] };

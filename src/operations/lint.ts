@@ -5,14 +5,15 @@ import type { ManifestObject, ManifestSnapshot } from "../manifest/index.ts";
 import { namespaceOf } from "../manifest/index.ts";
 import { compareRefs, type ObjectRef, parseApiVersion, refKey } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
-import { commandSource } from "../setup/index.ts";
-import { expandPackages } from "../source/index.ts";
 import { comparePlaces } from "./compare-places.ts";
+import { loadOffline } from "./render-packages.ts";
 import type { LintObject, LintReport } from "./reports.ts";
 
 /** Reads the directory; needs no cluster. */
 export async function lint(settings: Settings, io: OperationIo): Promise<LintReport> {
-  return lintReport(expandPackages(await commandSource(settings).load(io.signal)));
+  const { snapshot, packages } = await loadOffline(settings, io);
+  const charts = packages.flatMap(({ name = "", chart }) => (chart === undefined ? [] : [{ name, chart }]));
+  return { ...lintReport(snapshot), ...(charts.length > 0 && { charts }) };
 }
 
 /** What the files say, without a cluster: every object with its treatment, every problem and warning with its place. Pure. */

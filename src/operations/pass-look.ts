@@ -53,6 +53,8 @@ export interface PassPorts {
 export interface PassOptions extends SetOptions {
   /** Act without being the leader, and beside a live instance. */
   readonly isForced: boolean;
+  /** No plan is shown or compared, so the generated fields of charts need not be known. */
+  readonly isUnplanned?: boolean;
 }
 
 /** How long a directory that keeps changing is waited for before a pass leaves what has gone from it to the next one. */
@@ -134,9 +136,10 @@ export async function look(
   const pins = await loadPins(control.pins ?? [], (revision) => store.load(revision, signal));
   await applySet?.open(signal);
   engine.start(signal, "list");
+  pipeline.packages.onControl(control);
   await pipeline.restore(stored, signal);
   await pipeline.take(snapshot, signal);
-  await pipeline.preview();
+  await pipeline.preview({ client, signal }, options.isUnplanned !== true);
   const inForce = pauses.filter(({ until }) => until > clock.now());
   const imported =
     former === undefined ? store : new RevisionStore({ client, set: options.set, namespace: KUBE_SYSTEM });

@@ -6,6 +6,7 @@ import {
   type ProblemReport,
   type SummaryReport,
 } from "../controllers/addon/index.ts";
+import type { DesiredObject } from "../converge/index.ts";
 import {
   type Change,
   type DesiredSet,
@@ -20,6 +21,7 @@ import {
 } from "../converge/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError, messageOf } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
+import type { Digest } from "../object/index.ts";
 import { compareRefs, parseRefKey } from "../object/index.ts";
 import { comparePlaces } from "./compare-places.ts";
 import { placeOfFault } from "./fault-place.ts";
@@ -102,7 +104,7 @@ async function judge(step: Step, input: PlanReportInput): Promise<Judged> {
       ...(restarts === undefined ? {} : { restarts }),
       ...(isAdoption ? { adopts: true as const } : {}),
     };
-    return { kind: "step", report: { ...bare, reason, diff, ...more } };
+    return { kind: "step", report: { ...bare, reason, diff: maskGenerated(step, diff), ...more } };
   } catch (error) {
     if (isAborted(error)) throw error;
     if (isKeelsonError(error) && isRefusal(error) && "desired" in step) {
@@ -123,8 +125,31 @@ function isRefusal(error: KeelsonError): boolean {
 export function bareStep(step: Step): StepReport {
   const bare = { action: actionOf(step), object: refOfStep(step), reason: describeReason(step.reason), diff: [] };
   const live = "live" in step ? { uid: step.live.uid, resourceVersion: step.live.resourceVersion } : {};
-  const desired = "desired" in step ? { ...step.desired.origin, digest: step.desired.digest } : {};
+  const desired = "desired" in step ? { ...step.desired.origin, digest: plannedDigest(step.desired) } : {};
   return { ...bare, ...desired, ...live };
+}
+
+/** What a saved plan binds of an object: everything but the values that its chart generates in each render. */
+export function plannedDigest({ manifest, digest }: DesiredObject): Digest {
+  return manifest.generated?.digest ?? digest;
+}
+
+/** A generated value is usually a password or key, also outside a Secret. */
+export function maskGenerated(step: Step, diff: StepReport["diff"]): StepReport["diff"] {
+  const fields = ("desired" in step ? step.desired.manifest.generated?.fields : undefined) ?? [];
+  // The server's defaults can change how a list item is named.
+  const general = (path: string): string => `${path.replace(/\[[^"\]][^\]]*\]/g, "").replaceAll("[", ".[")}.`;
+  const overlaps = (path: string): boolean =>
+    fields.map(general).some((field) => field.startsWith(path) || path.startsWith(field));
+  return diff.map((change) =>
+    overlaps(general(change.path))
+      ? {
+          path: change.path,
+          ...(change.before === undefined ? {} : { before: "***" }),
+          ...(change.after === undefined ? {} : { after: "*** (generated)" }),
+        }
+      : change,
+  );
 }
 
 function actionOf(step: Step): StepAction {
@@ -143,7 +168,7 @@ function keptSteps(plan: Plan, desired: DesiredSet): readonly StepReport[] {
   );
   const blocked = [...plan.blocked].map(([key, detail]): StepReport => {
     const of = desired.objects.get(key);
-    const place = of === undefined ? {} : { ...of.origin, digest: of.digest };
+    const place = of === undefined ? {} : { ...of.origin, digest: plannedDigest(of) };
     return { action: "wait", object: parseRefKey(key), reason: detail, diff: [], ...place };
   });
   const waiting = plan.waiting.flatMap(({ live, reason }): readonly StepReport[] =>

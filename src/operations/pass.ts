@@ -29,6 +29,7 @@ import { planOfAddon } from "./addon-plan.ts";
 import { admitPlanned, type BoundPlan, desiredDigest, stalePlan, whatMoved } from "./bound-plan.ts";
 import type { Looked, PassOptions, PassPorts } from "./pass-look.ts";
 import { followConfirmation, look } from "./pass-look.ts";
+import { finishPackages, storePackages } from "./pass-packages.ts";
 
 import { applyReport, omittedReport, planReport } from "./pass-report.ts";
 import type { ApplyReport, PlanReport } from "./reports.ts";
@@ -50,7 +51,7 @@ export async function planPass(
 }
 
 async function reportPlan(
-  { engine, directory, identity, hold, control, applySet }: Looked,
+  { engine, directory, identity, hold, control, applySet, pipeline }: Looked,
   {
     client,
     options,
@@ -68,6 +69,7 @@ async function reportPlan(
     root: directory.snapshot.root,
     signal,
   });
+  const packages = pipeline.packages.plans;
   const cluster = await clusterUid(client, signal);
   return {
     version: 1,
@@ -81,6 +83,7 @@ async function reportPlan(
       return addon === undefined ? step : { ...step, addon };
     }),
     ...(control.pins && { pins: control.pins.map(holdReport) }),
+    ...(packages.length === 0 ? {} : { packages }),
     ...(hold === undefined ? {} : { hold: holdReport(hold) }),
   };
 }
@@ -112,7 +115,11 @@ export async function applyPass(ports: PassPorts, options: PassOptions, signal: 
   controls.done.catch(() => {});
   const failed = await (options.admissionWait ? controls.done : controls.firstTry);
   const refused = failed.map(({ file, error }) => ({ file, line: 0, message: `admission control: ${error.message}` }));
-  return execute(ports, options, { looked: await look(ports, options, signal), refused, signal });
+  return execute(ports, options, {
+    looked: await look(ports, { ...options, isUnplanned: true }, signal),
+    refused,
+    signal,
+  });
 }
 
 /**
@@ -154,21 +161,23 @@ async function execute(
     await importFormer(importing, looked.former, signal);
   }
   const term = { client: ports.client, signal };
-  // A render is stored before its first object is applied.
-  await looked.pipeline.sync(term);
+  await storePackages(looked.pipeline, term);
   const planned: Plan = engine.plan();
   await applySet?.begin(engine, signal);
   engine.lead(signal);
   await settle(engine, ports.clock, signal);
   // Some holds show only after the applies were tried.
   if (followConfirmation(engine, looked.control, ports.clock)) await settle(engine, ports.clock, signal);
-  if (looked.pipeline.hasWork) await looked.pipeline.sync(term).then(() => engine.whenIdle());
+  const unfinished = await finishPackages(looked.pipeline, term, {
+    settle: () => settle(engine, ports.clock, signal),
+    isBound: "plan" in options,
+  });
   if (options.prune.isPartial !== true) await applySet?.settled();
   const revision = await saveRevision(ports.log, looked, signal);
   const left = engine.plan();
   if (options.prune.isPartial !== true) await saveStatus(ports, options, { looked, revision, left, signal });
   const status = engine.status(left);
-  const problems = [...refused, ...problemReports(directory.snapshot, status, applySet?.problem)];
+  const problems = [...refused, ...unfinished, ...problemReports(directory.snapshot, status, applySet?.problem)];
   const held = heldReport(left.kept, status.failures);
   const { root } = directory.snapshot;
   const omitted = omittedReport(directory.addons);

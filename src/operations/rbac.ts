@@ -1,15 +1,17 @@
 import type { HttpAddress, Settings } from "../config/index.ts";
 import { prunableKinds } from "../config/index.ts";
 import { describeAbsence, desiredAddons, SYSTEM_NAMESPACE, treatedAdmission } from "../controllers/addon/index.ts";
+import type { Declared, DesiredObject } from "../converge/index.ts";
 import { type DesiredSet, resolveDesired } from "../converge/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { ApiResource, Discovery } from "../kube/index.ts";
 import type { ManifestSnapshot } from "../manifest/index.ts";
 import { fieldOf, type GroupVersionKind, isJsonObject, parseJson } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
-import { addonSource, admissionSource, clientOfServer, connect, startServer } from "../setup/index.ts";
-import { expandPackages } from "../source/index.ts";
+import { admissionSource, clientOfServer, connect, startServer } from "../setup/index.ts";
 import { rbacObjects } from "./rbac-objects.ts";
+import type { OfflinePackage } from "./render-packages.ts";
+import { loadOffline } from "./render-packages.ts";
 import type { RbacReport } from "./reports.ts";
 import { computeRights, declaredNamespaces, prunedKindsOf } from "./rights.ts";
 
@@ -41,13 +43,16 @@ async function report(
   options: RbacOptions,
   { io, discovery }: { readonly io: OperationIo; readonly discovery: Finder },
 ): Promise<RbacReport> {
-  const snapshot = expandPackages(await addonSource(settings).load(io.signal));
+  const { snapshot, packages } = await loadOffline(settings, io);
   const absence = describeAbsence(snapshot);
   if (absence !== undefined) throw new KeelsonError("Unreadable", absence);
   const finder = withDefinitions(discovery, snapshot);
   const defaultNamespace = settings.kubectl.namespace ?? "default";
   const addons = desiredAddons(snapshot);
   const desired = await resolveDesired(addons.input, { discovery: finder, defaultNamespace });
+  const hooks = await resolveHooks(packages, (declared) =>
+    resolveDesired({ ...addons.input, declared }, { discovery: finder, defaultNamespace }),
+  );
   const controls = treatedAdmission(await admissionSource(settings).load(io.signal));
   const admission = await resolveDesired(controls, { discovery: finder, defaultNamespace: "default" });
   const kinds = prunableKinds(settings);
@@ -55,6 +60,8 @@ async function report(
   const rights = await computeRights({
     desired,
     admission,
+    hooks,
+    releaseNamespaces: packages.flatMap(({ chart, objects }) => (chart && objects[0]?.package?.namespace) ?? []),
     pruned,
     set: settings.set,
     isApplySet: settings.applySet,
@@ -77,6 +84,15 @@ async function report(
       : pruned.length - prunedKindsOf(desired, pruned).length,
     problems: [...problemsOf(snapshot), ...unknownKinds(desired), ...unknownKinds(admission)],
   };
+}
+
+/** One at a time, because hooks may share a name. */
+async function resolveHooks(
+  packages: readonly OfflinePackage[],
+  resolve: (declared: readonly Declared[]) => Promise<DesiredSet>,
+): Promise<readonly DesiredObject[]> {
+  const sets = packages.flatMap(({ hooks }) => hooks.map((manifest) => resolve([{ manifest, mode: "Reconcile" }])));
+  return (await Promise.all(sets)).flatMap(({ objects }) => [...objects.values()]);
 }
 
 function problemsOf({ problems }: ManifestSnapshot): RbacReport["problems"] {

@@ -3,6 +3,7 @@ import type {
   HeldObject,
   HeldReport,
   HoldReport,
+  PackagePlan,
   PauseReport,
   Place,
   ProblemReport,
@@ -11,6 +12,7 @@ import type {
 import type { JournalLine, RevisionMode, RevisionSummary } from "../history/index.ts";
 import type { IgnoredFile } from "../manifest/index.ts";
 import type { KubeObject, ObjectRef } from "../object/index.ts";
+import type { ChartVersion } from "../render/index.ts";
 import type { Right } from "./rights.ts";
 
 /**
@@ -66,6 +68,8 @@ export interface OmittedReport extends Place {
 
 /** What a pass would do. The same text, given to `keelson apply --plan`, is what that executes, or refuses. */
 export interface PlanReport {
+  /** The charts that would be installed, upgraded or migrated; absent if there are none. */
+  readonly packages?: readonly PackagePlan[];
   /** Format of this report; it changes when an older program could misread it. */
   readonly version: 1;
   /** Name of the set (`--set`), empty for the only one. */
@@ -210,6 +214,8 @@ export interface LintReport {
   readonly problems: readonly ProblemReport[];
   /** What is in the directory and is no manifest, with the reason; left out where there is nothing. */
   readonly ignored?: readonly IgnoredFile[];
+  /** The charts that were rendered; absent if there are none. */
+  readonly charts?: readonly { readonly name: string; readonly chart: ChartVersion }[];
 }
 
 /** The least rights that a directory needs. */

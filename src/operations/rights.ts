@@ -28,6 +28,10 @@ export interface RightsInput {
   readonly desired: DesiredSet;
   /** Objects of the admission controls. */
   readonly admission: DesiredSet;
+  /** The hooks of charts. */
+  readonly hooks?: readonly DesiredObject[];
+  /** The namespaces of charts: a Helm release there is looked for, and migrated. */
+  readonly releaseNamespaces?: readonly string[];
   /** Served kinds of the prune list. */
   readonly pruned: readonly ApiResource[];
   /** Name of the set, "" for the only one. */
@@ -79,6 +83,7 @@ export async function computeRights(input: RightsInput): Promise<readonly Right[
     rights.push(...(await consequentRights(object, at, input.discovery)));
     rights.push(...eventRights(place(object.ref.namespace === "" ? EVENTS_NAMESPACE : object.ref.namespace)));
   }
+  rights.push(...(await chartRights(input, place)));
   for (const object of admission.objects.values()) {
     const { resource, ref } = object;
     if (resource === undefined) continue;
@@ -87,6 +92,25 @@ export async function computeRights(input: RightsInput): Promise<readonly Right[
   }
   for (const resource of input.pruned) rights.push(...rightsTo(resource, "", ["list", "watch"]));
   return withoutImplied(rights);
+}
+
+async function chartRights(
+  { hooks = [], releaseNamespaces = [], discovery }: RightsInput,
+  place: (namespace: string) => string,
+): Promise<readonly Right[]> {
+  const rights = releaseNamespaces.flatMap((namespace) =>
+    rightsTo({ group: "", resource: "secrets" }, place(namespace), ["get", "list", "delete"]),
+  );
+  for (const hook of hooks) {
+    if (hook.resource === undefined) continue;
+    const at = place(hook.ref.namespace);
+    const awaiting = ["Job", "Pod"].includes(hook.ref.kind) ? ["list", "watch"] : [];
+    rights.push(
+      ...rightsTo(hook.resource, at, ["get", "create", "patch", "delete", ...awaiting]),
+      ...(await consequentRights(hook, at, discovery)),
+    );
+  }
+  return rights;
 }
 
 /** Names of the Namespaces that a set declares. */

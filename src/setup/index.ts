@@ -17,6 +17,7 @@ export { instanceName } from "./instance.ts";
 export type { Environment, OperationIo } from "./io.ts";
 export { openJournal } from "./journal.ts";
 export { isOwnFile, writeWhole } from "./own-file.ts";
+export { renderSettings } from "./render-settings.ts";
 export { setOptions, toolingOf } from "./set-options.ts";
 export { addonSource, admissionSource, commandSource, isDescriptorFile, isSingleFile } from "./sources.ts";
 export { whoAsks } from "./who.ts";

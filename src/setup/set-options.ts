@@ -2,15 +2,21 @@ import type { Settings } from "../config/index.ts";
 import type { SetOptions } from "../controllers/addon/index.ts";
 import type { OperationIo } from "./io.ts";
 import { prunePolicy } from "./prune-policy.ts";
+import { renderSettings } from "./render-settings.ts";
 
 /** How a set is kept, by the daemon and by a single pass. */
-export function setOptions(settings: Settings, instance: string, io: Pick<OperationIo, "version">): SetOptions {
+export function setOptions(
+  settings: Settings,
+  instance: string,
+  io: Pick<OperationIo, "version" | "environment">,
+): SetOptions {
   return {
     path: settings.addonPath,
     source: settings.source,
     set: settings.set,
     instance,
     intervalMs: settings.intervalMs,
+    render: renderSettings(settings, io),
     prune: prunePolicy(settings),
     isUnelected: settings.leaderElect === "always",
     admissionWait: settings.admissionWait,

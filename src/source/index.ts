@@ -19,11 +19,14 @@ export { DirectorySource, loadDirectoryOnce } from "./directory/directory-source
 export { DESCRIPTOR_FILE, isDescriptorPath, ruleFor } from "./directory/file-rules.ts";
 export type { FileSystem } from "./directory/file-system.ts";
 export { nodeFileSystem } from "./directory/file-system.ts";
+export { MAX_PACKAGE_BYTES, type PackageFiles } from "./directory/package-tree.ts";
+export type { Descriptor, PackagePatch } from "./packages/descriptor.ts";
 export { DESCRIPTOR_API_VERSION, parseDescriptor } from "./packages/descriptor.ts";
 export type { FoundPackage, ValidPackage } from "./packages/find-packages.ts";
 export { findPackages, isInFolder, packageProblem } from "./packages/find-packages.ts";
+export { kustomizationIn, pathInPackage } from "./packages/named-paths.ts";
 export type { PackageContent } from "./packages/with-packages.ts";
-export { expandPackages, renderManifests, withPackages } from "./packages/with-packages.ts";
+export { isFromCrds, renderManifests, withPackages } from "./packages/with-packages.ts";
 export type { Source, SourceListener } from "./source.ts";
 export type { RenderedFolder, RenderOptions } from "./template-folder.ts";
 export { TemplateFolder } from "./template-folder.ts";

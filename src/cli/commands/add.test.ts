@@ -56,7 +56,7 @@ it.each([
   ["cni broken.yaml", /broken\.yaml:\d+: /],
   ["cni empty.yaml", /no objects/],
   ["cni missing.yaml", /cannot read missing\.yaml/],
-  ["cni 404.tgz", /not a gzip/],
+  ["cni 404.tgz", /not a usable chart archive/],
   ["cni v1.yaml v1.yaml", /two files/],
   ["cni extra.yaml", /would all be pruned/],
   ["cni https://example.test/a.yaml", /download it first/],

@@ -1,3 +1,4 @@
+import { KeelsonError } from "../../errors/index.ts";
 import type { AddReport } from "../../operations/index.ts";
 import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -8,14 +9,28 @@ export const addCommand: Command = {
   kind: "backed",
   name: "add",
   group: "keep",
-  summary: "create or upgrade a package from release manifests",
+  summary: "create or upgrade a package from release manifests or a chart",
   description:
-    "Copies the files, unmodified, into the folder NAME of the add-on directory and writes its descriptor, keelson.yaml. The objects need no labels. To upgrade, run it again with the next release: the files are replaced and the rest of the descriptor is kept. Needs no cluster.",
+    "Copies the files, unmodified, into the folder NAME of the add-on directory and writes its descriptor, keelson.yaml. The objects need no labels. To upgrade, run it again with the next release: the files are replaced and the rest of the descriptor is kept. With --chart it downloads the chart with helm pull; an upgrade keeps the values. Needs no cluster.",
   operands: [
     { name: "NAME", help: "name of the package", required: true },
-    { name: "FILE...", help: "manifests (- for standard input), or one Helm chart archive (.tgz)", required: true },
+    { name: "FILE...", help: "manifests (- for standard input), or one Helm chart archive (.tgz)" },
   ],
   options: [
+    {
+      name: "chart",
+      value: "REF",
+      help: "chart to download instead of FILE: REPO/CHART, or an oci:// or https:// URL",
+    },
+    { name: "version", value: "VERSION", help: "version of that chart (default: the latest)" },
+    { name: "repo", value: "URL", help: "chart repository, if REF is only the chart's name" },
+    {
+      name: "values",
+      short: "f",
+      value: "FILE",
+      repeated: true,
+      help: "values file to copy into the package; repeatable",
+    },
     {
       name: "namespace",
       short: "n",
@@ -33,16 +48,24 @@ export const addCommand: Command = {
   ],
   examples: [
     { args: "add argocd install.yaml -n argocd --addon-path addons/", does: "create or upgrade addons/argocd" },
+    { args: "add coredns --chart coredns/coredns --version 1.46.2 -f values.yaml", does: "download a chart" },
   ],
   exitCodes: [
     { code: EXIT.user, meaning: "a file is invalid, or the folder is not this package; nothing was written" },
   ],
   settings: "lint",
   takesDirectory: false,
-  async run({ operations, settings, io, host, options, operands: [name = "", ...files] }) {
+  async run({ operations, settings, io, host, options, allOf, operands: [name = "", ...files] }) {
+    const [chart, version, repo] = ["chart", "version", "repo"].map((option) => options.get(option));
+    if ((chart === undefined) === (files.length === 0))
+      throw new KeelsonError("InvalidFlag", "give either FILE or --chart");
+    if (chart === undefined && (version ?? repo) !== undefined)
+      throw new KeelsonError("InvalidFlag", "--version and --repo need --chart");
     const asked = {
       name,
       files,
+      chart: chart === undefined ? undefined : { chart, version, repo },
+      values: allOf("values"),
       namespace: options.get("namespace"),
       mode: options.get("mode"),
       replace: options.has("replace"),

@@ -75,7 +75,7 @@ export const planCommand: Command = {
       ? operations.planOffline(settings, snapshot, io, options.get("addon"))
       : operations.plan(settings, io, options.get("addon")));
     await printPlanned(report, { host, options });
-    const changes = changesIn(report) > 0;
+    const changes = changesIn(report) > 0 || report.packages?.some(({ hooks }) => hooks.length > 0);
     if (report.problems.length > 0) return EXIT.user;
     return changes ? EXIT.changes : EXIT.ok;
   },

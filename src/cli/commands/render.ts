@@ -3,7 +3,7 @@ import { basename, dirname } from "node:path";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
 import type { Problem } from "../../manifest/index.ts";
 import type { RenderOptions } from "../../source/index.ts";
-import type { Command } from "../command.ts";
+import type { Command, Invocation } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { escapeLines } from "../output-stream.ts";
 
@@ -15,10 +15,10 @@ export const renderCommand: Command = {
   kind: "plain",
   name: "render",
   group: "keep",
-  summary: "show what templates render to, without a cluster",
+  summary: "show what a package or templates render to, without a cluster",
   description:
-    "Renders the Go templates of a folder (.yaml, .yml and .json, in lexical order), or one of them, and prints the objects as YAML. Values come from a YAML or JSON file.",
-  operands: [{ name: "PATH", help: "folder of templates, or one template", required: true }],
+    "Prints the objects and hooks of a package (a folder with a keelson.yaml), Secret values included. For any other path it renders the Go templates of the folder (.yaml, .yml and .json, in lexical order), or one of them, and prints the objects as YAML. Values come from a YAML or JSON file.",
+  operands: [{ name: "PATH", help: "package, folder of templates, or one template", required: true }],
   options: [
     { name: "values", short: "f", value: "FILE", help: "YAML or JSON file with the values" },
     { name: "text", help: "print the rendered text of one template as it is" },
@@ -44,6 +44,8 @@ export const renderCommand: Command = {
   ],
   async run({ host, operands, options }) {
     const [path = ""] = operands;
+    const code = await printPackage(path, { host, options });
+    if (code !== undefined) return code;
     const { TemplateFolder } = await import("../../source/index.ts");
     const { readValues } = await import("../../manifest/index.ts");
     const valuesFile = options.get("values");
@@ -66,6 +68,35 @@ export const renderCommand: Command = {
     return problems.length === 0 ? EXIT.ok : EXIT.changes;
   },
 };
+
+/** Prints a package's objects, then its hooks. Undefined if the path is no package. */
+async function printPackage(
+  path: string,
+  { host, options }: Pick<Invocation, "host" | "options">,
+): Promise<number | undefined> {
+  const { renderPackage } = await import("../../operations/index.ts");
+  const { environment, signal } = host;
+  const [helm, kustomize, registryConfig] = ["HELM", "KUSTOMIZE", "REGISTRY_CONFIG"].map(
+    (name) => environment[`KEELSON_${name}`] || undefined,
+  );
+  const rendered = await renderPackage(path, { helm, kustomize, registryConfig, environment }, signal);
+  if (rendered === undefined) return undefined;
+  if (options.has("values") || options.has("text"))
+    throw new KeelsonError(
+      "InvalidFlag",
+      `${path} is a package: --values and --text are for templates; set values in its keelson.yaml`,
+    );
+  const { formatYaml } = await import("../print-report.ts");
+  const { treeOf } = await import("../../manifest/index.ts");
+  const { objects, hooks, problems, chart } = rendered;
+  host.stdout.write([...objects, ...hooks].map((object) => formatYaml(treeOf(object))).join("---\n"));
+  if (chart !== undefined)
+    host.stderr.write(
+      "keelson: rendered without a cluster: lookup finds nothing, and .Capabilities has Helm's defaults\n",
+    );
+  for (const problem of problems) host.stderr.write(problemLine(problem));
+  return problems.length === 0 ? EXIT.ok : EXIT.changes;
+}
 
 function renderOptions(options: ReadonlyMap<string, string>): RenderOptions {
   const functions = FUNCTIONS.find((word) => word === options.get("functions"));

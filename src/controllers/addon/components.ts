@@ -142,7 +142,7 @@ export function buildComponents(
     onConfirmed: (confirmation, objects) => note(confirmationEntry(confirmation, objects, clock.now())),
   });
   const recorded = set.recorder(declarations);
-  const renders = renderLoop(pipeline, { clock, changeLog, intervalMs: options.intervalMs });
+  const renders = renderLoop(pipeline, clock);
   return {
     engine,
     pipeline,

@@ -38,6 +38,7 @@ export {
   targetId,
   writeConfirmation,
   writeHold,
+  writePackageRequest,
   writePause,
   writeResume,
 } from "./control/control.ts";
@@ -54,7 +55,7 @@ export {
 } from "./desired/labels.ts";
 export type { Pinned } from "./desired/pinned.ts";
 export { describeRollback, heldInput, withPins } from "./desired/pinned.ts";
-export type { AddonSnapshot } from "./desired/pipeline.ts";
+export type { AddonSnapshot, Pipeline } from "./desired/pipeline.ts";
 export type { FormerState } from "./former-home.ts";
 export { formerGuard, importFormer, readFormer } from "./former-home.ts";
 export { InstanceGuard } from "./guard.ts";
@@ -68,6 +69,10 @@ export {
   SYSTEM_NAMESPACE,
 } from "./identity.ts";
 export { CONFIG_MAPS, type OwnPorts, readOwn } from "./own-config-map.ts";
+export { releaseSecrets } from "./packages/helm-release.ts";
+export { packageFoldersOf } from "./packages/package-folders.ts";
+export type { PackagePlan } from "./packages/package-plan.ts";
+export { readsCluster } from "./packages/render-loop.ts";
 export { AddonController, type AddonOptions, type AddonPorts } from "./reconciler.ts";
 export { changeEntry, type Entry } from "./revisions/journal-entries.ts";
 export { type AddonSet, buildSet, type SetOptions } from "./set.ts";

@@ -369,13 +369,17 @@ export class AddonController {
     await (this.#options.admissionWait ? done : firstTry);
   }
 
-  async #onControl({ declarations, pauses, confirmations, store }: AddonComponents, control: Control): Promise<void> {
+  async #onControl(
+    { declarations, pauses, confirmations, store, pipeline }: AddonComponents,
+    control: Control,
+  ): Promise<void> {
     if (control.faults.length === 0) this.#changeLog.clear("control");
     else {
       const fields = { configMap: this.#names.controlConfigMap, faults: control.faults.join("; ") };
       this.#changeLog.report({ key: "control", level: "error", message: "{configMap}: {faults}", fields });
     }
     pauses.set(control.pauses);
+    pipeline.packages.onControl(control);
     confirmations.onControl(control);
     const { suspended } = control;
     const isNew = !isSameHold(suspended, this.#suspended);
@@ -402,6 +406,6 @@ export class AddonController {
     this.#writer?.changed();
     this.#parts?.revisions?.changed();
     this.#parts?.applySet?.changed();
-    if (this.#parts?.pipeline.hasPackages === true) this.#parts.renders.changed();
+    if (this.#parts?.pipeline.packages.isEmpty === false) this.#parts.renders.changed();
   }
 }

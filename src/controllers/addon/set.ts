@@ -11,12 +11,14 @@ import {
 import { type Journal, RenderStore, RevisionStore } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
+import type { RenderSettings } from "../../render/index.ts";
 import type { Source } from "../../source/index.ts";
 import { ApplySetKeeper } from "./applyset-keeper.ts";
 import { DirectoryEvidence } from "./desired/directory-evidence.ts";
 import type { PipelinePorts } from "./desired/pipeline.ts";
 import { Pipeline } from "./desired/pipeline.ts";
 import { addonIdentity, namesOf, SYSTEM_NAMESPACE } from "./identity.ts";
+import { liveObjects } from "./packages/live-objects.ts";
 import type { PackagesPorts } from "./packages/packages.ts";
 import { Packages } from "./packages/packages.ts";
 import { NodeSets } from "./revisions/node-sets.ts";
@@ -37,6 +39,8 @@ export interface SetOptions {
   /** Unique to this process. */
   readonly instance: string;
   readonly prune: PrunePolicy;
+  /** How Helm and kustomize are run. */
+  readonly render?: RenderSettings;
   /** No retry of an API request waits longer; default: a minute. */
   readonly intervalMs?: number;
   /** No election: a live daemon is found by challenge. */
@@ -94,7 +98,7 @@ export interface SetEngineOptions extends Omit<EngineOptions, "prune" | "listene
 
 /** Builds a set: the one wiring of daemon and single pass. Nothing is asked of the cluster yet. */
 export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: SetEngineOptions): AddonSet {
-  const { client, noteClient = client, clock, changeLog, watchdog, declare, isFollowing, onStatus = () => {} } = ports;
+  const { client, noteClient = client, clock, changeLog, watchdog, declare, onStatus = () => {} } = ports;
   const { set, prune, revisions, tooling } = options;
   const names = namesOf(set);
 
@@ -124,7 +128,7 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
   };
   const cluster = { client, clock, identity, watchdog };
   // How long the directory has to be quiet is for its evidence to say.
-  const policy = { ...prune, settleMs: 0 };
+  const policy = { ...prune, settleMs: 0, packageHold: (name: string) => packages.holdOf(name) };
   const engine = new Engine(
     cluster,
     {
@@ -137,13 +141,7 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
     },
     state,
   );
-  const renders = new RenderStore({ client, set, namespace: SYSTEM_NAMESPACE });
-  const packages = new Packages({
-    store: renders,
-    names,
-    isFollowing,
-    isUninstalled: (name) => isUninstalled(name, engine),
-  });
+  const packages: Packages = buildPackages(ports, options, { engine, update: () => pipeline.update() });
   const pipeline: Pipeline = new Pipeline({ packages, evidence, applySet: applySet?.id, declare });
   const resolveInput: RevisionRecorderPorts["resolve"] = (input, signal) =>
     resolveDesired(input, { discovery, defaultNamespace, signal });
@@ -177,15 +175,28 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
   return { identity, engine, pipeline, evidence, store, nodes, applySet, recorder };
 }
 
-/** Whether all that remains of a package stays for good: leftovers, and protected or EnsureExists objects. */
-function isUninstalled(name: string, engine: Engine): boolean {
-  if (!engine.health.isSynced) return false;
-  for (const { key, live } of engine.objects) {
-    if (live?.package !== name) continue;
-    const standing = engine.standingOf(key);
-    const staysForGood =
-      standing.kind === "kept" && (standing.isLeftOver === true || standing.filter === "prune-disabled");
-    if (!staysForGood && standing.kind !== "ignored") return false;
-  }
-  return true;
+function buildPackages(
+  { client, clock, log, isFollowing, onStatus }: SetPorts,
+  { set, intervalMs, render = { environment: {} } }: SetOptions,
+  { engine, update }: { readonly engine: Engine; readonly update: () => Promise<void> },
+): Packages {
+  const store = new RenderStore({ client, set, namespace: SYSTEM_NAMESPACE });
+  const onChange = (): void => {
+    // Held objects may be free now, although the desired set is the same.
+    update()
+      .then(() => engine.pass())
+      .catch(() => {});
+    onStatus?.();
+  };
+  return new Packages({
+    store,
+    names: namesOf(set),
+    clock,
+    log,
+    live: liveObjects(engine),
+    render,
+    intervalMs,
+    isFollowing,
+    onChange,
+  });
 }

@@ -221,6 +221,21 @@ const rows: readonly Row[] = [
     context: { desired: desiredSet([desired({ namespace: "apps" })]) },
   },
   { row: "paused", filter: "switched-off", verdict: "keep", context: { isOff: true } },
+  {
+    row: "delete hooks",
+    filter: "package-hold",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { package: "p" },
+    context: { packageHold: () => ({ reason: "hooks" }) },
+  },
+  {
+    row: "delete hooks, confirmed",
+    filter: "package-hold",
+    verdict: "wait",
+    live: { package: "p" },
+    context: { packageHold: () => ({ reason: "hooks", waitsFor: "hooks" }), confirmed: new Set(["uid-a"]) },
+  },
 ];
 
 describe("judgePrune", () => {

@@ -168,6 +168,17 @@ export const PRUNE_FILTERS: readonly PruneFilter[] = [
     name: "switched-off",
     judge: (_live, { isOff }) => (isOff ? keep("prune is switched off") : undefined),
   },
+  {
+    name: "package-hold",
+    judge: ({ uid, package: of }, { packageHold, confirmed, now }) => {
+      const hold = of === undefined ? undefined : packageHold?.(of);
+      if (hold === undefined) return undefined;
+      if (!confirmed.has(uid)) return keep(hold.reason, true);
+      return hold.waitsFor === undefined
+        ? undefined
+        : { kind: "wait", untilMs: now + INTERVAL_MS, reason: hold.waitsFor };
+    },
+  },
 ];
 
 function isProtected(live: LiveRecord): boolean {

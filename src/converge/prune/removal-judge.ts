@@ -202,6 +202,12 @@ export class RemovalJudge {
     return lastAddonOf(live, { missing: this.#missing, source: this.#ports.source });
   }
 
+  /** Whether an add-on is paused as a whole. */
+  isPaused(addon: string): boolean {
+    const anyObject = { group: "", kind: "", namespace: "", name: "" };
+    return this.#pausedUntil?.(anyObject, undefined, { addon, digest: undefined }) !== undefined;
+  }
+
   /** Whether a user has confirmed this uid or digest. */
   isConfirmed(id: string): boolean {
     return this.#confirmed.has(id);
@@ -367,6 +373,7 @@ export class RemovalJudge {
       isUnlisted: (ref) => !this.#isListed(ref),
       legacyPrune: prune.ignoresLegacy === true ? "ignore" : prune.legacy,
       isListExplicit: prune.isListExplicit,
+      packageHold: prune.packageHold,
       isExecuting,
       unappliedSince: this.#unappliedSince(isExecuting),
       changeOf: (key) => this.#changes.thatRemoved(key),

@@ -72,8 +72,16 @@ function annotateKept(removals: Map<string, Removal>, context: RemovalContext): 
   for (const [key, removal] of removals) {
     if (removal.kind !== "kept") continue;
     const isForeign = removal.isConfirmable && !removal.live.hasApplyEntry;
+    // Confirming any hold of a package runs its delete hooks, so each one has to mention them.
+    const hold =
+      removal.isConfirmable && removal.live.package !== undefined
+        ? context.packageHold?.(removal.live.package)
+        : undefined;
     removals.set(key, {
       ...removal,
+      ...(hold?.waitsFor === undefined || hold.reason === removal.reason
+        ? {}
+        : { reason: `${removal.reason}; ${hold.reason}` }),
       addon: lastAddonOf(removal.live, context),
       ...(isForeign ? { isLeftOver: true, isForeign } : {}),
     });

@@ -53,7 +53,7 @@ export function unappliedOf(open: Iterable<OpenObject>, set: DesiredSet, changes
       reason,
     });
   }
-  for (const [name, { input: digest, rendered, state, message }] of set.packages ?? []) {
+  for (const [name, { input: digest, rendered, state, message, isGrowing = false }] of set.packages ?? []) {
     if (state === "current" || state === "unmanaged") continue;
     const key = `package ${name}`;
     found.push({
@@ -61,7 +61,7 @@ export function unappliedOf(open: Iterable<OpenObject>, set: DesiredSet, changes
       digest,
       change: changes.thatBrought(key, digest),
       // Until it is rendered, any object may have moved into it.
-      isNew: rendered === undefined || state === "rendering",
+      isNew: rendered === undefined || state === "rendering" || isGrowing,
       file: undefined,
       package: name,
       state: PACKAGE_PROGRESS[state],

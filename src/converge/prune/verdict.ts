@@ -2,6 +2,7 @@ import { addonOfFile } from "../../manifest/index.ts";
 import type { ObjectRef } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { LiveRecord } from "../live/record.ts";
+import type { PackageHold } from "../packages.ts";
 import type { MissingTracker } from "./missing.ts";
 import type { RemovalEvidence } from "./removal-source.ts";
 import type { Unapplied } from "./unapplied.ts";
@@ -29,6 +30,8 @@ export interface PruneContext {
   readonly isListExplicit?: boolean | undefined;
   /** What is not applied yet and came with the removal of this object, or after it. Default: nothing. */
   readonly unappliedSince?: (key: string) => readonly Unapplied[];
+  /** See `PrunePolicy.packageHold`. */
+  readonly packageHold?: ((name: string) => PackageHold | undefined) | undefined;
   /** uids that a person confirmed. */
   readonly confirmed: ReadonlySet<string>;
   /** Prune is switched off (`--no-prune`). */

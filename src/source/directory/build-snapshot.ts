@@ -1,6 +1,7 @@
 import type { IgnoredFile, ManifestSnapshot, Problem } from "../../manifest/index.ts";
 import { buildProblem } from "../../manifest/index.ts";
 import type { FileLedger, TrackedFile } from "./file-ledger.ts";
+import { isTree } from "./package-tree.ts";
 
 /** What a snapshot is made of. */
 export interface SnapshotParts {
@@ -41,7 +42,12 @@ function problemsOf(files: readonly TrackedFile[]): readonly Problem[] {
 }
 
 function isBlank({ shown }: TrackedFile): boolean {
-  return shown !== undefined && shown.objects.length + shown.problems.length === 0 && !shown.isKustomization;
+  return (
+    shown !== undefined &&
+    shown.objects.length + shown.problems.length === 0 &&
+    !shown.isKustomization &&
+    !isTree(shown)
+  );
 }
 
 function kustomizationsOf(files: readonly TrackedFile[]): readonly IgnoredFile[] {

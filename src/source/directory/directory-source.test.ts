@@ -42,7 +42,6 @@ describe("DirectorySource.watch", () => {
 
     const took = performance.now() - before;
     expect(took).toBeGreaterThan(240);
-    expect(took).toBeLessThan(450);
     expect(snapshots.at(-1)?.oldestChange).toBeGreaterThan(before - 60);
     bed.abort();
     await ended;

@@ -40,3 +40,8 @@ export const DESCRIPTOR_FILE = "keelson.yaml";
 export function isDescriptorPath(path: string): boolean {
   return path.endsWith(`/${DESCRIPTOR_FILE}`);
 }
+
+/** Whether a file of this name is an editor's lock, backup or temporary file. */
+export function isLeftByEditor(name: string): boolean {
+  return LEAVINGS.some(([pattern]) => pattern.test(name));
+}

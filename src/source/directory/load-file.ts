@@ -3,6 +3,7 @@ import type { FileWarning, Interner, SourceFile } from "../../manifest/index.ts"
 import { buildProblem, contentDigest, loadText, MAX_FILE_BYTES } from "../../manifest/index.ts";
 import { isDescriptorPath } from "./file-rules.ts";
 import { FileError, type FileSystem } from "./file-system.ts";
+import { loadTree } from "./package-tree.ts";
 import type { ScannedFile } from "./scan.ts";
 import type { TimeLimit } from "./time-limit.ts";
 
@@ -36,6 +37,7 @@ export interface LoadOptions {
 export function loadFile(file: ScannedFile, options: LoadOptions): LoadedFile | undefined {
   if (file.kind === "unreadable") return unreadable(file.path, file, undefined);
   try {
+    if (file.tree !== undefined) return loadTree(file, file.tree, options.fileSystem);
     const { bytes, identity } = options.fileSystem.read(file.readPath, MAX_FILE_BYTES);
     if (identity !== file.identity) return undefined;
     const digest = contentDigest(bytes);

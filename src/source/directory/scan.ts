@@ -1,7 +1,10 @@
 import { basename, dirname, join } from "node:path";
 import type { IgnoredFile, SnapshotState } from "../../manifest/index.ts";
-import { ruleFor } from "./file-rules.ts";
+import { MAX_FILE_BYTES } from "../../manifest/index.ts";
+import { needsPrograms, parseDescriptor } from "../packages/descriptor.ts";
+import { DESCRIPTOR_FILE, ruleFor } from "./file-rules.ts";
 import { type DirectoryEntry, FileError, type FileStat, type FileSystem } from "./file-system.ts";
+import { type ScannedTree, scanTree, statOfTree } from "./package-tree.ts";
 
 /** A manifest file, or a path that may hide some. */
 export type ScannedFile =
@@ -15,6 +18,8 @@ export type ScannedFile =
       readonly size: number;
       readonly changedMs: number;
       readonly warning: string | undefined;
+      /** Present if the entry stands for all files of a package; its path then ends with a slash. */
+      readonly tree?: ScannedTree;
     }
   | {
       readonly kind: "unreadable";
@@ -46,7 +51,7 @@ export interface ScanResult {
 }
 
 /**
- * Looks at everything under `root`: names and stats, no content. Links are followed; a real path is taken once, under its
+ * Looks at everything under `root`: names and stats, and no content but that of descriptors. Links are followed; a real path is taken once, under its
  * own name where it has one under the root, else under the first link by name. A ConfigMap or Secret volume's `..data`
  * is resolved once, so that all of its files come from one version of it.
  */
@@ -145,12 +150,35 @@ class Scan {
     const dataDirectory = entries.some(({ name }) => name === "..data")
       ? this.#resolve(join(real, "..data"))
       : undefined;
-    for (const entry of entries) {
+    for (const entry of this.#outsideTree(directory, entries)) {
       // Not `join`, which normalises: this is done for every entry, every few seconds.
       const place = { real: `${real}/${entry.name}`, path: path === "" ? entry.name : `${path}/${entry.name}` };
       if (entry.kind === "directory") this.#visitDirectory(entry.name, place);
       else if (entry.kind === "link") this.#visitLink(entry.name, place, dataDirectory);
       else this.#visitFile(entry.name, place);
+    }
+  }
+
+  /** The files of a chart or kustomization are no manifests: they become one entry, and only the descriptor remains. */
+  #outsideTree({ real, path }: Place, entries: readonly DirectoryEntry[]): readonly DirectoryEntry[] {
+    const descriptor = path === "" ? undefined : entries.find(({ name }) => name === DESCRIPTOR_FILE);
+    if (descriptor === undefined || !this.#needsPrograms(`${real}/${DESCRIPTOR_FILE}`)) return entries;
+    const tree = scanTree(this.#fileSystem, real);
+    for (const [directory, { inode, changedMs }] of tree.directories)
+      this.#targets.set(directory, { inode, changedMs, names: undefined });
+    const key = `${path}/`;
+    this.#files.set(key, { kind: "file", path: key, readPath: real, ...statOfTree(tree), warning: undefined, tree });
+    return [descriptor];
+  }
+
+  #needsPrograms(descriptor: string): boolean {
+    try {
+      const parsed = parseDescriptor(this.#fileSystem.read(descriptor, MAX_FILE_BYTES).bytes);
+      return parsed.kind === "valid" && needsPrograms(parsed.descriptor);
+    } catch (error) {
+      // Loading the descriptor reports it.
+      if (error instanceof FileError) return false;
+      throw error;
     }
   }
 

@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import type { Document } from "../../manifest/index.ts";
 import { DocumentLines, lineAt, readDocuments } from "../../manifest/index.ts";
-import { editDistance, fieldOf, formatPath } from "../../object/index.ts";
+import { editDistance, fieldOf, formatPath, isJsonObject, type JsonObject } from "../../object/index.ts";
 
 /** The `apiVersion` of a descriptor. */
 export const DESCRIPTOR_API_VERSION = "keelson.dev/v1alpha1";
@@ -10,10 +10,30 @@ export const DESCRIPTOR_API_VERSION = "keelson.dev/v1alpha1";
 export interface Descriptor {
   readonly metadata: { readonly name: string; readonly namespace: string };
   readonly spec: {
-    /** Paths relative to the package's folder. */
-    readonly manifests: readonly string[];
+    /** Exactly one of these three is present. Paths are relative to the package's folder. */
+    readonly manifests?: readonly string[];
+    readonly chart?: string;
+    readonly kustomize?: string;
+    readonly valuesFiles?: readonly string[];
+    readonly values?: JsonObject | null;
+    readonly patches?: readonly PackagePatch[];
+    readonly images?: readonly JsonObject[];
+    readonly hooks?: "Run" | "Skip";
     readonly mode: "Reconcile" | "EnsureExists" | "Unmanaged";
   };
+}
+
+/** An entry of a kustomization's `patches`. It has either `patch` or `path`. */
+export interface PackagePatch {
+  readonly patch?: string;
+  readonly path?: string;
+  readonly target?: JsonObject;
+  readonly options?: JsonObject;
+}
+
+/** Whether rendering a package runs Helm or kustomize. */
+export function needsPrograms({ spec }: Descriptor): boolean {
+  return spec.manifests === undefined || (spec.patches?.length ?? 0) + (spec.images?.length ?? 0) > 0;
 }
 
 /** The result of reading a `keelson.yaml`. */
@@ -56,22 +76,86 @@ function mapping<E extends v.ObjectEntries>(entries: E): v.StrictObjectSchema<E,
 
 /** Helm's limit for release names. */
 const NAME = label(53);
-const TEXTS = v.optional(v.record(v.string(), v.string("must be text: quote it"), "must be a mapping"));
+/** An ordering or protection that is silently ignored would be worse than an error. */
+const KEY = v.pipe(
+  v.string(),
+  v.check(
+    (key) => !key.startsWith("keelson.dev/"),
+    "has no effect on a descriptor: remove it, or add it to objects with spec.patches",
+  ),
+);
+const TEXTS = v.optional(v.record(KEY, v.string("must be text: quote it"), "must be a mapping"));
 
-const SCHEMA = mapping({
-  apiVersion: v.literal(DESCRIPTOR_API_VERSION, `must be ${DESCRIPTOR_API_VERSION}`),
-  kind: v.literal("Addon", "must be Addon"),
-  metadata: mapping({ name: NAME, namespace: v.optional(label(63), "kube-system"), labels: TEXTS, annotations: TEXTS }),
-  spec: mapping({
-    manifests: v.pipe(
-      v.array(v.string("must be a file name"), "must be a list of files, such as [release.yaml]"),
-      v.nonEmpty("must name at least one file"),
+const TEXT = v.string("must be text: quote it");
+const OPTIONAL_TEXT = v.exactOptional(TEXT);
+const SWITCH = v.exactOptional(v.boolean("must be true or false"));
+const PATH = v.pipe(v.string("must be a path in the package's folder"), v.nonEmpty("must not be empty"));
+
+const CHART = v.pipe(
+  PATH,
+  v.check(
+    (chart) => !chart.includes("://") || /^oci:\/\/[^\s@]+@sha256:[0-9a-f]{64}$/.test(chart),
+    "must be a local chart or oci://HOST/NAME@sha256:DIGEST: download any other chart with keelson add",
+  ),
+);
+
+const PATCH = v.pipe(
+  mapping({
+    patch: v.exactOptional(v.pipe(v.string('must be text: start it with "patch: |"'), v.nonEmpty("must not be empty"))),
+    path: v.exactOptional(PATH),
+    target: v.exactOptional(
+      mapping(
+        v.entriesFromList(
+          ["group", "version", "kind", "name", "namespace", "labelSelector", "annotationSelector"],
+          OPTIONAL_TEXT,
+        ),
+      ),
     ),
+    options: v.exactOptional(mapping({ allowNameChange: SWITCH, allowKindChange: SWITCH })),
+  }),
+  v.check(({ patch, path }) => (patch === undefined) !== (path === undefined), "must have either patch or path"),
+);
+
+const IMAGE = mapping({
+  name: TEXT,
+  ...v.entriesFromList(["newName", "newTag", "tagSuffix", "digest"], OPTIONAL_TEXT),
+});
+
+const SPEC = v.pipe(
+  mapping({
+    manifests: v.exactOptional(
+      v.pipe(
+        v.array(PATH, "must be a list of files, such as [release.yaml]"),
+        v.nonEmpty("must name at least one file"),
+      ),
+    ),
+    chart: v.exactOptional(CHART),
+    kustomize: v.exactOptional(PATH),
+    valuesFiles: v.exactOptional(v.array(PATH, "must be a list of files, such as [values.yaml]")),
+    values: v.exactOptional(v.nullable(v.custom<JsonObject>(isJsonObject, "must be a mapping"))),
+    patches: v.exactOptional(v.array(PATCH, "must be a list")),
+    images: v.exactOptional(v.array(IMAGE, "must be a list")),
+    hooks: v.exactOptional(v.picklist(["Run", "Skip"], "must be Run or Skip")),
     mode: v.optional(
       v.picklist(["Reconcile", "EnsureExists", "Unmanaged"], "must be Reconcile, EnsureExists or Unmanaged"),
       "Reconcile",
     ),
   }),
+  v.check(
+    ({ manifests, chart, kustomize }) => [manifests, chart, kustomize].filter(Boolean).length === 1,
+    "must have exactly one of manifests, chart and kustomize",
+  ),
+  v.check(
+    ({ chart, values, valuesFiles }) => chart !== undefined || (values === undefined && valuesFiles === undefined),
+    "has values but no chart: use patches to change other sources",
+  ),
+);
+
+const SCHEMA = mapping({
+  apiVersion: v.literal(DESCRIPTOR_API_VERSION, `must be ${DESCRIPTOR_API_VERSION}`),
+  kind: v.literal("Addon", "must be Addon"),
+  metadata: mapping({ name: NAME, namespace: v.optional(label(63), "kube-system"), labels: TEXTS, annotations: TEXTS }),
+  spec: SPEC,
 });
 
 /** Reads a `keelson.yaml`. Never throws. */

@@ -4,8 +4,10 @@ import { buildProblem, contentDigest } from "../../manifest/index.ts";
 import type { Digest } from "../../object/index.ts";
 import { digestOf } from "../../object/index.ts";
 import { DESCRIPTOR_FILE, isDescriptorPath } from "../directory/file-rules.ts";
+import { isTree, type PackageFiles } from "../directory/package-tree.ts";
 import type { Descriptor } from "./descriptor.ts";
-import { parseDescriptor } from "./descriptor.ts";
+import { needsPrograms, type ParsedDescriptor, parseDescriptor } from "./descriptor.ts";
+import { unusablePaths } from "./named-paths.ts";
 
 /** A folder of the directory that is a package, with what its files say. */
 export type FoundPackage = ValidPackage | InvalidPackage;
@@ -21,6 +23,8 @@ export interface ValidPackage {
   readonly descriptor: Descriptor;
   /** The files that the descriptor names, in its order. */
   readonly files: readonly SourceFile[];
+  /** All of its files, if Helm or kustomize renders it. {@link files} is empty then. */
+  readonly tree?: PackageFiles;
 }
 
 /** A package with an error in its descriptor or files. */
@@ -77,11 +81,21 @@ function packageIn(snapshot: ManifestSnapshot, folder: string, knownAs: string |
       file !== undefined && file.problems.length > 0 ? file.problems : [packageProblem(folder, { message })],
     );
   }
-  const { descriptor, lineOf } = parsed;
+  const isTreeNeeded = needsPrograms(parsed.descriptor) && parsed.descriptor.spec.mode !== "Unmanaged";
+  return isTreeNeeded
+    ? packageOfTree(snapshot, folder, parsed)
+    : packageOfManifests(snapshot, folder, { ...parsed, file });
+}
+
+function packageOfManifests(
+  snapshot: ManifestSnapshot,
+  folder: string,
+  { descriptor, lineOf, file }: ParsedDescriptor & { readonly kind: "valid"; readonly file: SourceFile },
+): FoundPackage {
   const { name } = descriptor.metadata;
   const files = new Set<SourceFile>();
   const problems: Problem[] = [];
-  const written = descriptor.spec.mode === "Unmanaged" ? [] : descriptor.spec.manifests;
+  const written = descriptor.spec.mode === "Unmanaged" ? [] : (descriptor.spec.manifests ?? []);
   for (const [at, path] of written.entries()) {
     const named = namedFile(snapshot, { folder, descriptor: file }, path);
     if (typeof named !== "string") files.add(named);
@@ -97,6 +111,25 @@ function packageIn(snapshot: ManifestSnapshot, folder: string, knownAs: string |
   if (problems.length > 0) return invalid(folder, name, problems);
   const input = digestOf([descriptor, [...files].map(({ digest }) => digest)]);
   return { kind: "valid", name, folder, input, descriptor, files: [...files] };
+}
+
+function packageOfTree(
+  { nested }: ManifestSnapshot,
+  folder: string,
+  { descriptor, lineOf }: ParsedDescriptor & { readonly kind: "valid" },
+): FoundPackage {
+  const { name } = descriptor.metadata;
+  const entry = nested?.get(`${folder}/`);
+  if (entry !== undefined && entry.problems.length > 0) return invalid(folder, name, entry.problems);
+  if (!isTree(entry))
+    return invalid(folder, name, [packageProblem(folder, { message: "the package's files are still being written" })]);
+  const tree = new Map([...entry.members].filter(([path]) => path !== DESCRIPTOR_FILE));
+  const problems = unusablePaths(descriptor, tree).map(({ field, message }) =>
+    packageProblem(folder, { line: lineOf(field), message }),
+  );
+  if (problems.length > 0) return invalid(folder, name, problems);
+  const input = digestOf([descriptor, [...tree].map(([path, { digest }]) => [path, digest])]);
+  return { kind: "valid", name, folder, input, descriptor, files: [], tree };
 }
 
 /** A folder that cannot be listed, or whose parent cannot, may have any. */

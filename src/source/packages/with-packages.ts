@@ -3,13 +3,16 @@ import { inPackage, loadText } from "../../manifest/index.ts";
 import { CLUSTER_SERVICE_LABEL, MODE_LABEL, SYSTEM_NAMESPACES } from "../../object/index.ts";
 import { DESCRIPTOR_FILE } from "../directory/file-rules.ts";
 import type { ValidPackage } from "./find-packages.ts";
-import { findPackages, isInFolder } from "./find-packages.ts";
+import { isInFolder } from "./find-packages.ts";
 
 /** What a package contributes to a snapshot in place of its files. */
 export interface PackageContent {
   readonly folder: string;
   readonly objects: readonly ManifestObject[];
   readonly problems: readonly Problem[];
+  readonly warnings?: readonly string[] | undefined;
+  /** Its zero-length templates. The objects that they had are held. */
+  readonly blank?: readonly string[] | undefined;
 }
 
 /** The objects of a package of `manifests`; none if it is `Unmanaged`. Pure. */
@@ -31,19 +34,20 @@ export function withPackages(snapshot: ManifestSnapshot, packages: readonly Pack
     ...snapshot,
     objects: [...objects, ...missingNamespaces(packages, objects)],
     problems: [...snapshot.problems.filter(({ file }) => isPlain(file)), ...packages.flatMap((each) => each.problems)],
-    warnings: snapshot.warnings.filter(({ file }) => isPlain(file)),
+    warnings: [
+      ...snapshot.warnings.filter(({ file }) => isPlain(file)),
+      ...packages.flatMap(({ folder, warnings = [] }) =>
+        warnings.map((message) => ({ message, file: `${folder}/${DESCRIPTOR_FILE}`, line: undefined })),
+      ),
+    ],
     ignored: snapshot.ignored.filter(({ file }) => isPlain(file)),
-    blank: new Set([...snapshot.blank].filter(isPlain)),
+    blank: new Set([...[...snapshot.blank].filter(isPlain), ...packages.flatMap(({ blank = [] }) => blank)]),
   };
 }
 
-/** A snapshot with its packages rendered from their files alone: for commands that have no cluster. */
-export function expandPackages(snapshot: ManifestSnapshot): ManifestSnapshot {
-  const contents = findPackages(snapshot).map(
-    (found): PackageContent =>
-      found.kind === "valid" ? { ...found, objects: renderManifests(found), problems: [] } : { ...found, objects: [] },
-  );
-  return withPackages(snapshot, contents);
+/** Whether an object of a chart comes from a `crds/` folder, not from a template. */
+export function isFromCrds({ origin }: ManifestObject): boolean {
+  return origin.file.includes("/crds/") && !origin.file.includes("/templates/");
 }
 
 /** A package's namespace is created if it is missing, and never deleted: that is what EnsureExists does. */

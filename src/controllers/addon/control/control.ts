@@ -31,8 +31,18 @@ export interface Control {
   /** Who ended the last hold. */
   readonly resumed: Said | undefined;
   readonly pauses: readonly Pause[];
+  /** By package name. */
+  readonly packages?: ReadonlyMap<string, PackageRequests>;
   /** Parts that cannot be read, in words. */
   readonly faults: readonly string[];
+}
+
+/** What users have asked of one package. */
+export interface PackageRequests {
+  /** The time of the last `keelson refresh`. */
+  readonly refresh?: number;
+  /** The last `keelson adopt helm/NAME`. `release` is the uid of the Secret of the accepted revision. */
+  readonly adopt?: { readonly at: number; readonly release: string };
 }
 
 /** Who said a thing, and when (0: not known). */
@@ -94,7 +104,13 @@ export function parseControl(own: Pick<OwnConfigMap, "data" | "writers">): Contr
   const resumed = read(RESUME_KEY, v.object({}));
   const pauses = [...readAll(PAUSE_PREFIX, PAUSE), ...readAll(ADDON_PAUSE_PREFIX, PAUSE)];
   const pins = readAll(PIN_PREFIX, v.object({ ...HOLD.entries, addon: v.string() }));
+  const packages = new Map<string, PackageRequests>();
+  for (const { addon, at } of readAll("refresh.", v.object({ addon: v.string() })))
+    packages.set(addon, { refresh: at });
+  for (const { addon, at, release } of readAll("adopt.", v.object({ addon: v.string(), release: v.string() })))
+    packages.set(addon, { ...packages.get(addon), adopt: { at, release } });
   return {
+    ...(packages.size === 0 ? {} : { packages }),
     confirmation,
     hold,
     resumed,
@@ -120,6 +136,8 @@ const NO_REVISION = 'has no "revision" that is a number from 1';
 const WANTED: Readonly<Record<string, string>> = {
   prune: 'has no "digest", or no "at" that is a time',
   hold: NO_REVISION,
+  refresh: 'has no "addon"',
+  adopt: 'has no "addon", or no "release"',
   suspended: NO_REVISION,
   pin: `${NO_REVISION}, or no "addon"`,
   pause: 'has no "object" or "file", or no "until" that is a time',
@@ -217,6 +235,23 @@ export async function writeResume(
 ): Promise<void> {
   const ending = addon === undefined ? await endingAll(client, names, signal) : { [keyOf(PIN_PREFIX, [addon])]: null };
   await tell(client, names, { data: { ...ending, [RESUME_KEY]: encode({ by, at }) }, signal });
+}
+
+/** Records one of the {@link PackageRequests}. */
+export function writePackageRequest(
+  client: KubeClient,
+  names: SetNames,
+  {
+    request,
+    signal,
+    ...value
+  }: Statement & {
+    readonly request: keyof PackageRequests;
+    readonly addon: string;
+    readonly release?: string | undefined;
+  },
+): Promise<void> {
+  return tell(client, names, { data: { [`${request}.${value.addon}.json`]: encode(value) }, signal });
 }
 
 /** A patch that ends every rollback. */

@@ -4,7 +4,8 @@ import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { withPackages } from "../../../source/index.ts";
 import type { OwnConfigMap } from "../own-config-map.ts";
 import { packageFoldersOf } from "../packages/package-folders.ts";
-import type { Packages, PackageView } from "../packages/packages.ts";
+import type { PackageView } from "../packages/package-view.ts";
+import type { Packages } from "../packages/packages.ts";
 import type { DirectoryEvidence } from "./directory-evidence.ts";
 import type { DesiredAddons } from "./labels.ts";
 import { desiredAddons } from "./labels.ts";
@@ -63,23 +64,17 @@ export class Pipeline {
   }
 
   /** See `Packages.preview`. */
-  preview(): Promise<void> {
-    return this.#run((packages) => packages.preview());
+  preview(term: Term, isPlan: boolean): Promise<void> {
+    return this.#run((packages) => packages.preview(term, isPlan));
   }
 
-  /** See `Packages.sync`. */
-  sync(term: Term): Promise<boolean> {
-    return this.#run((packages) => packages.sync(term));
+  /** Declares the packages as they are now. With a signal, stored renders that could not be read are tried again first. */
+  update(signal?: AbortSignal): Promise<void> {
+    return this.#run(async (packages) => signal && packages.load(signal));
   }
 
-  /** Whether any package is in the directory or stored. */
-  get hasPackages(): boolean {
-    return !this.#ports.packages.isEmpty;
-  }
-
-  /** See `Packages.hasWork`. */
-  get hasWork(): boolean {
-    return this.#ports.packages.hasWork;
+  get packages(): Packages {
+    return this.#ports.packages;
   }
 
   /** One step at a time; declaring may take long, and the next step does not wait for it. */
@@ -116,8 +111,9 @@ export class Pipeline {
 
 function isSame(a: readonly PackageView[], b: readonly PackageView[]): boolean {
   const summary = (views: readonly PackageView[]): string =>
-    JSON.stringify(
-      views.map(({ name, state, message, objects }) => [name, state, message, objects.map(({ digest }) => digest)]),
-    );
-  return summary(a) === summary(b);
+    JSON.stringify(views.map((view) => ({ ...view, objects: view.objects.length })));
+  return (
+    summary(a) === summary(b) &&
+    a.every(({ objects }, at) => objects.every(({ digest }, index) => digest === b[at]?.objects[index]?.digest))
+  );
 }

@@ -1,52 +1,67 @@
+import { type Clock, Limiter } from "../../../async/index.ts";
 import type { Term } from "../../../controller/index.ts";
-import type { PackageFacts } from "../../../converge/index.ts";
-import { isAborted, isKeelsonError, messageOf } from "../../../errors/index.ts";
-import type { Render, RenderHead, RenderStore } from "../../../history/index.ts";
-import type { ManifestObject, ManifestSnapshot, Problem } from "../../../manifest/index.ts";
-import type { Digest } from "../../../object/index.ts";
-import type { FoundPackage, PackageContent, ValidPackage } from "../../../source/index.ts";
-import { findPackages, isInFolder, packageProblem, renderManifests } from "../../../source/index.ts";
-import type { SetNames } from "../identity.ts";
-import type { PackageFolders } from "./package-folders.ts";
-import { writePackageFolders } from "./package-folders.ts";
+import type { PackageHold } from "../../../converge/index.ts";
+import { isAborted, messageOf } from "../../../errors/index.ts";
+import type { PackageRecord, RenderDetails, RenderStore } from "../../../history/index.ts";
+import type { Logger } from "../../../log/index.ts";
+import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
+import { equalJson } from "../../../object/index.ts";
+import type { RenderSettings } from "../../../render/index.ts";
+import { type FoundPackage, findPackages, isInFolder, renderManifests } from "../../../source/index.ts";
+import type { Control } from "../control/control.ts";
+import { addonIdentity, type SetNames } from "../identity.ts";
+import { withinInterval } from "../retry.ts";
+import { CapabilityReader } from "./capabilities.ts";
+import { Installer } from "./installer.ts";
+import type { LiveObjects } from "./live-objects.ts";
+import type { PackageStep, Situation } from "./next-step.ts";
+import { type PackageFolders, writePackageFolders } from "./package-folders.ts";
+import { type PackagePlan, planOf } from "./package-plan.ts";
+import { holdOf, identityOf, type PackageState, type PackageView, viewOf } from "./package-view.ts";
+import type { ProgramRenders } from "./program-renders.ts";
+import { latestOf, movedTo } from "./records.ts";
+
+const RETRY = { baseMs: 1_000, maxMs: 60_000 } as const;
 
 /** What {@link Packages} work with. */
 export interface PackagesPorts {
   readonly store: RenderStore;
   readonly names: SetNames;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly live: LiveObjects;
+  readonly render: RenderSettings;
+  readonly intervalMs: number | undefined;
   /** Whether a package follows the directory: it is not pinned, and this node does not lag behind the cluster. */
   readonly isFollowing: (name: string) => boolean;
-  /** Whether nothing of a removed or `Unmanaged` package is left to prune or orphan. */
-  readonly isUninstalled: (name: string) => boolean;
+  /** A step of a package has ended, or was requested. */
+  readonly onChange: () => void;
 }
 
-/** One package, as the rest of the controller sees it. */
-export interface PackageView extends PackageContent, PackageFacts {
-  /** Its folder with a trailing slash, if its name cannot be read. */
-  readonly name: string;
-}
-
-/**
- * The packages of a set, each with its active render. A new render becomes active only after it is stored, and any failure
- * leaves the previous one active. Calls must not overlap.
- */
+/** The packages of a set, each with an {@link Installer}. Their steps run in the background, so that none waits for another. */
 export class Packages {
+  readonly capabilities: CapabilityReader;
   readonly #ports: PackagesPorts;
-  #snapshot: ManifestSnapshot | undefined;
+  readonly #folderWrites: Limiter = new Limiter(1);
+  #unsettled: readonly string[] = [];
   #found: readonly FoundPackage[] = [];
   /** As the status ConfigMap has them. */
   #folders: PackageFolders = new Map();
-  #renders: Map<string, Render> = new Map();
-  /** Names of renders that {@link preview} made, and that are not stored. */
-  readonly #previews: Set<string> = new Set();
+  #requests: Control["packages"];
+  readonly #installers: Map<string, Installer> = new Map();
+  #programs: Promise<ProgramRenders> | undefined;
   #isLoaded = false;
   /** Why the stored renders could not be read. */
   #loadError: string | undefined;
-  /** Why the last attempt to render and store an input failed, by package. */
-  readonly #errors: Map<string, { readonly input: Digest; readonly message: string }> = new Map();
+  #isPreview = false;
+  #hasGarbage = false;
+  #endedSteps = 0;
+  /** New webhook configurations, while other packages are being rendered: without a backend they would block those. */
+  readonly #withheld: Set<ManifestObject> = new Set();
 
   constructor(ports: PackagesPorts) {
     this.#ports = ports;
+    this.capabilities = new CapabilityReader(ports.clock);
   }
 
   /** At the start, and when a term begins: another leader may have stored other renders. */
@@ -55,162 +70,216 @@ export class Packages {
     this.#isLoaded = false;
   }
 
-  /** Takes the directory's files, and reads the stored renders if they are not known yet. Rejects only with `Aborted`. */
+  /** Takes the directory's files. */
   async take(snapshot: ManifestSnapshot, signal: AbortSignal): Promise<void> {
-    this.#snapshot = snapshot;
+    this.#unsettled = [...snapshot.unsettled];
     this.#found = findPackages(snapshot, new Map([...this.#folders].map(([name, folder]) => [folder, name])));
-    await this.#load(signal);
+    await this.load(signal);
+  }
+
+  /** Takes what `keelson refresh` and `keelson adopt` have asked for. */
+  onControl({ packages }: Control): void {
+    const isNew = !equalJson([...(packages ?? [])], [...(this.#requests ?? [])]);
+    this.#requests = packages;
+    if (isNew && this.#isLoaded) this.#ports.onChange();
+  }
+
+  /** Reads the stored renders if they are not known yet. Calls must not overlap. Rejects only with `Aborted`. */
+  async load(signal: AbortSignal): Promise<void> {
+    if (!this.#isLoaded) await this.#read(signal);
+    if (!this.#isLoaded) return;
+    const names = new Set([...this.#folders.keys(), ...this.#found.flatMap(({ name }) => name ?? [])]);
+    for (const name of names) if (!this.#installers.has(name)) this.#add({ name, isInstalled: false });
   }
 
   /** The packages of the directory, by folder. Of two with one name, only the first has objects. */
   get views(): readonly PackageView[] {
+    if (this.#withheld.size > 0 && !this.#isRendering) this.#withheld.clear();
     return this.#found.map((found, at, all) => {
-      const view = this.#viewOf(found);
-      return all.findIndex(({ name }) => name === found.name) === at ? view : { ...view, objects: [] };
+      const view = viewOf(found, this.#stateOf(found.name ?? `${found.folder}/`));
+      if (all.findIndex(({ name }) => name === found.name) !== at) return { ...view, objects: [] };
+      if (!view.objects.some((object) => this.#withheld.has(object))) return view;
+      return {
+        ...view,
+        state: "rendering",
+        stage: undefined,
+        objects: view.objects.filter((object) => !this.#withheld.has(object)),
+      };
     });
+  }
+
+  /** All packages with a name, removed ones included. */
+  get states(): readonly PackageState[] {
+    return [...this.#installers.values()].map(({ state }) => state);
+  }
+
+  /** The steps that are running or due. */
+  get steps(): readonly PackageStep[] {
+    return this.#active.flatMap(({ step }) => step ?? []);
+  }
+
+  /** How many steps have ended so far. */
+  get endedSteps(): number {
+    return this.#endedSteps;
+  }
+
+  /** What {@link preview} has found to change. */
+  get plans(): readonly PackagePlan[] {
+    return this.#active.flatMap(({ state, previewed }) => planOf(state, previewed) ?? []);
   }
 
   /** No package is in the directory, and none is stored. */
   get isEmpty(): boolean {
-    return this.#found.length + this.#folders.size + this.#renders.size === 0;
+    return this.#found.length + this.#folders.size + this.#installers.size === 0;
   }
 
-  /** Whether {@link sync} has anything to do. */
-  get hasWork(): boolean {
-    return this.#loadError !== undefined || this.#due().length > 0 || this.#uninstalled().length > 0;
+  /** Whether the stored renders are known. */
+  get isLoaded(): boolean {
+    return this.#isLoaded;
   }
 
-  /** Renders what has changed without storing it: for a plan. */
-  async preview(): Promise<void> {
-    for (const found of this.#due()) {
-      this.#renders.set(found.name, renderOf(found));
-      this.#previews.add(found.name);
-    }
+  /** What keeps the objects that a package no longer has from being pruned. */
+  holdOf(name: string): PackageHold | undefined {
+    if (this.#loadError === undefined) return holdOf(this.#stateOf(name));
+    return { reason: `package ${name} may have delete hooks, but ${this.#loadError}` };
   }
 
-  /** Renders and stores what has changed, and forgets uninstalled packages. Resolves to false if it has to be retried. */
-  async sync(term: Term): Promise<boolean> {
-    const { store } = this.#ports;
-    const { signal } = term;
-    await this.#load(signal);
-    const [due, uninstalled] = [this.#due(), this.#uninstalled()];
-    for (const found of due) await this.#store(found, term);
-    for (const name of uninstalled) {
-      await store.forget(name, signal);
-      await this.#setFolders(new Map([...this.#folders].filter(([each]) => each !== name)), term);
-      this.#renders.delete(name);
-    }
-    const isDone = this.#loadError === undefined && due.every(({ name }) => !this.#errors.has(name));
-    if (isDone && due.length + uninstalled.length > 0) await store.collect(signal);
-    return isDone;
+  /** Renders what has changed without storing it. Until the first {@link advance}, views show the result after all hooks. */
+  async preview(term: Term, isPlan: boolean): Promise<void> {
+    await Promise.all(this.#active.map((installer) => installer.preview(term, isPlan)));
+    this.#isPreview = true;
   }
 
-  async #store(found: ValidPackage, term: Term): Promise<void> {
-    const { name, folder, input } = found;
-    const previewed = this.#previews.delete(name) ? this.#renders.get(name) : undefined;
-    if (previewed !== undefined) this.#renders.delete(name);
+  /** Starts the steps that are due, of the given kinds or of all. Returns the end of each such step; none rejects. */
+  advance(term: Term, kinds?: readonly PackageStep["kind"][]): readonly Promise<void>[] {
+    this.#isPreview = false;
+    const chosen = this.#active.filter(({ step }) => step !== undefined && (kinds?.includes(step.kind) ?? true));
+    return chosen.map((installer) => installer.advance(term));
+  }
+
+  /** Deletes the stored renders that were replaced. */
+  async collect({ signal }: Term): Promise<void> {
+    if (!this.#hasGarbage) return;
+    this.#hasGarbage = false;
+    await this.#ports.store.collect(signal).catch((error: unknown) => {
+      // The next upgrade tries again.
+      if (!isAborted(error)) this.#ports.log.warn("cannot delete old renders: {error}", { error: messageOf(error) });
+    });
+  }
+
+  get #active(): readonly Installer[] {
+    return this.#isLoaded ? [...this.#installers.values()] : [];
+  }
+
+  get #isRendering(): boolean {
+    return this.#active.some(({ step, state }) => step?.kind === "render" && state.error === undefined);
+  }
+
+  async #read(signal: AbortSignal): Promise<void> {
+    const inMemory = (render: RenderDetails): readonly ManifestObject[] | undefined => {
+      const same = this.#found.find(({ input, folder }) => input === render.input && folder === render.folder);
+      return same?.kind === "valid" && same.tree === undefined ? renderManifests(same) : undefined;
+    };
+    let records: readonly PackageRecord[] | undefined;
     try {
-      const render = previewed?.input === input ? previewed : renderOf(found);
-      if (this.#folders.get(name) !== folder) await this.#setFolders(new Map([...this.#folders, [name, folder]]), term);
-      await this.#ports.store.save(render, term.signal);
-      this.#renders.set(name, render);
-      this.#errors.delete(name);
-    } catch (error) {
-      if (isAborted(error)) throw error;
-      this.#errors.set(name, { input, message: `the render of package ${name} cannot be stored: ${messageOf(error)}` });
-      // A preview has replaced the stored render.
-      if (previewed !== undefined) this.#isLoaded = false;
-    }
-  }
-
-  async #setFolders(folders: PackageFolders, term: Term): Promise<void> {
-    await writePackageFolders(term, this.#ports.names, folders);
-    this.#folders = folders;
-  }
-
-  async #load(signal: AbortSignal): Promise<void> {
-    if (this.#isLoaded) return;
-    this.#loadError = undefined;
-    if (this.isEmpty) return;
-    const renders = new Map<string, Render>();
-    try {
-      for (const head of await this.#ports.store.heads(signal)) {
-        const objects = await this.#objectsOf(head, signal);
-        if (objects !== undefined)
-          renders.set(head.name, { name: head.name, folder: head.folder, input: head.input, objects });
-      }
-      this.#isLoaded = true;
+      if (!this.isEmpty) records = await this.#ports.store.load(inMemory, signal);
+      this.#loadError = undefined;
     } catch (error) {
       if (isAborted(error)) throw error;
       this.#loadError = `the stored renders cannot be read: ${messageOf(error)}`;
     }
-    this.#renders = renders;
+    this.#installers.clear();
+    for (const record of records ?? []) this.#add(record);
+    this.#isLoaded = records !== undefined;
   }
 
-  /** Undefined if the render is lost. Manifests that have not changed are in memory already. */
-  async #objectsOf(head: RenderHead, signal: AbortSignal): Promise<readonly ManifestObject[] | undefined> {
-    const same = this.#found.find(({ input, folder }) => input === head.input && folder === head.folder);
-    if (same?.kind === "valid") return renderManifests(same);
-    return this.#ports.store.load(head, signal).catch((error: unknown) => {
-      if (!isKeelsonError(error, "Unreadable")) throw error;
-      return undefined;
+  #add(record: PackageRecord): void {
+    const { names, render, intervalMs } = this.#ports;
+    const { manager, packageManager = manager } = addonIdentity(names);
+    const installer: Installer = new Installer(record, {
+      ...this.#ports,
+      retry: withinInterval(RETRY, intervalMs),
+      manager: packageManager,
+      onChange: () => {
+        this.#endedSteps += 1;
+        this.#ports.onChange();
+      },
+      situation: () => this.#situationOf(record.name),
+      programs: () => {
+        this.#programs ??= import("./program-renders.ts").then(
+          ({ ProgramRenders }) => new ProgramRenders(render, this.capabilities),
+        );
+        return this.#programs;
+      },
+      save: (changed, term) =>
+        changed === undefined ? this.#forget(record.name, term) : this.#save(changed, installer.state.record, term),
     });
+    this.#installers.set(record.name, installer);
   }
 
-  #due(): readonly ValidPackage[] {
-    if (!this.#isLoaded) return [];
-    return this.#found
-      .filter((found) => found.kind === "valid")
-      .filter((found) => {
-        const { name, folder } = found;
-        const isStored = this.#isRendered(found) && !this.#previews.has(name) && this.#folders.get(name) === folder;
-        return !isStored && !isUnmanaged(found) && !this.#isBeingWritten(folder) && this.#ports.isFollowing(name);
-      });
-  }
-
-  #uninstalled(): readonly string[] {
-    const { isFollowing, isUninstalled } = this.#ports;
-    if (!this.#isLoaded) return [];
-    const isWanted = (name: string): boolean => this.#found.some((found) => found.name === name && !isUnmanaged(found));
-    return [...new Set([...this.#folders.keys(), ...this.#renders.keys()])].filter(
-      (name) => !isWanted(name) && isFollowing(name) && isUninstalled(name),
+  async #save(record: PackageRecord, before: PackageRecord, term: Term): Promise<void> {
+    await this.#setFolder(record.name, latestOf(record)?.folder, term);
+    await this.#ports.store.save(record, term.signal);
+    const kept = [record.active?.objects, record.next?.objects];
+    this.#hasGarbage ||= [before.active, before.next].some(
+      (each) => each !== undefined && !kept.includes(each.objects),
     );
+    const known = new Set(before.active?.objects.map(identityOf));
+    for (const object of record.active?.objects ?? [])
+      if (object.kind.endsWith("WebhookConfiguration") && !known.has(identityOf(object))) this.#withheld.add(object);
   }
 
-  #isRendered({ name, folder, input }: ValidPackage): boolean {
-    const render = this.#renders.get(name);
-    return render?.input === input && render.folder === folder;
+  async #forget(name: string, term: Term): Promise<void> {
+    await this.#ports.store.forget(name, term.signal);
+    await this.#setFolder(name, undefined, term);
+    this.#hasGarbage = true;
+    if (!this.#found.some((found) => found.name === name)) this.#installers.delete(name);
   }
 
-  #isBeingWritten(folder: string): boolean {
-    return [...(this.#snapshot?.unsettled ?? [])].some((path) => isInFolder(path, folder));
+  #setFolder(name: string, folder: string | undefined, term: Term): Promise<void> {
+    return this.#folderWrites.run(async () => {
+      if (this.#folders.get(name) === folder) return;
+      const folders = new Map(this.#folders);
+      if (folder === undefined) folders.delete(name);
+      else folders.set(name, folder);
+      await writePackageFolders(term, this.#ports.names, folders);
+      this.#folders = folders;
+    }, term.signal);
   }
 
-  #viewOf(found: FoundPackage): PackageView {
-    const { folder, input, name = `${folder}/` } = found;
-    const render = this.#renders.get(name);
-    const view = { name, folder, input, rendered: render?.input, objects: render?.objects ?? [], problems: [] };
-    if (isUnmanaged(found)) return { ...view, state: "unmanaged", objects: [] };
-    if (found.kind === "valid" && this.#isRendered(found)) return { ...view, state: "current" };
-    const problems = this.#isBeingWritten(folder) ? [] : this.#problemsOf(found);
-    const [first] = problems;
-    if (first === undefined) return { ...view, state: "rendering" };
-    const place = first.line === undefined ? first.file : `${first.file}:${first.line}`;
-    return { ...view, state: "failed", problems, message: `${place}: ${first.message}` };
+  #stateOf(name: string): PackageState {
+    const installer = this.#installers.get(name);
+    if (installer === undefined)
+      return {
+        record: { name, isInstalled: false },
+        situation: this.#situationOf(name),
+        error: this.#loadError,
+        warning: undefined,
+      };
+    const { state, previewed } = installer;
+    const { found } = state.situation;
+    if (!this.#isPreview || found === undefined || previewed.run?.failure !== undefined) return state;
+    return {
+      ...state,
+      record: {
+        name,
+        isInstalled: true,
+        refreshed: previewed.refreshed,
+        active: movedTo(found.folder, latestOf(previewed)),
+      },
+    };
   }
 
-  #problemsOf(found: FoundPackage): readonly Problem[] {
-    if (found.kind === "invalid") return found.problems;
-    const error = this.#errors.get(found.name);
-    const message = this.#loadError ?? (error?.input === found.input ? error.message : undefined);
-    return message === undefined ? [] : [packageProblem(found.folder, { message })];
+  #situationOf(name: string): Situation {
+    const found = this.#found.find((each) => (each.name ?? `${each.folder}/`) === name);
+    return {
+      found,
+      isBeingWritten: found !== undefined && this.#unsettled.some((path) => isInFolder(path, found.folder)),
+      isFollowing: this.#ports.isFollowing(name),
+      isListed: found !== undefined && this.#folders.get(name) === found.folder,
+      requests: this.#requests?.get(name) ?? {},
+      capabilities: this.capabilities.settled,
+      now: this.#ports.clock.now(),
+    };
   }
-}
-
-function isUnmanaged(found: FoundPackage): boolean {
-  return found.kind === "valid" && found.descriptor.spec.mode === "Unmanaged";
-}
-
-function renderOf(found: ValidPackage): Render {
-  return { name: found.name, folder: found.folder, input: found.input, objects: renderManifests(found) };
 }

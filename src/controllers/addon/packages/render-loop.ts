@@ -1,45 +1,52 @@
 import type { Clock } from "../../../async/index.ts";
-import { Backoff } from "../../../async/index.ts";
-import type { ReconcileOutcome, Term } from "../../../controller/index.ts";
-import { Burst } from "../../../controller/index.ts";
-import type { KeelsonError } from "../../../errors/index.ts";
-import type { ChangeLog } from "../../../log/index.ts";
+import { Burst, type ReconcileOutcome, type Term } from "../../../controller/index.ts";
 import type { Pipeline } from "../desired/pipeline.ts";
-import { withinInterval } from "../retry.ts";
+import type { PackageState } from "./package-view.ts";
 
 const TOGETHER_MS = 20;
-const RETRY = { baseMs: 1_000, maxMs: 60_000 } as const;
+/** How often the leader checks for retries that are due and for new APIs. That costs no request. */
+const CHECK_MS = 2_000;
+/** Often enough to warn of a certificate that expires. */
+const IDLE_MS = 3_600_000;
 
-/** Has the leader render and store packages whenever one needs it. A failure is retried with back-off, a new input at once. */
-export function renderLoop(
-  pipeline: Pipeline,
-  {
-    clock,
-    changeLog,
-    intervalMs,
-  }: { readonly clock: Clock; readonly changeLog: ChangeLog; readonly intervalMs: number | undefined },
-): Burst {
-  const retry = withinInterval(RETRY, intervalMs);
-  let failed: { readonly inputs: string; readonly backoff: Backoff; readonly notBefore: number } | undefined;
+/** Has the leader start the steps of packages as they become due. */
+export function renderLoop(pipeline: Pipeline, clock: Clock): Burst {
+  const { packages } = pipeline;
+  let checkAt = 0;
   const write = async (term: Term): Promise<ReconcileOutcome> => {
-    if (!pipeline.hasWork) return;
-    const inputs = pipeline.current?.packages.map(({ input }) => input).join() ?? "";
-    if (failed?.inputs !== inputs) failed = undefined;
-    if (failed === undefined || failed.notBefore <= clock.monotonic()) {
-      const backoff = failed?.backoff ?? new Backoff(retry, clock);
-      failed = { inputs, backoff, notBefore: clock.monotonic() + backoff.next() };
-      if (await pipeline.sync(term)) failed = undefined;
-      changeLog.clear("renders");
+    if (clock.monotonic() >= checkAt && !packages.isEmpty) {
+      checkAt = clock.monotonic() + CHECK_MS;
+      // The engine reports an API server that does not respond.
+      pipeline.update(term.signal).catch(() => {});
+      if (packages.states.some(readsCluster)) packages.capabilities.poll(term).catch(() => {});
     }
-    return failed === undefined ? undefined : { requeueAfterMs: Math.max(1, failed.notBefore - clock.monotonic()) };
+    packages.advance(term);
+    void packages.collect(term);
+    if (packages.isEmpty) return undefined;
+    return {
+      requeueAfterMs:
+        packages.isLoaded && packages.states.every(isIdle) ? IDLE_MS : Math.max(1, checkAt - clock.monotonic()),
+    };
   };
-  const onFailure = ({ message: error }: KeelsonError): void => {
-    changeLog.report({
-      key: "renders",
-      level: "warn",
-      message: "cannot delete old renders: {error}",
-      fields: { error },
-    });
-  };
-  return new Burst({ clock, togetherMs: TOGETHER_MS, retry, write, onFailure });
+  return new Burst({
+    clock,
+    togetherMs: TOGETHER_MS,
+    retry: { baseMs: CHECK_MS, maxMs: CHECK_MS },
+    write,
+    onFailure: () => {},
+  });
+}
+
+/** Whether a package is rendered again if the cluster's capabilities change. */
+export function readsCluster({ record }: PackageState): boolean {
+  return record.active?.capabilities !== undefined;
+}
+
+function isIdle(state: PackageState): boolean {
+  return (
+    !readsCluster(state) &&
+    state.error === undefined &&
+    state.record.run === undefined &&
+    state.situation.found !== undefined
+  );
 }

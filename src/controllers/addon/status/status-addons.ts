@@ -2,7 +2,7 @@ import type { EngineStatus, PackageFacts, PackagesFacts } from "../../../converg
 import { isHeld } from "../../../converge/index.ts";
 import { compareText } from "../../../object/index.ts";
 import { addonNamed } from "../addon.ts";
-import type { PackageView } from "../packages/packages.ts";
+import type { PackageView } from "../packages/package-view.ts";
 import type { KnownObjects } from "./status-files.ts";
 import { byUrgency } from "./status-files.ts";
 import type { AddonStatus, FileState, FileStatus } from "./status-reports.ts";
@@ -45,7 +45,7 @@ export function addonStatuses({ files, engine, known, packages, declared }: Addo
       const state = byUrgency(own)[0]?.state ?? "ready";
       const asDeclared =
         engine.isSynced && converged === objects && state !== "broken" && !own.some(({ isOutOfSync }) => isOutOfSync);
-      const message = packages.find((each) => each.name === name)?.message;
+      const { message, chart, warnings = [] } = packages.find((each) => each.name === name) ?? {};
       return {
         ...addonNamed(name, packages),
         state,
@@ -55,6 +55,8 @@ export function addonStatuses({ files, engine, known, packages, declared }: Addo
         converged,
         ready,
         ...(message === undefined ? {} : { message }),
+        ...(chart === undefined ? {} : { chart }),
+        ...(warnings.length === 0 ? {} : { warnings }),
       };
     });
 }

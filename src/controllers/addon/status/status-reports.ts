@@ -1,4 +1,5 @@
 import type { ObjectRef } from "../../../object/index.ts";
+import type { ChartVersion } from "../../../render/index.ts";
 import type { Addon } from "../addon.ts";
 
 // What `keelson status` answers, and what the status ConfigMap holds.
@@ -174,6 +175,10 @@ export interface AddonStatus extends Addon {
   readonly ready: number;
   /** A package's error, or what it waits for. */
   readonly message?: string;
+  /** The chart of a package's active render. */
+  readonly chart?: ChartVersion;
+  /** A patch that matches nothing, a certificate that expires soon, or a chart that needs `keelson refresh`. */
+  readonly warnings?: readonly string[];
 }
 
 /** How the writer of a status came to act. */

@@ -17,7 +17,7 @@ import type { RestlessFile } from "../desired/directory-evidence.ts";
 import type { DesiredAddons } from "../desired/labels.ts";
 import { UNLABELLED_ADVICE } from "../desired/labels.ts";
 import { hostOf } from "../identity.ts";
-import type { PackageView } from "../packages/packages.ts";
+import type { PackageView } from "../packages/package-view.ts";
 import type { ChangeMemory } from "./change-memory.ts";
 import { failureText } from "./failure-text.ts";
 import { heldReport } from "./held.ts";
@@ -296,14 +296,18 @@ export function urgentContent(report: StatusReport): string {
   const objects = report.objects.map(({ object, state, message }) => ({ object, state, message }));
   const declared = counts.paused === 0 ? "converged" : "paused";
   const phase = report.phase === "unhealthy" ? declared : report.phase;
-  return statusContent({
-    ...rest,
-    phase,
-    healthy: true,
-    files: [],
-    addons: [],
-    summary: counts,
-    objects,
-    leftOut: left,
-  });
+  const notes = report.addons?.flatMap(({ message = [], warnings = [] }) => [message, warnings].flat()) ?? [];
+  return (
+    notes.join() +
+    statusContent({
+      ...rest,
+      phase,
+      healthy: true,
+      files: [],
+      addons: [],
+      summary: counts,
+      objects,
+      leftOut: left,
+    })
+  );
 }

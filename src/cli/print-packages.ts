@@ -1,0 +1,40 @@
+import type { PackagePlan } from "../controllers/addon/index.ts";
+import { escapeControls } from "../log/index.ts";
+import type { ChartVersion } from "../render/index.ts";
+import type { Paint } from "./print-report.ts";
+import { formatTitledTable } from "./table.ts";
+
+/** The chart and app version of each package that has a chart. */
+export function printCharts(
+  packages: readonly { readonly name: string; readonly chart?: ChartVersion }[],
+  paint: Paint,
+): string {
+  const rows = packages.flatMap(({ name, chart }) =>
+    chart === undefined ? [] : [[name, chart.name, chart.version, chart.appVersion ?? ""]],
+  );
+  return formatTitledTable(paint.strong("Charts:"), ["PACKAGE", "CHART", "VERSION", "APP VERSION"], rows);
+}
+
+/** What a plan does to charts, beside writing their objects. */
+export function printPackagePlans(plans: readonly PackagePlan[] = []): string {
+  const lines = plans.flatMap(({ name, action, chart, from, hooks, generated }) => {
+    const earlier = from === undefined || from.version === chart.version ? "" : `${from.version} to `;
+    return [
+      `Package ${name}: ${action} ${chart.name} ${earlier}${chart.version}${action === "migrate" ? " from Helm" : ""}`,
+      ...hooks.map((hook) => `    runs the hook ${hook}`),
+      ...generated.map((field) => `    generates ${field}`),
+    ];
+  });
+  return lines.map((line) => `${escapeControls(line)}\n`).join("");
+}
+
+/** The warnings of all packages. */
+export function printPackageWarnings(
+  addons: readonly { readonly name: string; readonly warnings?: readonly string[] }[],
+  paint: Paint,
+): string {
+  const lines = addons.flatMap(({ name, warnings = [] }) =>
+    warnings.map((warning) => `  ${escapeControls(`${name}: ${warning}`)}\n`),
+  );
+  return lines.length === 0 ? "" : `${paint.warned("Warnings:")}\n${lines.join("")}`;
+}

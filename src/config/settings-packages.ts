@@ -1,0 +1,34 @@
+import type { Setting } from "./setting.ts";
+import { OPTIONAL_PATH, PASS } from "./settings-kinds.ts";
+
+// The settings for rendering charts and kustomizations.
+
+export const HELM: Setting<string | undefined> = {
+  flag: "--helm",
+  value: "PROGRAM",
+  environment: ["KEELSON_HELM"],
+  commands: [...PASS, "lint", "rbac"],
+  ...OPTIONAL_PATH,
+  default: "helm on PATH",
+  help: "Helm 4, which renders charts",
+};
+
+export const KUSTOMIZE: Setting<string | undefined> = {
+  flag: "--kustomize",
+  value: "PROGRAM",
+  environment: ["KEELSON_KUSTOMIZE"],
+  commands: [...PASS, "lint", "rbac"],
+  ...OPTIONAL_PATH,
+  default: "kustomize on PATH",
+  help: "kustomize, which builds kustomizations and applies patches",
+};
+
+export const REGISTRY_CONFIG: Setting<string | undefined> = {
+  flag: "--registry-config",
+  value: "FILE",
+  environment: ["KEELSON_REGISTRY_CONFIG"],
+  commands: [...PASS, "lint", "rbac"],
+  ...OPTIONAL_PATH,
+  default: "none",
+  help: "credentials for OCI charts, in the format of Docker's config.json",
+};

@@ -1,0 +1,55 @@
+import type { Clock } from "../../../async/index.ts";
+import type { Term } from "../../../controller/index.ts";
+import type { Capabilities } from "../../../history/index.ts";
+import type { ApiResource } from "../../../kube/index.ts";
+import { contentDigest } from "../../../manifest/index.ts";
+import { equalJson, fieldOf, parseJson } from "../../../object/index.ts";
+
+/** Nothing announces an upgrade of the API server that leaves discovery as it is. */
+const VERSION_EVERY_MS = 10 * 60_000;
+
+/** Whether a chart has to be rendered again: for another minor version, a new API, or discovery that is complete now. */
+export function isOutdated(rendered: Capabilities | undefined, current: Capabilities | undefined): boolean {
+  if (rendered === undefined || current === undefined) return false;
+  if (rendered.version !== current.version || (rendered.unavailable.length > 0 && current.unavailable.length === 0))
+    return true;
+  return rendered.apis !== current.apis && current.apis.split(" ").some((api) => !rendered.apis.includes(api));
+}
+
+/** Reads a cluster's capabilities from cached discovery, which the engine invalidates when a CRD or APIService changes. */
+export class CapabilityReader {
+  readonly #clock: Clock;
+  #last: { readonly resources: readonly ApiResource[]; readonly value: Capabilities; readonly at: number } | undefined;
+  #polled: Capabilities | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** The capabilities if they have not changed since the last {@link poll}: CRDs come in bursts. */
+  get settled(): Capabilities | undefined {
+    return equalJson(this.#polled, this.#last?.value) ? this.#polled : undefined;
+  }
+
+  /** Checks for a change. */
+  async poll(term: Term): Promise<void> {
+    const before = this.#last?.value;
+    await this.read(term);
+    this.#polled = before;
+  }
+
+  /** The current capabilities. */
+  async read({ client, signal }: Term): Promise<Capabilities> {
+    const resources = await client.discovery.all(signal);
+    const unavailable = client.discovery.unavailableGroups();
+    const [last, at] = [this.#last, this.#clock.monotonic()];
+    const isSame =
+      last?.resources.length === resources.length && last.resources.every((each, index) => each === resources[index]);
+    if (isSame && at - last.at < VERSION_EVERY_MS) return last.value;
+    const server = parseJson((await client.raw("GET", "/version", { signal })).body);
+    const version = /\d+\.\d+/.exec(String(fieldOf(server, "gitVersion")))?.[0] ?? "";
+    const apis = resources.map((each) => contentDigest(`${each.group}/${each.version}/${each.kind}`).slice(0, 8));
+    this.#last = { resources, at, value: { version, apis: apis.sort().join(" "), unavailable } };
+    return this.#last.value;
+  }
+}

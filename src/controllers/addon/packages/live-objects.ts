@@ -1,0 +1,62 @@
+import type { Engine, ObjectRow, Standing } from "../../../converge/index.ts";
+import type { HookRun } from "../../../history/index.ts";
+import { isFromCrds } from "../../../source/index.ts";
+
+/** How the reason starts for which confirmed deletions wait. */
+export const AWAITING_HOOKS = "the pre-delete hooks run first";
+
+/** What the engine knows about the objects of a package. No question costs a request. */
+export interface LiveObjects {
+  hasObjects(name: string): boolean;
+  isPaused(name: string): boolean;
+  /** Whether what has to precede the hooks of a run is applied. It need not be ready: that may depend on the hooks. */
+  isReadyFor(name: string, run: HookRun): boolean;
+  /** Whether a user has confirmed the removal of a package that has delete hooks. */
+  isRemovalConfirmed(name: string): boolean;
+  /** Whether all that remains of a package stays for good: leftovers, and protected or EnsureExists objects. */
+  isUninstalled(name: string): boolean;
+}
+
+/** See `PackageFacts.stage`. */
+export function stageOf({ id, event }: HookRun): string {
+  return `${event} ${id}`;
+}
+
+/** Answers from an engine. */
+export function liveObjects(engine: Engine): LiveObjects {
+  const standings = (name: string): readonly Standing[] =>
+    [...engine.objects].filter(({ live }) => live?.package === name).map(({ key }) => engine.standingOf(key));
+  return {
+    hasObjects: (name) => standings(name).length > 0,
+    isPaused: (name) => engine.isAddonPaused(name),
+    isReadyFor: (name, run) =>
+      engine.desired.packages?.get(name)?.stage === stageOf(run) &&
+      [...engine.objects].every((row) => row.desired?.manifest.package?.name !== name || isDone(row, run, engine)),
+    isRemovalConfirmed(name) {
+      const all = standings(name);
+      const isHeld = all.some(
+        (each) => each.kind === "kept" && each.isConfirmable && each.isLeftOver !== true && each.untilMs === undefined,
+      );
+      return (
+        engine.health.isSynced &&
+        !isHeld &&
+        all.some((each) => each.kind === "waiting" && each.reason?.startsWith(AWAITING_HOOKS))
+      );
+    },
+    isUninstalled: (name) => engine.health.isSynced && standings(name).every(staysForGood),
+  };
+}
+
+function isDone({ key, desired, live, decision, failure }: ObjectRow, { event }: HookRun, engine: Engine): boolean {
+  if (desired === undefined || decision.kind === "converged" || live?.applied === desired.digest) return true;
+  // A custom resource whose kind is not served waits alone.
+  if (engine.desired.remarks.some((remark) => remark.key === key && remark.code === "NoMatch")) return true;
+  // An error of the previous render must not block the upgrade that fixes it.
+  const isStuck = failure !== undefined || decision.kind === "blocked" || decision.kind === "paused";
+  return isStuck && event.startsWith("pre-") && !isFromCrds(desired.manifest);
+}
+
+function staysForGood(standing: Standing): boolean {
+  if (standing.kind !== "kept") return standing.kind === "ignored";
+  return standing.isLeftOver === true || standing.filter === "prune-disabled";
+}

@@ -1,0 +1,45 @@
+import type { PackageRecord } from "../../../history/index.ts";
+import type { ManifestObject } from "../../../manifest/index.ts";
+import type { ChartVersion } from "../../../render/index.ts";
+import type { PackageState } from "./package-view.ts";
+import { actionOf, hooksOf, latestOf } from "./records.ts";
+
+/** What a pass would do to a chart, beside writing its objects. */
+export interface PackagePlan {
+  readonly name: string;
+  /** `migrate`: from a Helm release. */
+  readonly action: "install" | "upgrade" | "migrate";
+  readonly chart: ChartVersion;
+  readonly from?: ChartVersion;
+  /** The hooks that would run, in order: `pre-upgrade Job migrate`. */
+  readonly hooks: readonly string[];
+  /** The fields that get new generated values: `Secret db: data.password`. */
+  readonly generated: readonly string[];
+}
+
+/** Undefined if the package is no chart, or has nothing to do. Pure. */
+export function planOf({ record, situation }: PackageState, previewed: PackageRecord): PackagePlan | undefined {
+  const { name, run, next, isMigrating } = previewed;
+  const render = latestOf(previewed);
+  if (render?.chart === undefined || situation.found === undefined || (previewed === record && run === undefined))
+    return undefined;
+  const before = isMigrating === true ? previewed.active : record.active;
+  const events =
+    run === undefined ? [] : [run.event, ...(next === undefined ? [] : [`post-${actionOf(previewed)}` as const])];
+  return {
+    name,
+    action: isMigrating === true ? "migrate" : actionOf(record),
+    chart: render.chart,
+    ...(before?.chart && { from: before.chart }),
+    hooks: events
+      .flatMap((event) => hooksOf(render, event).map((hook) => `${event} ${describe(hook)}`))
+      .slice(run?.done),
+    generated: render.objects.flatMap(
+      (object) => object.generated?.fields.map((field) => `${describe(object)}: ${field}`) ?? [],
+    ),
+  };
+}
+
+function describe({ kind, name }: ManifestObject): string {
+  return `${kind} ${name}`;
+}

@@ -1,0 +1,135 @@
+import type { PackageFacts, PackageHold } from "../../../converge/index.ts";
+import type { HookRun, PackageRecord, Render } from "../../../history/index.ts";
+import { type ManifestObject, namespaceOf, type Problem } from "../../../manifest/index.ts";
+import type { ChartVersion } from "../../../render/index.ts";
+import { type FoundPackage, isFromCrds, type PackageContent, packageProblem } from "../../../source/index.ts";
+import { AWAITING_HOOKS, stageOf } from "./live-objects.ts";
+import { hasDeleteHooks, isUnmanaged, needsRender, type Situation } from "./next-step.ts";
+import { hooksOf, latestOf } from "./records.ts";
+
+const EXPIRY_WARNING_MS = 30 * 86_400_000;
+
+/** One package, as the rest of the controller sees it. */
+export interface PackageView extends PackageContent, PackageFacts {
+  /** Its folder with a trailing slash, if its name cannot be read. */
+  readonly name: string;
+  readonly chart?: ChartVersion | undefined;
+  /** When the first of its certificates expires, in milliseconds since the epoch. */
+  readonly expiresAt?: number | undefined;
+}
+
+/** A package with the error of its last step, if that failed. */
+export interface PackageState {
+  readonly record: PackageRecord;
+  readonly situation: Situation;
+  readonly error: string | undefined;
+  /** The error of an automatic render. The stored render is still right for the files, so the package has not failed. */
+  readonly warning: string | undefined;
+}
+
+/** The view of a package that is in the directory. Pure. */
+export function viewOf(found: FoundPackage, state: PackageState): PackageView {
+  const { record, situation } = state;
+  const { name, run } = record;
+  const { folder, input } = found;
+  const active = record.isMigrating === true ? undefined : record.active;
+  const base = { name, folder, input, rendered: active?.input, problems: [] };
+  if (isUnmanaged(found)) return { ...base, state: "unmanaged", objects: [] };
+  const view = {
+    ...base,
+    ...(record.isMigrating === true ? { objects: [] } : { objects: objectsOf(record), stage: run && stageOf(run) }),
+    chart: (active ?? record.next)?.chart,
+    isGrowing: isGrowing(record),
+    blank: active?.blank,
+    expiresAt: active?.expiry?.at,
+    warnings: warningsOf(active, state),
+  };
+  const problems = situation.isBeingWritten ? [] : problemsOf(found, state);
+  const [first] = problems;
+  if (first !== undefined) {
+    const place = first.line === undefined ? first.file : `${first.file}:${first.line}`;
+    return { ...view, state: "failed", problems, message: `${place}: ${first.message}` };
+  }
+  if (run !== undefined) return { ...view, state: "progressing", message: `waiting for ${describeHook(record, run)}` };
+  const isCurrent = found.kind === "valid" && active?.folder === folder && !needsRender(record, situation);
+  return { ...view, state: isCurrent ? "current" : "rendering" };
+}
+
+/** What keeps the objects that a package no longer has from being pruned. Pure. */
+export function holdOf({ record, situation: { found, isFollowing }, error }: PackageState): PackageHold | undefined {
+  const { name, active, run } = record;
+  if (found === undefined) {
+    if (!hasDeleteHooks(record) || run?.event === "post-delete") return undefined;
+    const failure = error ?? run?.failure?.message;
+    return {
+      reason: `package ${name} has delete hooks, which can destroy data: confirming runs them`,
+      waitsFor:
+        failure === undefined
+          ? AWAITING_HOOKS
+          : `${AWAITING_HOOKS}: ${failure}; to skip them, restore the package with hooks: Skip`,
+    };
+  }
+  if (!isFollowing) return undefined;
+  if (record.owesHooks === true && run?.failure !== undefined) return { reason: run.failure.message };
+  if (active?.holdsRemovals === true)
+    return { reason: `package ${name} omits it since the cluster's version or APIs changed` };
+  const [group] = active?.capabilities?.unavailable ?? [];
+  return group === undefined
+    ? undefined
+    : { reason: `package ${name} was rendered while the API group ${group} was unavailable` };
+}
+
+/** `the pre-upgrade hook Job migrate` */
+export function describeHook(record: PackageRecord, { event, done }: HookRun): string {
+  const hook = hooksOf(latestOf(record), event)[done];
+  return hook === undefined ? `the ${event} hooks` : `the ${event} hook ${hook.kind} ${hook.name}`;
+}
+
+/** What identifies an object within its package. */
+export function identityOf(object: ManifestObject): string {
+  return `${object.kind} ${namespaceOf(object)} ${object.name}`;
+}
+
+/** The `crds/` of the next render precede its pre hooks. */
+function objectsOf({ active, next }: PackageRecord): readonly ManifestObject[] {
+  const objects = active?.objects ?? [];
+  if (next === undefined) return objects;
+  const crds = next.objects.filter(isFromCrds);
+  const replaced = new Set(crds.map(identityOf));
+  return [...crds, ...objects.filter((object) => !replaced.has(identityOf(object)))];
+}
+
+function isGrowing({ active, next }: PackageRecord): boolean {
+  if (next === undefined) return false;
+  const known = new Set(active?.objects.map(identityOf));
+  return next.objects.some((object) => !known.has(identityOf(object)));
+}
+
+function problemsOf(found: FoundPackage, { record, situation, error }: PackageState): readonly Problem[] {
+  if (found.kind === "invalid") return found.problems;
+  const message = error ?? (needsRender(record, situation) ? undefined : record.run?.failure?.message);
+  // If a hook fails, the render is known: the failure hides no object.
+  return message === undefined
+    ? []
+    : [{ ...packageProblem(found.folder, { message }), holds: record.run === undefined }];
+}
+
+function warningsOf(
+  active: Render | undefined,
+  { record: { name }, situation: { now }, warning }: PackageState,
+): readonly string[] {
+  const warnings = [...(active?.warnings ?? [])];
+  if (warning !== undefined)
+    warnings.push(`the chart could not be rendered for the cluster's new version or APIs: ${warning}`);
+  if (active?.needsRefresh === true)
+    warnings.push(
+      `the chart renders differently for the cluster's new version or APIs: run keelson refresh ${name}, which also replaces its generated values`,
+    );
+  if (active?.expiry !== undefined && active.expiry.at - now < EXPIRY_WARNING_MS) {
+    const day = new Date(active.expiry.at).toISOString().slice(0, 10);
+    warnings.push(
+      `the certificate in ${active.expiry.object} is valid until ${day}: replace it, or run keelson refresh ${name} if the chart generates it`,
+    );
+  }
+  return warnings;
+}

@@ -1,0 +1,73 @@
+import type { ManifestObject } from "../manifest/index.ts";
+import type { Digest } from "../object/index.ts";
+import type { ChartVersion, Expiry } from "../render/index.ts";
+
+/** Everything that is stored about one package. Each change is one write, so a new leader continues from any record. */
+export interface PackageRecord<R = Render> {
+  readonly name: string;
+  /** The render that is reconciled. */
+  readonly active?: R | undefined;
+  /** The render that waits for its pre hooks. */
+  readonly next?: R | undefined;
+  readonly run?: HookRun | undefined;
+  /** The first installation has completed, hooks included. */
+  readonly isInstalled: boolean;
+  /** The post hooks of the active render have not all run. */
+  readonly owesHooks?: boolean | undefined;
+  /** The active render is the manifest of a Helm release that Helm still lists. Nothing is applied yet. */
+  readonly isMigrating?: boolean | undefined;
+  /** The time of the last `keelson refresh` that was followed. */
+  readonly refreshed?: number | undefined;
+}
+
+/** What a package rendered to. */
+export interface Render extends RenderDetails {
+  readonly objects: readonly ManifestObject[];
+  readonly hooks: readonly ManifestObject[];
+}
+
+/** What is known about a render, beside its objects. */
+export interface RenderDetails {
+  /** The package's folder, relative to the directory. */
+  readonly folder: string;
+  /** The input digest that it was rendered from. */
+  readonly input: Digest;
+  readonly namespace: string;
+  readonly warnings?: readonly string[] | undefined;
+  readonly chart?: ChartVersion | undefined;
+  /** The chart's zero-length files, as origins name them. */
+  readonly blank?: readonly string[] | undefined;
+  readonly expiry?: Expiry | undefined;
+  readonly isUpgrade?: boolean | undefined;
+  /** The cluster that the chart was last rendered for. Absent if the chart does not look at the cluster. */
+  readonly capabilities?: Capabilities | undefined;
+  /** An automatic render has omitted objects. */
+  readonly holdsRemovals?: boolean | undefined;
+  /** An automatic render was not applied, because it would have replaced generated values. */
+  readonly needsRefresh?: boolean | undefined;
+}
+
+/** What a chart can see of a cluster through `.Capabilities`. */
+export interface Capabilities {
+  /** `1.34` */
+  readonly version: string;
+  /** A short hash of each served group, version and kind, separated by spaces. */
+  readonly apis: string;
+  /** Groups that discovery could not list. */
+  readonly unavailable: readonly string[];
+}
+
+/** The hook events that Keelson runs. */
+export type HookEvent = `${"pre" | "post"}-${"install" | "upgrade" | "delete"}`;
+
+/** The progress of the hooks of one event. */
+export interface HookRun {
+  readonly id: string;
+  readonly event: HookEvent;
+  /** How many hooks have succeeded. */
+  readonly done: number;
+  /** How often the current hook has failed. */
+  readonly failures: number;
+  /** Its last failure, until it is retried. `retryAt` is in milliseconds since the epoch. */
+  readonly failure?: { readonly message: string; readonly retryAt: number } | undefined;
+}

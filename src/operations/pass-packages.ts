@@ -1,0 +1,62 @@
+import { fired, linkedController, withTimeout } from "../async/index.ts";
+import type { Term } from "../controller/index.ts";
+import { type Pipeline, type ProblemReport, readsCluster } from "../controllers/addon/index.ts";
+import { DESCRIPTOR_FILE } from "../source/index.ts";
+
+/** Helm's default timeout for a hook. The next pass continues with the same Job. */
+const STEP_WITHIN_MS = 5 * 60_000;
+
+/** Stores the previewed renders and takes over Helm releases. That precedes the first apply. */
+export async function storePackages(pipeline: Pipeline, term: Term): Promise<void> {
+  await Promise.all(pipeline.packages.advance(term, ["render", "move"]));
+  await Promise.all(pipeline.packages.advance(term, ["migrate"]));
+  await pipeline.update(term.signal);
+}
+
+/**
+ * Takes the remaining steps of all packages: hooks, renders for new APIs, and removals.
+ *
+ * @param pass `settle` applies what a step has activated. `isBound`: a saved plan allows no render but its own.
+ * @returns the packages that are still in progress
+ */
+export async function finishPackages(
+  pipeline: Pipeline,
+  term: Term,
+  pass: { readonly settle: () => Promise<void>; readonly isBound: boolean },
+): Promise<readonly ProblemReport[]> {
+  const { packages } = pipeline;
+  if (packages.isEmpty) return [];
+  const { controller, unlink } = linkedController(term.signal);
+  const takeSteps = async (): Promise<boolean> => {
+    for (let seen = -1; seen !== packages.endedSteps || packages.steps.length > 0; ) {
+      const steps = packages.advance({ ...term, signal: controller.signal });
+      if (seen < 0 && steps.length === 0) break;
+      const late = withTimeout(controller.signal, STEP_WITHIN_MS);
+      // A step may have ended while the objects of another one were applied.
+      if (seen < 0 || seen === packages.endedSteps) await Promise.race([...steps, fired(late)]);
+      if (late.aborted) return false;
+      seen = packages.endedSteps;
+      await pipeline.update(term.signal);
+      await pass.settle();
+    }
+    return true;
+  };
+  try {
+    if ((await takeSteps()) && !pass.isBound && packages.states.some(readsCluster)) {
+      await packages.capabilities.read(term);
+      await packages.capabilities.poll(term);
+      await takeSteps();
+    }
+  } finally {
+    controller.abort();
+    unlink();
+  }
+  await packages.collect(term);
+  return packages.views
+    .filter(({ state }) => state === "progressing")
+    .map(({ folder, message }) => ({
+      file: `${folder}/${DESCRIPTOR_FILE}`,
+      line: 0,
+      message: `still ${message}: run keelson apply again`,
+    }));
+}

@@ -1,0 +1,30 @@
+import { X509Certificate } from "node:crypto";
+import type { ManifestObject } from "../manifest/index.ts";
+
+/** A JSON string that is a PEM certificate, in base64 or as text. */
+const CERTIFICATE = /"(?:LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS0t|-----BEGIN CERTIFICATE-----)[\w+/=\\ -]*"(?<!\\")/g;
+
+/** When a rendered certificate expires. */
+export interface Expiry {
+  /** `Secret webhook-tls` */
+  readonly object: string;
+  /** Milliseconds since the epoch. */
+  readonly at: number;
+}
+
+/** The certificate of a render that expires first. */
+export function firstExpiry(objects: readonly ManifestObject[]): Expiry | undefined {
+  const all = objects.flatMap(({ kind, name, body }) =>
+    [...body.matchAll(CERTIFICATE)].flatMap(([quoted]) => {
+      try {
+        const text = String(JSON.parse(quoted));
+        const { validTo } = new X509Certificate(text.startsWith("-") ? text : Buffer.from(text, "base64"));
+        return [{ object: `${kind} ${name}`, at: Date.parse(validTo) }];
+      } catch {
+        // A placeholder that only starts like a certificate.
+        return [];
+      }
+    }),
+  );
+  return all.sort((a, b) => a.at - b.at)[0];
+}

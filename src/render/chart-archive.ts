@@ -1,0 +1,48 @@
+import { promisify } from "node:util";
+import { gunzip } from "node:zlib";
+import { KeelsonError, messageOf } from "../errors/index.ts";
+import { MAX_PACKAGE_BYTES } from "../source/index.ts";
+
+const BLOCK = 512;
+
+/**
+ * The files of a chart archive, by their path in the chart. Nothing is unpacked to disk: Helm reads the archive itself.
+ *
+ * @throws KeelsonError if the archive is damaged or too large, or has a link or a path that leaves the chart
+ */
+export async function readChartArchive(archive: Uint8Array, name: string): Promise<ReadonlyMap<string, Uint8Array>> {
+  const invalid = (why: string): KeelsonError =>
+    new KeelsonError("Unreadable", `${name} is not a usable chart archive (${why}): download or package it again`);
+  const tar = await promisify(gunzip)(archive, { maxOutputLength: MAX_PACKAGE_BYTES }).catch((error: unknown) => {
+    throw invalid(error instanceof RangeError ? "it unpacks to more than 50 MiB" : messageOf(error));
+  });
+  const files = new Map<string, Uint8Array>();
+  let longName: string | undefined;
+  for (let at = 0; at + BLOCK <= tar.length && tar[at] !== 0; ) {
+    const field = (from: number, length: number): string => untilNul(tar.subarray(at + from, at + from + length));
+    const [type, size] = [field(156, 1) || "0", Number.parseInt(field(124, 12), 8)];
+    const content = tar.subarray(at + BLOCK, at + BLOCK + size);
+    if (content.length !== size) throw invalid("it is truncated, or no tar file");
+    const path = longName ?? [field(257, 6) === "ustar" && field(345, 155), field(0, 100)].filter(Boolean).join("/");
+    at += BLOCK + Math.ceil(size / BLOCK) * BLOCK;
+    longName = longNameIn(type, content);
+    // Folders, and headers that describe other entries.
+    if ("5xgLK".includes(type)) continue;
+    const steps = path.split(/[/\\]/);
+    if (type !== "0" || steps[0] === "" || steps.includes(".."))
+      throw invalid(`${JSON.stringify(path)} is a link or leaves the chart`);
+    files.set(steps.slice(1).join("/"), content);
+  }
+  if (!files.has("Chart.yaml")) throw invalid("it has no Chart.yaml");
+  return files;
+}
+
+/** The name of the next entry, from a GNU or PAX header. */
+function longNameIn(type: string, content: Buffer): string | undefined {
+  if (type === "L") return untilNul(content);
+  return type === "x" ? /^\d+ path=(.*)$/m.exec(content.toString())?.[1] : undefined;
+}
+
+function untilNul(bytes: Buffer): string {
+  return bytes.toString().split("\0", 1)[0] ?? "";
+}

@@ -1,0 +1,60 @@
+import type { ManifestObject } from "../manifest/index.ts";
+import { namespaceOf } from "../manifest/index.ts";
+import {
+  digestOf,
+  fieldDiff,
+  fieldOf,
+  isJsonObject,
+  type KubeObject,
+  parseApiVersion,
+  parseJson,
+} from "../object/index.ts";
+
+/**
+ * Where two renders of a package differ, without any value: `Secret db: data.password`, `Service web: added`. The differences
+ * between two renders of the same input are the generated fields.
+ */
+export function differences(before: readonly ManifestObject[], after: readonly ManifestObject[]): readonly string[] {
+  const [earlier, later] = [byIdentity(before), byIdentity(after)];
+  return [...new Map([...earlier, ...later])].flatMap(([key, { kind, name }]) =>
+    changedFields(earlier.get(key), later.get(key)).map((field) => `${kind} ${name}: ${field}`),
+  );
+}
+
+/** The objects of a render, each with the fields in which a second render of the same input differs. */
+export function withGenerated(
+  objects: readonly ManifestObject[],
+  second: readonly ManifestObject[],
+): readonly ManifestObject[] {
+  const twins = byIdentity(second);
+  return objects.map((object) => {
+    const twin = twins.get(identityOf(object));
+    if (twin === undefined || twin.body === object.body) return object;
+    const digest = digestOf([common(parseJson(object.body), parseJson(twin.body)), object.package]);
+    return { ...object, generated: { fields: changedFields(object, twin), digest } };
+  });
+}
+
+/** A tree with null for every value that the other tree does not share. */
+function common(value: unknown, other: unknown): unknown {
+  if (Array.isArray(value)) return value.map((item, at) => common(item, Array.isArray(other) ? other[at] : undefined));
+  if (!isJsonObject(value)) return value === other ? value : null;
+  return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, common(part, fieldOf(other, key))]));
+}
+
+function byIdentity(objects: readonly ManifestObject[]): ReadonlyMap<string, ManifestObject> {
+  return new Map(objects.map((object) => [identityOf(object), object]));
+}
+
+function identityOf(object: ManifestObject): string {
+  const { apiVersion, kind, name, hooks } = object;
+  return [parseApiVersion(apiVersion).group, kind, namespaceOf(object), name, hooks].join(" ");
+}
+
+function changedFields(before: ManifestObject | undefined, after: ManifestObject | undefined): readonly string[] {
+  if (before === undefined) return ["added"];
+  if (after === undefined) return ["removed"];
+  if (before.body === after.body) return [];
+  const [a, b] = [before, after].map(({ body }) => parseJson(body) as KubeObject);
+  return fieldDiff(a, b, { ignore: ["metadata.namespace"] }).map(({ path }) => path);
+}

@@ -1,0 +1,19 @@
+/**
+ * # render: charts and kustomizations to objects
+ *
+ * Runs Helm 4 and kustomize on a private copy of a package, one child process at a time, with limits on time, memory and output.
+ *
+ * Invariants: a render yields all objects of its package or an error; it never writes to a cluster; no value appears in
+ * an argument or a message; its temporary folder is removed.
+ *
+ * It does not decide when to render, store the result or run hooks: `controllers/addon/packages` does.
+ */
+
+export { type Expiry, firstExpiry } from "./certificates.ts";
+export { readChartArchive } from "./chart-archive.ts";
+export { differences, withGenerated } from "./compare.ts";
+export { type ChartContext, type ChartVersion, chartVersionOf } from "./helm.ts";
+export { parseOutput } from "./output.ts";
+export { type ChartReference, pullChart } from "./pull-chart.ts";
+export { type Rendered, Renderer } from "./renderer.ts";
+export type { RenderSettings } from "./workspace.ts";

@@ -1,0 +1,69 @@
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { onTestFinished } from "vitest";
+import type { RenderSettings } from "./workspace.ts";
+
+/** File contents by path. */
+export type Files = Readonly<Record<string, string | Uint8Array>>;
+
+function program(name: string): string {
+  return spawnSync(fileURLToPath(new URL("../../tools/programs", import.meta.url)), [name], {
+    encoding: "utf8",
+  }).stdout.trim();
+}
+
+/** The real programs. */
+export const PROGRAMS: RenderSettings & { readonly helm: string; readonly kustomize: string } = {
+  helm: program("helm"),
+  kustomize: program("kustomize"),
+  environment: {},
+};
+
+/** Tests that need the programs are skipped if they cannot be installed. */
+export const LACKS_PROGRAMS: boolean = PROGRAMS.helm === "" || PROGRAMS.kustomize === "";
+
+/** Writes files below a folder. */
+export function writeFiles(root: string, files: Files): void {
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), content);
+  }
+}
+
+/** A folder with these files, until the test ends. */
+export function folderOf(files: Files = {}): string {
+  const root = mkdtempSync(join(tmpdir(), "keelson-packages-"));
+  onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+  writeFiles(root, files);
+  return root;
+}
+
+/** The text of a keelson.yaml. */
+export function descriptor(spec: unknown, name = "p", namespace = "kube-system"): string {
+  return JSON.stringify(
+    { apiVersion: "keelson.dev/v1alpha1", kind: "Addon", metadata: { name, namespace }, spec },
+    null,
+    1,
+  );
+}
+
+/** The files of the chart `tiny` in the folder `chart`. */
+export function chartOf(template: string, version = "1.0.0"): Files {
+  return {
+    "chart/Chart.yaml": `apiVersion: v2\nname: tiny\nversion: ${version}\nappVersion: "7"\n`,
+    "chart/templates/all.yaml": template,
+  };
+}
+
+/** The folder `chart` as an archive. */
+export function archiveOf(files: Files, ...flags: readonly string[]): Uint8Array {
+  return execFileSync("tar", ["-cz", ...flags, "-C", folderOf(files), "chart"], { stdio: "pipe" });
+}
+
+/** A ConfigMap document with the key `v`. */
+export function configMap(name: string, value = "1", annotations = ""): string {
+  return `---\napiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${name}\n  annotations: {${annotations}}\ndata:\n  v: '${value}'\n`;
+}

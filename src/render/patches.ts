@@ -1,0 +1,134 @@
+import { KeelsonError } from "../errors/index.ts";
+import { type ManifestObject, readDocuments } from "../manifest/index.ts";
+import { fieldOf, isJsonObject, type JsonObject, type KubeObject, parseJson, stringifyJson } from "../object/index.ts";
+import { DESCRIPTOR_FILE, type Descriptor, type PackageFiles, type PackagePatch } from "../source/index.ts";
+import { contentOf, parseOutput } from "./output.ts";
+import type { Workspace } from "./workspace.ts";
+
+/** A top-level field that follows each object through kustomize: which one it was, and which patches selected it. */
+const TRACE = "keelsonTrace";
+
+/** One document of an entry of `spec.patches`. */
+interface TargetedPatch {
+  readonly entry: number;
+  readonly target: JsonObject;
+  readonly content: unknown;
+  readonly options: JsonObject | undefined;
+}
+
+/** Applies a descriptor's `patches` and `images` with kustomize. Objects keep their origin. */
+export async function applyPatches(
+  objects: readonly ManifestObject[],
+  {
+    folder,
+    descriptor: { metadata, spec },
+    tree,
+  }: { readonly folder: string; readonly descriptor: Descriptor; readonly tree: PackageFiles },
+  workspace: Workspace,
+): Promise<{ readonly objects: readonly ManifestObject[]; readonly warnings: readonly string[] }> {
+  const { images = [] } = spec;
+  const patches = (spec.patches ?? []).flatMap((patch, entry) => targeted(patch, entry, tree));
+  if (patches.length + images.length === 0) return { objects, warnings: [] };
+  await workspace.write("patched/kustomization.yaml", kustomizationOf(patches, images, workspace));
+  const patched: ManifestObject[] = [];
+  const matched = new Set<unknown>();
+  for (const batch of batchesOf(objects)) {
+    const traced = batch.map((manifest, at) => withTrace(manifest, at, metadata.namespace));
+    for (const object of traced) workspace.secrets.addObject(object);
+    await workspace.write("patched/objects.yaml", traced.map((object) => `---\n${stringifyJson(object)}\n`).join(""));
+    for (const document of readDocuments(await workspace.run("kustomize", ["build", "./patched"]))) {
+      if (document.kind === "fault")
+        throw new KeelsonError(document.code, `the output of kustomize is invalid: ${document.message}`);
+      const { [TRACE]: trace, ...object } = document.value as KubeObject;
+      for (const key of Object.keys(trace ?? {})) matched.add(key);
+      const original = batch[Number(fieldOf(trace, "at"))];
+      const origin = original?.origin ?? { file: `${folder}/${DESCRIPTOR_FILE}`, line: 1 };
+      const restored = original?.namespace === undefined ? withoutNamespace(object, metadata.namespace) : object;
+      patched.push(...(await parseOutput(stringifyJson(restored), origin.file)).map((each) => ({ ...each, origin })));
+    }
+  }
+  // A deleted object takes its trace with it.
+  const mayHaveDeleted = ({ content }: TargetedPatch): boolean =>
+    fieldOf(content, "$patch") === "delete" && patched.length < objects.length;
+  const unused = patches.filter((patch, at) => !matched.has(`patch${at}`) && !mayHaveDeleted(patch));
+  return {
+    objects: patched,
+    warnings: unused.map(({ entry }) => `spec.patches[${entry}] matches no object and was skipped`),
+  };
+}
+
+/** Gives every patch a target: without one, kustomize fails if the patch matches nothing. */
+function targeted(
+  { patch, path = "", target, options }: PackagePatch,
+  entry: number,
+  tree: PackageFiles,
+): readonly TargetedPatch[] {
+  const invalid = (why: string): KeelsonError => new KeelsonError("InvalidManifest", `spec.patches[${entry}] ${why}`);
+  const documents = [...readDocuments(patch ?? contentOf(tree, path))];
+  if (documents.length === 0) throw invalid("is empty: restore or remove it");
+  return documents.map((document) => {
+    if (document.kind === "fault") throw invalid(`does not parse: ${document.message}`);
+    const content = document.value;
+    if (target !== undefined) return { entry, target, content, options };
+    const metadata = fieldOf(content, "metadata");
+    const [kind, name, namespace] = [
+      fieldOf(content, "kind"),
+      fieldOf(metadata, "name"),
+      fieldOf(metadata, "namespace"),
+    ].map(literal);
+    if (kind === undefined || name === undefined) throw invalid("needs a target, or a kind and metadata.name");
+    const group = literal(String(fieldOf(content, "apiVersion")).split("/").at(-2));
+    return { entry, target: { group, kind, name, namespace }, content, options };
+  });
+}
+
+/** The fields of a target are regular expressions. */
+function literal(text: unknown): string | undefined {
+  return typeof text === "string" ? text.replace(/[\\.+*?()|[\]{}^$]/g, "\\$&") : undefined;
+}
+
+function kustomizationOf(
+  patches: readonly TargetedPatch[],
+  images: readonly JsonObject[],
+  { secrets }: Workspace,
+): string {
+  const entries = patches.flatMap(({ target, content, options }, at) => {
+    if (Array.isArray(content)) secrets.addValues(content.map((operation) => fieldOf(operation, "value")));
+    else secrets.addObject(content, "Secret");
+    return [
+      { target, patch: JSON.stringify([{ op: "add", path: `/${TRACE}/patch${at}`, value: true }]) },
+      { target, patch: stringifyJson(content), options },
+    ];
+  });
+  return JSON.stringify({ resources: ["objects.yaml"], patches: entries, images, sortOptions: { order: "fifo" } });
+}
+
+/** kustomize rejects two objects of one name, but a hook may share its name with another hook or object. */
+function batchesOf(objects: readonly ManifestObject[]): readonly (readonly ManifestObject[])[] {
+  const counts = new Map<string, number>();
+  const batches: ManifestObject[][] = [];
+  for (const object of objects) {
+    const key = `${object.kind} ${object.name}`;
+    const at = counts.get(key) ?? 0;
+    counts.set(key, at + 1);
+    batches[at] ??= [];
+    batches[at].push(object);
+  }
+  return batches;
+}
+
+function withTrace({ initial, body }: ManifestObject, at: number, namespace: string): JsonObject {
+  const object = parseJson(initial ?? body) as KubeObject;
+  return {
+    ...object,
+    metadata: { ...object.metadata, namespace: object.metadata.namespace || namespace },
+    [TRACE]: { at },
+  };
+}
+
+/** Takes the default back, because only the cluster knows whether the kind is namespaced. */
+function withoutNamespace(object: JsonObject, defaulted: string): JsonObject {
+  if (!isJsonObject(object.metadata)) return object;
+  const { namespace, ...metadata } = object.metadata;
+  return namespace === defaulted ? { ...object, metadata } : object;
+}

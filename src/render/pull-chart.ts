@@ -1,0 +1,85 @@
+import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
+import { KeelsonError } from "../errors/index.ts";
+import { readChartArchive } from "./chart-archive.ts";
+import { runProgram } from "./child-process.ts";
+import { commandOf, type RenderSettings, type Workspace, withWorkspace } from "./workspace.ts";
+
+/** A chart as `helm pull` names it. */
+export interface ChartReference {
+  readonly chart: string;
+  readonly version?: string | undefined;
+  readonly repo?: string | undefined;
+}
+
+const LOOPBACK_REGISTRY = /^oci:\/\/(?:localhost|127\.0\.0\.1|\[::1\])(?::\d+)?\//;
+
+/** Downloads a chart for a user at a terminal: Helm gets their whole environment, with its repositories and logins. */
+export function pullChart(
+  reference: ChartReference,
+  settings: RenderSettings,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
+  return withWorkspace(settings, signal, (workspace) => {
+    const helm = {
+      command: commandOf(settings, "helm"),
+      cwd: resolve(),
+      env: settings.environment,
+      limits: workspace.limits,
+    };
+    return pull(reference, workspace, (args) => runProgram({ name: "helm", ...helm, args }, signal));
+  });
+}
+
+/** The archive of `oci://…@sha256:…`. It is kept in the state directory, because Helm's own cache does not work offline. */
+export async function ociArchive(chart: string, workspace: Workspace): Promise<Uint8Array> {
+  const paths = (workspace.settings.stateDirs ?? []).map((folder) => join(folder, "charts", `${chart.slice(-64)}.tgz`));
+  for (const path of paths) {
+    const kept = await readKept(path).catch(() => undefined);
+    if (kept !== undefined) return kept;
+  }
+  const archive = await pull({ chart }, workspace, (args) => workspace.run("helm", args));
+  for (const path of paths) if (await keep(archive, path, path + basename(workspace.root))) break;
+  return archive;
+}
+
+async function readKept(path: string): Promise<Uint8Array> {
+  const archive = await readFile(path);
+  await readChartArchive(archive, path);
+  return archive;
+}
+
+async function keep(archive: Uint8Array, path: string, temporary: string): Promise<boolean> {
+  try {
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    await writeFile(temporary, archive);
+    await rename(temporary, path);
+    return true;
+  } catch {
+    // A read-only state directory only costs another download.
+    return false;
+  }
+}
+
+async function pull(
+  { chart, version, repo }: ChartReference,
+  { root, settings: { registryConfig } }: Workspace,
+  helm: (args: readonly string[]) => Promise<string>,
+): Promise<Uint8Array> {
+  const destination = join(root, "pulled");
+  await mkdir(destination);
+  const flags = Object.entries({
+    destination,
+    version,
+    repo,
+    "registry-config": registryConfig && resolve(registryConfig),
+  }).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]));
+  await helm(["pull", ...flags, "--", chart]).catch((error: unknown) => {
+    // As in container runtimes, only a registry on this machine may go without TLS.
+    if (!LOOPBACK_REGISTRY.test(chart)) throw error;
+    return helm(["pull", ...flags, "--plain-http", "--", chart]);
+  });
+  const [name] = await readdir(destination);
+  if (name === undefined) throw new KeelsonError("Unreadable", `helm pull wrote no archive for ${chart}`);
+  return readFile(join(destination, name));
+}

@@ -1,0 +1,220 @@
+import { chmodSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { KeelsonError, messageOf } from "../errors/index.ts";
+import { findPackages, loadDirectoryOnce } from "../source/index.ts";
+import { differences, firstExpiry, type Rendered, Renderer, type RenderSettings } from "./index.ts";
+import {
+  archiveOf,
+  chartOf,
+  configMap,
+  descriptor,
+  type Files,
+  folderOf,
+  LACKS_PROGRAMS,
+  PROGRAMS,
+  writeFiles,
+} from "./packages.case.ts";
+
+const never = new AbortController().signal;
+
+async function render(
+  spec: object,
+  files: Files,
+  { signal = never, ...settings }: Partial<RenderSettings> & { signal?: AbortSignal } = {},
+): Promise<Rendered> {
+  const [root, TMPDIR] = [folderOf(), folderOf()];
+  writeFiles(join(root, "p"), { "keelson.yaml": descriptor(spec), ...files });
+  const [found] = findPackages(await loadDirectoryOnce(root, never));
+  if (found?.kind !== "valid") throw new KeelsonError("Internal", JSON.stringify(found));
+  try {
+    return await new Renderer({ ...PROGRAMS, environment: { TMPDIR }, ...settings }).render(found, {}, signal);
+  } finally {
+    expect(readdirSync(TMPDIR)).toEqual([]);
+  }
+}
+
+const valuesOf = (objects: Rendered["objects"]) =>
+  Object.fromEntries(objects.map(({ name, body }) => [name, JSON.parse(body).data?.v]));
+const CHART = { chart: "chart" };
+const LOOP = "{{ range until 99999 }}{{ range until 99999 }}{{ end }}{{ end }}";
+
+describe.skipIf(LACKS_PROGRAMS)("a chart", () => {
+  it("gets values files in order and then values, whatever they are called", async () => {
+    const spec = { chart: "--help.tgz", valuesFiles: ["-f a,b.yaml", "$(id).yaml"], values: { c: "--set=$(id);`x`" } };
+    const archive = archiveOf(chartOf(configMap("a", "{{ .Values.a }} {{ .Values.b }} {{ .Values.c }}")));
+
+    const { objects, chart } = await render(spec, {
+      "--help.tgz": archive,
+      "-f a,b.yaml": "{a: 1, b: 1, c: 1}",
+      "$(id).yaml": "{b: 2, c: 2}",
+    });
+
+    expect(valuesOf(objects)).toEqual({ a: "1 2 --set=$(id);`x`" });
+    expect(objects[0]).toMatchObject({ origin: { file: "p/tiny/templates/all.yaml" }, package: { name: "p" } });
+    expect(chart).toEqual({ name: "tiny", version: "1.0.0", appVersion: "7" });
+  });
+
+  it("has its hooks apart, without test and rollback hooks", async () => {
+    const hooks = ["pre-install", "test", "pre-rollback"].map((event) =>
+      configMap(event, "1", `helm.sh/hook: ${event}`),
+    );
+    const files = {
+      ...chartOf(configMap("a") + hooks.join("")),
+      "chart/crds/c.yaml": configMap("c"),
+      "chart/templates/empty.yaml": "",
+    };
+
+    expect(await render(CHART, files)).toMatchObject({
+      objects: [{ name: "c" }, { name: "a" }],
+      hooks: [{ name: "pre-install" }],
+      blank: ["p/chart/templates/empty.yaml"],
+    });
+    expect((await render({ ...CHART, hooks: "Skip" }, files)).hooks).toEqual([]);
+  });
+
+  it("shows its generated fields and the expiry of its certificate", async () => {
+    const files = chartOf(configMap("a") + configMap("ca", '{{ (genCA "ca" 10).Cert | b64enc }}'));
+
+    const [first, second] = [await render(CHART, files), await render(CHART, files)];
+
+    expect(differences(first.objects, second.objects)).toEqual(["ConfigMap ca: data.v"]);
+    expect(Math.round(((firstExpiry(first.objects)?.at ?? 0) - Date.now()) / 86_400_000)).toBe(10);
+  });
+
+  it.each([
+    ["renders no objects", "# nothing", {}],
+    ["metadata is missing", `${configMap("a")}---\nkind: A\napiVersion: v1\n`, {}],
+    ["install Helm 4 on PATH", configMap("a"), { helm: "no-such-program" }],
+    ["ran longer than 0.5 s", LOOP, { limits: { timeMs: 500 } }],
+    ["renders more than", configMap("a", '{{ repeat 2000 "x" }}'), { limits: { outputBytes: 1024 } }],
+  ])("fails with %j", async (message, template, settings) => {
+    await expect(render(CHART, chartOf(template), settings)).rejects.toThrow(message);
+  });
+
+  it.runIf(process.platform === "linux")("is killed at the memory limit", async () => {
+    const files = chartOf(`{{ $x := repeat 200000000 "x" }}${LOOP}`);
+
+    await expect(render(CHART, files, { limits: { residentBytes: 2 ** 27 } })).rejects.toThrow("more than 128 MiB");
+  });
+
+  it("is killed when the signal fires", async () => {
+    const stop = new AbortController();
+    setTimeout(() => stop.abort(), 400);
+
+    await expect(render(CHART, chartOf(LOOP), { signal: stop.signal })).rejects.toMatchObject({ code: "Aborted" });
+  });
+
+  it("is not rendered by Helm 3", async () => {
+    const helm = join(folderOf({ helm: "#!/bin/sh\necho v3.19.0\n" }), "helm");
+    chmodSync(helm, 0o755);
+
+    await expect(render(CHART, chartOf(configMap("a")), { helm })).rejects.toThrow(
+      'need Helm 4, but helm is "v3.19.0"',
+    );
+  });
+
+  it("has values masked in its errors", async () => {
+    const files = {
+      ...chartOf('{{ fail (printf "bad %s %s %q" .Values.password (b64enc .Values.dsn) .Values.dsn) }}'),
+      "v.yaml": "password: 1x3",
+    };
+
+    await expect(
+      render({ ...CHART, valuesFiles: ["v.yaml"], values: { dsn: 'db://"hunter2"' } }, files),
+    ).rejects.toThrow(/all.yaml:1.*bad \*\*\* \*\*\* "\*\*\*"$/);
+  });
+
+  it("is rejected if its archive is cut or leaves the chart", async () => {
+    const files = chartOf(configMap("a"));
+    const escaping = archiveOf(files, "-P", "--transform=s,templates/,../../,");
+
+    await expect(render({ chart: "c.tgz" }, { "c.tgz": archiveOf(files).subarray(0, 99) })).rejects.toThrow(
+      "c.tgz is not a usable chart archive",
+    );
+    await expect(render({ chart: "c.tgz" }, { "c.tgz": escaping })).rejects.toThrow("leaves the chart");
+  });
+});
+
+describe.skipIf(LACKS_PROGRAMS)("a kustomization", () => {
+  it("is built with its base and inline patches", async () => {
+    const site = JSON.stringify({
+      resources: ["../base/"],
+      namePrefix: "site-",
+      patchesStrategicMerge: [configMap("c", "2")],
+    });
+    const files = {
+      "base/kustomization.yaml": "resources: [c.yaml]",
+      "base/c.yaml": configMap("c"),
+      "site/kustomization.yaml": site,
+    };
+
+    expect(valuesOf((await render({ kustomize: "./site/" }, files)).objects)).toEqual({ "site-c": "2" });
+  });
+
+  it.each([
+    ["resources: ['http://127.0.0.1:1/a.yaml']", "is remote"],
+    ["Components: ['git@localhost:a/b']", "is remote"],
+    ["configMapGenerator: [{name: a, files: ['k=http://127.0.0.1:1/a']}]", "is remote"],
+    ["transformers: [plugin.yaml]", "is remote"],
+    ["resources: [../../other]", "is not inside the package"],
+    ["resources: [empty.yaml]", "is empty"],
+    ["", "is empty"],
+    ["helmCharts: [{name: a}]", "use spec.chart"],
+  ])("is rejected before the build if a base has %j", async (base, message) => {
+    const files = {
+      "kustomization.yaml": "resources: [base]",
+      "base/kustomization.yaml": base,
+      "base/empty.yaml": "",
+      "base/plugin.yaml": "kind: PatchTransformer\npath: http://127.0.0.1:1/p",
+    };
+
+    await expect(render({ kustomize: "." }, files, { kustomize: "no-such-program" })).rejects.toThrow(message);
+  });
+
+  it("has Secret values masked in its errors", async () => {
+    const files = { "kustomization.yaml": "secretGenerator: [{name: s, literals: [a=hunter2, broken]}]" };
+
+    const message = await render({ kustomize: "." }, files).catch(messageOf);
+
+    expect(message).toContain("a=***");
+    expect(message).not.toContain("hunter2");
+  });
+});
+
+describe.skipIf(LACKS_PROGRAMS)("patches", () => {
+  it("see the default namespace, keep origins, and warn if they match nothing", async () => {
+    const patch = '[{"op": "replace", "path": "/data/v", "value": "on"}]';
+    const patches = [
+      { target: { name: "a", namespace: "kube-system" }, patch },
+      { target: { kind: "Pod" }, patch },
+      { path: "b.yaml" },
+      { patch: configMap("absent") },
+      { patch: `${configMap("d")}$patch: delete\n` },
+    ];
+    const files = {
+      "r.yaml": configMap("a") + configMap("b") + configMap("c", "yes") + configMap("d"),
+      "b.yaml": configMap("b", "010"),
+    };
+
+    const { objects, warnings } = await render({ manifests: ["r.yaml"], patches }, files);
+
+    expect(valuesOf(objects)).toEqual({ a: "on", b: "010", c: "yes" });
+    expect(objects[1]?.origin).toEqual({ file: "p/r.yaml", line: 10 });
+    expect(JSON.parse(objects[2]?.body ?? "")).toEqual({
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name: "c" },
+      data: { v: "yes" },
+    });
+    expect(warnings).toEqual([1, 3].map((at) => `spec.patches[${at}] matches no object and was skipped`));
+  });
+
+  it("reach a hook that has the name of an object", async () => {
+    const files = chartOf(configMap("a") + configMap("a", "1", "helm.sh/hook: pre-install"));
+
+    const { objects, hooks } = await render({ ...CHART, patches: [{ patch: configMap("a", "2") }] }, files);
+
+    expect([valuesOf(objects), valuesOf(hooks)]).toEqual([{ a: "2" }, { a: "2" }]);
+  });
+});

@@ -1,0 +1,105 @@
+import { rmSync } from "node:fs";
+import { lstat, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { KeelsonError, messageOf } from "../errors/index.ts";
+import type { Environment } from "../kube/index.ts";
+import type { PackageFiles } from "../source/index.ts";
+import { LIMITS, type Limits, type ProgramName, runProgram } from "./child-process.ts";
+import { SecretValues } from "./secret-values.ts";
+
+/** How Helm and kustomize are run. */
+export interface RenderSettings {
+  /** A path, or a name to look up in PATH. Default: the program's name. */
+  readonly helm?: string | undefined;
+  readonly kustomize?: string | undefined;
+  /** Credentials for OCI registries, in the format of Docker's config.json. */
+  readonly registryConfig?: string | undefined;
+  /** OCI charts are kept in the first of these that is writable. Without one they are pulled for each render. */
+  readonly stateDirs?: readonly string[];
+  readonly environment: Environment;
+  readonly limits?: Partial<Limits>;
+}
+
+const PREFIX = ".keelson-workspace-";
+/** No render takes so long: the folder's process was killed. */
+const ABANDONED_MS = 10 * 60_000;
+const INHERITED = /^(?:PATH|SSL_CERT_(?:FILE|DIR)|(?:HTTPS?|NO)_PROXY)$/i;
+
+/** The private folder of one render, and the programs that run in it. */
+export class Workspace {
+  readonly root: string;
+  readonly settings: RenderSettings;
+  readonly limits: Limits;
+  readonly signal: AbortSignal;
+  /** Values that must not appear in this render's error message. */
+  readonly secrets: SecretValues = new SecretValues();
+
+  constructor(root: string, settings: RenderSettings, signal: AbortSignal) {
+    this.root = root;
+    this.settings = settings;
+    this.limits = { ...LIMITS, ...settings.limits };
+    this.signal = signal;
+  }
+
+  /** Writes a file and returns its path as an argument that is neither a flag nor a chart in a repository. */
+  async write(path: string, content: string | Uint8Array): Promise<string> {
+    await mkdir(dirname(join(this.root, path)), { recursive: true });
+    await writeFile(join(this.root, path), content, { mode: 0o600 });
+    return `./${path}`;
+  }
+
+  /** Copies a package's files to `package/`. The copy has no links. */
+  async copy(files: PackageFiles): Promise<void> {
+    for (const [path, file] of files) await this.write(`package/${path}`, file.read());
+  }
+
+  /** Runs a program with an empty home, so that it finds no plugins, repositories or kubeconfig. */
+  run(name: ProgramName, args: readonly string[]): Promise<string> {
+    const { root, settings, limits } = this;
+    const inherited = Object.entries(settings.environment).filter(([key]) => INHERITED.test(key));
+    const env = { ...Object.fromEntries(inherited), HOME: root, TMPDIR: root };
+    return runProgram({ name, command: commandOf(settings, name), args, cwd: root, env, limits }, this.signal);
+  }
+}
+
+/** The command of a program. A relative path is relative to Keelson's working directory. */
+export function commandOf(settings: RenderSettings, name: ProgramName): string {
+  const command = settings[name] ?? name;
+  return command.includes("/") ? resolve(command) : command;
+}
+
+/** Calls `work` with a new folder of mode 0700, and removes the folder afterwards. */
+export async function withWorkspace<T>(
+  settings: RenderSettings,
+  signal: AbortSignal,
+  work: (workspace: Workspace) => Promise<T>,
+): Promise<T> {
+  const parent = resolve(settings.environment.TMPDIR || tmpdir());
+  const root = await mkdtemp(join(parent, PREFIX)).catch((error: unknown) => {
+    throw new KeelsonError(
+      "Unreadable",
+      `rendering needs a writable temporary folder: set TMPDIR (${messageOf(error)})`,
+    );
+  });
+  const onExit = (): void => rmSync(root, { recursive: true, force: true });
+  process.once("exit", onExit);
+  try {
+    return await work(new Workspace(root, settings, signal));
+  } finally {
+    await rm(root, { recursive: true, force: true });
+    process.off("exit", onExit);
+    await removeAbandoned(parent);
+  }
+}
+
+async function removeAbandoned(parent: string): Promise<void> {
+  const names = (await readdir(parent).catch(() => [])).filter((name) => name.startsWith(PREFIX));
+  await Promise.allSettled(
+    names.map(async (name) => {
+      const { uid, mtimeMs } = await lstat(join(parent, name));
+      if (uid === process.getuid?.() && Date.now() - mtimeMs > ABANDONED_MS)
+        await rm(join(parent, name), { recursive: true });
+    }),
+  );
+}

@@ -1,0 +1,150 @@
+import type { SourceFile } from "../../manifest/index.ts";
+import { buildProblem, contentDigest } from "../../manifest/index.ts";
+import { isLeftByEditor } from "./file-rules.ts";
+import { FileError, type FileStat, type FileSystem } from "./file-system.ts";
+
+/** How large the files of one package may be together, in bytes. */
+export const MAX_PACKAGE_BYTES: number = 50 * 1024 * 1024;
+/** Links to folders can multiply a small package without end. */
+const MAX_ENTRIES = 20_000;
+
+/** All files of a package that Helm or kustomize renders. They are tracked as one, so that they settle together. */
+export interface ScannedTree {
+  readonly files: readonly { readonly path: string; readonly readPath: string; readonly stat: FileStat }[];
+  /** By real path. */
+  readonly directories: ReadonlyMap<string, FileStat>;
+  readonly errors: readonly { readonly path: string; readonly message: string }[];
+}
+
+/** One file of a package. Its content is not kept in memory. */
+export interface PackageFile {
+  readonly size: number;
+  readonly digest: string;
+  /** @throws FileError if the file is gone or has changed since the snapshot */
+  read(): Uint8Array;
+}
+
+/** The files of a package, by their path in its folder. */
+export type PackageFiles = ReadonlyMap<string, PackageFile>;
+
+/** A tree as snapshots show it, under its folder's path with a trailing slash. */
+interface LoadedTree extends SourceFile {
+  readonly members: PackageFiles;
+  readonly identity: string;
+  readonly size: number;
+  readonly warnings: readonly never[];
+  readonly isKustomization: false;
+  readonly retryMs: undefined;
+}
+
+/** Whether an entry of a snapshot stands for the files of a package. */
+export function isTree(file: SourceFile | undefined): file is LoadedTree {
+  return file !== undefined && "members" in file;
+}
+
+/** Lists the files below the real path of a package's folder, in a stable order. Reads no content. */
+export function scanTree(fileSystem: FileSystem, root: string): ScannedTree {
+  const files: ScannedTree["files"][number][] = [];
+  const errors: ScannedTree["errors"][number][] = [];
+  const directories = new Map<string, FileStat>();
+  let entries = 0;
+
+  const visit = (real: string, path: string, parents: readonly string[]): void => {
+    if (parents.includes(real)) throw new FileError("ELOOP", "it is a link to a folder that contains it: remove it");
+    if (!`${real}/`.startsWith(`${root}/`))
+      throw new FileError("EXDEV", "it is a link that leaves the package: copy its target into the package's folder");
+    const stat = fileSystem.stat(real);
+    if (stat === undefined) throw new FileError("ENOENT", "it disappeared, or its name is not UTF-8");
+    if (stat.kind === "other") throw new FileError("EINVAL", `it is ${stat.what}, not a file: remove it`);
+    if (stat.kind === "file") files.push({ path, readPath: real, stat });
+    else {
+      directories.set(real, stat);
+      walk(real, `${path}/`, [...parents, real]);
+    }
+  };
+  const walk = (directory: string, prefix: string, parents: readonly string[]): void => {
+    const listed = fileSystem.list(directory).filter(({ name }) => isInput(name));
+    entries += listed.length;
+    if (entries > MAX_ENTRIES) return;
+    for (const { name, kind } of listed.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+      try {
+        const place = `${directory}/${name}`;
+        visit(kind === "link" ? fileSystem.realPath(place) : place, prefix + name, parents);
+      } catch (error) {
+        if (!(error instanceof FileError)) throw error;
+        errors.push({ path: prefix + name, message: error.message });
+      }
+    }
+  };
+
+  walk(root, "", [root]);
+  if (entries > MAX_ENTRIES || files.reduce((sum, { stat }) => sum + stat.size, 0) > MAX_PACKAGE_BYTES)
+    errors.push({ path: "", message: `the package has more than 50 MiB or ${MAX_ENTRIES} files: remove unused files` });
+  return { files, directories, errors };
+}
+
+function isInput(name: string): boolean {
+  return !name.startsWith("..") && name !== ".git" && !isLeftByEditor(name);
+}
+
+/** What the ledger compares between two scans of a tree. */
+export function statOfTree({
+  files,
+  directories,
+  errors,
+}: ScannedTree): Pick<FileStat, "identity" | "size" | "changedMs"> {
+  const stats = files.map(({ stat }) => stat);
+  return {
+    identity: contentDigest(
+      JSON.stringify([files.map(({ path, readPath, stat }) => [path, readPath, stat.identity]), errors]),
+    ),
+    size: stats.reduce((sum, { size }) => sum + size, 0),
+    changedMs: [...stats, ...directories.values()].reduce((last, { changedMs }) => Math.max(last, changedMs), 0),
+  };
+}
+
+/**
+ * Computes the digests of a tree's files. Returns undefined if one has changed since the scan.
+ *
+ * @throws FileError
+ */
+export function loadTree(
+  { path: folder, identity, size }: { readonly path: string; readonly identity: string; readonly size: number },
+  { files, errors }: ScannedTree,
+  fileSystem: FileSystem,
+): LoadedTree | undefined {
+  const members = new Map<string, PackageFile>();
+  for (const file of errors.length === 0 ? files : []) {
+    const content = fileSystem.read(file.readPath, MAX_PACKAGE_BYTES);
+    if (content.identity !== file.stat.identity) return undefined;
+    members.set(file.path, packageFile(fileSystem, file, contentDigest(content.bytes)));
+  }
+  const problems = errors.map(({ path, message }) =>
+    buildProblem({ code: "Unreadable", message, file: folder + path, holds: true, digest: contentDigest(message) }),
+  );
+  const digest = contentDigest(JSON.stringify([[...members], errors]));
+  return {
+    identity,
+    size,
+    digest,
+    members,
+    problems,
+    objects: [],
+    warnings: [],
+    isKustomization: false,
+    retryMs: undefined,
+  };
+}
+
+function packageFile(
+  fileSystem: FileSystem,
+  { path, readPath, stat }: ScannedTree["files"][number],
+  digest: string,
+): PackageFile {
+  const read = (): Uint8Array => {
+    const { bytes } = fileSystem.read(readPath, MAX_PACKAGE_BYTES);
+    if (contentDigest(bytes) !== digest) throw new FileError("ESTALE", `${path} changed during the render`);
+    return bytes;
+  };
+  return { size: stat.size, digest, read };
+}
