@@ -30,6 +30,15 @@ export interface SriovFigures {
   readonly unmatchedPolicies: number;
 }
 
+/** One package of the add-on directory. */
+export interface PackageFigures {
+  readonly name: string;
+  readonly state: string;
+  readonly chart?: { readonly name: string; readonly version: string; readonly appVersion?: string } | undefined;
+  /** When its first certificate expires, in milliseconds since the epoch. */
+  readonly expiresAt?: number | undefined;
+}
+
 /** How things stand with a set of objects. */
 export interface SetFigures {
   readonly isSynced: boolean;
@@ -59,6 +68,7 @@ export interface ControllerFigures extends SetFigures {
   readonly controller: string;
   readonly isLeading: boolean;
   readonly problems: number;
+  readonly packages?: readonly PackageFigures[] | undefined;
   /** Undefined where none is kept. */
   readonly history?: HistoryFigures | undefined;
   /** Undefined but for the SR-IOV operator. */

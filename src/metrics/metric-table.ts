@@ -34,6 +34,9 @@ export type MetricName =
   | "keelson_synced"
   | "keelson_unavailable_kinds"
   | "keelson_problems"
+  | "keelson_package_state"
+  | "keelson_package_chart_info"
+  | "keelson_package_certificate_expiry_timestamp_seconds"
   | "keelson_prunes_held"
   | "keelson_objects_left_over"
   | "keelson_objects_contested"
@@ -164,6 +167,21 @@ export const METRICS: Readonly<Record<MetricName, MetricSpec>> = {
     type: "gauge",
     labels: ["controller"],
     help: "Things wrong with the source: unreadable files, documents that are no objects, duplicates.",
+  },
+  keelson_package_state: {
+    type: "gauge",
+    labels: ["controller", "package", "state"],
+    help: "1 for the current state of each package.",
+  },
+  keelson_package_chart_info: {
+    type: "gauge",
+    labels: ["controller", "package", "chart", "version", "appversion"],
+    help: "1; its labels name the chart of a package.",
+  },
+  keelson_package_certificate_expiry_timestamp_seconds: {
+    type: "gauge",
+    labels: ["controller", "package"],
+    help: "When the first certificate that a package rendered expires.",
   },
   keelson_prunes_held: {
     type: "gauge",

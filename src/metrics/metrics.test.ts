@@ -52,6 +52,23 @@ describe("a page of metrics", () => {
     expect(lines).toContain(`keelson_build_info{version="1.2.3",node="${process.version}"} 1`);
   });
 
+  it("has one state, the chart and the certificate expiry of each package", async () => {
+    let state = "progressing";
+    const metrics = metricsOf(() => ({
+      ...addon,
+      packages: [{ name: "dns", state, chart: { name: "c", version: "1" }, expiresAt: 9_000 }],
+    }));
+    await linesOf(metrics);
+
+    state = "failed";
+
+    expect((await linesOf(metrics)).filter((line) => line.startsWith("keelson_package_"))).toEqual([
+      'keelson_package_state{controller="addon",package="dns",state="failed"} 1',
+      'keelson_package_chart_info{controller="addon",package="dns",chart="c",version="1",appversion=""} 1',
+      'keelson_package_certificate_expiry_timestamp_seconds{controller="addon",package="dns"} 9',
+    ]);
+  });
+
   it("keeps the times at which all was last converged and last healthy while it is not", async () => {
     let figures = addon;
     const metrics = metricsOf(() => figures);

@@ -1,5 +1,5 @@
 import { BoundedLabel } from "./bounded-label.ts";
-import type { ControllerFigures, Count, Figures, HistoryFigures } from "./figures.ts";
+import type { ControllerFigures, Count, Figures, HistoryFigures, PackageFigures } from "./figures.ts";
 import type { EngineMeter, RequestMeter } from "./meter.ts";
 import type { MetricName } from "./metric-table.ts";
 import { negotiate } from "./negotiate.ts";
@@ -112,11 +112,25 @@ export class Metrics {
     set("keelson_objects_contested", figures.fights);
     set("keelson_unavailable_kinds", figures.unavailableKinds);
     set("keelson_problems", figures.problems);
+    for (const each of figures.packages ?? []) this.#setPackage(controller, each);
     if (figures.history !== undefined) this.#setHistory(controller, figures.history);
     if (figures.sriov === undefined) return;
     setAll("keelson_sriov_nodes", figures.sriov.nodes);
     setAll("keelson_sriov_functions", figures.sriov.functions);
     set("keelson_sriov_policies_unmatched", figures.sriov.unmatchedPolicies);
+  }
+
+  #setPackage(controller: string, { name, state, chart, expiresAt }: PackageFigures): void {
+    const labels = { controller, package: name };
+    this.#store.set("keelson_package_state", { ...labels, state }, 1);
+    if (chart !== undefined)
+      this.#store.set(
+        "keelson_package_chart_info",
+        { ...labels, chart: chart.name, version: chart.version, appversion: chart.appVersion ?? "" },
+        1,
+      );
+    if (expiresAt !== undefined)
+      this.#store.set("keelson_package_certificate_expiry_timestamp_seconds", labels, expiresAt / 1000);
   }
 
   #setHistory(controller: string, history: HistoryFigures): void {
@@ -147,5 +161,8 @@ const ANEW: readonly MetricName[] = [
   "keelson_objects",
   "keelson_objects_failed",
   "keelson_plan_steps",
+  "keelson_package_state",
+  "keelson_package_chart_info",
+  "keelson_package_certificate_expiry_timestamp_seconds",
   "keelson_prunes_held",
 ];

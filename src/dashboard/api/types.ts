@@ -237,6 +237,9 @@ export interface Overview {
 export interface Addon extends AddonFile {
   /** By path; the add-on itself where it is a file. */
   readonly files: readonly AddonFile[];
+  /** Of a package: `coredns 1.46.2 (app 1.13.1)`. */
+  readonly chart?: string;
+  readonly warnings?: readonly string[];
 }
 
 /** One file of the directory, or several together. */

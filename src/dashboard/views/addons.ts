@@ -1,3 +1,4 @@
+import type { AddonStatus } from "../../controllers/addon/index.ts";
 import { addonOfFile } from "../../manifest/index.ts";
 import {
   type Addon,
@@ -45,6 +46,24 @@ export function addonsOf(
     const pause = pauses.find(({ target }) => target.kind === "addon" && target.addon === name);
     return { ...fileOf(name, together), files, ...(pause && { pause }) };
   });
+}
+
+/** Adds each package's chart, warnings and hook in progress. A package that waits for its first hook has no object yet. */
+export function withPackageStatus(addons: readonly Addon[], statuses: readonly AddonStatus[]): readonly Addon[] {
+  const byName = new Map(addons.map((addon) => [addon.path, addon]));
+  for (const { name, chart, warnings, message, state } of statuses) {
+    if ((chart ?? warnings ?? message) === undefined) continue;
+    const app = chart?.appVersion === undefined ? "" : ` (app ${chart.appVersion})`;
+    const addon = byName.get(name) ?? { ...fileOf(name, { rows: [], problems: [] }), files: [] };
+    byName.set(name, {
+      ...addon,
+      ...(chart && { chart: `${chart.name} ${chart.version}${app}` }),
+      ...(warnings && { warnings }),
+      ...(message !== undefined &&
+        state !== "broken" && { message, state: addon.state === "converged" ? "pending" : addon.state }),
+    });
+  }
+  return [...byName.values()];
 }
 
 interface Content {

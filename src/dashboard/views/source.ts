@@ -17,7 +17,7 @@ import type {
   RevisionDiff,
   Revisions,
 } from "../api/types.ts";
-import { addonsOf } from "./addons.ts";
+import { addonsOf, withPackageStatus } from "./addons.ts";
 import { type ControlView, controlOf, pauseOf, pauseWords } from "./control.ts";
 import { readDetail } from "./detail.ts";
 import type { DashboardHistory } from "./history.ts";
@@ -126,7 +126,7 @@ export class DashboardData implements DashboardSource, Spectator {
     const view = this.#ports.view();
     if (view === undefined) return [];
     const status = view.status();
-    return addonsOf(this.rows(), problemsOf(status), controlOf(status).pauses);
+    return withPackageStatus(addonsOf(this.rows(), problemsOf(status), controlOf(status).pauses), status.addons ?? []);
   }
 
   rows(): readonly ObjectRowView[] {

@@ -90,8 +90,8 @@ function urgencyOf({ problems, state }: Addon): number {
 }
 
 /** Nothing that anybody should look at: of what the cluster tells nothing, nothing is said. */
-function isWell({ state, readiness }: AddonFile): boolean {
-  return state === "converged" && (readiness === "Current" || readiness === "Unknown");
+function isWell({ state, readiness, warnings }: AddonFile & Pick<Addon, "warnings">): boolean {
+  return warnings === undefined && state === "converged" && (readiness === "Current" || readiness === "Unknown");
 }
 
 function AddonCard({ addon }: { readonly addon: Addon }): JSX.Element {
@@ -114,6 +114,12 @@ function AddonCard({ addon }: { readonly addon: Addon }): JSX.Element {
           {oneLine(problem.message, 400)}
         </p>
       ))}
+      {addon.warnings?.map((warning) => (
+        <p key={warning} class="card-message">
+          {oneLine(warning, 400)}
+        </p>
+      ))}
+      {addon.chart !== undefined && <p class="card-line">Chart {oneLine(addon.chart, 120)}</p>}
       <p class="card-line">{summaryOf(addon)}</p>
       <FilesOf addon={addon} />
       <ActionsOf addon={addon} />
@@ -126,7 +132,10 @@ function WellAddon({ addon }: { readonly addon: Addon }): JSX.Element {
     <li class="addon-row">
       <Icon name="good" />
       <a href={hrefOf("objects", { file: addon.path })}>{oneLine(addon.path, 160)}</a>
-      <span class="muted">{count(addon.objects, "object")}</span>
+      <span class="muted">
+        {count(addon.objects, "object")}
+        {addon.chart !== undefined && ` · ${oneLine(addon.chart, 120)}`}
+      </span>
       <FilesOf addon={addon} />
       <ActionsOf addon={addon} />
     </li>

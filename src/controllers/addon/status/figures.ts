@@ -27,6 +27,7 @@ export interface CountedParts {
   readonly engine: { readonly desired: Pick<DesiredSet, "remarks">; figures(): EngineFigures };
   readonly revisions: { readonly newest: number | undefined; readonly made: number } | undefined;
   readonly declarations: { readonly hold: { readonly revision: number } | undefined };
+  readonly pipeline?: { readonly current: Pick<ControllerFigures, "packages"> | undefined };
   readonly pauses: { readonly current: readonly unknown[] };
   readonly applySet?: { readonly problem: string | undefined } | undefined;
 }
@@ -46,6 +47,8 @@ export function controllerFigures(of: {
     isLeading: leader.kind === "leading",
     ...(parts?.engine.figures() ?? NOTHING_YET),
     problems: problemReports(snapshot, told, parts?.applySet?.problem).length,
+    // A follower does not know the renders that the leader has stored since it started.
+    packages: leader.kind === "leading" ? parts?.pipeline?.current?.packages : undefined,
     history: parts === undefined ? undefined : historyFigures(parts, journal),
   };
 }
