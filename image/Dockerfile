@@ -10,17 +10,16 @@ ARG BASE=debian:trixie-slim
 FROM --platform=$BUILDPLATFORM ${BASE} AS roots
 ARG TARGETARCH
 ARG SOURCE_DATE_EPOCH
-# npm has the Node.js of amd64 and arm64.
+ARG KEELSON_IMAGE_PROGRAMS
+# npm has the Node.js of amd64 and arm64. Go builds Helm and kustomize.
 RUN apt-get update && apt-get install --yes --no-install-recommends nodejs \
-  $(case "$TARGETARCH" in amd64 | arm64) echo npm ;; esac)
+  $(case "$TARGETARCH" in amd64 | arm64) echo npm ;; esac) \
+  $([ "$KEELSON_IMAGE_PROGRAMS" = none ] || echo golang-go ca-certificates)
 COPY . /checkout
 RUN folder=$(/checkout/image/packages "$TARGETARCH") && /checkout/image/roots "$TARGETARCH" "$folder" /
 
 FROM scratch AS runtime
 COPY --from=roots /runtime /
-
-FROM runtime AS base
-COPY --from=roots /keelson /
 ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 # Keeps what glibc holds on to small: see bin/keelson.
 ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=131072
@@ -28,16 +27,22 @@ LABEL org.opencontainers.image.licenses=Apache-2.0
 
 # The name and the entry of the original's image. It runs as root, as the original does: the kubeconfig that it reads
 # and the log that it writes on a control plane's host are root's.
-FROM base AS kube-addon-manager
+FROM runtime AS kube-addon-manager
+COPY --from=roots /keelson /
 ARG VERSION
 LABEL org.opencontainers.image.title=kube-addon-manager org.opencontainers.image.version=$VERSION
 COPY --from=roots /shell /
 CMD ["/opt/kube-addons-main.sh"]
 
+FROM runtime AS programs
+COPY --from=roots /programs /
+
 # No shell, no root. `webhook` is on the path, for SRIOV_NETWORK_WEBHOOK_IMAGE.
-FROM base AS keelson
+FROM programs AS keelson
+COPY --from=roots /keelson /
 ARG VERSION
 LABEL org.opencontainers.image.title=keelson org.opencontainers.image.version=$VERSION
+COPY --from=roots /sbom /
 COPY --from=roots --chown=65532:65532 /state /var/lib/keelson
 USER 65532:65532
 ENTRYPOINT ["/usr/bin/node", "--max-semi-space-size=1", "/usr/lib/keelson/dist/keelson.js"]

@@ -1,6 +1,6 @@
 // The lists of what is in an image or executable (SPDX 2.3), from the packages that it was made of.
 //   node image/sbom.mjs ARCH PACKAGES FOLDER
-// writes into the layers in FOLDER: keelson/usr/share/sbom/keelson.spdx.json and, for the image that has the layer of the
+// writes into the layers in FOLDER: sbom/usr/share/sbom/keelson.spdx.json and, for the image that has the layer of the
 // shell besides, shell/usr/share/sbom/kube-addon-manager.spdx.json.
 //   node image/sbom.mjs --executable ARCH NODE_PACKAGE FILE
 // writes that of a single executable. SOURCE_DATE_EPOCH is the date of the lists, so that the same packages make the same lists.
@@ -84,6 +84,24 @@ function bundledPackages() {
   });
 }
 
+/** Helm and kustomize, as image/programs laid them out. */
+function programPackages(layer) {
+  return readdirSync(join(layer, "usr/bin")).map((name) => {
+    const purl = readFileSync(join(layer, "usr/share/doc", name, "purl"), "utf8").trim();
+    const checksum = { algorithm: "SHA256", checksumValue: sha256(readFileSync(join(layer, "usr/bin", name))) };
+    const version = /@v?([^?]+)/.exec(purl)[1];
+    return spdxPackage({
+      prefix: "program",
+      name,
+      version,
+      purl,
+      supplier: "NOASSERTION",
+      licence: "Apache-2.0",
+      checksum,
+    });
+  });
+}
+
 const self = spdxPackage({
   prefix: "keelson",
   name: program.name,
@@ -127,7 +145,11 @@ function writeListsOfImages() {
   // What only the layer of the shell has.
   const ofShell = readdirSync(join(target, "shell/var/lib/dpkg/status.d"));
   const withoutShell = parts.filter(({ name }) => !ofShell.includes(name));
-  writeList("keelson", place("keelson", "keelson"), withoutShell);
+  writeList(
+    "keelson",
+    place("sbom", "keelson"),
+    [...withoutShell, ...programPackages(join(target, "programs"))].sort(byName),
+  );
   writeList("kube-addon-manager", place("shell", "kube-addon-manager"), parts);
 }
 

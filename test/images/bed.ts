@@ -219,7 +219,13 @@ export async function buildByDockerfile(options: DockerfileBuild): Promise<void>
   const container = (await buildah("from", "scratch")).trim();
   await buildah("add", "--quiet", container, base, "/");
   await buildah("commit", "--quiet", container, "localhost/base");
-  const values = { BASE: "localhost/base", BUILDPLATFORM: "linux/amd64", SOURCE_DATE_EPOCH: date, VERSION: "v0" };
+  const values = {
+    BASE: "localhost/base",
+    BUILDPLATFORM: "linux/amd64",
+    SOURCE_DATE_EPOCH: date,
+    VERSION: "v0",
+    KEELSON_IMAGE_PROGRAMS: "none",
+  };
   const [arch, variant] = architecture.platform;
   await buildah(
     "build",

@@ -48,6 +48,11 @@ const version = (await mustRun("make", ["-s", "print-version"])).trim();
 // One date for all builds, whatever is committed meanwhile.
 const date = (await mustRun("git", ["log", "-1", "--format=%ct"])).trim();
 const SIZE_BAR = 60e6;
+const PROGRAMS_SIZE_BAR = 35e6;
+// Building Helm for the other architectures takes minutes each: only a release does that.
+const KEELSON_IMAGE_PROGRAMS = "amd64";
+const programsOf = (image: string, architecture: string): readonly string[] =>
+  image === "keelson" && architecture === KEELSON_IMAGE_PROGRAMS ? ["helm", "kustomize"] : [];
 
 describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, () => {
   let work: string;
@@ -74,7 +79,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
     mkdirSync(join(work, "roots"));
     registry = await Registry.start();
     repository = `${registry.address}/project`;
-    const env = { KEELSON_IMAGES: join(work, "images"), SOURCE_DATE_EPOCH: date };
+    const env = { KEELSON_IMAGES: join(work, "images"), SOURCE_DATE_EPOCH: date, KEELSON_IMAGE_PROGRAMS };
     const { exitCode, stdout, stderr } = await run("tools/release", [join(work, "release")], {
       env,
       timeoutMs: 1_500_000,
@@ -128,8 +133,10 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
       expect(image.image.architecture).toBe(architecture.platform[0]);
       expect(image.digest).toBe((await mustRun("skopeo", ["inspect", "--format", "{{.Digest}}", layout])).trim());
       expect(image.image.config.User).toBe("65532:65532");
-      expect(programs).toEqual(["keelson", "kubectl-keelson", "node", "webhook"]);
-      expect(image.compressedBytes).toBeLessThan(SIZE_BAR);
+      expect(programs).toEqual(
+        ["keelson", "kubectl-keelson", "node", "webhook", ...programsOf("keelson", name)].sort(),
+      );
+      expect(image.compressedBytes).toBeLessThan(SIZE_BAR + (name === KEELSON_IMAGE_PROGRAMS ? PROGRAMS_SIZE_BAR : 0));
     });
 
     it.for(["keelson", "kube-addon-manager"])("list what is in %s, no more and no less", async (image, { skip }) => {
@@ -149,6 +156,10 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
       expect(listed("deb").includes("bash")).toBe(existsSync(join(root, "usr/bin/bash")));
       expect(listed("npm")).toEqual(expect.arrayContaining(["keelson", "js-yaml"]));
       expect(listed("npm").some((part) => part.startsWith("node-linux-"))).toBe(!isDebians);
+      expect([...listed("conda"), ...listed("golang")].sort()).toEqual(programsOf(image, name));
+      expect(["helm", "kustomize"].filter((program) => existsSync(join(root, "usr/bin", program)))).toEqual(
+        programsOf(image, name),
+      );
       expect(sbom.packages.filter(({ versionInfo }) => !versionInfo)).toEqual([]);
     });
   });
@@ -168,9 +179,28 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
     expect(legacy.digest).toBe(amd64.digest);
   });
 
+  it("render the example packages with their own Helm and kustomize", async () => {
+    const image = await container("keelson", named("amd64"));
+
+    const rendered = await runIn(image, ["/usr/bin/keelson", "render", "/usr/lib/keelson/examples/packages/hello"], {
+      writable: true,
+    });
+
+    expect(rendered).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining("priorityClassName: system-cluster-critical"),
+    });
+  });
+
   it("have the same digest when they are built again, elsewhere and under another umask", async () => {
     const again = mkdtempSync(join(work, "again-"));
-    const env = { KEELSON_IMAGES: again, TMPDIR: again, VERSION: version, SOURCE_DATE_EPOCH: date };
+    const env = {
+      KEELSON_IMAGES: again,
+      TMPDIR: again,
+      VERSION: version,
+      SOURCE_DATE_EPOCH: date,
+      KEELSON_IMAGE_PROGRAMS,
+    };
     await mustRun("sh", ["-c", "umask 077; exec image/build arm"], env);
 
     const digests = (folder: string) =>
