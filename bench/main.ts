@@ -16,6 +16,7 @@ import { join } from "node:path";
 import { BenchError, messageOf } from "./errors.ts";
 import { keelsonProgram } from "./keelson.ts";
 import { help, parseOptions, type Settings } from "./options.ts";
+import { measureCharts } from "./parts/charts.ts";
 import { measureDaemonParts } from "./parts/daemon.ts";
 import { measureFleet } from "./parts/fleet.ts";
 import { measureHistory } from "./parts/history.ts";
@@ -42,6 +43,7 @@ const GROUPS: readonly {
   { parts: ["rss"], measure: measureMemory },
   { parts: ["serving"], measure: measureServing },
   { parts: ["history"], measure: measureHistory },
+  { parts: ["charts"], measure: measureCharts },
   { parts: ["trouble"], measure: measureTrouble },
   { parts: ["sandbox"], measure: measureSandbox },
   { parts: ["sriov"], measure: measureSriov },

@@ -14,6 +14,7 @@ export const PART_NAMES = [
   "rss",
   "serving",
   "history",
+  "charts",
   "trouble",
   "version",
   "sandbox",

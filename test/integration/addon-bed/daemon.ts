@@ -44,6 +44,7 @@ export interface DaemonOptions {
   readonly intervalMs?: number;
   /** `--source`. */
   readonly sourceName?: string;
+  readonly render?: AddonOptions["render"];
   /** Default: none are made. */
   readonly revisions?: AddonOptions["revisions"];
 }
@@ -89,6 +90,7 @@ export class Daemon {
       isUnelected,
       admissionWait: false,
       source: options.sourceName,
+      ...(options.render !== undefined && { render: options.render }),
       ...(options.revisions !== undefined && { revisions: options.revisions }),
       ...(options.lease !== undefined && { leader: { election: "lease", lease: options.lease } }),
     };

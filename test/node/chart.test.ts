@@ -1,0 +1,79 @@
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { descriptor, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
+import { eventually, repositoryRoot } from "../control-plane/index.ts";
+import { lookups, PATIENT, PLACED, prepare, STATIC_POD, startCustomer } from "./add-ons.ts";
+import { describeWithNodes } from "./describe-with-nodes.ts";
+
+const CHART = join(repositoryRoot, "test/node/chart");
+const FOLDER = "/etc/kubernetes/addons/dns";
+
+describeWithNodes("the cluster's DNS as a chart", 1, (cluster) => {
+  let missing: number;
+  const write = (spec: object) =>
+    cluster().sh("node-1", `echo '${descriptor({ chart: "chart", ...spec }, "dns")}' >${FOLDER}/keelson.yaml`);
+  const get = (path: string, ...what: string[]) =>
+    cluster().kubectl("get", ...what, "-n", "kube-system", "-o", `jsonpath={${path}}`);
+  const pods = (field: string) => get(`.items[*].metadata.${field}`, "pods", "-l", "k8s-app=kube-dns");
+
+  /** Waits until only a Pod of this generation runs, and has answered queries. */
+  async function serving(generation: number): Promise<void> {
+    await eventually(
+      "the rollout is done",
+      async () => (await pods("annotations.generation")) === String(generation),
+      PATIENT,
+    );
+    const { answered } = await eventually("the client runs", () => lookups(cluster()), PATIENT);
+    await eventually("queries are answered", async () => (await lookups(cluster())).answered > answered + 2, PATIENT);
+    expect(await get(".status.succeeded", "job", `dns-hook-${generation}`)).toBe("1");
+  }
+
+  it("is installed by the image's Helm, after its hook", async () => {
+    await prepare(cluster());
+    await cluster().sh("node-1", `rm -r ${FOLDER}/* && cp -r ${CHART} ${FOLDER}/`);
+    await write({});
+
+    await cluster().sh("node-1", `cp ${STATIC_POD} ${PLACED}`);
+
+    await eventually(
+      "all is ready",
+      () =>
+        cluster()
+          .keelson("wait --for ready --timeout 30s")
+          .then(() => true),
+      PATIENT,
+    );
+    await startCustomer(cluster());
+    await serving(1);
+    ({ missing } = await lookups(cluster()));
+  });
+
+  it("is upgraded without a failed query", async () => {
+    await write({ values: { generation: 2 } });
+
+    await serving(2);
+    expect((await lookups(cluster())).missing).toBe(missing);
+  });
+
+  it.skipIf(LACKS_PROGRAMS)("moves to Helm and back without a restart or a failed query", async () => {
+    const before = await pods("uid");
+    const none = (kinds: string, label: string) =>
+      eventually(`nothing has ${label}`, async () => (await get(".items[*].kind", kinds, "-l", label)) === "", PATIENT);
+    await write({ mode: "Unmanaged" });
+    await none(
+      "deployments,services,configmaps,serviceaccounts,clusterroles,clusterrolebindings",
+      "keelson.dev/package",
+    );
+    await cluster().sh(
+      "plane",
+      `${PROGRAMS.helm} upgrade --install dns ${CHART} -n kube-system --set generation=2 --take-ownership --force-conflicts`,
+    );
+
+    await write({ values: { generation: 2 } });
+
+    await none("secrets", "owner=helm");
+    await cluster().keelson("wait --for ready --timeout 60s");
+    await serving(2);
+    expect([await pods("uid"), (await lookups(cluster())).missing]).toEqual([before, missing]);
+  });
+});

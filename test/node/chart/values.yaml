@@ -1,0 +1,2 @@
+# Changing it restarts the DNS Pods.
+generation: 1
