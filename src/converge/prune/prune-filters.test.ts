@@ -226,15 +226,8 @@ const rows: readonly Row[] = [
     filter: "package-hold",
     verdict: "keep",
     isConfirmable: true,
-    live: { package: "p" },
+    live: { package: "p", ref: live({}).ref },
     context: { packageHold: () => ({ reason: "hooks" }) },
-  },
-  {
-    row: "delete hooks, confirmed",
-    filter: "package-hold",
-    verdict: "wait",
-    live: { package: "p" },
-    context: { packageHold: () => ({ reason: "hooks", waitsFor: "hooks" }), confirmed: new Set(["uid-a"]) },
   },
 ];
 
@@ -261,6 +254,13 @@ describe("judgePrune", () => {
     const rules = rows.filter(({ verdict, filter }) => verdict !== "ignore" && !withoutSource.includes(filter));
 
     expect(rules.map(({ filter }) => filter).filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
+  });
+
+  it("lets a confirmed deletion wait for the delete hooks of its package", () => {
+    const packageHold = () => ({ reason: "it has hooks", waitsFor: "the hooks" });
+    const context = pruneContext({ packageHold, confirmed: new Set(["uid-a"]) });
+
+    expect(judgePrune(live({}, { package: "p" }), context)?.verdict).toMatchObject({ kind: "wait" });
   });
 
   it("deletes what passes every row", () => {
