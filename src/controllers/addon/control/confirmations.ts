@@ -11,7 +11,7 @@ export interface ConfirmationsPorts {
   readonly log: Logger;
   readonly changeLog: ChangeLog;
   /** A confirmation is followed: for the journal. */
-  readonly onConfirmed: (confirmation: Said, objects: number) => void;
+  readonly onConfirmed: (confirmation: Said, objects: number | "change") => void;
 }
 
 /** Follows confirmations of held deletes. */
@@ -57,8 +57,12 @@ export class Confirmations {
     this.#accepted = confirmation;
 
     const fields = { count: uids.length, by: confirmation.by, digest };
-    log.info("Prune of {count} held objects confirmed by {by}: {digest}", fields);
-    onConfirmed(confirmation, uids.length);
+    const isChange = uids[0] === digest;
+    log.info(
+      isChange ? "CRD change confirmed by {by}: {digest}" : "Prune of {count} held objects confirmed by {by}: {digest}",
+      fields,
+    );
+    onConfirmed(confirmation, isChange ? "change" : uids.length);
     engine.confirm(uids);
   }
 }

@@ -131,8 +131,12 @@ export function pauseEntry({ kind, pause }: PauseChange, at: number): Entry {
 }
 
 /** The line of a confirmed prune. Pure. */
-export function confirmationEntry({ by }: Said, objects: number, at: number): Entry {
-  const cause = `prune of ${objects} held ${objects === 1 ? "object" : "objects"} confirmed by ${by}`;
+export function confirmationEntry({ by }: Said, objects: number | "change", at: number): Entry {
+  const what =
+    objects === "change"
+      ? "CRD change that drops stored values"
+      : `prune of ${objects} held ${objects === 1 ? "object" : "objects"}`;
+  const cause = `${what} confirmed by ${by}`;
   return { at, action: "confirm", cause, result: "accepted" };
 }
 
