@@ -52,6 +52,11 @@ spec:
             spec:
               type: object
               properties:
+                configDaemonEnvVars:
+                  type: object
+                  additionalProperties:
+                    type: string
+                  description: More environment variables for the config daemon.
                 configDaemonNodeSelector:
                   type: object
                   additionalProperties:
@@ -122,7 +127,7 @@ spec:
                         description: Objects that the component consists of; those that must not be there where it is disabled.
                       ready:
                         type: boolean
-                        description: Every object is as it has to be.
+                        description: Every object is in sync, and the Pods are available.
                       message:
                         type: string
                         description: What keeps it from being ready.

@@ -37,7 +37,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: keelson
-          image: localhost/keelson:v0.1.0
+          image: localhost/keelson:v0.2.0
           imagePullPolicy: IfNotPresent
           args:
             - run
@@ -57,7 +57,7 @@ spec:
             - name: CLUSTER_TYPE
               value: kubernetes
             - name: METRICS_EXPORTER_IMAGE
-              value: ghcr.io/k8snetworkplumbingwg/sriov-network-metrics-exporter
+              value: ghcr.io/k8snetworkplumbingwg/sriov-network-metrics-exporter:v1.2.0
             - name: METRICS_EXPORTER_KUBE_RBAC_PROXY_IMAGE
               value: quay.io/brancz/kube-rbac-proxy:v0.23.0
             - name: METRICS_EXPORTER_PORT
@@ -66,8 +66,15 @@ spec:
               value: metrics-exporter-cert
             - name: NETWORK_RESOURCES_INJECTOR_IMAGE
               value: ghcr.io/k8snetworkplumbingwg/network-resources-injector:v1.8.0
+            - name: OVS_CNI_IMAGE
+              value: ghcr.io/k8snetworkplumbingwg/ovs-cni-plugin:v0.37.0
+            - name: RDMA_CNI_IMAGE
+              value: ghcr.io/k8snetworkplumbingwg/rdma-cni:v1.4.0
             - name: RESOURCE_PREFIX
               value: openshift.io
+            # Where Multus looks for CNI plugins. On OpenShift: /var/lib/cni/bin.
+            - name: SRIOV_CNI_BIN_PATH
+              value: /opt/cni/bin
             - name: SRIOV_CNI_IMAGE
               value: ghcr.io/k8snetworkplumbingwg/sriov-cni:v2.9.0
             - name: SRIOV_DEVICE_PLUGIN_IMAGE
@@ -77,7 +84,7 @@ spec:
             - name: SRIOV_NETWORK_CONFIG_DAEMON_IMAGE
               value: ghcr.io/k8snetworkplumbingwg/sriov-network-operator-config-daemon:v1.6.0
             - name: SRIOV_NETWORK_WEBHOOK_IMAGE
-              value: localhost/keelson:v0.1.0
+              value: localhost/keelson:v0.2.0
           ports:
             - name: http
               containerPort: 10270

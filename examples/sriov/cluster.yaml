@@ -5,6 +5,8 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: sriov-network-operator
+  labels:
+    pod-security.kubernetes.io/enforce: privileged
 ---
 apiVersion: v1
 kind: ServiceAccount

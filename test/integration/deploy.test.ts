@@ -98,7 +98,7 @@ describe("deploy", () => {
       ([, image = ""]) => image,
     );
 
-    expect(images).toHaveLength(8);
+    expect(images).toHaveLength(10);
     // Keelson's own, which is the webhook, too, comes as a release's archive.
     expect(images.filter((image) => !/^(?:ghcr|quay)\.io\//.test(image))).toEqual([`localhost/keelson:v${version}`]);
   });

@@ -32,17 +32,23 @@ environment:
   ADMISSION_CONTROLLERS_CERTIFICATES_INJECTOR_SECRET_NAME: "network-resources-injector-cert"
   ADMISSION_CONTROLLERS_CERTIFICATES_OPERATOR_SECRET_NAME: "operator-webhook-cert"
   CLUSTER_TYPE: "kubernetes"
-  METRICS_EXPORTER_IMAGE: "ghcr.io/k8snetworkplumbingwg/sriov-network-metrics-exporter"
+  METRICS_EXPORTER_IMAGE: "ghcr.io/k8snetworkplumbingwg/sriov-network-metrics-exporter:v1.2.0"
   METRICS_EXPORTER_KUBE_RBAC_PROXY_IMAGE: "quay.io/brancz/kube-rbac-proxy:v0.23.0"
   METRICS_EXPORTER_PORT: "9110"
   METRICS_EXPORTER_SECRET_NAME: "metrics-exporter-cert"
   NETWORK_RESOURCES_INJECTOR_IMAGE: "ghcr.io/k8snetworkplumbingwg/network-resources-injector:v1.8.0"
+  OVS_CNI_IMAGE: "ghcr.io/k8snetworkplumbingwg/ovs-cni-plugin:v0.37.0"
+  RDMA_CNI_IMAGE: "ghcr.io/k8snetworkplumbingwg/rdma-cni:v1.4.0"
   RESOURCE_PREFIX: "openshift.io"
+  SRIOV_CNI_BIN_PATH: '{{ eq (toString .Values.environment.CLUSTER_TYPE) "openshift" | ternary "/var/lib/cni/bin" "/opt/cni/bin" }}'
   SRIOV_CNI_IMAGE: "ghcr.io/k8snetworkplumbingwg/sriov-cni:v2.9.0"
   SRIOV_DEVICE_PLUGIN_IMAGE: "ghcr.io/k8snetworkplumbingwg/sriov-network-device-plugin:v3.9.0"
   SRIOV_INFINIBAND_CNI_IMAGE: "ghcr.io/k8snetworkplumbingwg/ib-sriov-cni:v1.1.1"
   SRIOV_NETWORK_CONFIG_DAEMON_IMAGE: "ghcr.io/k8snetworkplumbingwg/sriov-network-operator-config-daemon:v1.6.0"
   SRIOV_NETWORK_WEBHOOK_IMAGE: '{{ include "keelson.image" . }}'
+# -- More variables, as in a container's `env` (valueFrom is allowed). They replace those of `environment`.
+extraEnv: []
+envFrom: []
 # -- A Service for metrics and dashboard.
 service: true
 # -- A PodMonitor for the Prometheus operator, with an account that may read metrics; labels are for its selector.

@@ -33,8 +33,9 @@ spec:
         - name: metrics-exporter
           image: {{ quote .Image }}
           args:
+            # The exporter exits if any of its paths is missing, even for a collector that is off.
             - --path.cpucheckpoint=/host/cpu_manager_state
-            - --path.kubecgroup=/host/kubecgroup
+            - --path.kubecgroup=/sys/fs/cgroup
             - --path.kubeletsocket=/host/kubelet.sock
             - --path.sysbuspci=/host/sys/bus/pci/devices
             - --path.sysclassnet=/host/sys/class/net
@@ -52,6 +53,9 @@ spec:
               cpu: 100m
               memory: 100Mi
           volumeMounts:
+            - name: cpucheckpoint
+              mountPath: /host/cpu_manager_state
+              readOnly: true
             - name: kubeletsocket
               mountPath: /host/kubelet.sock
             - name: sysbuspcidevices
@@ -66,7 +70,6 @@ spec:
         - name: kube-rbac-proxy
           image: {{ quote .MetricsExporterKubeRbacProxyImage }}
           args:
-            - --logtostderr
             - {{ printf "--secure-listen-address=[$(HOST_IP)]:%s" .MetricsExporterPort | quote }}
             - {{ printf "--upstream=http://127.0.0.1:%s/" .MetricsExporterPort | quote }}
             - --tls-cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384
@@ -89,6 +92,10 @@ spec:
               mountPath: /etc/metrics
               readOnly: true
       volumes:
+        - name: cpucheckpoint
+          hostPath:
+            path: /var/lib/kubelet/cpu_manager_state
+            type: File
         - name: kubeletsocket
           hostPath:
             path: /var/lib/kubelet/pod-resources/kubelet.sock

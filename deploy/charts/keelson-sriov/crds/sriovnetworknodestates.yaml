@@ -200,5 +200,9 @@ spec:
                         type: integer
                       numVfs:
                         type: integer
+                      altNames:
+                        type: array
+                        items:
+                          type: string
                       totalvfs:
                         type: integer

@@ -63,9 +63,16 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            {{- $extra := dict }}
+            {{- range .Values.extraEnv }}{{ $_ := set $extra .name true }}{{ end }}
             {{- range $name, $value := .Values.environment }}
+            {{- if not (or (kindIs "invalid" $value) (hasKey $extra $name)) }}
             - name: {{ $name }}
-              value: {{ tpl $value $ | quote }}
+              value: {{ tpl (toString $value) $ | quote }}
+            {{- end }}
+            {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
             {{- if eq .Values.certificates "self-made" }}
             - name: ADMISSION_CONTROLLERS_CERTIFICATES_INJECTOR_CA_CRT
@@ -75,6 +82,10 @@ spec:
               valueFrom:
                 secretKeyRef: {name: operator-webhook-cert, key: bundle}
             {{- end }}
+          {{- with .Values.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - name: http
               containerPort: 10270

@@ -85,7 +85,11 @@ metadata:
   labels:
     app.kubernetes.io/part-of: keelson
 rules:
-  # Networks of any namespace.
+  # Networks in other namespaces are reported as unsupported.
+  - apiGroups: [sriovnetwork.openshift.io]
+    resources: [sriovnetworks, sriovibnetworks, ovsnetworks]
+    verbs: [list, watch]
+  # A network may target any namespace.
   - apiGroups: [k8s.cni.cncf.io]
     resources: [network-attachment-definitions]
     verbs: [get, list, watch, create, update, delete]
