@@ -9,6 +9,7 @@ import { repositoryRoot } from "../../test/control-plane/binaries.ts";
 import { startControlPlane } from "../../test/control-plane/control-plane.ts";
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
 import { Admin, type Live } from "../../test/integration/addon-bed/admin.ts";
+import { isInSync } from "../../test/integration/sriov-bed/operator.ts";
 import { collection, DEFAULT_OPERANDS, pathTo } from "../../test/integration/sriov-bed/paths.ts";
 import type { Settings } from "../options.ts";
 import { residentMegabytesOf } from "../process-tree.ts";
@@ -108,8 +109,7 @@ class SriovBench {
       "the config is ready",
       async () => {
         const config = await this.#admin.find(CONFIG);
-        const condition = config.status?.conditions?.find(({ type }: { type: string }) => type === "Ready");
-        return condition?.status === "True" && condition.observedGeneration === config.metadata.generation && config;
+        return isInSync(config) && config;
       },
       { timeoutMs: 30_000 },
     );

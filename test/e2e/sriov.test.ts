@@ -14,11 +14,11 @@ import { Admin } from "../integration/addon-bed/index.ts";
 import {
   BOTH_WEBHOOKS,
   collection,
-  conditionOf,
   createDaemonAccount,
   DEFAULT_OPERANDS,
   ENVIRONMENT,
   installDefinitions,
+  isInSync,
   pathTo,
 } from "../integration/sriov-bed/index.ts";
 
@@ -84,7 +84,7 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
     await eventually(
       "it is ready",
       async () => {
-        if (conditionOf(await admin.find(path), "Ready")?.status === "True") return true;
+        if (isInSync(await admin.find(path))) return true;
         throw new TypeError(daemon.output());
       },
       PATIENT,
@@ -108,7 +108,7 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
     daemon.child.kill("SIGTERM");
     expect(await daemon.ended).toBe(0);
     const webhooks = (await admin.find(pathTo("Validating", "sriov-operator-webhook-config", NAMESPACE))).webhooks;
-    expect(webhooks.map(({ failurePolicy }: { failurePolicy: string }) => failurePolicy)).toEqual(["Ignore"]);
+    expect(webhooks.map(({ failurePolicy }: { failurePolicy: string }) => failurePolicy)).toEqual(["Ignore", "Ignore"]);
     expect(daemon.output()).not.toMatch(/^ERR/m);
     await admin.delete(pathTo("Validating", "sriov-operator-webhook-config", NAMESPACE));
     await admin.delete(pathTo("Mutating", "sriov-operator-webhook-config", NAMESPACE));

@@ -242,7 +242,7 @@ describeWithControlPlane(
       await ended(operator);
     });
 
-    it("keeps a CA bundle of others, and takes its own back", async () => {
+    it("replaces a CA bundle but never removes one", async () => {
       const operator = await started();
       const path = operator.path("Validating", "sriov-operator-webhook-config");
       const bundle = async (kind: "Mutating" | "Validating", name: string) =>
@@ -282,8 +282,9 @@ describeWithControlPlane(
       const mutating = await operator.where(
         "Mutating",
         "sriov-operator-webhook-config",
-        ({ webhooks }) => webhooks[0].clientConfig.caBundle === undefined,
+        ({ metadata }) => metadata.annotations["cert-manager.io/inject-ca-from"] !== undefined,
       );
+      expect(mutating.webhooks[0].clientConfig.caBundle).toBe(ca("ca-bundle-1\n"));
       expect(mutating.metadata.annotations["cert-manager.io/inject-ca-from"]).toBe(
         `${operator.namespace}/operator-webhook-cert`,
       );

@@ -36,14 +36,7 @@ describeWithControlPlane(
       // As the README says.
       await plane().kubectl("apply", "-f", join(repositoryRoot, "deploy/sriov/config-daemon.yaml"));
       await plane().kubectl("apply", "-f", join(FOLDER, "policy.yaml"), "-f", join(FOLDER, "config.yaml"));
-      await plane().kubectl(
-        "wait",
-        "-n",
-        NAMESPACE,
-        "sriovoperatorconfig/default",
-        "--for=condition=Ready",
-        "--timeout=20s",
-      );
+      await operator.ready(20_000);
 
       const operands = [...DEFAULT_OPERANDS, ...METRICS_OPERANDS];
       expect(await operator.missing(operands)).toEqual([]);

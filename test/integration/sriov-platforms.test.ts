@@ -259,10 +259,13 @@ describeWithControlPlane(
       await ended(operator);
     });
 
-    it("writes what a narrower definition has room for, and tells the rest by Events", async () => {
+    it.each([
+{ version: "after 1.6", removed: ["components", "observedGeneration"], more: { conditions: expect.arrayContaining([expect.objectContaining({ reason: "ComponentFailed" })]) } },
+{ version: "1.6", removed: ["conditions"], more: {} },
+])("reports errors with the CRD of upstream $version", async ({ removed, more }) => {
       const path =
         "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/sriovoperatorconfigs.sriovnetwork.openshift.io";
-      const remove = ["conditions", "components", "observedGeneration"].map((field) => ({
+      const remove = removed.map((field) => ({
         op: "remove",
         path: `/spec/versions/0/schema/openAPIV3Schema/properties/status/properties/${field}`,
       }));
@@ -272,7 +275,7 @@ describeWithControlPlane(
         async () => {
           const { definitions } = JSON.parse((await plane().kubectl("get", "--raw", "/openapi/v2")).stdout);
           const names = Object.keys(definitions).filter((name) => name.endsWith("SriovOperatorConfig"));
-          return names.every((name) => definitions[name].properties.status.properties.conditions === undefined);
+          return names.every((name) => definitions[name].properties.status.properties[removed[0] ?? ""] === undefined);
         },
         { timeoutMs: 30_000 },
       );
@@ -280,7 +283,7 @@ describeWithControlPlane(
 
       const config = await operator.where("Config", "default", ({ status }) => status?.injector === "Enabled");
 
-      expect(config.status).toEqual({ injector: "Enabled", operatorWebhook: "Enabled" });
+      expect(config.status).toEqual({ injector: "Enabled", operatorWebhook: "Enabled", ...more });
       await eventually("an Event tells", async () =>
         (await operator.events()).some(({ message }) => message.includes("SRIOV_DEVICE_PLUGIN_IMAGE is not set")),
       );

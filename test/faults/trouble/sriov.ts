@@ -10,6 +10,7 @@ import {
   conditionOf,
   DEFAULT_OPERANDS,
   installDefinitions,
+  isInSync,
   METRICS_OPERANDS,
   pathTo,
 } from "../../integration/sriov-bed/index.ts";
@@ -103,7 +104,7 @@ class DeclaredNetworks implements Declared {
     const configured = states.filter((state) => isConfigured(state, policy.spec.numVfs));
     return [
       ...OPERANDS.filter((_, index) => operands[index] === undefined).map(([kind, name]) => `${kind} ${name} is gone`),
-      ...(ready?.status === "True" ? [] : [`the config is not ready: ${ready?.message}`]),
+      ...(isInSync(config) ? [] : [`the config is not ready: ${ready?.message}`]),
       ...(configured.length === NODES ? [] : [`${configured.length} of ${NODES} nodes are configured`]),
       ...(vlanOf(definition) === network.spec.vlan ? [] : [`the definition has vlan ${vlanOf(definition)}`]),
     ];

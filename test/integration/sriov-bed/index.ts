@@ -24,6 +24,7 @@ export {
   createNamespace,
   ENVIRONMENT,
   installDefinitions,
+  isInSync,
   Operator,
   podOf,
   startOperator,

@@ -137,13 +137,9 @@ export class Operator {
     return this.#admin.patch(this.path("Config", "default"), { metadata: { labels: { trigger: `${Date.now()}` } } });
   }
 
-  /** The config, once its status says that everything of this generation is as declared. */
-  async ready(timeoutMs = 10_000): Promise<Live> {
-    const isReady = (config: Live): boolean => {
-      const ready = conditionOf(config, "Ready");
-      return ready?.status === "True" && ready.observedGeneration === config.metadata.generation;
-    };
-    return this.where("Config", "default", isReady, timeoutMs);
+  /** The config, once it {@link isInSync}. */
+  ready(timeoutMs = 10_000): Promise<Live> {
+    return this.where("Config", "default", isInSync, timeoutMs);
   }
 
   /** Those of the default that are not there. */
@@ -173,6 +169,14 @@ export class Operator {
 export function conditionOf(config: Live, type: string): any {
   // biome-ignore lint/suspicious/noExplicitAny: as above
   return config.status?.conditions?.find((each: any) => each.type === type);
+}
+
+/** Whether every operand of the config's generation is applied. Without kubelets their Pods never run. */
+export function isInSync(config: Live): boolean {
+  const ready = conditionOf(config, "Ready");
+  return (
+    ["AsDeclared", "PodsNotReady"].includes(ready?.reason) && ready.observedGeneration === config.metadata.generation
+  );
 }
 
 /** The Pods' part of a DaemonSet. */

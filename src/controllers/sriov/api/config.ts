@@ -15,6 +15,8 @@ export interface ConfigSpec {
   readonly disableDrain: boolean;
   readonly disablePlugins: readonly string[];
   readonly featureGates: Readonly<Record<string, boolean>>;
+  /** `configDaemonEnvVars`. */
+  readonly daemonVariables?: Readonly<Record<string, string>>;
 }
 
 /** A SriovOperatorConfig as far as the controller reads it. */
@@ -30,7 +32,15 @@ export interface OperatorConfig {
   readonly status: JsonObject;
   /** Differs where a reconcile may make a difference: everything but the status. */
   readonly trigger: string;
+  /** The operand changes that `keelson sriov confirm` has confirmed. */
+  readonly confirmed?: readonly string[];
+  /** Its field managers. The upstream operator is among them if it has ever reconciled this config. */
+  readonly managers?: readonly string[];
+  /** Fields of the spec that a newer CRD accepts and Keelson does not know. */
+  readonly unknownFields?: readonly string[];
 }
+
+const KNOWN_FIELDS: readonly string[] = ["configDaemonEnvVars", "configDaemonNodeSelector", "configurationMode", "disableDrain", "disablePlugins", "enableInjector", "enableOperatorWebhook", "enableOvsOffload", "featureGates", "logLevel", "useCDI"];
 
 /** Reads a config. Total: the API server's schema has checked it, and what it lets through otherwise counts as absent. */
 export function parseConfig(object: KubeObject): OperatorConfig {
@@ -48,6 +58,9 @@ export function parseConfig(object: KubeObject): OperatorConfig {
     isDeleting,
     spec: parseSpec(isJsonObject(spec) ? spec : {}),
     status: isJsonObject(status) ? status : {},
+    confirmed: annotations["keelson.dev/confirmed-operands"]?.split(",") ?? [],
+    managers: (metadata.managedFields ?? []).map(({ manager = "" }) => manager),
+    unknownFields: Object.keys(isJsonObject(spec) ? spec : {}).filter((name) => !KNOWN_FIELDS.includes(name)),
     trigger: JSON.stringify([uid, generation, finalizers, isDeleting, labels, annotations, spec ?? {}]),
   };
 }
@@ -63,6 +76,7 @@ function parseSpec(spec: JsonObject): ConfigSpec {
     useCDI: spec.useCDI === true,
     disableDrain: spec.disableDrain === true,
     disablePlugins: Array.isArray(spec.disablePlugins) ? spec.disablePlugins.map(String) : [],
+    daemonVariables: textsOf(spec.configDaemonEnvVars),
     featureGates: switchesOf(fieldOf(spec, "featureGates")),
   };
 }

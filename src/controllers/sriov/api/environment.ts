@@ -13,7 +13,7 @@ export interface OperatorVariable {
 
 const CERTIFICATES = "ADMISSION_CONTROLLERS_CERTIFICATES";
 
-/** Every variable that the controller reads: the operator's own names. @internal For the documentation's test. */
+/** Every variable that the controller reads: the operator's own names. */
 export const OPERATOR_VARIABLES: readonly OperatorVariable[] = [
   { name: "NAMESPACE", fallback: "required", effect: "the operator's namespace" },
   { name: "RESOURCE_PREFIX", fallback: "required", effect: "prefix of the device plugin's resources" },

@@ -24,6 +24,7 @@ export {
 } from "./drain-marks.ts";
 export {
   type Environment,
+  OPERATOR_VARIABLES,
   type OperatorEnvironment,
   type OperatorVariable,
   readEnvironment,

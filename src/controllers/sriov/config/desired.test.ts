@@ -1,10 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { fieldOf } from "../../../object/index.ts";
 import { TemplateFolder } from "../../../source/index.ts";
-import { operands, paths, render, type Setting } from "./samples.case.ts";
+import { operands, paths, render, type Setting, TEMPLATES } from "./samples.case.ts";
 
 const INJECTOR = [
   "Service/network-resources-injector-service",
@@ -52,6 +52,15 @@ const OPENSHIFT: Setting = { environment: { CLUSTER_TYPE: "openshift" }, platfor
 const HYPERSHIFT: Setting = { ...OPENSHIFT, platform: { isOpenshift: true, isHypershift: true } };
 
 describe("desiredOperands", () => {
+  it("mounts every host path that the metrics exporter is given", () => {
+    const text = JSON.stringify(operands({ spec: METRICS_ON }).get("DaemonSet/sriov-network-metrics-exporter"));
+
+    const given = [...text.matchAll(/--path\.\w+=(\/host[^"]+)/g)].map(([, path]) => path);
+
+    expect(given).toHaveLength(4);
+    expect(given.filter((path) => !text.includes(`"mountPath":"${path}"`))).toEqual([]);
+  });
+
   it("knows which ServiceAccounts come with the installation", () => {
     const { components } = render({ spec: METRICS_ON });
 
@@ -145,7 +154,7 @@ describe("desiredOperands", () => {
 function changes(setting: Setting, base: Setting = {}): readonly string[] {
   const [before, after] = [paths(operands(base)), paths(operands(setting))];
   const all = new Set([...before.keys(), ...after.keys()]);
-  return [...all].filter((path) => before.get(path) !== after.get(path)).sort();
+  return [...all].filter((path) => !path.endsWith("keelson.dev/inputs") && before.get(path) !== after.get(path)).sort();
 }
 
 const DS = (name: string): string => `DaemonSet/${name}.spec.template.spec`;
@@ -280,7 +289,7 @@ describe("a toggle changes these paths, and no other", () => {
           ADMISSION_CONTROLLERS_CERTIFICATES_INJECTOR_CA_CRT: "Yg==",
         },
       },
-      expected: [NRI, MUTATING, VALIDATING].map((name) => `${name}.webhooks.0.clientConfig.caBundle`),
+      expected: [...[NRI, MUTATING, VALIDATING].map((name) => `${name}.webhooks.0.clientConfig.caBundle`), `${VALIDATING}.webhooks.1.clientConfig.caBundle`],
     },
     {
       toggle: "cert-manager",
@@ -357,6 +366,16 @@ describe("what cannot be rendered", () => {
     );
   });
 
+  it("includes a mistyped switch, which does not count as off", () => {
+    const environment = { METRICS_EXPORTER_PROMETHEUS_OPERATOR_ENABLED: "ture" };
+
+    const { components } = render({ spec: METRICS_ON, environment });
+
+    expect(components.flatMap(({ errors }) => errors.map(({ message }) => message))).toEqual([
+      'METRICS_EXPORTER_PROMETHEUS_OPERATOR_ENABLED is "ture": set it to true or false',
+    ]);
+  });
+
   it("holds what is missing rather than have it pruned", () => {
     expect(render().input.broken).toEqual([]);
     expect(render({ environment: { SRIOV_DEVICE_PLUGIN_IMAGE: "" } }).input.broken).toEqual([
@@ -395,9 +414,7 @@ describe("what cannot be rendered", () => {
   ])("says so in a user's folder: $name", ({ text, says }) => {
     const root = mkdtempSync(join(tmpdir(), "keelson-manifests-"));
     onTestFinished(() => rmSync(root, { recursive: true, force: true }));
-    for (const folder of ["webhook", "operator-webhook", "daemon", "plugins", "metrics-exporter"]) {
-      mkdirSync(join(root, folder));
-    }
+    cpSync(TEMPLATES.root, root, { recursive: true });
     writeFileSync(join(root, "daemon/a.yaml"), text);
 
     const { components } = render({ templates: new TemplateFolder(root) });

@@ -6,7 +6,8 @@ import { groupVersionKindOf, refKey } from "../../../object/index.ts";
 import type { TemplateFolder } from "../../../source/index.ts";
 import { accountsOfOthers } from "./accounts.ts";
 import { COMPONENTS, type Component, type ComponentName, type RenderContext } from "./components.ts";
-import { toOperand } from "./operand.ts";
+import { inputsDigest, mistypedSwitch, readTemplates } from "./inputs.ts";
+import { runsOnNodes, toOperand } from "./operand.ts";
 
 /** A component as one reconcile made it out. */
 export interface RenderedComponent {
@@ -27,7 +28,7 @@ export interface DesiredOperands {
 }
 
 /** Where templates come from. */
-export type Templates = Pick<TemplateFolder, "render">;
+export type Templates = Pick<TemplateFolder, "render" | "root">;
 
 /**
  * Renders every component. One that is switched off is rendered too: what it would make must not be there, whoever made
@@ -66,20 +67,32 @@ interface Rendering {
 }
 
 function renderComponent(templates: Templates, component: Component, context: RenderContext): Rendering {
+  const typo = mistypedSwitch(component, context);
+  if (typo !== undefined) return { objects: [], errors: [new KeelsonError("InvalidFlag", typo, { object: component.name })] };
   const refusal = component.isEnabled(context) ? refusalOf(component, context) : undefined;
   if (refusal !== undefined) return { objects: [], errors: [refusal] };
   const { objects, problems } = templates.render(component.data(context), component.folder);
   const errors = problems.map((problem) => problemError(component, problem));
+  const files = readTemplates(templates.root, component);
+  const inputs = inputsDigest(files, component, context);
+  if (errors.length === 0 && component.isEnabled(context)) errors.push(...missingTemplates(component, files, objects));
   const operands: ManifestObject[] = [];
   for (const object of objects) {
     try {
-      operands.push(toOperand(object, component, context));
+      operands.push(toOperand(object, component, { ...context, inputs }));
     } catch (error) {
       if (!isKeelsonError(error)) throw error;
       errors.push(error);
     }
   }
   return { objects: operands, errors };
+}
+
+/** An empty file or folder is a failed copy or a lost mount, not a request to delete the operands. */
+function missingTemplates({ name, folder }: Component, files: ReadonlyMap<string, string>, objects: readonly ManifestObject[]): readonly KeelsonError[] {
+  const messages = [...files].filter(([, text]) => text.trim() === "").map(([file]) => `${file} is empty: restore or remove it`);
+  if (!objects.some(runsOnNodes)) messages.push(`${folder} renders no DaemonSet or MachineConfig: restore its templates`);
+  return messages.map((message) => new KeelsonError("InvalidTemplate", message, { object: name }));
 }
 
 function refusalOf(component: Component, context: RenderContext): KeelsonError | undefined {
@@ -96,7 +109,8 @@ function problemError(component: Component, { code, file, line, message }: Probl
   return new KeelsonError(code, `${place}: ${message}`, { object: component.name });
 }
 
-function keyOf(manifest: ManifestObject): string {
+/** The key of an operand in the engine. */
+export function keyOf(manifest: ManifestObject): string {
   const { group, kind } = groupVersionKindOf(manifest);
   return refKey({ group, kind, namespace: manifest.namespace ?? "", name: manifest.name });
 }

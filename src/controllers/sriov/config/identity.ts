@@ -7,6 +7,12 @@ import { CONFIGS } from "../api/index.ts";
 export const FINALIZER = "operatorconfig.finalizers.sriovnetwork.openshift.io";
 /** Field manager of every apply of an operand; the proof of ownership. */
 export const MANAGER = "keelson-sriov";
+/** Field manager of the upstream operator. */
+export const UPSTREAM_MANAGER = "sriov-network-operator";
+/** On DaemonSets and the MachineConfig: a digest of the templates and variables that they were rendered from. */
+export const INPUTS_ANNOTATION = "keelson.dev/inputs";
+/** Name of the config daemon's DaemonSet. */
+export const CONFIG_DAEMON = "sriov-network-config-daemon";
 const SET_LABEL = "keelson.dev/set";
 const SET_NAME = "sriov-operator-config";
 /** Label of every operand. */
@@ -91,7 +97,7 @@ export function sriovIdentity(namespace: string): SetIdentity {
     namespace,
     controller: CONFIGS,
     // What the operator itself wrote before: else a field that it set would stay for ever.
-    predecessors: ["sriov-network-operator"],
+    predecessors: [UPSTREAM_MANAGER],
     modeLabel: undefined,
   };
 }

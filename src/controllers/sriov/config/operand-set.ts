@@ -2,9 +2,12 @@ import type { Clock, Watchdog } from "../../../async/index.ts";
 import { Engine, type EngineListener, meteredListener, type PrunePolicy } from "../../../converge/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import type { EngineMeter } from "../../../metrics/index.ts";
+import type { Term } from "../../../controller/index.ts";
+import { type Hold, OperandGate } from "./gate.ts";
+import { operandPlan, storePlan } from "./stored-plan.ts";
 import { groupKindKey } from "../../../object/index.ts";
 import type { RenderContext } from "./components.ts";
-import { desiredOperands, NOTHING_ASKED, type RenderedComponent, type Templates } from "./desired.ts";
+import { desiredOperands, keyOf, NOTHING_ASKED, type RenderedComponent, type Templates } from "./desired.ts";
 import { CLUSTER_KINDS, MACHINE_CONFIG, OPERAND_KINDS, sriovIdentity } from "./identity.ts";
 
 /** What an {@link OperandSet} works with. */
@@ -23,6 +26,8 @@ export interface OperandSetOptions {
 export interface OperandsInForce {
   readonly components: readonly RenderedComponent[];
   readonly generation: number;
+  /** The operands that are left unchanged, by key. */
+  readonly holds: ReadonlyMap<string, Hold>;
 }
 
 /**
@@ -43,6 +48,9 @@ const PRUNE: PrunePolicy = {
 export class OperandSet {
   readonly engine: Engine;
   readonly #templates: Templates;
+  #gate: OperandGate = new OperandGate();
+  /** Whether the cluster may contain a published plan. */
+  #mayHavePlan = true;
   #inForce: OperandsInForce | undefined;
   #componentOf: ReadonlyMap<string, string> = new Map();
   /** Keys of all that was ever rendered. */
@@ -80,21 +88,43 @@ export class OperandSet {
     this.declareNothing().catch(() => {});
   }
 
-  /** Renders everything for a config, and has it kept from now on. */
-  async declare(context: RenderContext): Promise<void> {
+  /** Renders the operands and reconciles those that the gate passes. `isFresh`: there is no earlier installation to protect. */
+  async declare(context: RenderContext, { client, signal }: Term, isFresh: boolean): Promise<void> {
+    const { config } = context;
     const { input, components } = desiredOperands(this.#templates, context);
+    const holds = await this.#gate.holds(input.declared, { client, config, signal }, (manifest) => {
+      const live = this.engine.object(keyOf(manifest))?.live;
+      return isFresh || (live?.applied === manifest.digest && live.hasApplyEntry && !live.needsTakeover);
+    });
+    if (isFresh) this.#mayHavePlan = false;
     this.#componentOf = new Map(components.flatMap(({ name, keys }) => keys.map((key) => [key, name])));
     for (const key of this.#componentOf.keys()) this.#rendered.add(key);
-    await this.engine.declare(input);
-    this.#inForce = { components, generation: context.config.generation };
-    // Only now is it known what belongs here: with prune on before, everything would have counted as left.
-    this.engine.setPrune(true);
+    const declared = input.declared.filter(({ manifest }) => !holds.has(keyOf(manifest)));
+    // A held or broken component may still use objects that are no longer rendered.
+    const isComplete = holds.size === 0 && input.broken.length === 0;
+    if (!isComplete) this.engine.setPrune(false);
+    await this.engine.declare({ ...input, declared });
+    this.#inForce = { components, generation: config.generation, holds };
+    // Not before the declaration: every operand would have counted as removed.
+    this.engine.setPrune(isComplete);
     await this.engine.pass();
+  }
+
+  /** Publishes the held changes and errors for `keelson sriov plan`. Makes no request while there are none. */
+  async publish({ config }: RenderContext, { client, signal }: Term): Promise<void> {
+    if (this.#inForce === undefined) return;
+    const plan = operandPlan(this.#inForce.components, [...this.#inForce.holds.values()]);
+    const hasContent = plan.changes.length > 0 || plan.errors.length > 0;
+    this.#mayHavePlan ||= hasContent;
+    if (this.#mayHavePlan) await storePlan(plan, { client, config, signal });
+    this.#mayHavePlan = hasContent;
   }
 
   /** Lets everything be as it is. */
   async declareNothing(): Promise<void> {
     this.engine.setPrune(false);
+    this.#gate = new OperandGate();
+    this.#mayHavePlan = true;
     this.#inForce = undefined;
     this.#componentOf = new Map();
     await this.engine.declare(NOTHING_ASKED);

@@ -13,7 +13,8 @@ import {
 } from "../../../object/index.ts";
 import { ownerReferenceOf } from "../api/index.ts";
 import type { Component, RenderContext } from "./components.ts";
-import { CLUSTER_KINDS, SET_LABELS } from "./identity.ts";
+import { CLUSTER_KINDS, INPUTS_ANNOTATION, SET_LABELS } from "./identity.ts";
+import { withConfigFailingOpen } from "./webhooks.ts";
 
 const ROLE_LABEL = "machineconfiguration.openshift.io/role";
 
@@ -23,7 +24,7 @@ const ROLE_LABEL = "machineconfiguration.openshift.io/role";
  *
  * @throws KeelsonError InvalidManifest where the object cannot be an operand
  */
-export function toOperand(manifest: ManifestObject, component: Component, context: RenderContext): ManifestObject {
+export function toOperand(manifest: ManifestObject, component: Component, context: RenderContext & { readonly inputs: string }): ManifestObject {
   const tree = parseJson(manifest.body) as JsonObject;
   const kind = groupKindKey(groupVersionKindOf(manifest));
   const isClusterScoped = CLUSTER_KINDS.has(kind);
@@ -32,9 +33,34 @@ export function toOperand(manifest: ManifestObject, component: Component, contex
   const metadata = isJsonObject(tree.metadata) ? tree.metadata : {};
   const labels = { ...labelsOf(kind, metadata, context), ...SET_LABELS };
   const owners = isClusterScoped ? {} : { ownerReferences: [ownerReferenceOf(context.config)] };
-  const marked = { ...tree, metadata: { ...metadata, labels, ...owners } };
-  const object = adapt(kind, marked, { manifest, selector: component.nodeSelector(context) });
-  return { ...manifest, labels, body: stringifyJson(object), digest: digestOf(object) };
+  const inputs = runsOnNodes(manifest) ? { [INPUTS_ANNOTATION]: context.inputs } : undefined;
+  const annotated = inputs && { annotations: { ...(isJsonObject(metadata.annotations) && metadata.annotations), ...inputs } };
+  // Some upstream templates give a cluster-scoped object a namespace, which the API server drops.
+  const { namespace: _dropped, ...unplaced } = metadata;
+  const marked = { ...tree, metadata: { ...(isClusterScoped ? unplaced : metadata), labels, ...annotated, ...owners } };
+  const variables = component.name === "config-daemon" ? context.config.spec.daemonVariables : undefined;
+  const object = adapt(kind, withVariables(marked, variables), { manifest, selector: component.nodeSelector(context) });
+  const annotations = { ...manifest.annotations, ...inputs };
+  return { ...manifest, namespace: isClusterScoped ? undefined : namespace, labels, annotations, body: stringifyJson(object), digest: digestOf(object) };
+}
+
+/** Whether changing the object restarts Pods or reboots nodes. */
+export function runsOnNodes({ kind }: ManifestObject): boolean {
+  return kind === "DaemonSet" || kind === "MachineConfig";
+}
+
+/** Appends variables to the Pod's containers, sorted by name. They replace the template's variables of the same names. */
+function withVariables(object: JsonObject, variables: Readonly<Record<string, string>> = {}): JsonObject {
+  const added = Object.keys(variables).sort().map((name) => ({ name, value: variables[name] }));
+  if (added.length === 0) return object;
+  const extend = (container: unknown): unknown => {
+    if (!isJsonObject(container)) return container;
+    const present: readonly unknown[] = Array.isArray(container.env) ? container.env : [];
+    return { ...container, env: [...present.filter((each) => !added.some(({ name }) => name === fieldOf(each, "name"))), ...added] };
+  };
+  return mapField(object, "spec", (spec) =>
+    mapField(spec, "template", (template) => mapField(template, "spec", (pod) => mapList(pod, "containers", extend))),
+  );
 }
 
 interface Adaptation {
@@ -48,7 +74,7 @@ function adapt(kind: string, object: JsonObject, { manifest, selector }: Adaptat
       return withoutEmptyVariables(selector === undefined ? object : withNodeSelector(object, selector));
     case "MutatingWebhookConfiguration.admissionregistration.k8s.io":
     case "ValidatingWebhookConfiguration.admissionregistration.k8s.io":
-      return mapList(object, "webhooks", (webhook) => withScopes(withoutEmptyBundle(webhook)));
+      return mapList(withConfigFailingOpen(object), "webhooks", (webhook) => withScopes(withoutEmptyBundle(webhook)));
     case "ServiceAccount":
       if (Array.isArray(object.secrets) && object.secrets.length > 0) {
         refuse(manifest, "cannot create ServiceAccount with secrets");

@@ -13,10 +13,14 @@ import {
 import type { EventRecorder, KubeClient } from "../../../kube/index.ts";
 import { ChangeLog, type Logger } from "../../../log/index.ts";
 import type { ControllerFigures, EngineMeter } from "../../../metrics/index.ts";
-import { apiVersionOf } from "../../../object/index.ts";
+import { KeelsonError } from "../../../errors/index.ts";
+import { type Rollout, rolloutOf } from "./daemon-sets.ts";
+import { unsupportedInputs } from "./inputs.ts";
+import { apiVersionOf, parseRefKey } from "../../../object/index.ts";
 import {
   CONFIG_NAME,
   CONFIGS,
+  DAEMON_SETS,
   detectPlatform,
   type Environment,
   FeatureGates,
@@ -31,7 +35,7 @@ import type { RenderContext } from "./components.ts";
 import type { Templates } from "./desired.ts";
 import { ignoreFailures } from "./failure-policies.ts";
 import { holdConfig, releaseConfig } from "./finalizer.ts";
-import { FINALIZER, MACHINE_CONFIG_NAME } from "./identity.ts";
+import { CONFIG_DAEMON, FINALIZER, MACHINE_CONFIG_NAME } from "./identity.ts";
 import { OperandSet } from "./operand-set.ts";
 import { namesByRank, type PolicyRank, policyRanks } from "./policies.ts";
 import { OperandReporter } from "./reporter.ts";
@@ -77,12 +81,15 @@ export class SriovOperatorConfigController implements Runnable {
   readonly #configs: Informer<OperatorConfig>;
   readonly #policies: Informer<PolicyRank>;
   readonly #accounts: Informer<string>;
+  readonly #rollouts: Informer<Rollout>;
   readonly #reconciler: Controller;
   readonly #operands: OperandSet;
   readonly #reporter: OperandReporter;
   readonly #writer: ConfigStatusWriter;
   #platform: Platform = { isOpenshift: false, isHypershift: false };
   #isLeading = false;
+  /** The last reconcile of this term found no config. */
+  #wasWithoutConfig = false;
 
   /** @throws KeelsonError InvalidFlag that names the variable which is missing or malformed */
   constructor(ports: SriovPorts, { resyncMs = MINUTES_5, selfCheckMs = MINUTES_5 }: SriovOptions = {}) {
@@ -100,6 +107,12 @@ export class SriovOperatorConfigController implements Runnable {
     this.#policies = policyRanks(this.#namespace);
     this.#accounts = serviceAccounts(this.#namespace);
     this.#accounts.follow(() => this.#writer.burst.changed());
+    this.#rollouts = new Informer({ resource: DAEMON_SETS, namespace: this.#namespace, project: rolloutOf });
+    this.#rollouts.follow(({ before, after }) => {
+      this.#writer.burst.changed();
+      // The engine does not follow a held DaemonSet.
+      if (before?.generation !== after?.generation && (this.#operands.inForce?.holds.size ?? 0) > 0) this.rescan();
+    });
     const changeLog = new ChangeLog(log);
     this.#reporter = this.#buildReporter(changeLog);
     this.#operands = new OperandSet({ ...ports, namespace: this.#namespace, listener: this.#reporter, selfCheckMs });
@@ -108,7 +121,7 @@ export class SriovOperatorConfigController implements Runnable {
       config: () => (this.#config?.isDeleting === true ? undefined : this.#config),
       status: () => this.#status(),
       isSynced: () => this.#operands.engine.health.isSynced,
-      isBusy: () => this.#operands.isBusy,
+      isBusy: () => this.#operands.isBusy || [...this.#rollouts.values()].some(({ isObserved }) => !isObserved),
       onWritten: (status) => this.#reporter.status(status),
       onError: ({ message }) =>
         changeLog.report({
@@ -127,7 +140,7 @@ export class SriovOperatorConfigController implements Runnable {
       resyncMs,
     });
     // Policies and accounts are only told of: nothing waits for them.
-    this.informers = [...this.#reconciler.informers, this.#policies, this.#accounts];
+    this.informers = [...this.#reconciler.informers, this.#policies, this.#accounts, this.#rollouts];
   }
 
   /** Rejects where the platform cannot be told. */
@@ -139,6 +152,9 @@ export class SriovOperatorConfigController implements Runnable {
   }
 
   async lead(term: ManagedTerm): Promise<void> {
+    // The upstream operator may have run since our last term: everything passes the gate again.
+    if (this.#operands.inForce !== undefined) await this.#operands.declareNothing();
+    this.#wasWithoutConfig = false;
     this.#isLeading = true;
     this.#writer.burst.begin(term);
     await Promise.all([keepTrue(this.#operands.engine, term), this.#reconciler.lead(term)]);
@@ -196,6 +212,7 @@ export class SriovOperatorConfigController implements Runnable {
     const config = this.#config;
     if (config === undefined) {
       this.#ports.log.info("Reconciling SriovOperatorConfig: there is none");
+      this.#wasWithoutConfig = true;
       this.#operands.warmUp(this.#renderContext(this.#emptyConfig()));
       await this.#operands.declareNothing();
       return;
@@ -206,19 +223,30 @@ export class SriovOperatorConfigController implements Runnable {
     else await this.#keep(config, term);
   }
 
-  async #keep(found: OperatorConfig, { client, signal }: Term): Promise<void> {
-    const config = await holdConfig(client, found, signal);
+  async #keep(found: OperatorConfig, term: Term): Promise<void> {
+    const config = await holdConfig(term.client, found, term.signal);
     this.gates.init(config.spec.featureGates);
     this.#verbosity.write(1, "Feature gates", { enabled: String(this.gates) });
     if (!config.spec.enableInjector) this.#verbosity.write(0, "SR-IOV network resources injector is disabled");
     if (!config.spec.enableOperatorWebhook) this.#verbosity.write(0, "SR-IOV operator webhook is disabled");
     this.#verbosity.write(2, "Policies by priority", { policies: namesByRank(this.#policies.values()).join(", ") });
     this.#verbosity.write(1, "Start to sync webhook objects");
-    await this.#operands.declare(this.#renderContext(config));
+    const context = this.#renderContext(config);
+    this.#reporter.unsupported(unsupportedInputs(config, context.environment.text));
+    const daemon = this.#rollouts.get({ namespace: this.#namespace, name: CONFIG_DAEMON });
+    const isFresh = this.#wasWithoutConfig && this.#rollouts.isSynced && daemon === undefined;
+    this.#wasWithoutConfig = false;
+    await this.#operands.declare(context, term, isFresh);
     const { remarks } = this.#operands.engine.status();
     const unserved = remarks.filter(({ code }) => code === "NoMatch").map(({ key }) => key);
     this.#reporter.components(this.#operands.inForce?.components ?? [], unserved);
+    const holds = [...(this.#operands.inForce?.holds.values() ?? [])];
+    this.#reporter.held(holds.flatMap(({ change }) => change?.object ?? []));
     this.#writer.burst.changed();
+    await this.#operands.publish(context, term);
+    const errors = holds.flatMap(({ error }) => error ?? []);
+    // Retried with back-off.
+    if (errors.length > 0) throw new KeelsonError("Conflict", errors.join("; "));
   }
 
   /** The config is going: what it made goes first. The finalizer stays until nothing is left to do. */
@@ -258,6 +286,11 @@ export class SriovOperatorConfigController implements Runnable {
       ...inForce,
       engine: engine.status(),
       standingOf: (key) => engine.standingOf(key),
+      podProblemOf: (key) => {
+        const ref = parseRefKey(key);
+        if (ref.kind !== DAEMON_SETS.kind) return undefined;
+        return (this.#rollouts.get(ref) ?? { problem: "its status is not known yet" }).problem;
+      },
       accounts: this.#accounts.isSynced ? new Set(this.#accounts.values()) : undefined,
       errors: error === undefined ? [] : [error],
       previous: config.status,

@@ -109,6 +109,24 @@ export class OperandReporter implements EngineListener {
     }
   }
 
+  /** Reports the operands whose changes need confirmation. */
+  held(objects: readonly string[]): void {
+    const note = `changes are held; run "keelson sriov plan", then "keelson sriov confirm": ${objects.join(", ")}`;
+    this.#warnOnce("AwaitsConfirmation", objects.length === 0 ? "" : note);
+  }
+
+  /** Reports settings that have no effect. */
+  unsupported(messages: readonly string[]): void {
+    this.#warnOnce("UnsupportedConfiguration", messages.join("; "));
+  }
+
+  #warnOnce(reason: string, note: string): void {
+    const { changeLog } = this.#options;
+    if (note === "") changeLog.clear(reason);
+    else if (changeLog.report({ key: reason, level: "warn", message: "SriovOperatorConfig: {note}", fields: { note } }))
+      this.event("Warning", reason, note);
+  }
+
   /** A status has been written: a change of Ready is an Event, also where the definition has no conditions. */
   status(status: ConfigStatus): void {
     const ready = status.conditions.find(({ type }) => type === "Ready");

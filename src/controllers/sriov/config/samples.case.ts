@@ -39,6 +39,8 @@ export const ENVIRONMENT: Environment = {
 /** What a rendering follows from; what is left out is the default of the samples. */
 export interface Setting {
   readonly spec?: JsonObject;
+  /** Of the config. */
+  readonly metadata?: JsonObject;
   readonly environment?: Environment;
   readonly platform?: Partial<Platform>;
   readonly templates?: TemplateFolder;
@@ -55,7 +57,7 @@ export function config(spec: JsonObject, metadata: JsonObject = {}): OperatorCon
 
 export function context(setting: Setting): RenderContext {
   const spec = { enableInjector: true, enableOperatorWebhook: true, ...setting.spec };
-  const parsed = config(spec);
+  const parsed = config(spec, setting.metadata);
   const gates = new FeatureGates();
   gates.init(parsed.spec.featureGates);
   return {

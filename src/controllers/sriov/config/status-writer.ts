@@ -29,14 +29,21 @@ const PATIENCE_MS = 3_000;
 const SYNC_PATIENCE_MS = 30_000;
 const RETRY = { baseMs: 2_000, maxMs: 60_000 } as const;
 
+/** The status fields of Keelson's CRD, of upstream's after 1.6, and of upstream's 1.6. */
+const SCHEMAS: readonly (readonly (keyof ConfigStatus)[])[] = [
+  ["injector", "operatorWebhook", "conditions", "components", "observedGeneration"],
+  ["injector", "operatorWebhook", "conditions"],
+  ["injector", "operatorWebhook"],
+];
+
 /** Keeps the config's status current: one write for a burst of changes, none where nothing differs. */
 export class ConfigStatusWriter {
   readonly burst: Burst;
   readonly #options: ConfigStatusWriterOptions;
   /** What is waited for, and since when (monotonic milliseconds). */
   #waiting: { readonly isSynced: boolean; readonly since: number } | undefined;
-  /** The definition is the operator's own, and has no fields for conditions and components. */
-  #isNarrow = false;
+  /** Index of the first of {@link SCHEMAS} that the API server has not rejected. */
+  #schema = 0;
   #told: ConfigStatus | undefined;
 
   constructor(options: ConfigStatusWriterOptions) {
@@ -77,8 +84,7 @@ export class ConfigStatusWriter {
   }
 
   #contentOf(status: ConfigStatus): JsonObject {
-    const { injector, operatorWebhook } = status;
-    return this.#isNarrow ? { injector, operatorWebhook } : { ...status };
+    return Object.fromEntries((SCHEMAS[this.#schema] ?? []).map((field) => [field, status[field]]));
   }
 
   async #apply(config: OperatorConfig, status: ConfigStatus, term: Term): Promise<void> {
@@ -90,8 +96,8 @@ export class ConfigStatusWriter {
       await term.client.apply(CONFIGS, { namespace, name }, stringifyJson(object), options);
     } catch (error) {
       if (isKeelsonError(error, "NotFound")) return;
-      if (this.#isNarrow || !isKeelsonError(error, "SchemaError", "BadRequest")) throw error;
-      this.#isNarrow = true;
+      if (this.#schema === SCHEMAS.length - 1 || !isKeelsonError(error, "SchemaError", "BadRequest")) throw error;
+      this.#schema += 1;
       if (!isWritten(config.status, this.#contentOf(status))) await this.#apply(config, status, term);
     }
   }

@@ -3,6 +3,7 @@ import type { KeelsonError } from "../../../errors/index.ts";
 import { describeRef, isJsonObject, type JsonObject, parseRefKey } from "../../../object/index.ts";
 import type { ComponentName } from "./components.ts";
 import type { RenderedComponent } from "./desired.ts";
+import type { Hold } from "./gate.ts";
 
 /** One entry of `status.components`. */
 export interface ComponentStatus {
@@ -40,6 +41,10 @@ export interface ConfigStatusInput {
   readonly engine: Pick<EngineStatus, "unavailable">;
   /** How one object stands, by its key. */
   readonly standingOf: (key: string) => Standing;
+  /** The operands that are left unchanged, by key. */
+  readonly holds?: ReadonlyMap<string, Hold>;
+  /** Why the Pods of an operand do not run, by its key. */
+  readonly podProblemOf?: (key: string) => string | undefined;
   /** The namespace's ServiceAccounts; undefined where they are not known. */
   readonly accounts: ReadonlySet<string> | undefined;
   /** What failed beside the components: the list of policies. */
@@ -58,6 +63,8 @@ interface Trouble {
   readonly message: string;
 }
 
+/** The reason of a condition only if every object is in sync. */
+const PODS_NOT_READY = "PodsNotReady";
 const MAX_MESSAGE = 2_000;
 
 /** The account of a config, as it stands in its status. Pure. */
@@ -85,12 +92,15 @@ function componentStatus(component: RenderedComponent, found: readonly Trouble[]
   return found.length === 0 ? base : { ...base, message: textOf(found) };
 }
 
-function troublesOf(component: RenderedComponent, { standingOf, accounts }: ConfigStatusInput): readonly Trouble[] {
+function troublesOf(component: RenderedComponent, input: ConfigStatusInput): readonly Trouble[] {
+  const { standingOf, accounts, holds } = input;
   const troubles: Trouble[] = [...component.errors.map(errorTrouble), ...accountTroubles(component, accounts)];
   for (const key of component.keys) {
     const name = describeRef(parseRefKey(key));
     const standing = standingOf(key);
-    if (standing.kind === "failed") {
+    const hold = holds?.get(key);
+    if (hold !== undefined) troubles.push(holdTrouble(name, hold));
+    else if (standing.kind === "failed") {
       const { code, message } = standing.failure.error;
       const reason = code === "Forbidden" ? "MissingRights" : "ComponentFailed";
       troubles.push({ kind: "failed", reason, message: message.includes(name) ? message : `${name}: ${message}` });
@@ -103,7 +113,20 @@ function troublesOf(component: RenderedComponent, { standingOf, accounts }: Conf
       troubles.push({ kind: "waiting", reason: "Applying", message });
     }
   }
-  return troubles;
+  return troubles.length === 0 && component.isEnabled ? podTroubles(component, input) : troubles;
+}
+
+function holdTrouble(name: string, { error }: Hold): Trouble {
+  if (error !== undefined) return { kind: "failed", reason: "ComponentFailed", message: error };
+  return { kind: "waiting", reason: "AwaitsConfirmation", message: `${name}: a change is held: run keelson sriov plan` };
+}
+
+function podTroubles({ keys }: RenderedComponent, { podProblemOf }: ConfigStatusInput): readonly Trouble[] {
+  return keys.flatMap((key) => {
+    const problem = podProblemOf?.(key);
+    if (problem === undefined) return [];
+    return [{ kind: "waiting", reason: PODS_NOT_READY, message: `${describeRef(parseRefKey(key))}: ${problem}` }];
+  });
 }
 
 /** Without its ServiceAccount no Pod of a DaemonSet is ever made, and the DaemonSet itself is as declared. */
@@ -123,7 +146,7 @@ function errorTrouble({ code, message }: KeelsonError): Trouble {
 
 function conditionsOf(troubles: readonly Trouble[], input: ConfigStatusInput): readonly Condition[] {
   const failed = troubles.filter(({ kind }) => kind === "failed");
-  const waiting = troubles.filter(({ kind }) => kind === "waiting");
+  const waiting = troubles.filter(({ kind }) => kind === "waiting").toSorted((a, b) => Number(a.reason === PODS_NOT_READY) - Number(b.reason === PODS_NOT_READY));
   const blind = [...input.engine.unavailable].map(
     ([kind, error]): Trouble => ({
       kind: "failed",
@@ -134,7 +157,7 @@ function conditionsOf(troubles: readonly Trouble[], input: ConfigStatusInput): r
   const first = failed[0] ?? waiting[0];
   const ready =
     first === undefined
-      ? { status: "True" as const, reason: "AsDeclared", message: "every component is as declared" }
+      ? { status: "True" as const, reason: "AsDeclared", message: "every component is in sync and running" }
       : { status: "False" as const, reason: first.reason, message: textOf(failed.length > 0 ? failed : waiting) };
   return [
     condition("Ready", ready, input),

@@ -1,0 +1,73 @@
+import type { Declared } from "../../../converge/index.ts";
+import { isAborted, messageOf } from "../../../errors/index.ts";
+import type { ManifestObject } from "../../../manifest/index.ts";
+import { APPLIED_ANNOTATION, refOf, stringifyJson } from "../../../object/index.ts";
+import { keyOf } from "./desired.ts";
+import { INPUTS_ANNOTATION, MANAGER } from "./identity.ts";
+import { type Inspection, type InspectOptions, inspectOperands, isForeign } from "./inspect.ts";
+import { bundlesToKeep } from "./webhooks.ts";
+
+/** Why an operand is not written: its change needs confirmation, or it could not be compared. */
+export type Hold = Pick<Inspection, "change" | "error">;
+
+/**
+ * Decides which operands the engine may write during one leadership term. Every decision follows from the cluster; the
+ * gate only remembers which operands it need not read again.
+ */
+export class OperandGate {
+  /** By key: {@link inputsOf} the operand when it passed. */
+  readonly #passed: Map<string, string> = new Map();
+
+  /** The operands to leave unchanged, by key. Those that `isSafe` pass without a request. */
+  async holds(
+    declared: readonly Declared[],
+    options: InspectOptions,
+    isSafe: (manifest: ManifestObject) => boolean,
+  ): Promise<ReadonlyMap<string, Hold>> {
+    const open = declared.filter(({ manifest }) => this.#passed.get(keyOf(manifest)) !== inputsOf(manifest));
+    // Whether a MachineConfig is held depends on the config daemon.
+    const hasMachineConfig = open.some(({ manifest }) => manifest.kind === "MachineConfig");
+    const unknown = hasMachineConfig ? declared : open.filter(({ manifest }) => !isSafe(manifest));
+    const holds = new Map<string, Hold>();
+    for (const inspection of await inspectOperands(unknown, options)) {
+      const { key, change } = inspection;
+      const digest = unknown.find(({ manifest }) => keyOf(manifest) === key)?.manifest.digest ?? "";
+      const isHeld = change?.confirmation !== undefined;
+      const error = inspection.error ?? (isHeld ? undefined : await keepBundles(inspection, digest, options));
+      if (error !== undefined) holds.set(key, { error });
+      else if (isHeld) holds.set(key, { change });
+    }
+    for (const { manifest } of open) this.#passed.set(keyOf(manifest), inputsOf(manifest));
+    for (const key of holds.keys()) this.#passed.delete(key);
+    return holds;
+  }
+}
+
+/** An operand that has passed is inspected again when this changes. */
+function inputsOf({ kind, digest, annotations }: ManifestObject): string {
+  return kind.endsWith("WebhookConfiguration") ? digest : (annotations[INPUTS_ANNOTATION] ?? "");
+}
+
+/**
+ * Gives live caBundles a second field manager, so that an apply without them does not remove them. Copying them into the
+ * desired object would revert every rotation by cert-manager. Returns the error, if any.
+ */
+async function keepBundles(
+  { desired, live, resource, change }: Inspection,
+  digest: string,
+  { client, signal }: InspectOptions,
+): Promise<string | undefined> {
+  if (live === undefined || resource === undefined || change?.action === "delete") return undefined;
+  const { name, resourceVersion, annotations } = live.metadata;
+  const isApplied = !isForeign(live) && annotations?.[APPLIED_ANNOTATION]?.startsWith(digest) === true;
+  const webhooks = bundlesToKeep(desired, live);
+  if (isApplied || webhooks.length === 0) return undefined;
+  const body = stringifyJson({ apiVersion: live.apiVersion, kind: live.kind, metadata: { name, resourceVersion }, webhooks });
+  try {
+    await client.apply(resource, refOf(live), body, { fieldManager: `${MANAGER}-ca`, signal });
+    return undefined;
+  } catch (error) {
+    if (isAborted(error)) throw error;
+    return `${live.kind} ${name} is left unchanged, because its caBundle cannot be preserved: ${messageOf(error)}`;
+  }
+}

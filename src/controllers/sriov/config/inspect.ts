@@ -1,0 +1,198 @@
+import type { Declared } from "../../../converge/index.ts";
+import { isAborted, isKeelsonError, messageOf } from "../../../errors/index.ts";
+import type { ApiResource, KubeClient, Target } from "../../../kube/index.ts";
+import {
+  describeRef,
+  digestOf,
+  entryOf,
+  equalJson,
+  type FieldChange,
+  fieldDiff,
+  groupVersionKindOf,
+  type KubeObject,
+  parseJson,
+  refKey,
+  refOf,
+  stringifyJson,
+} from "../../../object/index.ts";
+import type { OperatorConfig } from "../api/index.ts";
+import { CONFIG_DAEMON, INPUTS_ANNOTATION, MACHINE_CONFIG, MANAGER, UPSTREAM_MANAGER } from "./identity.ts";
+import { webhooksOf, withConfigFailingOpen, withLiveBundles } from "./webhooks.ts";
+
+/** One write to an operand, as `keelson sriov plan` shows it. */
+export interface OperandChange {
+  /** Such as `DaemonSet sriov/sriov-device-plugin`. */
+  readonly object: string;
+  /** `adopt`: only labels, annotations and field ownership change. */
+  readonly action: "create" | "configure" | "delete" | "adopt";
+  readonly diff: readonly FieldChange[];
+  /** Present if the change is held. Identifies exactly this change, so that confirming it confirms no other. */
+  readonly confirmation?: string;
+}
+
+/** A rendered operand compared with the cluster. */
+export interface Inspection {
+  readonly key: string;
+  readonly desired: KubeObject;
+  readonly resource?: ApiResource;
+  readonly live?: KubeObject | undefined;
+  readonly change?: OperandChange | undefined;
+  /** Why it could not be compared. */
+  readonly error?: string;
+}
+
+/** The cluster and config that operands are compared for. */
+export interface InspectOptions {
+  readonly client: KubeClient;
+  readonly config: OperatorConfig;
+  readonly signal: AbortSignal;
+  /** Also compute the differences that can never be held; costs a dry run per operand. */
+  readonly isComplete?: boolean;
+}
+
+/** Each parallel request needs a connection of its own. */
+const AT_ONCE = 4;
+
+/**
+ * Finds out what applying the operands would change, and which changes need confirmation: those to an object that another
+ * operator wrote, and those to a Pod template or MachineConfig that follow from new templates or variables. Writes nothing.
+ */
+export async function inspectOperands(
+  declared: readonly Declared[],
+  options: InspectOptions,
+): Promise<readonly Inspection[]> {
+  const found: Inspection[] = [];
+  for (let at = 0; at < declared.length; at += AT_ONCE)
+    found.push(...(await Promise.all(declared.slice(at, at + AT_ONCE).map((each) => inspect(each, options)))));
+  return holdFirstMachineConfig(found, options.config);
+}
+
+/** Whether the object is another program's, or was written by the upstream operator after a rollback. */
+export function isForeign(live: KubeObject): boolean {
+  return entryOf(live, MANAGER, "Apply") === undefined || entryOf(live, UPSTREAM_MANAGER, "Update") !== undefined;
+}
+
+/** The object, or undefined if it or its kind does not exist. */
+export async function findObject(
+  { client, signal }: Pick<InspectOptions, "client" | "signal">,
+  resource: ApiResource,
+  target: Target,
+): Promise<KubeObject | undefined> {
+  try {
+    return await client.get(resource, target, { signal });
+  } catch (error) {
+    if (isKeelsonError(error, "NotFound", "NamespaceNotFound", "NoMatch")) return undefined;
+    throw error;
+  }
+}
+
+async function inspect({ manifest, mode }: Declared, options: InspectOptions): Promise<Inspection> {
+  const desired = parseJson(manifest.body) as KubeObject;
+  const ref = refOf(desired);
+  const [key, object] = [refKey(ref), nameOf(desired)];
+  try {
+    const resource = await options.client.discovery.find(groupVersionKindOf(manifest), options.signal);
+    if (resource === undefined) return { key, desired };
+    const live = await findObject(options, resource, ref);
+    const found = { key, desired, resource, live };
+    if (live === undefined)
+      return mode === "Absent" ? found : { ...found, change: { object, action: "create", diff: [] } };
+    if (mode !== "Absent") return { ...found, change: await compare({ desired, resource, live }, options) };
+    const change: OperandChange = { object, action: "delete", diff: [] };
+    return {
+      ...found,
+      change: ref.kind === MACHINE_CONFIG.kind && isForeign(live) ? held(change, live, options.config) : change,
+    };
+  } catch (error) {
+    if (isAborted(error)) throw error;
+    return { key, desired, error: `${object} cannot be compared and is left unchanged: ${messageOf(error)}` };
+  }
+}
+
+/** Without the API group, as `keelson sriov confirm` takes it. */
+function nameOf(object: KubeObject): string {
+  return describeRef({ ...refOf(object), group: "" });
+}
+
+interface Pair {
+  readonly desired: KubeObject;
+  readonly resource: ApiResource;
+  readonly live: KubeObject;
+}
+
+async function compare(pair: Pair, options: InspectOptions): Promise<OperandChange | undefined> {
+  const { desired, live } = pair;
+  const hasNewInputs =
+    desired.metadata.annotations?.[INPUTS_ANNOTATION] !== live.metadata.annotations?.[INPUTS_ANNOTATION];
+  const isGated = isForeign(live) || hasNewInputs;
+  if (!isGated && options.isComplete !== true) return undefined;
+  const [before, after] = [contentOf(live), contentOf(await dryRun(pair, options))];
+  const diff = fieldDiff(before, after).filter((change) => !dropsRestartMark(change));
+  const object = nameOf(desired);
+  if (diff.length === 0) return isForeign(live) ? { object, action: "adopt", diff } : undefined;
+  const change: OperandChange = { object, action: "configure", diff };
+  const isHarmless = equalJson(withoutFailurePolicies(before), withoutFailurePolicies(after));
+  return isGated && !isHarmless ? held(change, live, options.config) : change;
+}
+
+/** Adoption drops the fields that only the upstream operator set. A dry-run apply would keep them; a replace does not. */
+async function dryRun({ desired, resource, live }: Pair, { client, signal }: InspectOptions): Promise<KubeObject> {
+  const object = withLiveBundles(desired, live);
+  const options = { fieldManager: MANAGER, dryRun: true, signal };
+  if (!isForeign(live)) return (await client.apply(resource, refOf(live), stringifyJson(object), options)).object;
+  // Custom resources require the version. A DaemonSet's changes with each of its Pods.
+  const version = live.kind === "DaemonSet" ? {} : { resourceVersion: live.metadata.resourceVersion };
+  const body = stringifyJson({ ...object, metadata: { ...object.metadata, ...version } });
+  return (await client.update(resource, refOf(live), body, options)).object;
+}
+
+/** `kubectl rollout restart` owns its annotation: the dry-run replace drops it, the real apply does not. */
+function dropsRestartMark({ path, before, after }: FieldChange): boolean {
+  const mark = "kubectl.kubernetes.io/restartedAt";
+  return after === undefined && (path.includes(mark) || equalJson(Object.keys(before ?? {}), [mark]));
+}
+
+/** The fields that have an effect. Of the metadata: requests for certificates, and the labels that select a MachineConfig. */
+function contentOf(object: KubeObject): KubeObject {
+  const { metadata, status: _status, secrets: _tokens, imagePullSecrets: _pullSecrets, ...content } = object;
+  const annotations = Object.entries(metadata.annotations ?? {}).filter(([key]) =>
+    /inject-ca|serving-cert-secret/.test(key),
+  );
+  const labels = Object.entries(metadata.labels ?? {}).filter(
+    ([key]) => object.kind === MACHINE_CONFIG.kind && !key.startsWith("keelson.dev/"),
+  );
+  return { ...content, metadata: { annotations: Object.fromEntries(annotations), labels: Object.fromEntries(labels) } };
+}
+
+/** Either operator sets them to Ignore when it stops, for the next start to restore. */
+function withoutFailurePolicies(object: KubeObject): KubeObject {
+  return {
+    ...object,
+    webhooks: webhooksOf(withConfigFailingOpen(object)).map((each) => ({ ...each, failurePolicy: "" })),
+  };
+}
+
+function held(change: OperandChange, live: KubeObject | undefined, config: OperatorConfig): OperandChange {
+  const { uid = config.uid, generation = 0 } = live?.metadata ?? {};
+  const confirmation = digestOf([uid, generation, stringifyJson(change)]).slice(3, 15);
+  return config.confirmed?.includes(confirmation) === true ? change : { ...change, confirmation };
+}
+
+/**
+ * Creating a MachineConfig that the upstream operator failed to create reboots the pool. The config daemon is not adopted
+ * until that is confirmed: after a restart, it is the evidence that the migration is unfinished.
+ */
+function holdFirstMachineConfig(found: readonly Inspection[], config: OperatorConfig): readonly Inspection[] {
+  const daemon = found.find(({ desired }) => desired.kind === "DaemonSet" && desired.metadata.name === CONFIG_DAEMON);
+  const first = found.find(({ desired }) => desired.kind === MACHINE_CONFIG.kind);
+  if (first === undefined) return found;
+  const replace = (part: (each: Inspection) => Partial<Inspection>): readonly Inspection[] =>
+    found.map((each) => (each === first || each === daemon ? { ...each, ...part(each) } : each));
+  const error = first.error ?? daemon?.error;
+  if (error !== undefined) return replace(() => ({ error }));
+  const isMigration = daemon?.live === undefined ? config.managers?.includes(UPSTREAM_MANAGER) : isForeign(daemon.live);
+  if (first.change?.action !== "create" || isMigration !== true) return found;
+  const { confirmation } = held(first.change, undefined, config);
+  if (confirmation === undefined) return found;
+  return replace(({ change }) => (change === undefined ? {} : { change: { confirmation, ...change } }));
+}

@@ -1,0 +1,68 @@
+import { KeelsonError } from "../../../errors/index.ts";
+import { fieldOf, parseJson, stringifyJson } from "../../../object/index.ts";
+import { CONFIG_MAPS, CONFIGS, ownerReferenceOf, textOf } from "../api/index.ts";
+import type { RenderedComponent } from "./desired.ts";
+import type { Hold } from "./gate.ts";
+import { MANAGER } from "./identity.ts";
+import { findObject, type InspectOptions, type OperandChange } from "./inspect.ts";
+
+/** Pending changes to operands, and the errors that may hide others. */
+export interface OperandPlan {
+  readonly changes: readonly OperandChange[];
+  readonly errors: readonly string[];
+}
+
+/** Only the controller has its templates and variables: it publishes held changes here for the command line. */
+const NAME = "keelson-sriov-plan";
+
+/** Collects the changes and errors of a rendering. */
+export function operandPlan(components: readonly RenderedComponent[], found: readonly Hold[]): OperandPlan {
+  const errors = components.flatMap(({ name, errors }) => errors.map(({ message }) => `${name}: ${message}`));
+  return {
+    changes: found.flatMap(({ change }) => change ?? []),
+    errors: [...new Set([...errors, ...found.flatMap(({ error }) => error ?? [])])],
+  };
+}
+
+/** Publishes the plan. The ConfigMap exists only while there is something to report. */
+export async function storePlan(plan: OperandPlan, options: InspectOptions): Promise<void> {
+  const { client, config, signal } = options;
+  const target = { namespace: config.namespace, name: NAME };
+  const live = await findObject(options, CONFIG_MAPS, target);
+  const text = stringifyJson(plan);
+  if (plan.changes.length === 0 && plan.errors.length === 0) {
+    if (live !== undefined) await client.delete(CONFIG_MAPS, target, { signal });
+  } else if (textOf(live?.data, "plan") !== text) {
+    const metadata = { name: NAME, ownerReferences: [ownerReferenceOf(config)] };
+    const body = stringifyJson({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { plan: text } });
+    await client.apply(CONFIG_MAPS, target, body, { fieldManager: `${MANAGER}-status`, signal });
+  }
+}
+
+/** The published plan, if there is one. @throws KeelsonError Unreadable if it was edited */
+export async function readStoredPlan(options: InspectOptions): Promise<OperandPlan | undefined> {
+  const { namespace } = options.config;
+  const live = await findObject(options, CONFIG_MAPS, { namespace, name: NAME });
+  if (live === undefined) return undefined;
+  const message = `ConfigMap ${namespace}/${NAME} contains no valid plan: restart Keelson to rewrite it`;
+  let plan: unknown;
+  try {
+    plan = parseJson(textOf(live.data, "plan"));
+  } catch (cause) {
+    throw new KeelsonError("Unreadable", message, { cause });
+  }
+  if (Array.isArray(fieldOf(plan, "changes")) && Array.isArray(fieldOf(plan, "errors"))) return plan as OperandPlan;
+  throw new KeelsonError("Unreadable", message);
+}
+
+/** Enough for every operand, so that a second `confirm` does not withdraw the first. */
+const MAX_CONFIRMATIONS = 64;
+
+/** Confirms held changes by an annotation on the config, which also triggers the reconcile. */
+export async function confirmOperands(changes: readonly OperandChange[], { client, config, signal }: InspectOptions): Promise<void> {
+  if (changes.length === 0) return;
+  const all = new Set([...(config.confirmed ?? []), ...changes.flatMap(({ confirmation }) => confirmation ?? [])]);
+  const annotations = { "keelson.dev/confirmed-operands": [...all].slice(-MAX_CONFIRMATIONS).join(",") };
+  const body = stringifyJson({ metadata: { annotations } });
+  await client.patch(CONFIGS, config, { type: "merge", body }, { fieldManager: `${MANAGER}-cli`, signal });
+}

@@ -1,0 +1,55 @@
+import { equalJson, fieldOf, isJsonObject, type JsonObject, type KubeObject } from "../../../object/index.ts";
+import { CONFIGS, textOf } from "../api/index.ts";
+
+const CONFIG_PREFIX = "config.";
+
+/** The entries of a webhook configuration; none for other kinds. */
+export function webhooksOf({ webhooks }: JsonObject): readonly JsonObject[] {
+  return Array.isArray(webhooks) ? webhooks.filter(isJsonObject) : [];
+}
+
+/** The entry's caBundle, or "". */
+export function caBundleOf(webhook: JsonObject | undefined): string {
+  return textOf(webhook?.clientConfig, "caBundle");
+}
+
+/**
+ * Moves the rule for SriovOperatorConfigs into an entry of its own that fails open. Otherwise a webhook without Pods, or
+ * with a bad certificate, would reject the edit that disables it. Policies and pools still fail closed. Idempotent.
+ */
+export function withConfigFailingOpen<T extends JsonObject>(object: T): T {
+  if (!Array.isArray(object.webhooks)) return object;
+  const webhooks = object.webhooks.flatMap((webhook: unknown) => {
+    if (!isJsonObject(webhook) || !Array.isArray(webhook.rules)) return [webhook];
+    const own = webhook.rules.filter((rule) => equalJson(fieldOf(rule, "resources"), [CONFIGS.resource]));
+    const others = webhook.rules.filter((rule) => !own.includes(rule));
+    if (own.length === 0) return [webhook];
+    const open = { ...webhook, rules: own, failurePolicy: "Ignore" };
+    if (others.length === 0) return [open];
+    return [{ ...webhook, rules: others }, { ...open, name: `${CONFIG_PREFIX}${webhook.name}` }];
+  });
+  return { ...object, webhooks };
+}
+
+/** For each desired entry that has no caBundle and would lose the live one: the smallest valid entry that contains it. */
+export function bundlesToKeep(desired: KubeObject, live: KubeObject): readonly JsonObject[] {
+  const present = webhooksOf(withConfigFailingOpen(live));
+  return webhooksOf(desired).flatMap((webhook) => {
+    const found = present.find(({ name }) => name === webhook.name);
+    if (found === undefined || caBundleOf(webhook) !== "" || caBundleOf(found) === "") return [];
+    const { name, sideEffects, admissionReviewVersions, clientConfig } = found;
+    return [{ name, sideEffects, admissionReviewVersions, clientConfig }];
+  });
+}
+
+/** The desired object with the live caBundles that it keeps. */
+export function withLiveBundles(desired: KubeObject, live: KubeObject): KubeObject {
+  const kept = bundlesToKeep(desired, live);
+  if (kept.length === 0) return desired;
+  const webhooks = webhooksOf(desired).map((webhook) => {
+    const caBundle = caBundleOf(kept.find(({ name }) => name === webhook.name));
+    if (caBundle === "" || !isJsonObject(webhook.clientConfig)) return webhook;
+    return { ...webhook, clientConfig: { ...webhook.clientConfig, caBundle } };
+  });
+  return { ...desired, webhooks };
+}
