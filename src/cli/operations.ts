@@ -27,6 +27,7 @@ export {
   rollback,
   showRevision,
   sriovConfirm,
+  sriovMigrate,
   sriovPlan,
   sriovStatus,
   status,

@@ -1,28 +1,35 @@
-import type {
-  SriovNodeChange,
-  SriovPlanReport,
-  SriovProblem,
-  SriovStatusReport,
-} from "../controllers/sriov/policies/index.ts";
+import type { SriovProblem, SriovStatusReport } from "../controllers/sriov/policies/index.ts";
+import type { SriovObjectChange, SriovPlan } from "../operations/index.ts";
 import { printFieldChange } from "./print-field-change.ts";
 import type { Paint } from "./print-report.ts";
 import { formatTitledTable } from "./table.ts";
 
-/** Node by node, what would change in the spec of its node state. */
-export function printSriovPlan({ nodes, problems }: SriovPlanReport, paint: Paint): string {
-  const held = nodes.filter(({ action }) => action === "confirm").length;
-  const sum =
-    nodes.length === 0
-      ? "Nothing would change: every node is told what its policies ask.\n"
-      : `${nodes.length} node${nodes.length === 1 ? "" : "s"} would change${held === 0 ? "" : `, ${held} of them only after: keelson sriov confirm`}\n`;
-  return [...nodes.map((change) => printChange(change, paint)), printProblems(problems, paint), sum]
+/** The changes to nodes and other objects, field by field. */
+export function printSriovPlan({ nodes, objects = [], problems, errors = [] }: SriovPlan, paint: Paint): string {
+  const changed = objects.filter(({ action }) => action !== "adopt");
+  const changes = [...nodes.map(({ node, ...change }) => ({ object: node, ...change })), ...changed];
+  const held = changes.filter(({ action }) => action === "confirm").length;
+  const counts = [...count(nodes.length, "node"), ...count(changed.length, "object")].join(" and ");
+  const confirmation = held === 0 ? "" : `, ${held} of them only after: keelson sriov confirm`;
+  return [
+    ...changes.map((change) => printChange(change, paint)),
+    printProblems(problems, paint),
+    ...count(objects.length - changed.length, "object").map((text) => `${text} would be adopted (metadata only).\n`),
+    errors.map((error) => `The plan is incomplete: ${error}\n`).join(""),
+    changes.length === 0 ? "" : `${counts} would change${confirmation}\n`,
+    nodes.length + objects.length + errors.length === 0 ? "Nothing would change.\n" : "",
+  ]
     .filter((part) => part !== "")
     .join("\n");
 }
 
-function printChange({ node, action, diff }: SriovNodeChange, paint: Paint): string {
-  const head = action === "confirm" ? paint.changed(`${node}: waits for confirmation`) : `${node}: ${action}`;
-  return `${head}\n${diff.map((change) => printFieldChange(change, paint)).join("")}`;
+function count(number: number, noun: string): readonly string[] {
+  return number === 0 ? [] : [`${number} ${noun}${number === 1 ? "" : "s"}`];
+}
+
+function printChange({ object, action, diff, note }: SriovObjectChange, paint: Paint): string {
+  const head = action === "confirm" ? paint.changed(`${object}: waits for confirmation`) : `${object}: ${action}`;
+  return `${head}${note === undefined ? "" : ` (${note})`}\n${diff.map((change) => printFieldChange(change, paint)).join("")}`;
 }
 
 /** Policies, nodes and what they wait for. */
@@ -50,8 +57,8 @@ export function printSriovStatus({ policies, nodes, problems }: SriovStatusRepor
 }
 
 export function printSriovConfirm({ confirmed }: { readonly confirmed: readonly string[] }): string {
-  if (confirmed.length === 0) return "No node waits for a confirmation.\n";
-  return `Confirmed: ${confirmed.join(", ")}. The policies take effect within moments where Keelson runs.\n`;
+  if (confirmed.length === 0) return "Nothing waits for confirmation.\n";
+  return `Confirmed: ${confirmed.join(", ")}. Keelson applies the changes now, or when it next runs.\n`;
 }
 
 function printProblems(problems: readonly SriovProblem[], paint: Paint): string {

@@ -344,7 +344,7 @@ export class SettingsTable {
     flag: "--manifests",
     value: "DIR",
     environment: ["KEELSON_SRIOV_MANIFESTS"],
-    commands: ["run"],
+    commands: ["run", "sriov"],
     ...OPTIONAL_PATH,
     default: "those of the program",
     help: "folder of templates for the SR-IOV operator, with the operator's sub-folders and variables",

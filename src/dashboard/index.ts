@@ -17,3 +17,4 @@ export type { DashboardAddress } from "./forward/dashboard-front.ts";
 export { openDashboard } from "./forward/open-dashboard.ts";
 export type { DashboardOptions } from "./views/dashboard.ts";
 export { Dashboard } from "./views/dashboard.ts";
+export type { Preview } from "./views/previews.ts";

@@ -1,39 +1,54 @@
 import { KeelsonError } from "../../errors/index.ts";
-import { type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
+import { type BackedInvocation, type Command, type CommandOption, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-const WORDS = ["status", "plan", "confirm"] as const;
+const WORDS = ["status", "plan", "confirm", "migrate"] as const;
+const MIGRATE_OPTIONS: readonly CommandOption[] = [
+  { name: "out", value: "DIR", help: "migrate: directory to write to; default: sriov-migration" },
+  { name: "kustomize", value: "BASE", help: "migrate: write an overlay of BASE (deploy/sriov), not Helm values" },
+  { name: "allow-newer", help: "migrate: accept an upstream operator newer than 1.6" },
+];
 
-/** What the policies of the SR-IOV operator ask of nodes, and the yes that a take-over may wait for. */
+/** Inspects the SR-IOV operator, confirms its held changes, and prepares a migration. */
 export const sriovCommand: Command = {
   kind: "backed",
   name: "sriov",
   group: "sriov",
-  summary: "see what SR-IOV policies ask of nodes, and let them",
+  summary: "show SR-IOV status, preview or confirm changes, migrate",
   description:
-    "status shows policies, nodes, virtual functions asked for and there, and who waits for what. plan shows what would change in node states. confirm lets policies change what another program told the nodes: at the first look after a take-over such differences wait. The operator's namespace is that of -n, else NAMESPACE, else sriov-network-operator.",
+    "status shows policies, nodes, VFs and missing prerequisites. plan shows what Keelson would change in nodes, operands, networks and MachineConfigs. confirm applies the changes that are held after a migration or an upgrade. migrate reads the upstream operator's Deployment and writes Helm values or a kustomize overlay. The operator's namespace is -n, else NAMESPACE, else sriov-network-operator.",
   operands: [
-    { name: "status|plan|confirm", help: "what to do", required: true, words: WORDS },
-    { name: "NODE...", help: "for confirm: these nodes alone; default: all that wait" },
+    { name: "status|plan|confirm|migrate", help: "what to do", required: true, words: WORDS },
+    { name: "NAME...", help: "confirm: only these nodes or objects (KIND/NAME); default: all" },
   ],
-  options: [OUTPUT_OPTION],
+  options: [OUTPUT_OPTION, ...MIGRATE_OPTIONS],
   examples: [
-    { args: "sriov plan", does: "see what would change on nodes" },
-    { args: "sriov confirm worker-1", does: "let it happen on one node" },
+    { args: "sriov migrate", does: "write Helm values from the upstream operator" },
+    { args: "sriov plan", does: "show pending changes" },
+    { args: "sriov confirm worker-1", does: "apply the held changes of one node" },
   ],
   exitCodes: [
-    { code: EXIT.ok, meaning: "done; for plan: nothing would change" },
-    { code: EXIT.changes, meaning: "plan: node states would change" },
-    { code: EXIT.user, meaning: "there is no SriovOperatorConfig, or a named node waits for nothing" },
+    { code: EXIT.ok, meaning: "success; for plan: nothing would change" },
+    { code: EXIT.changes, meaning: "plan: something would change" },
+    {
+      code: EXIT.user,
+      meaning: "no SriovOperatorConfig, an incomplete plan, a name with no held change, or an unsupported upstream",
+    },
   ],
   settings: "sriov",
   takesDirectory: false,
   async run(invocation) {
     const [word = "", ...nodes] = invocation.operands;
+    const stray = MIGRATE_OPTIONS.find(({ name }) => word !== "migrate" && invocation.options.has(name));
+    if (stray !== undefined) throw new KeelsonError("InvalidFlag", `--${stray.name}: only migrate takes this option`);
     if (word === "confirm") return confirm(invocation, nodes);
-    if (nodes.length > 0) throw new KeelsonError("InvalidFlag", `"${nodes[0]}": only confirm takes nodes`);
+    if (nodes.length > 0) throw new KeelsonError("InvalidFlag", `"${nodes[0]}": only confirm takes names`);
     if (word === "status") return status(invocation);
     if (word === "plan") return plan(invocation);
+    if (word === "migrate") {
+      await (await import("../sriov-migrate.ts")).migrate(invocation);
+      return EXIT.ok;
+    }
     throw new KeelsonError("InvalidFlag", `"${word}": accepted: ${WORDS.join(", ")}`, { object: word });
   },
 };
@@ -51,7 +66,9 @@ async function plan({ operations, settings, io, host, options }: BackedInvocatio
   const { printReport } = await import("../print-report.ts");
   const { printSriovPlan } = await import("../print-sriov.ts");
   printReport(host, options, { report, print: printSriovPlan });
-  return report.nodes.length === 0 ? EXIT.ok : EXIT.changes;
+  const { nodes, objects = [], errors = [] } = report;
+  if (nodes.length > 0 || objects.some(({ action }) => action !== "adopt")) return EXIT.changes;
+  return errors.length === 0 ? EXIT.ok : EXIT.user;
 }
 
 async function confirm(

@@ -1,0 +1,156 @@
+import type { Settings } from "../../config/index.ts";
+import { OPERATOR_VARIABLES, requireEnvironment, textOf } from "../../controllers/sriov/api/index.ts";
+import { unsupportedInputs } from "../../controllers/sriov/config/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import { fieldOf, type JsonObject, type KubeObject, stringifyJson } from "../../object/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import { containerOf, itemsOf, podOf, readInstallation, resolveVariables, withSriovCluster } from "./installation.ts";
+import { describeNewerUpstream } from "./newer-upstream.ts";
+
+/** What `keelson sriov migrate` is asked for. */
+export interface MigrateOptions {
+  /** For a kustomize overlay: the path of deploy/sriov, relative to the overlay. Undefined: Helm values. */
+  readonly base: string | undefined;
+  readonly allowsNewer: boolean;
+}
+
+/** Keelson's installation settings, derived from the upstream operator's. */
+export interface Migration {
+  readonly namespace: string;
+  /** Name of the upstream Deployment. */
+  readonly deployment: string;
+  /** Its Helm release, if it has one. */
+  readonly release: string | undefined;
+  readonly warnings: readonly string[];
+  /** The Helm values or the kustomization. */
+  readonly document: JsonObject;
+}
+
+interface Carried {
+  /** The image to copy the templates from; "" for Keelson's own templates. */
+  readonly image: string;
+  readonly env: readonly JsonObject[];
+  readonly envFrom: readonly JsonObject[];
+  /** Fields of the Pod spec, which are chart values of the same names. */
+  readonly pod: JsonObject;
+}
+
+const WEBHOOK_IMAGE = "SRIOV_NETWORK_WEBHOOK_IMAGE";
+/** The upstream manifests set these, and the operator does not read them. */
+const UNUSED = ["WATCH_NAMESPACE", "POD_NAME", "NODE_NAME", "OPERATOR_NAME"];
+
+/** Reads the upstream Deployment. Changes nothing in the cluster, and copies references to Secrets, not their values. */
+export function sriovMigrate(settings: Settings, { base, allowsNewer }: MigrateOptions, io: OperationIo): Promise<Migration> {
+  return withSriovCluster(settings, io, async (cluster) => {
+    const { namespace } = cluster.config;
+    const installation = await readInstallation(cluster);
+    const { upstream } = installation;
+    if (upstream === undefined) {
+      const message = `namespace ${namespace} has no Deployment with Pods labelled name=sriov-network-operator: pass the upstream operator's namespace with -n`;
+      throw new KeelsonError("NotFound", message, { disposition: "user" });
+    }
+    const variables = await resolveVariables(cluster, upstream);
+    const { text } = requireEnvironment({ ...variables, NAMESPACE: namespace });
+    const newer = describeNewerUpstream(installation, variables);
+    if (newer !== undefined && !allowsNewer) {
+      const message = `${newer}. Nothing was written. To migrate with Keelson's own templates, pass --allow-newer`;
+      throw new KeelsonError("Refused", message, { disposition: "user" });
+    }
+    const carried = carry(upstream, newer !== undefined);
+    return {
+      namespace,
+      deployment: upstream.metadata.name ?? "",
+      release: upstream.metadata.annotations?.["meta.helm.sh/release-name"],
+      warnings: [newer ?? [], unsupportedInputs(cluster.config, text), warningsOf(upstream)].flat(),
+      document: base === undefined ? helmValues(carried) : kustomization(carried, namespace, base),
+    };
+  });
+}
+
+/** A newer webhook rejects the flags of Keelson's templates, so Keelson's own webhook replaces it. */
+function carry(upstream: KubeObject, isNewer: boolean): Carried {
+  const container = containerOf(upstream);
+  const all = itemsOf(container, "env");
+  const unused = UNUSED.filter((name) => !stringifyJson(all).includes(`$(${name})`));
+  const dropped = ["NAMESPACE", ...unused, ...(isNewer ? [WEBHOOK_IMAGE] : [])];
+  const isCarried = (variable: JsonObject): boolean =>
+    !dropped.includes(textOf(variable, "name")) &&
+    // Such variables tune the Go runtime, and may name the upstream container.
+    fieldOf(variable.valueFrom, "resourceFieldRef") === undefined &&
+    all.findLast(({ name }) => name === variable.name) === variable;
+  const fields = ["imagePullSecrets", "nodeSelector", "tolerations"].map((field) => [field, fieldOf(podOf(upstream), field)]);
+  return {
+    image: isNewer ? "" : textOf(container, "image"),
+    env: all.filter(isCarried),
+    envFrom: itemsOf(container, "envFrom"),
+    pod: Object.fromEntries(fields.filter(([, value]) => value !== undefined)),
+  };
+}
+
+function warningsOf(upstream: KubeObject): readonly string[] {
+  return [
+    ...itemsOf(containerOf(upstream), "volumeMounts").map(({ mountPath }) => `the volume at ${mountPath} is not carried over`),
+    ...(upstream.metadata.ownerReferences ?? []).map(
+      ({ kind, name }) => `${kind} ${name} owns the upstream Deployment and may scale it up again, which pauses Keelson`,
+    ),
+  ];
+}
+
+function helmValues({ image, env, envFrom, pod }: Carried): JsonObject {
+  // The chart sorts `environment` and evaluates its values as templates.
+  const isPlain = (variable: JsonObject): boolean => variable.valueFrom === undefined && !/\{\{|\$\(/.test(textOf(variable, "value"));
+  // Null removes a default of the chart: a variable that upstream did not set stays unset.
+  const unset = OPERATOR_VARIABLES.filter(({ name }) => name !== "NAMESPACE" && (image !== "" || name !== WEBHOOK_IMAGE));
+  return {
+    originalImage: image,
+    certificates: "given",
+    configDaemon: { create: false },
+    supportedNics: null,
+    ...pod,
+    environment: Object.fromEntries([
+      ...unset.map(({ name }) => [name, null]),
+      ...env.filter(isPlain).map((variable) => [variable.name, textOf(variable, "value")]),
+    ]),
+    extraEnv: env.filter((variable) => !isPlain(variable)),
+    envFrom,
+  };
+}
+
+/** Objects of deploy/sriov that the upstream installation already provides. */
+const PROVIDED = [{ kind: "Namespace" }, { group: "cert-manager.io" }, { name: "sriov-network-config-daemon" }, { name: "supported-nic-ids" }];
+
+function kustomization(carried: Carried, namespace: string, base: string): JsonObject {
+  const deletion = "$patch: delete\napiVersion: v1\nkind: Any\nmetadata: {name: any}\n";
+  return {
+    apiVersion: "kustomize.config.k8s.io/v1beta1",
+    kind: "Kustomization",
+    namespace,
+    resources: [base],
+    patches: [
+      ...PROVIDED.map((target) => ({ target, patch: deletion })),
+      { target: { kind: "Deployment" }, patch: JSON.stringify(deploymentPatch(carried), undefined, 2) },
+    ],
+  };
+}
+
+function deploymentPatch({ image, env, envFrom, pod }: Carried): readonly JsonObject[] {
+  const at = (path: string): string => `/spec/template/spec/${path}`;
+  const add = (path: string, value: unknown): JsonObject => ({ op: "add", path: at(path), value });
+  const copy = (from: string, path: string): JsonObject => ({ op: "copy", from: at(from), path: at(path) });
+  const mount = { name: "manifests", mountPath: "/manifests" };
+  const command = ["cp", "-r", "/bindata/manifests/.", mount.mountPath];
+  const upstreamTemplates = [
+    add("volumes", [{ name: mount.name, emptyDir: {} }]),
+    add("initContainers", [{ name: "original-templates", image, command, volumeMounts: [mount] }]),
+    copy("containers/0/securityContext", "initContainers/0/securityContext"),
+    add("containers/0/volumeMounts", [{ ...mount, readOnly: true }]),
+    add("containers/0/args/-", `--manifests=${mount.mountPath}`),
+  ];
+  const ownWebhook = [add("containers/0/env/0", { name: WEBHOOK_IMAGE }), copy("containers/0/image", "containers/0/env/0/value")];
+  return [
+    ...Object.entries(pod).map(([field, value]) => add(field, value)),
+    add("containers/0/env", [{ name: "NAMESPACE", valueFrom: { fieldRef: { fieldPath: "metadata.namespace" } } }, ...env]),
+    ...(envFrom.length === 0 ? [] : [add("containers/0/envFrom", envFrom)]),
+    ...(image === "" ? ownWebhook : upstreamTemplates),
+  ];
+}

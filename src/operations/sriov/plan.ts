@@ -1,0 +1,215 @@
+import type { Settings } from "../../config/index.ts";
+import {
+  detectPlatform,
+  type Environment,
+  type ObjectChange,
+  type Preview,
+  readEnvironment,
+} from "../../controllers/sriov/api/index.ts";
+import {
+  confirmOperands,
+  isForeign,
+  type OperandChange,
+  type OperandPlan,
+  previewOperands,
+  readStoredPlan,
+  unsupportedInputs,
+} from "../../controllers/sriov/config/index.ts";
+import { previewNetworks } from "../../controllers/sriov/networks/index.ts";
+import {
+  confirmNodes,
+  planReport,
+  type SriovPlanReport,
+  type SriovProblem,
+} from "../../controllers/sriov/policies/index.ts";
+import { previewOffload } from "../../controllers/sriov/pools/index.ts";
+import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
+import { stringifyJson } from "../../object/index.ts";
+import { bundledTemplates, type OperationIo } from "../../setup/index.ts";
+import { TemplateFolder } from "../../source/index.ts";
+import {
+  type Installation,
+  isRunning,
+  readInstallation,
+  resolveVariables,
+  type SriovCluster,
+  withSriovCluster,
+} from "./installation.ts";
+import { describeNewerUpstream } from "./newer-upstream.ts";
+
+/** A write to an operand, a NetworkAttachmentDefinition or a MachineConfig. */
+export interface SriovObjectChange extends Omit<ObjectChange, "action"> {
+  readonly action: ObjectChange["action"] | OperandChange["action"];
+}
+
+/** Everything that the SR-IOV controllers would write. */
+export interface SriovPlan extends SriovPlanReport {
+  readonly objects?: readonly SriovObjectChange[];
+  /** Why the plan may be incomplete. */
+  readonly errors?: readonly string[];
+}
+
+interface ObjectPlan {
+  readonly operands: OperandPlan;
+  readonly previews: readonly Preview[];
+  readonly problems: readonly SriovProblem[];
+}
+
+/** Compares the cluster with what Keelson would write. */
+export function sriovPlan(settings: Settings, io: OperationIo): Promise<SriovPlan> {
+  return withSriovCluster(settings, io, async (cluster) => {
+    const { nodes, problems } = planReport(cluster.survey);
+    const plan = await planObjects(cluster, settings, io);
+    return { nodes, objects: changesOf(plan), problems: [...problems, ...plan.problems], errors: plan.operands.errors };
+  });
+}
+
+/**
+ * Confirms the held changes of the named nodes and objects, or all of them. Returns what it confirmed.
+ *
+ * @throws KeelsonError NotFound, before any write, if a name has no held change
+ */
+export function sriovConfirm(
+  settings: Settings,
+  names: readonly string[],
+  io: OperationIo,
+): Promise<readonly string[]> {
+  return withSriovCluster(settings, io, async (cluster) => {
+    const plan = await planObjects(cluster, settings, io);
+    const isHeld = ({ action }: { readonly action: string }): boolean => action === "confirm";
+    const heldNodes = planReport(cluster.survey)
+      .nodes.filter(isHeld)
+      .map(({ node }) => node);
+    const held = [
+      ...heldNodes,
+      ...changesOf(plan)
+        .filter(isHeld)
+        .map(({ object }) => object),
+    ];
+    const chosen = names.length === 0 ? held : [...new Set(names.map((name) => findHeld(name, held)))];
+    const nodes = heldNodes.filter((node) => chosen.includes(node));
+    if (nodes.length > 0) await confirmNodes(cluster.client, cluster.survey, { nodes, signal: cluster.signal });
+    await confirmOperands(
+      plan.operands.changes.filter(({ object }) => chosen.includes(object)),
+      cluster,
+    );
+    for (const preview of plan.previews) {
+      for (const { object } of preview.changes.filter(isHeld))
+        if (chosen.includes(object)) await preview.confirm(object);
+    }
+    return chosen;
+  });
+}
+
+/** `name` is a node, `KIND/NAME` or `KIND/NAMESPACE/NAME`. */
+function findHeld(name: string, held: readonly string[]): string {
+  const spellings = (each: string): readonly string[] => [each, each.replace(" ", "/"), each.replace(/ .*\//, "/")];
+  const [found, other] = held.filter((each) => spellings(each.toLowerCase()).includes(name.toLowerCase()));
+  if (found !== undefined && other === undefined) return found;
+  const known = held.length === 0 ? "nothing" : held.map((each) => each.replace(" ", "/")).join(", ");
+  const message = `${name} ${found === undefined ? "waits for no confirmation" : "is ambiguous"}; held: ${known}`;
+  throw new KeelsonError("NotFound", message, { object: name, disposition: "user" });
+}
+
+/** The changes to everything but nodes. */
+export function changesOf({ operands, previews }: ObjectPlan): readonly SriovObjectChange[] {
+  const own = operands.changes.map(({ confirmation, ...change }): SriovObjectChange => {
+    if (confirmation === undefined) return change;
+    return { ...change, action: "confirm", note: effectOf(change) };
+  });
+  return [...own, ...previews.flatMap(({ changes }) => changes)];
+}
+
+function effectOf({ object, action, diff }: OperandChange): string {
+  if (object.startsWith("MachineConfig ")) return `${action}; reboots the nodes of its pool`;
+  if (action !== "configure") return "confirms the MachineConfig too, which reboots the nodes of its pool";
+  return diff.some(({ path }) => path.startsWith("spec.template")) ? "restarts its Pods" : action;
+}
+
+/** Plans everything but nodes. A user who may read only nodes and policies still gets their part. */
+export async function planObjects(cluster: SriovCluster, settings: Settings, io: OperationIo): Promise<ObjectPlan> {
+  try {
+    return await comparedObjects(cluster, settings.sriovManifests, io.environment);
+  } catch (error) {
+    if (!isKeelsonError(error, "Forbidden", "NotFound", "Unreadable")) throw error;
+    return {
+      operands: { changes: [], errors: [`only nodes were compared: ${error.message}`] },
+      previews: [],
+      problems: [],
+    };
+  }
+}
+
+interface Inputs {
+  readonly installation: Installation;
+  readonly variables: Environment;
+  readonly manifests: string | undefined;
+  /** The user gave variables or templates to compare with. */
+  readonly isExplicit: boolean;
+}
+
+async function comparedObjects(
+  cluster: SriovCluster,
+  manifests: string | undefined,
+  own: Environment,
+): Promise<ObjectPlan> {
+  const installation = await readInstallation(cluster);
+  const { upstream, keelson } = installation;
+  const ofUpstream =
+    upstream !== undefined && (isRunning(upstream) || keelson === undefined)
+      ? await resolveVariables(cluster, upstream)
+      : undefined;
+  const hasOwn = own.SRIOV_NETWORK_CONFIG_DAEMON_IMAGE !== undefined;
+  const deployed = keelson === undefined ? ofUpstream : await resolveVariables(cluster, keelson);
+  const variables = hasOwn ? own : (deployed ?? own);
+  const inputs = { installation, variables, manifests, isExplicit: hasOwn || manifests !== undefined };
+  const [{ operands, notes }, previews] = await Promise.all([
+    planOperands(cluster, inputs),
+    previewOthers(cluster, inputs),
+  ]);
+  const newer = ofUpstream === undefined ? undefined : describeNewerUpstream(installation, ofUpstream);
+  const messages = [newer ?? [], unsupportedInputs(cluster.config, (name) => variables[name] ?? ""), notes].flat();
+  const problems = messages.map((message) => ({ object: `SriovOperatorConfig ${cluster.config.name}`, message }));
+  return { operands, previews, problems: [...problems, ...previews.flatMap((preview) => preview.problems)] };
+}
+
+/** Once Keelson has taken over, it publishes what it holds. Until then the operands are rendered here. */
+async function planOperands(
+  cluster: SriovCluster,
+  { installation, variables, manifests, isExplicit }: Inputs,
+): Promise<{ readonly operands: OperandPlan; readonly notes: readonly string[] }> {
+  const isUpstreamActive = isRunning(installation.upstream);
+  const isBeside =
+    isUpstreamActive &&
+    isRunning(installation.keelson) &&
+    stringifyJson(installation.keelson?.spec).includes("sriov-operator-config");
+  const stored = manifests !== undefined || (isUpstreamActive && !isBeside) ? undefined : await readStoredPlan(cluster);
+  if (stored !== undefined) return { operands: stored, notes: [] };
+  if (!isExplicit && !installation.daemonSets.some(isForeign))
+    return { operands: { changes: [], errors: [] }, notes: [] };
+  const operands = await previewOperands(new TemplateFolder(manifests ?? bundledTemplates()), variables, cluster);
+  const note =
+    "operands were compared with Keelson's own templates; if it will use upstream's, pass a copy of them with --manifests";
+  return { operands, notes: manifests === undefined && operands.changes.length > 0 ? [note] : [] };
+}
+
+async function previewOthers(
+  { client, config, signal }: SriovCluster,
+  { installation, variables }: Inputs,
+): Promise<readonly Preview[]> {
+  const { namespace } = config;
+  // If the operator runs outside the cluster, its operands show how it is configured.
+  const specs = stringifyJson(installation.daemonSets.map(({ spec }) => spec));
+  const deployedPrefix = /--resource-prefix=([^"]+)/.exec(specs)?.[1];
+  const resourcePrefix = variables.RESOURCE_PREFIX ?? deployedPrefix ?? "openshift.io";
+  const isOpenshift = specs.includes('"name":"CLUSTER_TYPE","value":"openshift"');
+  const platform = await detectPlatform(
+    client,
+    readEnvironment({ CLUSTER_TYPE: isOpenshift ? "openshift" : "", ...variables }),
+    signal,
+  );
+  return Promise.all([
+    previewNetworks(client, { namespace, resourcePrefix, signal }),
+    previewOffload(client, { namespace, hasMachineConfigs: platform.isOpenshift && !platform.isHypershift, signal }),
+  ]);
+}
