@@ -4,4 +4,4 @@ description: The SR-IOV Network Operator, by Keelson
 type: application
 version: 0.2.0
 appVersion: v0.2.0
-kubeVersion: ">=1.29.0-0"
+kubeVersion: ">=1.30.0-0"
