@@ -1,14 +1,14 @@
 import type { Clock, Watchdog } from "../../../async/index.ts";
+import type { Term } from "../../../controller/index.ts";
 import { Engine, type EngineListener, meteredListener, type PrunePolicy } from "../../../converge/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import type { EngineMeter } from "../../../metrics/index.ts";
-import type { Term } from "../../../controller/index.ts";
-import { type Hold, OperandGate } from "./gate.ts";
-import { operandPlan, storePlan } from "./stored-plan.ts";
 import { groupKindKey } from "../../../object/index.ts";
 import type { RenderContext } from "./components.ts";
 import { desiredOperands, keyOf, NOTHING_ASKED, type RenderedComponent, type Templates } from "./desired.ts";
+import { type Hold, OperandGate } from "./gate.ts";
 import { CLUSTER_KINDS, MACHINE_CONFIG, OPERAND_KINDS, sriovIdentity } from "./identity.ts";
+import { operandPlan, storePlan } from "./stored-plan.ts";
 
 /** What an {@link OperandSet} works with. */
 export interface OperandSetOptions {
@@ -51,6 +51,7 @@ export class OperandSet {
   #gate: OperandGate = new OperandGate();
   /** Whether the cluster may contain a published plan. */
   #mayHavePlan = true;
+  #isPaused = false;
   #inForce: OperandsInForce | undefined;
   #componentOf: ReadonlyMap<string, string> = new Map();
   /** Keys of all that was ever rendered. */
@@ -92,6 +93,13 @@ export class OperandSet {
   async declare(context: RenderContext, { client, signal }: Term, isFresh: boolean): Promise<void> {
     const { config } = context;
     const { input, components } = desiredOperands(this.#templates, context);
+    // The engine verifies an object without a write only if it knows the desired one when it lists it. So it gets the
+    // operands before the gate's requests, paused.
+    if (this.#inForce === undefined && !isFresh) {
+      this.#isPaused = true;
+      this.engine.setPauses(() => Number.POSITIVE_INFINITY);
+      await this.engine.declare(input);
+    }
     const holds = await this.#gate.holds(input.declared, { client, config, signal }, (manifest) => {
       const live = this.engine.object(keyOf(manifest))?.live;
       return isFresh || (live?.applied === manifest.digest && live.hasApplyEntry && !live.needsTakeover);
@@ -104,6 +112,8 @@ export class OperandSet {
     const isComplete = holds.size === 0 && input.broken.length === 0;
     if (!isComplete) this.engine.setPrune(false);
     await this.engine.declare({ ...input, declared });
+    if (this.#isPaused) this.engine.setPauses(undefined);
+    this.#isPaused = false;
     this.#inForce = { components, generation: config.generation, holds };
     // Not before the declaration: every operand would have counted as removed.
     this.engine.setPrune(isComplete);
