@@ -29,7 +29,10 @@ export interface RevisionIndex {
   readonly entries: ReadonlyMap<string, IndexEntry>;
 }
 
-/** The schema of a {@link PackageRef} in stored data. */
+/**
+ * The schema of a {@link PackageRef} in stored data.
+ * @internal The published types must not import valibot, which is bundled.
+ */
 export const PACKAGE_REF: v.GenericSchema<PackageRef> = v.object({
   name: v.string(),
   namespace: v.string(),
