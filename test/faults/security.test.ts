@@ -55,7 +55,7 @@ const ATTACKS: readonly Attack[] = [
     },
   },
   {
-    right: "allow by an annotation on the live object that it is made anew",
+    right: "set the recreate annotation on a live object",
     act: ({ kubectl, set }) => {
       const metadata = {
         name: `${set}-a`,
@@ -162,7 +162,7 @@ describeWithControlPlane(
 
     it("is told all of this by the page on security, and nothing else", () => {
       const page = readFileSync(join(repositoryRoot, "docs/reference/security.md"), "utf8");
-      const table = page.slice(page.indexOf("## What somebody can do"));
+      const table = page.slice(page.indexOf("## What users can do"));
 
       const rows = [...table.matchAll(/^\| ([a-z][^|(]*?) (?:\([^|]*\) )?\|/gm)].map(([, right]) => right);
       expect(rows.filter((row) => !row?.startsWith("right"))).toEqual(ATTACKS.map(({ right }) => right));
