@@ -49,7 +49,6 @@ export { adviceOn, contestedFields } from "./desired/contested.ts";
 export {
   type DesiredAddons,
   desiredAddons,
-  treatmentOf,
   treatmentOfObject,
   UNLABELLED_ADVICE,
 } from "./desired/labels.ts";
