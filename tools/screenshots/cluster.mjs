@@ -155,14 +155,15 @@ class Cluster {
           };
     const status = { ...counts, observedGeneration: metadata.generation };
     await this.#ask("PATCH", `${path}/status`, JSON.stringify({ status }), "application/merge-patch+json");
+    const owner = { apiVersion: "apps/v1", kind, name, uid: metadata.uid, controller: true };
     for (let at = 1; at <= all; at += 1)
-      await this.#makePod(`${name}-7c9f4-${"xkq"[at]}${at}v2p`, { name, container, at });
+      await this.#makePod(`${name}-7c9f4-${"xkq"[at]}${at}v2p`, { name, container, at, owner });
   }
 
-  async #makePod(pod, { name, container, at }) {
+  async #makePod(pod, { name, container, at, owner }) {
     const pods = `/api/v1/namespaces/${NAMESPACE}/pods`;
     const spec = { nodeName: `worker-${at}`, containers: [{ name, image: "i" }] };
-    const metadata = { name: pod, labels: { app: name } };
+    const metadata = { name: pod, labels: { app: name }, ownerReferences: [owner] };
     const { metadata: made } = await this.#ask("POST", pods, JSON.stringify({ metadata, spec }));
     const status = { name, image: "i", imageID: "", ready: false, restartCount: 0, ...container };
     const patch = JSON.stringify({ status: { phase: "Pending", containerStatuses: [status] } });
