@@ -24,6 +24,7 @@ type Head = PackageRecord<PackedRender>;
 type InMemory = (render: RenderDetails) => readonly ManifestObject[] | undefined;
 
 const RENDER_LABEL = "keelson.dev/render";
+const PARALLEL_READS = 4;
 const HEAD_KEY = "render.json";
 
 const FLAG = v.optional(v.boolean());
@@ -102,13 +103,13 @@ export class RenderStore {
         if (!isKeelsonError(error, "Unreadable")) throw error;
         return undefined;
       });
-    const records: PackageRecord[] = [];
-    for (const head of await this.#heads(signal)) {
+    const read = async (head: Head): Promise<PackageRecord> => {
       const [active, next] = [await unpack(head.active), await unpack(head.next)];
       const hasHooks = (head.next === undefined ? active : next) !== undefined;
-      records.push({ ...head, active, next, run: hasHooks ? head.run : undefined });
-    }
-    return records;
+      return { ...head, active, next, run: hasHooks ? head.run : undefined };
+    };
+    const reads = new Limiter(PARALLEL_READS);
+    return Promise.all((await this.#heads(signal)).map((head) => reads.run(() => read(head), signal)));
   }
 
   /** Replaces a package's record. */

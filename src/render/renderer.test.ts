@@ -1,9 +1,10 @@
 import { chmodSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { KeelsonError, messageOf } from "../errors/index.ts";
+import { clientOfServer, startServer } from "../setup/index.ts";
 import { findPackages, loadDirectoryOnce } from "../source/index.ts";
-import { differences, firstExpiry, type Rendered, Renderer, type RenderSettings } from "./index.ts";
+import { type ChartContext, differences, firstExpiry, type Rendered, Renderer, type RenderSettings } from "./index.ts";
 import {
   archiveOf,
   chartOf,
@@ -21,14 +22,14 @@ const never = new AbortController().signal;
 async function render(
   spec: object,
   files: Files,
-  { signal = never, ...settings }: Partial<RenderSettings> & { signal?: AbortSignal } = {},
+  { signal = never, client, ...settings }: Partial<RenderSettings> & ChartContext & { signal?: AbortSignal } = {},
 ): Promise<Rendered> {
   const [root, TMPDIR] = [folderOf(), folderOf()];
   writeFiles(join(root, "p"), { "keelson.yaml": descriptor(spec), ...files });
   const [found] = findPackages(await loadDirectoryOnce(root, never));
   if (found?.kind !== "valid") throw new KeelsonError("Internal", JSON.stringify(found));
   try {
-    return await new Renderer({ ...PROGRAMS, environment: { TMPDIR }, ...settings }).render(found, {}, signal);
+    return await new Renderer({ ...PROGRAMS, environment: { TMPDIR }, ...settings }).render(found, { client }, signal);
   } finally {
     expect(readdirSync(TMPDIR)).toEqual([]);
   }
@@ -103,6 +104,21 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", () => {
     setTimeout(() => stop.abort(), 400);
 
     await expect(render(CHART, chartOf(LOOP), { signal: stop.signal })).rejects.toMatchObject({ code: "Aborted" });
+  });
+
+  it("fails if a lookup is forbidden, instead of finding nothing", async () => {
+    const server = await startServer({ controllers: false });
+    const allowed = clientOfServer(server);
+    onTestFinished(() => {
+      allowed.close();
+      return server.close();
+    });
+    const forbidden = new KeelsonError("Forbidden", "secrets is forbidden", { httpStatus: 403 });
+    const raw: typeof allowed.raw = (method, path, options) =>
+      path.includes("/secrets") ? Promise.reject(forbidden) : allowed.raw(method, path, options);
+    const files = chartOf(configMap("a", '{{ lookup "v1" "Secret" "default" "s" }}'));
+
+    await expect(render(CHART, files, { client: { raw } })).rejects.toThrow("secrets is forbidden");
   });
 
   it("is not rendered by Helm 3", async () => {

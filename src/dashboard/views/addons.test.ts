@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { ObjectRowView } from "../api/types.ts";
-import { addonsOf } from "./addons.ts";
+import { addonsOf, withPackageStatus } from "./addons.ts";
 
 function row(file: string | undefined, given: Partial<ObjectRowView> = {}): ObjectRowView {
   const name = { group: "", kind: "ConfigMap", namespace: "kube-system", name: "a" };
@@ -76,6 +76,22 @@ describe("addonsOf", () => {
     expect(addonsOf([row("dns.yaml"), row("net.yaml")], [], [pause]).map((addon) => addon.pause)).toEqual([
       pause,
       undefined,
+    ]);
+  });
+});
+
+describe("withPackageStatus", () => {
+  it("lists a chart that waits for its first hook and has no objects yet", () => {
+    const counts = { asDeclared: false, healthy: true, objects: 0, converged: 0, ready: 0 };
+    const chart = { name: "coredns", version: "1.0.0", appVersion: "2" };
+
+    const addons = withPackageStatus(
+      [],
+      [{ name: "dns", kind: "package", path: "dns", state: "progressing", message: "a hook", chart, ...counts }],
+    );
+
+    expect(addons).toMatchObject([
+      { path: "dns", state: "pending", message: "a hook", chart: "coredns 1.0.0 (app 2)" },
     ]);
   });
 });
