@@ -1,13 +1,14 @@
 import type { Clock, Watchdog } from "../../async/index.ts";
 import type { Burst } from "../../controller/index.ts";
 import { type Engine, meteredListener } from "../../converge/index.ts";
-import type { Journal, RevisionStore } from "../../history/index.ts";
+import type { Journal } from "../../history/index.ts";
 import type { EventRecorder } from "../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import type { EngineMeter } from "../../metrics/index.ts";
 import type { ApplySetKeeper } from "./applyset-keeper.ts";
 import { Confirmations } from "./control/confirmations.ts";
 import { type PauseChange, Pauses } from "./control/pauses.ts";
+import { Suspension } from "./control/suspension.ts";
 import { Declarations, type DeclarationsPorts } from "./desired/declarations.ts";
 import type { DirectoryEvidence } from "./desired/directory-evidence.ts";
 import type { AddonSnapshot, Pipeline } from "./desired/pipeline.ts";
@@ -35,7 +36,7 @@ export interface AddonComponents {
   readonly pipeline: Pipeline;
   /** Renders and stores packages during a term. */
   readonly renders: Burst;
-  readonly store: RevisionStore;
+  readonly suspension: Suspension;
   readonly evidence: DirectoryEvidence;
   readonly reporter: AddonReporter;
   readonly declarations: Declarations;
@@ -147,7 +148,7 @@ export function buildComponents(
     engine,
     pipeline,
     renders,
-    store,
+    suspension: new Suspension({ pauses, store, engine, onChange: onStatus, signal }),
     evidence,
     reporter,
     declarations,

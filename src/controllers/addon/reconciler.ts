@@ -8,7 +8,6 @@ import {
   type Term,
   untilAnswered,
 } from "../../controller/index.ts";
-import { UNTIL_RESUMED } from "../../converge/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError } from "../../errors/index.ts";
 import type { Journal } from "../../history/index.ts";
 import type { EventRecorder, KubeClient, KubeReader } from "../../kube/index.ts";
@@ -19,10 +18,8 @@ import type { ControllerFigures, EngineMeter } from "../../metrics/index.ts";
 import type { Source } from "../../source/index.ts";
 import { type AdmissionOptions, applyAdmissionControls } from "./admission.ts";
 import { type AddonComponents, buildComponents } from "./components.ts";
-import type { Hold } from "./control/control.ts";
-import { type Control, holdReport, NOTHING_SAID, parseControl, pauseReport, watchControl } from "./control/control.ts";
-import { isSameHold, pinReports } from "./control/pins.ts";
-import { suspensionOf } from "./control/suspension.ts";
+import { type Control, NOTHING_SAID, parseControl, pauseReport, watchControl } from "./control/control.ts";
+import { pinReports } from "./control/pins.ts";
 import { namesOf, type SetNames, SYSTEM_NAMESPACE } from "./identity.ts";
 import { CONFIG_MAPS, type OwnConfigMap, readOwn } from "./own-config-map.ts";
 import { passForever } from "./passes.ts";
@@ -80,7 +77,7 @@ export class AddonController {
   #parts: AddonComponents | undefined;
   #writer: StatusWriter | undefined;
   readonly #memory: ChangeMemory = new ChangeMemory();
-  #suspended: Hold | undefined;
+
   /** This instance, during a term in which it may act. */
   #claim: SetClaim | undefined;
   /** Speaks for the set: answers those who ask. */
@@ -259,7 +256,7 @@ export class AddonController {
       packages: pipeline.current?.packages,
       declared: engine.desired.packages,
       pins: pinReports(declarations.pins, pipeline.current?.addons.input),
-      suspended: this.#suspended && holdReport(this.#suspended),
+      suspended: parts.suspension.report,
       now: clock.now(),
       revision: revisions?.newest,
       hold: declarations.report(),
@@ -370,7 +367,7 @@ export class AddonController {
   }
 
   async #onControl(
-    { declarations, pauses, confirmations, store, pipeline }: AddonComponents,
+    { declarations, pauses, confirmations, suspension, pipeline }: AddonComponents,
     control: Control,
   ): Promise<void> {
     if (control.faults.length === 0) this.#changeLog.clear("control");
@@ -381,17 +378,7 @@ export class AddonController {
     pauses.set(control.pauses);
     pipeline.packages.onControl(control);
     confirmations.onControl(control);
-    const { suspended } = control;
-    const isNew = !isSameHold(suspended, this.#suspended);
-    this.#suspended = suspended;
-    // Everything is suspended until the revision is read, and a suspension ends only after what replaces it is declared.
-    if (isNew && suspended !== undefined) pauses.suspend("import", () => UNTIL_RESUMED);
-    await declarations.onControl(control);
-    if (!isNew) return;
-    const suspension = await suspensionOf(suspended, store, AbortSignal.timeout(this.#options.intervalMs + 60_000));
-    await this.#parts?.engine.whenIdle();
-    if (isSameHold(suspended, this.#suspended)) pauses.suspend("import", suspension);
-    this.#onStatus();
+    await suspension.follow(control.suspended, () => declarations.onControl(control));
   }
 
   /** Of ConfigMaps of our own; it is tried again by itself. */

@@ -73,8 +73,7 @@ function packageIn(snapshot: ManifestSnapshot, folder: string, knownAs: string |
     );
   if (parsed?.kind !== "valid" || file === undefined) {
     if (knownAs === undefined || !mayHaveFiles(snapshot, folder)) return undefined;
-    const state = file === undefined ? "is missing" : "is empty or has no Addon";
-    const message = `the descriptor of package ${knownAs} ${state}: restore it, or remove the whole folder to uninstall the package`;
+    const message = describeLostDescriptor(knownAs, snapshot, file);
     return invalid(
       folder,
       knownAs,
@@ -130,6 +129,12 @@ function packageOfTree(
   if (problems.length > 0) return invalid(folder, name, problems);
   const input = digestOf([descriptor, [...tree].map(([path, { digest }]) => [path, digest])]);
   return { kind: "valid", name, folder, input, descriptor, files: [], tree };
+}
+
+function describeLostDescriptor(name: string, { state }: ManifestSnapshot, file: SourceFile | undefined): string {
+  if (state.kind === "missing") return `package ${name} keeps its stored render while the directory cannot be read`;
+  const what = file === undefined ? "is missing" : "is empty or has no Addon";
+  return `the descriptor of package ${name} ${what}: restore it, or remove the whole folder to uninstall the package`;
 }
 
 /** A folder that cannot be listed, or whose parent cannot, may have any. */

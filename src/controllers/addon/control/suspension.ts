@@ -1,8 +1,12 @@
 import type { PausedUntil } from "../../../converge/index.ts";
-import { UNTIL_RESUMED } from "../../../converge/index.ts";
+import { type Engine, UNTIL_RESUMED } from "../../../converge/index.ts";
 import type { RevisionStore } from "../../../history/index.ts";
 import { refKey } from "../../../object/index.ts";
+import type { HoldReport } from "../status/status-reports.ts";
 import type { Hold } from "./control.ts";
+import { holdReport } from "./control.ts";
+import type { Pauses } from "./pauses.ts";
+import { isSameHold } from "./pins.ts";
 
 /**
  * The writes that an imported rollback suspends: those that would move an object away from its revision. The revision comes from
@@ -17,4 +21,40 @@ export async function suspensionOf(
   const members = await store.members(hold.revision, signal).catch(() => undefined);
   return (ref, _file, of) =>
     members !== undefined && members.get(refKey(ref))?.digest === of?.digest ? undefined : UNTIL_RESUMED;
+}
+
+/** What a {@link Suspension} works with. */
+export interface SuspensionPorts {
+  readonly pauses: Pick<Pauses, "suspend">;
+  readonly store: Pick<RevisionStore, "members">;
+  readonly engine: Pick<Engine, "whenIdle">;
+  readonly onChange: () => void;
+  readonly signal: AbortSignal;
+}
+
+/** Follows an imported rollback in a running daemon. */
+export class Suspension {
+  readonly #ports: SuspensionPorts;
+  #hold: Hold | undefined;
+
+  constructor(ports: SuspensionPorts) {
+    this.#ports = ports;
+  }
+
+  get report(): HoldReport | undefined {
+    return this.#hold && holdReport(this.#hold);
+  }
+
+  /** Everything is suspended until the revision is read, and a suspension ends only after `declare` has put its successor in place. */
+  async follow(hold: Hold | undefined, declare: () => Promise<void>): Promise<void> {
+    const { pauses, store, engine, onChange, signal } = this.#ports;
+    if (isSameHold(hold, this.#hold)) return declare();
+    this.#hold = hold;
+    if (hold !== undefined) pauses.suspend("import", () => UNTIL_RESUMED);
+    await declare();
+    const suspended = await suspensionOf(hold, store, signal);
+    await engine.whenIdle();
+    if (isSameHold(hold, this.#hold)) pauses.suspend("import", suspended);
+    onChange();
+  }
 }
