@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { KeelsonError, messageOf } from "../errors/index.ts";
+import type { ManifestObject } from "../manifest/index.ts";
 import type { Digest } from "../object/index.ts";
 
 /**
@@ -84,4 +85,14 @@ export function readBodies(text: string, isWanted: (digest: Digest) => boolean):
     if (blank > 0 && isWanted(digest)) bodies.set(digest, line.slice(blank + 1));
   }
   return bodies;
+}
+
+/** The name of the line with an object's ignored fields. Older releases skip it. */
+export function initialOf(digest: Digest): Digest {
+  return `${digest}+initial`;
+}
+
+/** What is stored under an object's digest: its body, followed by a line with its ignored fields if it has any. */
+export function storedBody({ digest, body, initial }: ManifestObject): string {
+  return initial === undefined ? body : `${body}\n${initialOf(digest)} ${initial}`;
 }

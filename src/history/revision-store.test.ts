@@ -1,13 +1,16 @@
 import { randomBytes } from "node:crypto";
+import { gunzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type ApiServer, startApiServer } from "../apiserver/index.ts";
 import { systemClock } from "../async/index.ts";
 import { createPlainClient, type KubeClient } from "../kube/index.ts";
+import { inPackage } from "../manifest/index.ts";
 import { digestOf, type KubeObject, refKey, refOf } from "../object/index.ts";
 import { manifestOfBody, type RevisionObject, setDigest } from "./revision.ts";
 import { diffRevisions } from "./revision-diff.ts";
-import { SECRETS } from "./revision-secrets.ts";
+import { packedValueOf, SECRETS } from "./revision-secrets.ts";
 import { type RevisionDraft, RevisionStore } from "./revision-store.ts";
+import { SecretStore } from "./secret-store.ts";
 import { unservedKinds } from "./served.ts";
 
 const NAMESPACE = "kube-system";
@@ -67,6 +70,39 @@ describe("a store of revisions", () => {
     const loaded = await storeOf().load(1, signal);
     expect(loaded).toEqual({ ...summary, contents: [configMap("a", { x: "1" }), ensured] });
     expect(await storeOf().list(signal)).toEqual([summary]);
+  });
+
+  it("keeps the ignored fields that an object is created with", async () => {
+    const plain = configMap("a");
+    const object = {
+      ...plain,
+      manifest: { ...plain.manifest, initial: configMap("a", { ignored: "1" }).manifest.body },
+    };
+    await storeOf().record(draft([object]), signal);
+
+    expect((await storeOf().load(1, signal)).contents).toEqual([object]);
+  });
+
+  it("keeps package objects where older releases neither read nor collect them, and collects them itself", async () => {
+    const plain = configMap("b");
+    const packaged = {
+      ...plain,
+      manifest: inPackage(plain.manifest, { name: "dns", namespace: "default", mode: "Reconcile" }),
+    };
+    const secrets = new SecretStore({ client, set: "", namespace: NAMESPACE });
+    await storeOf().record(draft([configMap("a"), packaged]), signal);
+
+    expect((await storeOf().load(1, signal)).contents).toEqual([configMap("a"), packaged]);
+    const older = [
+      ...(await secrets.list("keelson.dev/revision", signal, true)),
+      ...(await secrets.list("keelson.dev/pack", signal, true)),
+    ];
+    expect(older).toHaveLength(2);
+    expect(older.map((secret) => gunzipSync(packedValueOf(secret))).join()).not.toContain(packaged.manifest.digest);
+
+    await storeOf().record(draft([configMap("a")]), signal);
+    await storeOf().prune(1, new Set(), signal);
+    expect(await secrets.list("keelson.dev/package-pack", signal)).toEqual([]);
   });
 
   it("makes none where the newest has the same content, from wherever it came", async () => {

@@ -1,7 +1,7 @@
 import { isKeelsonError, KeelsonError } from "../errors/index.ts";
 import { withPackage } from "../manifest/index.ts";
 import { type Digest, parseRefKey } from "../object/index.ts";
-import { type Bodies, groupBodies, packText, readBodies, writeBodies } from "./pack.ts";
+import { type Bodies, groupBodies, initialOf, packText, readBodies, storedBody, writeBodies } from "./pack.ts";
 import type { RevisionSource } from "./revision.ts";
 import {
   compareSets,
@@ -84,7 +84,7 @@ export class RevisionStore {
     const wanted = new Map<number, Set<Digest>>();
     for (const { pack, digest } of index.entries.values()) {
       const digests = wanted.get(pack) ?? new Set();
-      wanted.set(pack, digests.add(digest));
+      wanted.set(pack, digests.add(digest).add(initialOf(digest)));
     }
     const bodies = new Map<Digest, string>();
     // One after the other: each is some megabytes of text, of which only the wanted part is kept.
@@ -200,7 +200,7 @@ export class RevisionStore {
     }
     const fresh = new Map<Digest, string>();
     for (const { manifest } of objects) {
-      if (!places.has(manifest.digest)) fresh.set(manifest.digest, manifest.body);
+      if (!places.has(manifest.digest)) fresh.set(manifest.digest, storedBody(manifest));
     }
     for (const bodies of groupBodies(fresh)) {
       const pack = await this.#secrets.writePack(await packText(writeBodies(bodies)), { kind }, signal);
@@ -258,7 +258,11 @@ export class RevisionStore {
   #objectOf(key: string, { mode, digest, file, line, package: of }: IndexEntry, bodies: Bodies): RevisionObject {
     const body = bodies.get(digest);
     if (body === undefined) throw new KeelsonError("Unreadable", `the content of ${key} is not in its pack`);
-    const manifest = manifestOfBody(body, { digest, origin: { file, line } });
+    const initial = bodies.get(initialOf(digest));
+    const manifest = {
+      ...manifestOfBody(body, { digest, origin: { file, line } }),
+      ...(initial === undefined ? {} : { initial }),
+    };
     return { key, ref: parseRefKey(key), mode, manifest: of === undefined ? manifest : withPackage(manifest, of) };
   }
 

@@ -25,7 +25,7 @@ export async function isAlreadyActive(ports: HistoryPorts, contents: readonly Re
   for (const { key, ref, mode, resource, manifest } of objects.values()) {
     const digest = digestOf(parseJson(manifest.body));
     const known = own.get(key);
-    if (resource === undefined || manifest.package !== undefined) return false;
+    if (resource === undefined || (manifest.package ?? manifest.initial) !== undefined) return false;
     if (known?.digest === digest && known.mode === mode) continue;
     const live = await client.get(resource, ref, { metadataOnly: true, signal }).catch(() => undefined);
     if (mode !== "Reconcile" || live?.metadata.annotations?.[APPLIED_ANNOTATION]?.split("@")[0] !== digest)
