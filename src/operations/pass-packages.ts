@@ -52,11 +52,17 @@ export async function finishPackages(
     unlink();
   }
   await packages.collect(term);
-  return packages.views
+  const progressing = packages.views
     .filter(({ state }) => state === "progressing")
     .map(({ folder, message }) => ({
       file: `${folder}/${DESCRIPTOR_FILE}`,
       line: 0,
       message: `still ${message}: run keelson apply again`,
     }));
+  const removing = packages.states.flatMap(({ record: { name, run }, error }) => {
+    if (run?.event.endsWith("-delete") !== true) return [];
+    const why = error ?? run.failure?.message ?? `its ${run.event} hooks have not finished: run keelson apply again`;
+    return [{ file: "", line: 0, message: `package ${name} is being removed: ${why}` }];
+  });
+  return [...progressing, ...removing];
 }

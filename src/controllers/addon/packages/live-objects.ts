@@ -15,6 +15,8 @@ export interface LiveObjects {
   isRemovalConfirmed(name: string): boolean;
   /** Whether all that remains of a package stays for good: leftovers, and protected or EnsureExists objects. */
   isUninstalled(name: string): boolean;
+  /** The same, but objects may still be terminating: a post-delete hook may be what removes their finalizers. */
+  isDeleted(name: string): boolean;
 }
 
 /** See `PackageFacts.stage`. */
@@ -43,6 +45,12 @@ export function liveObjects(engine: Engine): LiveObjects {
         all.some((each) => each.kind === "waiting" && each.reason?.startsWith(AWAITING_HOOKS))
       );
     },
+    isDeleted: (name) =>
+      engine.health.isSynced &&
+      [...engine.objects].every(
+        ({ key, live }) =>
+          live?.package !== name || live.terminating !== undefined || staysForGood(engine.standingOf(key)),
+      ),
     isUninstalled: (name) => engine.health.isSynced && standings(name).every(staysForGood),
   };
 }

@@ -80,6 +80,6 @@ function removalStep(record: PackageRecord, situation: Situation, live: LiveObje
 
 function isDue({ name, run }: PackageRecord, { now }: Situation, live: LiveObjects): boolean {
   if (run === undefined || (run.failure?.retryAt ?? 0) > now || live.isPaused(name)) return false;
-  if (isRemoval(run)) return run.event === "pre-delete" || live.isUninstalled(name);
+  if (isRemoval(run)) return run.event === "pre-delete" || live.isDeleted(name);
   return live.isReadyFor(name, run);
 }

@@ -108,10 +108,12 @@ function isGrowing({ active, next }: PackageRecord): boolean {
 function problemsOf(found: FoundPackage, { record, situation, error }: PackageState): readonly Problem[] {
   if (found.kind === "invalid") return found.problems;
   const message = error ?? (needsRender(record, situation) ? undefined : record.run?.failure?.message);
+  if (message === undefined) return [];
+  const problem = packageProblem(found.folder, { message });
   // If a hook fails, the render is known: the failure hides no object.
-  return message === undefined
-    ? []
-    : [{ ...packageProblem(found.folder, { message }), holds: record.run === undefined }];
+  return [
+    record.run === undefined ? problem : { ...problem, holds: false, named: { kind: "Addon", name: record.name } },
+  ];
 }
 
 function warningsOf(
