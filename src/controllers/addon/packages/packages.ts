@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { type Clock, Limiter } from "../../../async/index.ts";
 import type { Term } from "../../../controller/index.ts";
 import type { PackageHold } from "../../../converge/index.ts";
@@ -153,6 +154,8 @@ export class Packages {
   /** Starts the steps that are due, of the given kinds or of all. Returns the end of each such step; none rejects. */
   advance(term: Term, kinds?: readonly PackageStep["kind"][]): readonly Promise<void>[] {
     this.#isPreview = false;
+    // Each running step listens to it.
+    setMaxListeners(0, term.signal);
     const chosen = this.#active.filter(({ step }) => step !== undefined && (kinds?.includes(step.kind) ?? true));
     return chosen.map((installer) => installer.advance(term));
   }
