@@ -3,11 +3,14 @@ import table from "./keyed-lists.json" with { type: "json" };
 
 /** The shape of a field; `tools/keyed-lists/table.mjs` describes it. */
 type Shape = string | readonly string[];
-type Fields = readonly (readonly [string, Shape])[];
+type Fields = ReadonlyMap<string, Shape>;
 
 const KINDS: ReadonlyMap<string, string> = new Map(Object.entries(table.kinds));
 const TYPES: ReadonlyMap<string, Fields> = new Map(
-  Object.entries<Readonly<Record<string, Shape>>>(table.types).map(([type, fields]) => [type, Object.entries(fields)]),
+  Object.entries<Readonly<Record<string, Shape>>>(table.types).map(([type, fields]) => [
+    type,
+    new Map(Object.entries(fields)),
+  ]),
 );
 
 /** A list in which items were dropped. */
@@ -62,8 +65,9 @@ function walkObject(object: JsonObject, type: string, walk: Walk): JsonObject {
   const fields = TYPES.get(type);
   if (fields === undefined) return object;
   let result = object;
-  for (const [field, shape] of fields) {
-    if (!Object.hasOwn(object, field)) continue;
+  for (const field in object) {
+    const shape = fields.get(field);
+    if (shape === undefined) continue;
     const value = walkField(object[field], shape, below(walk, field));
     if (value !== object[field]) result = { ...result, [field]: value };
   }
@@ -83,11 +87,14 @@ function walkField(value: unknown, shape: Shape, walk: Walk): unknown {
 }
 
 function walkMap(value: JsonObject, type: string, walk: Walk): JsonObject {
-  const entries = Object.entries(value);
-  const walked = entries.map(
-    ([key, item]) => [key, isJsonObject(item) ? walkObject(item, type, below(walk, key)) : item] as const,
-  );
-  return walked.every(([, item], index) => item === entries[index]?.[1]) ? value : Object.fromEntries(walked);
+  const changed: [string, JsonObject][] = [];
+  for (const key in value) {
+    const item = value[key];
+    if (!isJsonObject(item)) continue;
+    const walked = walkObject(item, type, below(walk, key));
+    if (walked !== item) changed.push([key, walked]);
+  }
+  return changed.length === 0 ? value : { ...value, ...Object.fromEntries(changed) };
 }
 
 function lastOfEachKey(list: readonly unknown[], keys: readonly string[], walk: Walk): readonly unknown[] {

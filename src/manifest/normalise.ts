@@ -137,7 +137,7 @@ function holdsNull(value: unknown): boolean {
   if (typeof value !== "object") return false;
   if (value === null) return true;
   if (Array.isArray(value)) return value.some(holdsNull);
-  for (const part of Object.values(value)) if (holdsNull(part)) return true;
+  if (isJsonObject(value)) for (const name in value) if (holdsNull(value[name])) return true;
   return false;
 }
 

@@ -72,6 +72,14 @@ describe("canonicalJson", () => {
     expect(canonicalJson({ b: [{ y: 1, x: 5n }], a: -0 })).toBe('{"a":0,"b":[{"x":5,"y":1}]}');
   });
 
+  test.each([
+    ['{"b":[{"y":1,"x":2}],"a":null}', '{"a":null,"b":[{"x":2,"y":1}]}'],
+    ['{"a":{"9":1,"10":2,"-":3}}', '{"a":{"-":3,"10":2,"9":1}}'],
+    ['{"b":1,"__proto__":2}', '{"__proto__":2,"b":1}'],
+  ])("sorts the keys of %s as text", (text, sorted) => {
+    expect(canonicalJson(parseJson(text))).toBe(sorted);
+  });
+
   test("loses nothing but the order of keys", () => {
     fc.assert(
       fc.property(fc.jsonValue(), (value) => {

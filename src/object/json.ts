@@ -20,24 +20,57 @@ const LONG_INTEGER = /(?:^\s*|":\s*|[,[]\s*|"\s+:\s*)-?\d{16}/;
 export function parseJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
   // JSON.parse has proved the syntax; only the exact reading of long integers is left to do.
-  return LONG_INTEGER.test(text) ? new ExactReader(text).read() : value;
+  return /\d{16}/.test(text) && LONG_INTEGER.test(text) ? new ExactReader(text).read() : value;
 }
 
 /** Writes JSON on one line: bigint exactly, `-0` as `0`, undefined fields left out; as Go writes it but for HTML escapes. */
 export function stringifyJson(value: unknown): string {
   // JSON.stringify is ten times as fast as the writer below, but throws a TypeError on a bigint.
-  return hasBigint(value) ? write(value, plainKeys) : (JSON.stringify(value) ?? "null");
+  try {
+    return JSON.stringify(value) ?? "null";
+  } catch {
+    return write(value, plainKeys);
+  }
 }
 
 /** JSON with sorted keys, so that equal content has equal text. Key order is by UTF-16 code unit. */
 export function canonicalJson(value: unknown): string {
-  return write(value, sortedKeys);
+  const sorted = withSortedKeys(value);
+  return sorted === UNSORTABLE ? write(value, sortedKeys) : (JSON.stringify(sorted) ?? "null");
 }
 
-function hasBigint(value: unknown): boolean {
-  if (typeof value === "bigint") return true;
-  if (typeof value !== "object" || value === null) return false;
-  return Array.isArray(value) ? value.some(hasBigint) : Object.values(value).some(hasBigint);
+const UNSORTABLE = Symbol("unsortable");
+
+/** A value whose `JSON.stringify` is canonical. Parts that are in order are not copied. */
+function withSortedKeys(value: unknown): unknown {
+  if (typeof value === "string" || typeof value === "boolean" || value === null || value === undefined) return value;
+  if (isJsonObject(value)) return sortedObject(value);
+  if (!Array.isArray(value)) return Number.isFinite(value) ? value : UNSORTABLE;
+  const items = value.map(withSortedKeys);
+  if (items.includes(UNSORTABLE)) return UNSORTABLE;
+  return items.every((item, index) => item === value[index]) ? value : items;
+}
+
+function sortedObject(object: JsonObject): unknown {
+  let result: Record<string, unknown> = object;
+  let previous = "";
+  let isSorted = true;
+  for (const key in object) {
+    // An object lists integer keys first whatever the order of insertion, and `__proto__` cannot be assigned.
+    if ((key >= "0" && key < ":") || key === "__proto__") return UNSORTABLE;
+    const child = withSortedKeys(object[key]);
+    if (child === UNSORTABLE) return UNSORTABLE;
+    if (child !== object[key]) {
+      if (result === object) result = { ...object };
+      result[key] = child;
+    }
+    isSorted &&= previous <= key;
+    previous = key;
+  }
+  if (isSorted) return result;
+  const sorted: Record<string, unknown> = {};
+  for (const key of Object.keys(result).sort()) sorted[key] = result[key];
+  return sorted;
 }
 
 type KeysOf = (value: object) => readonly string[];

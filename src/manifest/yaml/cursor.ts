@@ -16,6 +16,9 @@ const END = 0;
 /** As many as the longest look-ahead (`--- `), so that reading ahead never leaves the text. */
 const PADDING = "\0\0\0\0";
 
+const SPACES = / */y;
+const REST_OF_LINE = /[^\0\n\r\x85\u2028\u2029]*/y;
+
 /** A line break of YAML 1.1: CR, LF, NEL, LS, PS. CRLF has become LF before. */
 export function isBreak(code: number): boolean {
   return code === LINE_FEED || code === 0x0d || code === 0x85 || code === 0x2028 || code === 0x2029;
@@ -88,7 +91,21 @@ export class Cursor {
 
   /** Consumes everything up to the end of the line. */
   skipToBreak(): void {
-    while (!isBreakOrEnd(this.code())) this.pos += 1;
+    this.pos = this.endOf(REST_OF_LINE);
+  }
+
+  /** Consumes spaces. */
+  skipSpaces(): void {
+    if (this.code() === SPACE) this.pos = this.endOf(SPACES);
+  }
+
+  /**
+   * The end of a sticky pattern's match at the cursor; the cursor's position if there is none. A pattern runs as machine
+   * code at once, while a loop is interpreted for much of a short command. Half of a large CRD is indentation.
+   */
+  endOf(pattern: RegExp): number {
+    pattern.lastIndex = this.pos;
+    return pattern.test(this.text) ? pattern.lastIndex : this.pos;
   }
 
   /** Whether `---` or `...` stands alone at the start of the line. */

@@ -32,6 +32,8 @@ const SIGN_BEHIND_PREFIX = /^0b[-+][01]+$/;
 
 /** What a plain scalar without a tag means: YAML 1.1 as Go's library reads it, without its base-60 numbers and dates. */
 export function resolvePlain(text: string): Resolved {
+  // Hot: no word that starts with a letter is longer than `false`.
+  if (text.length > 5 && text.charCodeAt(0) > 0x40) return { value: text, isFloat: false };
   const first = text.charAt(0);
   if (FIRST_OF_NUMBER.includes(first) && first !== "") return resolveNumber(text) ?? { value: text, isFloat: false };
   if (first !== "" && first !== "." && !FIRST_OF_WORD.includes(first)) return { value: text, isFloat: false };

@@ -9,12 +9,14 @@ import {
   isBreakOrEnd,
   isSeparator,
   SINGLE_QUOTE,
-  SPACE,
   TAB,
 } from "./cursor.ts";
 
 /** Characters that end a plain scalar inside `[]` or `{}`. `?` is among them in this dialect, without a blank after it. */
 const FLOW_ENDS = ",?[]{}";
+
+/** Printable ASCII without `#` and `:`, up to the end of a word: nothing in it ends a plain scalar in a block. */
+const PLAIN_WORDS = /[ !"$-9;-~]*[!"$-9;-~]/y;
 
 /** Where a plain scalar stands. */
 export interface PlainContext {
@@ -50,7 +52,7 @@ export function scanPlain(cursor: Cursor, context: PlainContext): PlainScalar {
 /** Reads what belongs to a plain scalar on this line; gives its end without trailing blanks. The cursor stops behind them. */
 function scanPlainLine(cursor: Cursor, isFlow: boolean): number {
   const { text } = cursor;
-  let pos = cursor.pos;
+  let pos = isFlow ? cursor.pos : cursor.endOf(PLAIN_WORDS);
   let end = pos;
   for (;;) {
     const code = text.charCodeAt(pos);
@@ -81,6 +83,7 @@ function takeFoldedBreaks(cursor: Cursor, indent: number): string {
   const first = cursor.takeBreak();
   let more = "";
   for (;;) {
+    cursor.skipSpaces();
     const code = cursor.code();
     if (isBreak(code)) more += cursor.takeBreak();
     else if (code === TAB && cursor.column < indent) throw cursor.fault("a tab is used as indentation: use spaces");
@@ -298,7 +301,9 @@ function takeBlockBreaks(
   let breaks = "";
   let deepest = 0;
   for (;;) {
-    while ((known === 0 || cursor.column < known) && cursor.code() === SPACE) cursor.pos += 1;
+    const limit = known === 0 ? cursor.length : Math.max(cursor.pos, cursor.lineStart + known);
+    cursor.skipSpaces();
+    cursor.pos = Math.min(cursor.pos, limit);
     deepest = Math.max(deepest, cursor.column);
     if ((known === 0 || cursor.column < known) && cursor.code() === TAB) {
       throw cursor.fault("a tab is used as indentation in a block scalar: use spaces");

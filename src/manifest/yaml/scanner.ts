@@ -10,7 +10,6 @@ import {
   isBreakOrEnd,
   isSeparator,
   SINGLE_QUOTE,
-  SPACE,
   TAB,
 } from "./cursor.ts";
 import { scanAnchor, scanTag } from "./scan-property.ts";
@@ -28,6 +27,8 @@ const BYTE_ORDER_MARK = 0xfeff;
 
 /** A key without `?` must have its `:` on the same line and within this many characters. */
 const MAX_SIMPLE_KEY = 1024;
+
+const WORD_KEY = /[A-Za-z][\w./-]{0,255}(?=:[ \n])/y;
 
 /** Characters with which no plain scalar starts; `-`, `?` and `:` may, where no blank follows. */
 const INDICATORS = ",[]{}#&*!|>'\"%@`";
@@ -83,8 +84,26 @@ export class Scanner {
       this.tokens.push(TOKEN.end, cursor.length);
       return false;
     }
+    if (this.#scanWordKey()) return true;
     if (this.#scanDocumentMarker()) return this.tokens.kind(this.tokens.length - 1) !== TOKEN.end;
     if (!(this.#scanFlowIndicator() || this.#scanBlockIndicator())) this.#scanContent();
+    return true;
+  }
+
+  /** A shortcut for `word:` in a block, which starts most lines: the same tokens, without inserting any afterwards. */
+  #scanWordKey(): boolean {
+    if (!this.#isKeyAllowed || this.#flowDepth > 0) return false;
+    const cursor = this.#cursor;
+    const start = cursor.pos;
+    const end = cursor.endOf(WORD_KEY);
+    if (end === start) return false;
+    this.#dropSimpleKey();
+    this.#rollIndent(cursor.column, this.tokens.length, TOKEN.blockMappingStart);
+    this.tokens.push(TOKEN.key, start);
+    this.tokens.push(TOKEN.plain, start, cursor.text.slice(start, end));
+    this.tokens.push(TOKEN.value, end);
+    cursor.pos = end + 1;
+    this.#isKeyAllowed = false;
     return true;
   }
 
@@ -92,12 +111,8 @@ export class Scanner {
     const cursor = this.#cursor;
     for (;;) {
       // A tab is no indentation: not at the start of a line, nor behind `-`, `?` and `:` where a block may begin.
-      const areTabsBlank = this.#flowDepth > 0 || !this.#isKeyAllowed;
-      for (;;) {
-        const code = cursor.code();
-        if (code !== SPACE && !(code === TAB && areTabsBlank)) break;
-        cursor.pos += 1;
-      }
+      if (this.#flowDepth > 0 || !this.#isKeyAllowed) cursor.skipBlanks();
+      else cursor.skipSpaces();
       if (cursor.code() === HASH) cursor.skipToBreak();
       if (!isBreak(cursor.code())) return;
       cursor.takeBreak();

@@ -1,5 +1,5 @@
 import { isJsonObject } from "../json.ts";
-import { equalJson, fieldNamesOf, fieldOf } from "../json-value.ts";
+import { equalJson, fieldOf } from "../json-value.ts";
 import { parseApiVersion } from "../ref.ts";
 import type { KubeObject } from "../types.ts";
 
@@ -27,6 +27,7 @@ export function atomicDefaultsOf(object: Pick<KubeObject, "apiVersion">): Readon
 
 /** Whether two atomic values are equal, defaults in the live one aside. */
 export function equalsAtomic(live: unknown, desired: unknown, defaults: ReadonlyMap<string, unknown>): boolean {
+  if (live === desired) return true;
   if (Array.isArray(desired)) {
     return (
       Array.isArray(live) &&
@@ -35,9 +36,13 @@ export function equalsAtomic(live: unknown, desired: unknown, defaults: Readonly
     );
   }
   if (!isJsonObject(desired) || !isJsonObject(live)) return equalJson(live, desired);
-  const names = new Set([...fieldNamesOf(live), ...fieldNamesOf(desired)]);
-  return [...names].every((name) => {
-    const [is, should] = [fieldOf(live, name), fieldOf(desired, name)];
-    return should === undefined ? is === defaults.get(name) : equalsAtomic(is, should, defaults);
-  });
+  // Hot: the schemas of a CRD are one atomic value.
+  for (const name in desired) {
+    if (desired[name] !== undefined && !equalsAtomic(fieldOf(live, name), desired[name], defaults)) return false;
+  }
+  for (const name in live) {
+    if (fieldOf(desired, name) === undefined && live[name] !== undefined && live[name] !== defaults.get(name))
+      return false;
+  }
+  return true;
 }

@@ -2,7 +2,7 @@ import { isJsonObject } from "../json.ts";
 import { equalJson, fieldNamesOf, fieldOf, isEmptyContainer } from "../json-value.ts";
 import type { JsonObject, KubeObject } from "../types.ts";
 import { appliedNames } from "./applied-fields.ts";
-import { type FieldSet, keyText, listFieldsOf, subtree } from "./fields.ts";
+import { type FieldSet, isLeaf, keyText, listFieldsOf, subtree } from "./fields.ts";
 
 /**
  * Where the desired object has an empty container (`{}`, `[]`) or null. Our owning it means its presence only: what is
@@ -74,6 +74,8 @@ function ofValue(desired: unknown, baseline: Baseline): EmptyLeaves | undefined 
       wasEmpty: baseline.isKnown && wasEmpty,
     };
   }
+  // An atomic value, such as the versions of a CRD, is hashed as a whole.
+  if (baseline.fields !== undefined && isLeaf(baseline.fields)) return undefined;
   if (Array.isArray(desired)) return ofList(desired, baseline);
   return isJsonObject(desired) ? ofObject(desired, fieldNamesOf(desired), baseline) : undefined;
 }
