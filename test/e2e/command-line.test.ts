@@ -145,7 +145,7 @@ describe("bin/keelson", () => {
       `1 131072: --max-semi-space-size=1 ${bundle} run\n`,
     );
     expect(run(program, ["plan", "run"], { KEELSON_NODE: node }).stdout).toBe(
-      ` : --min-semi-space-size=16 ${bundle} plan run\n`,
+      ` : --min-semi-space-size=4 --max-semi-space-size=4 ${bundle} plan run\n`,
     );
     expect(run(program, ["--help"], { KEELSON_NODE: node }).stdout).toBe(` : ${bundle} --help\n`);
   });
