@@ -41,7 +41,7 @@ export type {
   RefusedObject,
   SetRemark,
 } from "./desired.ts";
-export { bodyOf, desiredTree, initialTree, resolveDesired } from "./desired.ts";
+export { desiredTree, initialTree, resolveDesired } from "./desired.ts";
 export { type Declaration, describeDuplicates } from "./duplicates.ts";
 export { Engine } from "./engine.ts";
 export type { EngineListener, EngineOptions, EngineState, EngineStatus, PrunePolicy } from "./engine-types.ts";
