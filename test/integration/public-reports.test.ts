@@ -410,7 +410,10 @@ describeWithControlPlane(
       daemon.remove("a.yaml");
       await gone(a);
 
-      const { summary, phase } = await daemon.statusWhere("all is told", (status) => status.summary.failed === 2);
+      const { summary, phase } = await daemon.statusWhere(
+        "all is told",
+        (status) => status.summary.failed === 2 && summary.desired === 4,
+      );
       expect(phase).toBe("degraded");
       expect(summary).toMatchObject({ desired: 4, converged: 1, blocked: 1 });
       expect(daemon.log.some((line) => line.includes("3-unknown-field.yaml") && line.includes("wrong"))).toBe(true);
