@@ -1,9 +1,8 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { buildPeer } from "../../bench/build-peer.ts";
 import { SETTINGS } from "../../src/config/index.ts";
 import { loadText, type ManifestObject } from "../../src/manifest/index.ts";
 import { parseJson } from "../../src/object/index.ts";
@@ -47,7 +46,11 @@ interface PodMonitor {
   };
 }
 
-const helm = buildPeer("helm");
+const lookup = spawnSync(join(repositoryRoot, "tools/programs"), ["helm"], { encoding: "utf8" });
+const helm =
+  lookup.status === 0
+    ? ({ kind: "ready", path: lookup.stdout.trim() } as const)
+    : ({ kind: "missing", why: lookup.stderr.trim() } as const);
 
 function template(chart: string, namespace: string, ...flags: readonly string[]): string {
   if (helm.kind === "missing") throw new TypeError(helm.why);
