@@ -139,6 +139,8 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedBed): void {
       set,
       files: { "a.yaml": file(...cells.map(({ name }) => configMap(name)), ...others) },
       kubectlOptions: "--request-timeout=1s",
+      // The interval limits back-off. With one second, retries keep a busy machine from ever meeting the short timeout.
+      env: { TEST_ADDON_CHECK_INTERVAL_SEC: "20" },
     });
 
     const status = await keelson.statusWhere(
@@ -164,7 +166,9 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedBed): void {
       { method: "PATCH", path: pathOf(set) },
       { kind: "respond", status: 429, headers: { "retry-after": "4" } },
     );
-    const keelson = start(context, through, { set, files: { "a.yaml": file(configMap(set)) } });
+    // No retry waits longer than the interval.
+    const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "60" };
+    const keelson = start(context, through, { set, env, files: { "a.yaml": file(configMap(set)) } });
     await eventually("it was refused once", () => slow.hits === 1, PATIENT);
     const refused = performance.now();
     await eventually("it asks again", () => slow.hits === 2, PATIENT);

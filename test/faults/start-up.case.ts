@@ -50,7 +50,8 @@ export function startUpCases({ admin, proxy, start }: ProxiedBed): void {
         env: { TEST_ADDON_CHECK_INTERVAL_SEC: "600" },
       });
       await keelson.statusWhere(admin(), "both ConfigMaps converged", ({ summary }) => summary.converged === 2);
-      expect(REQUESTS.filter((_request, at) => faults[at]!.hits === 0)).toEqual([]);
+      // The last one, a lookup by name, is not sent if the watch recovers first.
+      expect(REQUESTS.slice(0, -1).filter((_request, at) => faults[at]!.hits === 0)).toEqual([]);
 
       await admin().create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", crd(kind));
       await keelson.converged(admin(), 3);

@@ -77,7 +77,9 @@ export function watchCases({ admin, proxy, start }: ProxiedBed): void {
         "a.yaml": file(...names.slice(0, 2).map((name) => configMap(name))),
         "b.yaml": file(configMap(`${set}-left`)),
       };
-      const keelson = start(context, through, { set, files, kubectlOptions: "--request-timeout=2s" });
+      // The interval limits back-off. With one second, retries keep a busy machine from ever meeting the short timeout.
+      const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "5" };
+      const keelson = start(context, through, { set, files, env, kubectlOptions: "--request-timeout=2s" });
       await keelson.converged(admin(), 3);
       const before = await uidsOf(admin(), [configMapPath(`${set}-deleted`)]);
 
