@@ -1,5 +1,6 @@
 import { fired, linkedController, withTimeout } from "../async/index.ts";
 import type { Term } from "../controller/index.ts";
+import type { AddonSet } from "../controllers/addon/index.ts";
 import { type Pipeline, type ProblemReport, readsCluster } from "../controllers/addon/index.ts";
 import { DESCRIPTOR_FILE } from "../source/index.ts";
 
@@ -7,10 +8,12 @@ import { DESCRIPTOR_FILE } from "../source/index.ts";
 const STEP_WITHIN_MS = 5 * 60_000;
 
 /** Stores the previewed renders and takes over Helm releases. That precedes the first apply. */
-export async function storePackages(pipeline: Pipeline, term: Term): Promise<void> {
+export async function storePackages({ pipeline, engine }: AddonSet, term: Term): Promise<void> {
   await Promise.all(pipeline.packages.advance(term, ["render", "move"]));
-  await Promise.all(pipeline.packages.advance(term, ["migrate"]));
+  const migrations = await Promise.all(pipeline.packages.advance(term, ["migrate"]));
   await pipeline.update(term.signal);
+  // The engine has seen the release's objects as Helm's, and would mark them as adopted.
+  if (migrations.length > 0) await engine.sync(term.signal);
 }
 
 /**

@@ -161,7 +161,7 @@ async function execute(
     await importFormer(importing, looked.former, signal);
   }
   const term = { client: ports.client, signal };
-  await storePackages(looked.pipeline, term);
+  await storePackages(looked, term);
   const planned: Plan = engine.plan();
   await applySet?.begin(engine, signal);
   engine.lead(signal);

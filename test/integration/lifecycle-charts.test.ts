@@ -297,6 +297,18 @@ describeWithControlPlane("packages of charts", (plane) => {
     ).toBeDefined();
   });
 
+  it("migrates and upgrades an accepted release in one pass, without marking objects as adopted", async () => {
+    const { helm, keelson, value, configMaps } = fixture("helm-pass");
+    const root = folderOf(filesOf("helm-pass", VALUE + OLD, "2"));
+    await helm("install", "helm-pass", join(root, "p/chart"), "--create-namespace", "--set-string=v=1");
+    await keelson("adopt", "helm/helm-pass");
+
+    expect(await keelson("apply", root, "--force-leader", "--prune-settle=0s")).toMatchObject({ code: 0 });
+
+    expect([await value("a"), await value("old")]).toEqual(["2", undefined]);
+    expect(Object.keys((await admin.find(`${configMaps}/a`)).metadata.annotations)).toEqual(["keelson.dev/applied"]);
+  });
+
   it("plans and applies a chart with hooks and generated values in single passes", async () => {
     const { keelson, finish, value } = fixture("passes");
     const root = folderOf(
