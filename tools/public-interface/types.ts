@@ -27,7 +27,7 @@ export function typeLines(): readonly string[] {
   for (const symbol of exportsOf(OPERATIONS)) {
     for (const signature of checker.getTypeOfSymbol(symbol).getCallSignatures()) {
       const result = checker.getAwaitedType(signature.getReturnType());
-      if (result !== undefined && /Report\b/.test(checker.typeToString(result))) json.member(result, symbol.name);
+      if (result !== undefined && (result.flags & ts.TypeFlags.StructuredType) !== 0) json.member(result, symbol.name);
     }
   }
   return [...library.lines, ...json.lines];
