@@ -98,6 +98,31 @@ describeWithControlPlane(
       expect(first.log() + second.log()).not.toMatch(/ deleted: /);
     });
 
+    it("keep the newest render of a package while a node with its older files leads", async (context) => {
+      const set = fresh("package");
+      const descriptor = {
+        apiVersion: "keelson.dev/v1alpha1",
+        kind: "Addon",
+        metadata: { name: "dns" },
+        spec: { manifests: ["r.yaml"] },
+      };
+      const manifests = (version: string) => file(configMap(`${set}-dns`, version));
+      const [first, second] = await twoNodes(context, set, {
+        "dns/keelson.yaml": JSON.stringify(descriptor),
+        "dns/r.yaml": manifests("old"),
+      });
+      first.write("dns/r.yaml", manifests("new"));
+      await first.says(/^INFO: == Revision 2: /);
+
+      await lead("cp-2");
+      await second.says(/this node has revision 1, the cluster is at 2/);
+      await admin.delete(configMapPath(`${set}-dns`));
+      expect(await eventually("it is recreated", () => textOf(`${set}-dns`), PATIENT)).toBe("new");
+
+      second.write("dns/r.yaml", manifests("newer"));
+      await eventually("the next release is applied", async () => (await textOf(`${set}-dns`)) === "newer", PATIENT);
+    });
+
     it("keep a release whose node stops as soon as it has applied it", async (context) => {
       const set = fresh("stops");
       await lead("cp-1");

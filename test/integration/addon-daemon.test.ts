@@ -4,6 +4,7 @@ import { writeConfirmation } from "../../src/controllers/addon/index.ts";
 import { decodeState } from "../../src/controllers/addon/status/state.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import type { Source } from "../../src/source/index.ts";
+import { DirectorySource } from "../../src/source/index.ts";
 import { eventually, pause } from "../control-plane/index.ts";
 import {
   Admin,
@@ -407,6 +408,30 @@ describeWithApiServer(
         await eventually("it is told", () => daemon.log.some((line) => line.includes("prune-confirm.json")));
         expect(await admin.get(pathOf(configMap("cb-a")))).toBeDefined();
       });
+    });
+
+    it("writes no admission control after leadership has expired, although no timer has fired", async () => {
+      const elector = new HandElector({ kind: "leading", holder: "test", term: "1" });
+      const late = configMap("admission-late");
+      const admissionSource = {
+        load: async (signal: AbortSignal) => {
+          elector.expire();
+          return new DirectorySource({ root: daemon.path, settleMs: 0 }).load(signal);
+        },
+      };
+      const daemon: Awaited<ReturnType<typeof startDaemon>> = await startDaemon(plane(), {
+        set: "expired",
+        elector,
+        admissionSource,
+        files: { "a.yaml": file(late) },
+      });
+
+      const tried = await eventually("it has tried", () =>
+        daemon.journal.find(({ object }) => object?.name === "admission-late"),
+      );
+
+      expect(tried.error?.code).toBe("NotLeader");
+      expect(await admin.get(pathOf(late))).toBeUndefined();
     });
 
     it("follows the lead: keeps watching without it, acts at once with it, stops at its loss", async () => {

@@ -42,6 +42,8 @@ export interface DaemonOptions {
   /** Instead of the directory. */
   readonly source?: Source;
   readonly intervalMs?: number;
+  /** Instead of the directory of admission controls. */
+  readonly admissionSource?: Pick<Source, "load">;
   /** `--source`. */
   readonly sourceName?: string;
   readonly render?: AddonOptions["render"];
@@ -79,7 +81,8 @@ export class Daemon {
     });
     this.recorder = createEventRecorder({ client, clock: systemClock, instance: "test" });
     const source = options.source ?? new DirectorySource({ root: path, settleMs: SETTLE_MS });
-    const admission = new DirectorySource({ root: options.admissionPath, settleMs: SETTLE_MS });
+    const admission =
+      options.admissionSource ?? new DirectorySource({ root: options.admissionPath, settleMs: SETTLE_MS });
     const { elector = alwaysLeader("test"), set, isUnelected = false, instance = `test-${set}` } = options;
     const settings: AddonOptions = {
       path,
