@@ -26,7 +26,7 @@ export { droppedValues } from "./actions/dropped-values.ts";
 export { HeldChange, heldChangeOf } from "./actions/held-change.ts";
 export { dropsStoredVersion, storageMigration } from "./actions/migrate-storage.ts";
 export { previewWrite } from "./actions/preview.ts";
-export { isRecreatable } from "./actions/recreate.ts";
+export { isRecreatable, mayRecreate } from "./actions/recreate.ts";
 export type { Change, Executed, Outcome } from "./change-set.ts";
 export type { ChangedField } from "./changed-fields.ts";
 export type { Cluster } from "./cluster.ts";

@@ -3,6 +3,7 @@ import {
   desiredTree,
   dropsStoredVersion,
   initialTree,
+  mayRecreate,
   previewWrite,
   refOfStep,
   type SetIdentity,
@@ -12,6 +13,7 @@ import {
 import { isKeelsonError } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import { fieldDiff, type KubeObject, maskSecretPair, type ObjectRef, replaceParentPatches } from "../object/index.ts";
+import { readinessOf } from "../readiness/index.ts";
 import type { FieldChange, TakesReport } from "./reports.ts";
 
 /** Where a diff is looked up. */
@@ -95,7 +97,7 @@ async function migrationOf(error: unknown, { live, tree }: Pair, context: DiffCo
 /** The second step that an apply takes by itself where the server refuses the first; undefined where there is none. */
 function repairOf(error: unknown, desired: DesiredObject, object: Pair): string | undefined {
   if (object.live === undefined) return undefined;
-  if (isKeelsonError(error, "Immutable") && desired.mayRecreate)
+  if (isKeelsonError(error, "Immutable") && mayRecreate(desired, readinessOf(object.live).kind))
     return `an immutable field changes: it is deleted and created (${error.message})`;
   if (isKeelsonError(error, "TrackingUnreliable")) return "managedFields name a version that is gone: migrated first";
   if (!isKeelsonError(error, "Invalid")) return undefined;

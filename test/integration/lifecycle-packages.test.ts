@@ -138,6 +138,46 @@ describeWithControlPlane("packages of release manifests", (plane) => {
     expect([metadata.uid, metadata.labels]).toEqual([uid, { [MODE]: "Reconcile" }]);
   });
 
+  it("holds an object that the conversion of its file would move to another namespace", async () => {
+    const placeless = { ...configMap("where"), metadata: { name: "where" } };
+    const daemon = await startDaemon(plane(), {
+      set: "where",
+      files: { ...filler("where"), "a.yaml": file(reconciled(placeless)) },
+    });
+    await daemon.converged();
+
+    daemon.write("where/release.yaml", file(placeless));
+    daemon.write("where/keelson.yaml", descriptor("where", {}, "kube-system"));
+    daemon.remove("a.yaml");
+
+    await daemon.holding("where", /set the descriptor's namespace to default/);
+  });
+
+  it("recreates a changed Job once it has finished", async () => {
+    const job = (image: string) =>
+      object("batch/v1", "Job", "setup", {
+        spec: { backoffLimit: 0, template: { spec: { restartPolicy: "Never", containers: [{ name: "c", image }] } } },
+      });
+    const image = async () => (await live(job("")))?.spec.template.spec.containers[0].image;
+    const daemon = await startDaemon(plane(), {
+      set: "job",
+      intervalMs: 1_000,
+      files: packaged("job", job("example.test/a:1")),
+    });
+    const pods = "/api/v1/namespaces/default/pods";
+    const pod = await eventually(
+      "it has a Pod",
+      async () => (await admin.list(`${pods}?labelSelector=job-name=setup`))[0],
+    );
+
+    daemon.write("job/release.yaml", file(job("example.test/a:2")));
+    await daemon.statusWhere("it waits", ({ summary }) => summary.failed === 1);
+    expect(await image()).toBe("example.test/a:1");
+    await admin.patch(`${pods}/${pod.metadata.name}/status`, { status: { phase: "Succeeded" } });
+
+    await eventually("it is recreated", async () => (await image()) === "example.test/a:2");
+  });
+
   it("holds the removal of a package that adopted an object, and orphans everything once it is Unmanaged", async () => {
     const all = [configMap("adopt-theirs"), configMap("adopt-ours"), ensured(configMap("adopt-ensured"))];
     await admin.create("/api/v1/namespaces/default/configmaps", all[0]);

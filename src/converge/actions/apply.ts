@@ -23,7 +23,7 @@ import type { SetIdentity } from "../set.ts";
 import type { ApplyStep, CreateStep } from "../step.ts";
 import { rejectIfHeadless } from "./headless.ts";
 import { dropsStoredVersion, migrateStorage, storageMigration } from "./migrate-storage.ts";
-import { recreate } from "./recreate.ts";
+import { mayRecreate, recreate } from "./recreate.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
 import { soleOwnershipOf, takeoverOf } from "./takeover.ts";
 
@@ -45,6 +45,7 @@ interface Attempt {
   readonly uid: string | undefined;
   /** resourceVersion that the first write must find; undefined: any, and after the first write. */
   onlyAt: string | undefined;
+  readonly mayRecreate: boolean;
   readonly remarks: string[];
   readonly warnings: Set<string>;
   /** Fields that a take-over dropped without folding them in: what of them nobody owns after the apply is removed. */
@@ -77,6 +78,7 @@ export async function applyObject(
     isAdopted,
     uid,
     onlyAt: step.kind === "apply" && step.isBound === true ? step.live.resourceVersion : undefined,
+    mayRecreate: mayRecreate(desired, step.kind === "apply" ? step.live.readiness : undefined),
     remarks: [],
     warnings: new Set(),
     orphaned: [],
@@ -160,7 +162,7 @@ const REPAIRS: Readonly<Record<Repair, (attempt: Attempt, refusal: KeelsonError)
 function repairFor(error: KeelsonError, attempt: Attempt): Repair | undefined {
   if (isUidMismatch(error)) throw replacedMeanwhile(attempt.desired, error);
   if (error.code === "TrackingUnreliable") return "migrate";
-  if (error.code === "Immutable" && attempt.desired.mayRecreate) return "recreate";
+  if (error.code === "Immutable" && attempt.mayRecreate) return "recreate";
   if (dropsStoredVersion(error)) return "migrate-storage";
   if (error.code === "Invalid" && attempt.uid !== undefined) return "replace-parents";
   return undefined;

@@ -8,6 +8,7 @@ import {
   isJsonObject,
   type KubeObject,
 } from "../../object/index.ts";
+import type { ReadinessKind } from "../../readiness/index.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
 import { bodyOf, type DesiredObject } from "../desired.ts";
 
@@ -95,4 +96,16 @@ function withoutClaimsOf(live: KubeObject, tree: KubeObject): KubeObject {
 function ignoreImmutable(error: unknown): undefined {
   if (error instanceof KeelsonError && error.code === "Immutable") return undefined;
   throw error;
+}
+
+/**
+ * Whether an immutable change may delete and create an object. A release manifest cannot be annotated, and its Jobs change with
+ * every version, so a package's Job is recreated unless it is running.
+ */
+export function mayRecreate(
+  { mayRecreate: isAllowed, manifest, ref }: DesiredObject,
+  readiness: ReadinessKind | undefined,
+): boolean {
+  const isIdleJob = groupKindKey(ref) === "Job.batch" && (readiness === "Current" || readiness === "Failed");
+  return isAllowed || (manifest.package !== undefined && isIdleJob);
 }

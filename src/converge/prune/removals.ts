@@ -5,7 +5,14 @@ import type { Kept, Reason, Removal, Waiting } from "../step.ts";
 import { describePause } from "../step.ts";
 import { isContainer } from "./contents.ts";
 import type { DependentsContext } from "./dependents.ts";
-import { holdAdoptedPackages, holdBackends, holdConfiguration, holdOperators, losingBackends } from "./dependents.ts";
+import {
+  holdAdoptedPackages,
+  holdBackends,
+  holdConfiguration,
+  holdOperators,
+  holdRelocated,
+  losingBackends,
+} from "./dependents.ts";
 import { goingOf } from "./going.ts";
 import { isCustomResource } from "./needs.ts";
 import { judgePrune } from "./prune-filters.ts";
@@ -46,6 +53,7 @@ export function judgeRemovals(candidates: Iterable<LiveRecord>, context: Removal
   const removals = new Map<string, Removal>();
   for (const live of candidates) removals.set(live.key, judgeOne(live, context));
   holdAdoptedPackages(removals, context);
+  holdRelocated(removals, context);
   holdOperators(removals, context);
   pruneWithBackends(removals, context);
   limit(removals, context);

@@ -21,6 +21,8 @@ export function failureText(ref: ObjectRef, error: KeelsonError): string {
 
 function remedyFor(ref: ObjectRef, { code }: KeelsonError): string | undefined {
   if (code === "Immutable") {
+    if (ref.kind === "Job")
+      return `the Job of a package is recreated when it has finished; any other needs ${RECREATE_ANNOTATION}: allowed`;
     return isRecreatable(ref)
       ? `undo the change, or let Keelson delete the object and create it anew: ${RECREATE_ANNOTATION}: allowed`
       : `undo the change: a ${ref.kind} is never deleted and created anew`;
