@@ -49,7 +49,7 @@ function targetOf({ object, file, addon }: PauseReport): string {
 
 /** A rollback that was asked for. */
 export function printRollback(report: HoldReport): string {
-  return `${report.addon ?? "The set"} is pinned to revision ${report.revision}. keelson status shows the progress; ${resumeCommand(report)} ends the rollback.\n`;
+  return `${report.addon ?? "The set"} is pinned to revision ${report.revision}. The daemon, or the next keelson apply, applies it; ${resumeCommand(report)} ends the rollback.\n`;
 }
 
 /** The rollbacks that ended. */

@@ -38,6 +38,8 @@ export async function runProgram(options: ProgramOptions): Promise<number> {
     const backend = asked?.kind === "backed" ? await host.loadBackend() : undefined;
     let exitCode: number = EXIT.ok;
     const program = buildProgram({ ...options, host });
+    // --version prints the version after any command, except one that has a flag of this name.
+    program.enablePositionalOptions(asked?.options.some(({ name }) => name === "version") === true);
     for (const command of commands) {
       addCommand(program, command, {
         flags: flagsOf(command, command === asked ? backend : undefined),
@@ -82,7 +84,7 @@ function buildProgram({ host, version }: ProgramOptions): Commander {
   return new Commander(host.programName)
     .description("Reconciles the add-ons of a Kubernetes cluster.")
     .version(`keelson ${version}`, "--version", "print the version")
-    .enablePositionalOptions()
+
     .exitOverride()
     .helpOption("-h, --help", "show this help")
     .configureOutput({

@@ -6,6 +6,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join, posix } from "node:path";
@@ -39,7 +40,7 @@ export interface AddOptions {
   readonly files: readonly string[];
   /** A chart to download. */
   readonly chart?: ChartReference | undefined;
-  /** Values files of a chart. They are added to those of an existing package, or replace the file of the same name. */
+  /** Values files of a chart. They take precedence over those of an existing package, and replace a file of the same name. */
   readonly values?: readonly string[];
   /** These two keep their value in an existing descriptor if they are undefined. */
   readonly namespace: string | undefined;
@@ -83,6 +84,10 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
 async function readInput(file: string, name: string): Promise<Input> {
   if (/^[a-z]+:\/\//i.test(file))
     throw rejected(`${file} is a URL: download it first, or pipe it to "keelson add ${name} -"`);
+  if (statSync(file, { throwIfNoEntry: false })?.isDirectory())
+    throw rejected(
+      `${file} is a folder: name its files, or copy it into the add-on directory and write its ${DESCRIPTOR_FILE}`,
+    );
   let bytes: Buffer;
   try {
     bytes = file === "-" ? await buffer(process.stdin) : readFileSync(file);
@@ -117,7 +122,11 @@ function writePackage(
   const text =
     values.length === 0
       ? described
-      : withField(described, ["spec", "valuesFiles"], [...new Set([...listed, ...values.map(({ path }) => path)])]);
+      : withField(
+          described,
+          ["spec", "valuesFiles"],
+          [...listed.filter((path) => !files.includes(path)), ...values.map(({ path }) => path)],
+        );
   const parsed = parseDescriptor(text);
   if (parsed.kind !== "valid")
     throw rejected(`invalid package: ${parsed.kind === "invalid" ? parsed.errors[0]?.message : text}`);

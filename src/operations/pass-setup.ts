@@ -8,7 +8,7 @@ import {
   buildElector,
   commandSource,
   instanceName,
-  isDescriptorFile,
+  isPackagePath,
   isSingleFile,
   setOptions,
 } from "../setup/index.ts";
@@ -29,7 +29,7 @@ export function passPorts(settings: Settings, io: OperationIo, client: KubeClien
 /** The options of a single pass. One file is only a part of the set: nothing is pruned, and it is not a revision. */
 export function passOptions(settings: Settings, io: OperationIo): PassOptions {
   const isPartial = isSingleFile(settings);
-  if (isPartial && isDescriptorFile(settings.addonPath)) {
+  if (isPartial && isPackagePath(settings.addonPath)) {
     const message = `${settings.addonPath} describes a package: pass the whole add-on directory (keelson plan DIR ADDON shows one add-on)`;
     throw new KeelsonError("InvalidFlag", message, { object: "DIR" });
   }

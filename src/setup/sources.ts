@@ -1,4 +1,4 @@
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { type Clock, type Heart, systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
@@ -6,6 +6,7 @@ import { KeelsonError } from "../errors/index.ts";
 import { MAX_FILE_BYTES } from "../manifest/index.ts";
 import type { FileSystem } from "../source/index.ts";
 import {
+  DESCRIPTOR_FILE,
   DirectorySource,
   isDescriptorPath,
   nodeFileSystem,
@@ -28,7 +29,7 @@ export function admissionSource(settings: Settings, clock: Clock = systemClock):
 /** Whether a command was given one file instead of the directory. */
 export function isSingleFile({ addonPath }: Settings): boolean {
   try {
-    return statSync(addonPath).isFile();
+    return statSync(addonPath).isFile() || isPackagePath(addonPath);
   } catch {
     // The source reports why the path cannot be read.
     return false;
@@ -38,22 +39,30 @@ export function isSingleFile({ addonPath }: Settings): boolean {
 /** As {@link addonSource}, but the path may also be one manifest, or the descriptor of one package. */
 export function commandSource(settings: Settings): DirectorySource {
   if (!isSingleFile(settings)) return addonSource(settings);
-  const file = resolve(settings.addonPath);
+  const file = fileAt(settings.addonPath);
   if (ruleFor(basename(file)).kind !== "manifest")
     throw new KeelsonError(
       "Unreadable",
       `${settings.addonPath} is neither a directory nor a manifest (.yaml, .yml, .json)`,
     );
-  const path = isDescriptorFile(file) ? dirname(file) : file;
+  const path = isPackagePath(file) ? dirname(file) : file;
   const root = nodeFileSystem.realPath(dirname(path));
   const list: FileSystem["list"] = (directory) =>
     nodeFileSystem.list(directory).filter(({ name }) => directory !== root || name === basename(path));
   return new DirectorySource({ root, fileSystem: { ...nodeFileSystem, list }, settleMs: settings.settleMs });
 }
 
-/** Whether a file is the descriptor of a package. */
-export function isDescriptorFile(file: string): boolean {
+/** The folder of a package stands for its descriptor: it is one add-on, not a whole set. */
+function fileAt(path: string): string {
+  return resolve(path, statSync(path).isDirectory() ? DESCRIPTOR_FILE : "");
+}
+
+/** Whether a path is the descriptor or the folder of a package. */
+export function isPackagePath(path: string): boolean {
+  const file = fileAt(path);
   return (
-    isDescriptorPath(resolve(file)) && parseDescriptor(nodeFileSystem.read(file, MAX_FILE_BYTES).bytes).kind !== "other"
+    isDescriptorPath(file) &&
+    existsSync(file) &&
+    parseDescriptor(nodeFileSystem.read(file, MAX_FILE_BYTES).bytes).kind !== "other"
   );
 }

@@ -58,7 +58,10 @@ export const addCommand: Command = {
   async run({ operations, settings, io, host, options, allOf, operands: [name = "", ...files] }) {
     const [chart, version, repo] = ["chart", "version", "repo"].map((option) => options.get(option));
     if ((chart === undefined) === (files.length === 0))
-      throw new KeelsonError("InvalidFlag", "give either FILE or --chart");
+      throw new KeelsonError(
+        "InvalidFlag",
+        "give either FILE (manifests or a chart archive) or --chart; -f only adds values to a chart",
+      );
     if (chart === undefined && (version ?? repo) !== undefined)
       throw new KeelsonError("InvalidFlag", "--version and --repo need --chart");
     const asked = {

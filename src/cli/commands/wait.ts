@@ -89,7 +89,11 @@ async function until(
 
 async function warnWhereNobodyRuns({ operations, settings, io, host }: BackedInvocation): Promise<void> {
   try {
-    const { daemon } = await operations.status(settings, io);
+    const { daemon, leader } = await operations.status(settings, io);
+    if (leader === undefined)
+      host.stderr.write(
+        "keelson: this status is from the last keelson apply; only a daemon (keelson run) keeps it current\n",
+      );
     if (daemon.state === "stopped") host.stderr.write(`keelson: ${escapeControls(daemon.message)}\n`);
   } catch (error) {
     if (!isKeelsonError(error, "NotFound")) throw error;
