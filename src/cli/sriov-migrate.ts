@@ -11,12 +11,21 @@ export async function migrate({ operations, settings, io, host, options }: Backe
   const folder = options.get("out") ?? "sriov-migration";
   const base = options.get("kustomize");
   if (base !== undefined && !existsSync(join(base, "kustomization.yaml")))
-    throw new KeelsonError("InvalidFlag", `--kustomize: ${base} has no kustomization.yaml: pass the path of Keelson's deploy/sriov`);
-  const asked = { base: base === undefined ? undefined : relative(folder, base), allowsNewer: options.has("allow-newer") };
+    throw new KeelsonError(
+      "InvalidFlag",
+      `--kustomize: ${base} has no kustomization.yaml: pass the path of Keelson's deploy/sriov`,
+    );
+  const asked = {
+    base: base === undefined ? undefined : relative(folder, base),
+    allowsNewer: options.has("allow-newer"),
+  };
   const { document, ...migration } = await operations.sriovMigrate(settings, asked, io);
   const { namespace, deployment } = migration;
   const file = join(folder, base === undefined ? "values.yaml" : "kustomization.yaml");
-  await writeNew(file, `# Written by keelson sriov migrate from Deployment ${namespace}/${deployment}.\n${formatYaml(document)}`);
+  await writeNew(
+    file,
+    `# Written by keelson sriov migrate from Deployment ${namespace}/${deployment}.\n${formatYaml(document)}`,
+  );
   const commands = [
     base === undefined
       ? `helm install keelson-sriov deploy/charts/keelson-sriov -n ${namespace} --skip-crds -f ${quoted(file)}`
@@ -35,7 +44,9 @@ async function writeNew(file: string, text: string): Promise<void> {
     await writeFile(file, text, { flag: "wx" });
   } catch (cause) {
     const why = existsSync(file) ? "it exists with other content" : messageOf(cause);
-    throw new KeelsonError("InvalidFlag", `${file} was not written: ${why}; choose another directory with --out`, { cause });
+    throw new KeelsonError("InvalidFlag", `${file} was not written: ${why}; choose another directory with --out`, {
+      cause,
+    });
   }
 }
 

@@ -22,7 +22,6 @@
  * It does not read files, know labels' meanings (the {@link SetIdentity} says), elect leaders, or keep whole objects.
  */
 
-export { droppedValues } from "./actions/dropped-values.ts";
 export { HeldChange, heldChangeOf } from "./actions/held-change.ts";
 export { dropsStoredVersion, storageMigration } from "./actions/migrate-storage.ts";
 export { previewWrite } from "./actions/preview.ts";

@@ -19,7 +19,9 @@ export function looksEqual(desired: unknown, live: unknown): boolean {
     return (
       isJsonObject(live) &&
       !isProtocolChanged(desired, live) &&
-      fieldNamesOf(desired).every((name) => desired[name] === null || looksEqual(fieldOf(desired, name), fieldOf(live, name)))
+      fieldNamesOf(desired).every(
+        (name) => desired[name] === null || looksEqual(fieldOf(desired, name), fieldOf(live, name)),
+      )
     );
   }
   return isSameQuantity(desired, live);

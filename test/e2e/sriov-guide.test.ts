@@ -5,7 +5,16 @@ import { operands } from "../../src/controllers/sriov/config/samples.case.ts";
 import { TemplateFolder } from "../../src/source/index.ts";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { Admin, type Live } from "../integration/addon-bed/index.ts";
-import { CERTIFICATE, collection, conditionOf, definitionOf, ISSUER, isInSync, pathTo, podOf } from "../integration/sriov-bed/index.ts";
+import {
+  CERTIFICATE,
+  collection,
+  conditionOf,
+  definitionOf,
+  ISSUER,
+  isInSync,
+  pathTo,
+  podOf,
+} from "../integration/sriov-bed/index.ts";
 import { DEPLOYMENTS, NAMESPACE, Reader, SECTIONS } from "./sriov-guide/reader.ts";
 
 const CONFIG = pathTo("Config", "default", NAMESPACE);
@@ -19,150 +28,206 @@ it("follows every section of the SR-IOV guide that has commands", () => {
 });
 
 // The tests build on each other. Admission webhooks are on; they have no endpoints, so the API server dials nothing.
-describeWithControlPlane("the SR-IOV guide", (plane) => {
-  let admin: Admin;
-  let reader: Reader;
-  beforeAll(async () => {
-    admin = await Admin.of(plane());
-    reader = new Reader(plane(), admin);
-    for (const kind of [ISSUER, CERTIFICATE]) await admin.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definitionOf(kind));
-  });
-  afterAll(() => admin.close());
-
-  const daemonSets = (): Promise<readonly Live[]> => admin.list(collection("DaemonSet", NAMESPACE));
-  const generations = async (): Promise<readonly number[]> => (await daemonSets()).map(({ metadata }) => metadata.generation);
-  const inSync = (): Promise<void> => soon(async () => expect(await admin.find(CONFIG)).toSatisfy(isInSync));
-
-  async function useAndRemove(): Promise<void> {
-    const stop = await reader.runKeelson();
-    await reader.follow("Create the config");
-    await inSync();
-
-    const daemon = await admin.find(pathTo("DaemonSet", "sriov-network-config-daemon", NAMESPACE));
-    expect(podOf(daemon).volumes).toContainEqual({ name: "cnibin", hostPath: { path: "/opt/cni/bin", type: "" } });
-    expect(podOf(daemon).initContainers).toHaveLength(4);
-    expect(conditionOf(await admin.find(CONFIG), "Ready")).toMatchObject({ status: "False", reason: "PodsNotReady" });
-    const status = await reader.sh("keelson sriov status");
-    expect(status).toMatch(/install Multus.*DaemonSet operator-webhook.*Secret operator-webhook-cert.*has no caBundle/s);
-    expect(status).not.toContain("Pod Security");
-
-    await soon(() => expect(reader.sh("kubectl create --dry-run=server -f examples/sriov/policy.yaml")).rejects.toThrow("failed calling webhook"));
-    await reader.follow("Disable a broken webhook");
-    await soon(async () => expect(await admin.get(VALIDATING)).toBeUndefined());
-    await reader.follow("Stop or remove Keelson");
-    await stop();
-    // The garbage collector takes up to 30 seconds to learn of a new CRD.
-    await reader.sh(`kubectl delete ds,svc,sa,cm,netpol,role,rolebinding -n ${NAMESPACE} -l keelson.dev/set --ignore-not-found --wait=false`);
-  }
-
-  it("installs with Helm", async () => {
-    await reader.follow("Install with Helm");
-
-    await useAndRemove();
-
-    await reader.sh(`helm uninstall keelson-sriov -n ${NAMESPACE}`);
-    expect((await admin.find(`/api/v1/namespaces/${NAMESPACE}`)).status.phase).toBe("Active");
-  });
-
-  it("installs with kubectl", async () => {
-    await reader.follow("Install with kubectl");
-
-    await useAndRemove();
-
-    await reader.sh("kubectl delete -k deploy/sriov -l app.kubernetes.io/part-of=keelson --wait=false");
-  });
-
-  /** Writes the operands as the upstream operator does: whole objects, under its own field manager. */
-  async function writeAsUpstream(verb: "create" | "replace"): Promise<void> {
-    const environment = await reader.variablesOf("sriov-network-operator");
-    const { uid } = (await admin.find(CONFIG)).metadata;
-    const items = [...operands({ environment, metadata: { namespace: NAMESPACE, uid }, templates: new TemplateFolder(reader.upstreamTemplates) }).values()];
-    const input = JSON.stringify({ apiVersion: "v1", kind: "List", items }, (key, value) => (key.startsWith("keelson.dev/") ? undefined : value));
-    await plane().kubectl(verb, "--field-manager=sriov-network-operator", "-f", "-", { input });
-  }
-
-  it("previews a migration, and writes nothing for an upstream newer than 1.6", async () => {
-    const template = join(reader.upstreamTemplates, "plugins/sriov-device-plugin.yaml");
-    writeFileSync(template, readFileSync(template, "utf8").replace("hostNetwork: true", "hostNetwork: true\n      hostIPC: true"));
-    await reader.sh(`helm install sriov-network-operator ${join(import.meta.dirname, "sriov-guide/upstream")} -n ${NAMESPACE}`);
-    await writeAsUpstream("create");
-    const setVariable = `kubectl set env deployment/sriov-network-operator -n ${NAMESPACE} USE_EXTERNAL_DRAINER`;
-
-    expect(await reader.sh("keelson sriov plan --manifests upstream-templates")).toContain("21 objects would be adopted");
-    await expect(reader.sh("keelson sriov plan")).rejects.toMatchObject({ code: 1, stdout: expect.stringContaining("hostIPC") });
-    await expect(reader.sh(`${setVariable}=true; keelson sriov migrate`)).rejects.toMatchObject({ code: 3, stderr: expect.stringContaining("newer than 1.6") });
-    expect(existsSync(join(reader.home, "sriov-migration"))).toBe(false);
-    const forced = await reader.sh("keelson sriov migrate --allow-newer --kustomize deploy/sriov --out newer; kubectl kustomize newer");
-    expect(forced).toMatch(/USE_EXTERNAL_DRAINER is not supported.*WEBHOOK_IMAGE\s+value: localhost\/keelson/s);
-    await expect(reader.sh(`${setVariable}-; keelson sriov migrate --kustomize deploy/sriov --out newer`)).rejects.toThrow("exists with other content");
-  });
-
-  async function migrate(heading: string): Promise<void> {
-    await reader.follow(heading);
-    expect(await reader.variablesOf("keelson-sriov")).toEqual(await reader.variablesOf("sriov-network-operator"));
-    expect(podOf(await admin.find(`${DEPLOYMENTS}/keelson-sriov`))).toMatchObject({
-      imagePullSecrets: [{ name: "registry" }],
-      initContainers: [{ image: "registry.example/operator:v1.6.0" }],
+describeWithControlPlane(
+  "the SR-IOV guide",
+  (plane) => {
+    let admin: Admin;
+    let reader: Reader;
+    beforeAll(async () => {
+      admin = await Admin.of(plane());
+      reader = new Reader(plane(), admin);
+      for (const kind of [ISSUER, CERTIFICATE])
+        await admin.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definitionOf(kind));
     });
-    const stop = await reader.runKeelson();
-    await reader.follow("Stop the upstream operator");
+    afterAll(() => admin.close());
 
-    await soon(async () => {
-      for (const { metadata } of [...(await daemonSets()), await admin.find(VALIDATING)]) expect(metadata.labels).toHaveProperty(["keelson.dev/set"]);
+    const daemonSets = (): Promise<readonly Live[]> => admin.list(collection("DaemonSet", NAMESPACE));
+    const generations = async (): Promise<readonly number[]> =>
+      (await daemonSets()).map(({ metadata }) => metadata.generation);
+    const inSync = (): Promise<void> => soon(async () => expect(await admin.find(CONFIG)).toSatisfy(isInSync));
+
+    async function useAndRemove(): Promise<void> {
+      const stop = await reader.runKeelson();
+      await reader.follow("Create the config");
+      await inSync();
+
+      const daemon = await admin.find(pathTo("DaemonSet", "sriov-network-config-daemon", NAMESPACE));
+      expect(podOf(daemon).volumes).toContainEqual({ name: "cnibin", hostPath: { path: "/opt/cni/bin", type: "" } });
+      expect(podOf(daemon).initContainers).toHaveLength(4);
+      expect(conditionOf(await admin.find(CONFIG), "Ready")).toMatchObject({ status: "False", reason: "PodsNotReady" });
+      const status = await reader.sh("keelson sriov status");
+      expect(status).toMatch(
+        /install Multus.*DaemonSet operator-webhook.*Secret operator-webhook-cert.*has no caBundle/s,
+      );
+      expect(status).not.toContain("Pod Security");
+
+      await soon(() =>
+        expect(reader.sh("kubectl create --dry-run=server -f examples/sriov/policy.yaml")).rejects.toThrow(
+          "failed calling webhook",
+        ),
+      );
+      await reader.follow("Disable a broken webhook");
+      await soon(async () => expect(await admin.get(VALIDATING)).toBeUndefined());
+      await reader.follow("Stop or remove Keelson");
+      await stop();
+      // The garbage collector takes up to 30 seconds to learn of a new CRD.
+      await reader.sh(
+        `kubectl delete ds,svc,sa,cm,netpol,role,rolebinding -n ${NAMESPACE} -l keelson.dev/set --ignore-not-found --wait=false`,
+      );
+    }
+
+    it("installs with Helm", async () => {
+      await reader.follow("Install with Helm");
+
+      await useAndRemove();
+
+      await reader.sh(`helm uninstall keelson-sriov -n ${NAMESPACE}`);
+      expect((await admin.find(`/api/v1/namespaces/${NAMESPACE}`)).status.phase).toBe("Active");
     });
-    await soon(async () => expect(await reader.sh("keelson sriov plan")).toContain("Nothing would change"));
-    expect(await generations()).toEqual([1, 1, 1, 1]);
-    expect((await admin.find(VALIDATING)).webhooks[0].clientConfig.caBundle).toBe(btoa("the CA"));
-    expect((await admin.find(pathTo("ConfigMap", "supported-nic-ids", NAMESPACE))).data).toEqual({ own: "8086 158b 154c" });
-    await stop();
-  }
 
-  it("migrates with kubectl and rolls back, restarting no Pod", async () => {
-    await migrate("Migrate with kubectl");
+    it("installs with kubectl", async () => {
+      await reader.follow("Install with kubectl");
 
-    await reader.follow("Roll back");
-    await writeAsUpstream("replace");
-    await reader.sh("kubectl delete -k sriov-migration --wait=false");
+      await useAndRemove();
 
-    expect(await generations()).toEqual([1, 1, 1, 1]);
-  });
+      await reader.sh("kubectl delete -k deploy/sriov -l app.kubernetes.io/part-of=keelson --wait=false");
+    });
 
-  it("migrates with Helm, and retires the upstream release without losing an operand", async () => {
-    await migrate("Migrate with Helm");
-    await reader.follow("Run only the config controller");
+    /** Writes the operands as the upstream operator does: whole objects, under its own field manager. */
+    async function writeAsUpstream(verb: "create" | "replace"): Promise<void> {
+      const environment = await reader.variablesOf("sriov-network-operator");
+      const { uid } = (await admin.find(CONFIG)).metadata;
+      const items = [
+        ...operands({
+          environment,
+          metadata: { namespace: NAMESPACE, uid },
+          templates: new TemplateFolder(reader.upstreamTemplates),
+        }).values(),
+      ];
+      const input = JSON.stringify({ apiVersion: "v1", kind: "List", items }, (key, value) =>
+        key.startsWith("keelson.dev/") ? undefined : value,
+      );
+      await plane().kubectl(verb, "--field-manager=sriov-network-operator", "-f", "-", { input });
+    }
 
-    await reader.follow("Retire the upstream release");
+    it("previews a migration, and writes nothing for an upstream newer than 1.6", async () => {
+      const template = join(reader.upstreamTemplates, "plugins/sriov-device-plugin.yaml");
+      writeFileSync(
+        template,
+        readFileSync(template, "utf8").replace("hostNetwork: true", "hostNetwork: true\n      hostIPC: true"),
+      );
+      await reader.sh(
+        `helm install sriov-network-operator ${join(import.meta.dirname, "sriov-guide/upstream")} -n ${NAMESPACE}`,
+      );
+      await writeAsUpstream("create");
+      const setVariable = `kubectl set env deployment/sriov-network-operator -n ${NAMESPACE} USE_EXTERNAL_DRAINER`;
 
-    expect(await reader.sh(`helm list -q -n ${NAMESPACE}`)).toBe("keelson-sriov\n");
-    expect((await admin.list(DEPLOYMENTS)).map(({ metadata }) => metadata.name)).toEqual(["keelson-sriov"]);
-    expect((await admin.find(CONFIG)).metadata.deletionTimestamp).toBeUndefined();
-    expect(await generations()).toEqual([1, 1, 1, 1]);
-  });
+      expect(await reader.sh("keelson sriov plan --manifests upstream-templates")).toContain(
+        "21 objects would be adopted",
+      );
+      await expect(reader.sh("keelson sriov plan")).rejects.toMatchObject({
+        code: 1,
+        stdout: expect.stringContaining("hostIPC"),
+      });
+      await expect(reader.sh(`${setVariable}=true; keelson sriov migrate`)).rejects.toMatchObject({
+        code: 3,
+        stderr: expect.stringContaining("newer than 1.6"),
+      });
+      expect(existsSync(join(reader.home, "sriov-migration"))).toBe(false);
+      const forced = await reader.sh(
+        "keelson sriov migrate --allow-newer --kustomize deploy/sriov --out newer; kubectl kustomize newer",
+      );
+      expect(forced).toMatch(/USE_EXTERNAL_DRAINER is not supported.*WEBHOOK_IMAGE\s+value: localhost\/keelson/s);
+      await expect(
+        reader.sh(`${setVariable}-; keelson sriov migrate --kustomize deploy/sriov --out newer`),
+      ).rejects.toThrow("exists with other content");
+    });
 
-  it("rolls a DaemonSet after an upgrade only when that is confirmed", async () => {
-    await reader.follow("Switch to Keelson's templates");
-    await reader.runKeelson();
-    await soon(async () => expect(await admin.get(pathTo("ConfigMap", "keelson-sriov-plan", NAMESPACE))).toBeDefined());
-    await expect(reader.sh("keelson sriov confirm daemonset/sriov-device-plugin typo")).rejects.toThrow("typo waits for no confirmation");
-    expect(await generations()).toEqual([1, 1, 1, 1]);
+    async function migrate(heading: string): Promise<void> {
+      await reader.follow(heading);
+      expect(await reader.variablesOf("keelson-sriov")).toEqual(await reader.variablesOf("sriov-network-operator"));
+      expect(podOf(await admin.find(`${DEPLOYMENTS}/keelson-sriov`))).toMatchObject({
+        imagePullSecrets: [{ name: "registry" }],
+        initContainers: [{ image: "registry.example/operator:v1.6.0" }],
+      });
+      const stop = await reader.runKeelson();
+      await reader.follow("Stop the upstream operator");
 
-    const printed = await reader.follow("Confirm held changes");
+      await soon(async () => {
+        for (const { metadata } of [...(await daemonSets()), await admin.find(VALIDATING)])
+          expect(metadata.labels).toHaveProperty(["keelson.dev/set"]);
+      });
+      await soon(async () => expect(await reader.sh("keelson sriov plan")).toContain("Nothing would change"));
+      expect(await generations()).toEqual([1, 1, 1, 1]);
+      expect((await admin.find(VALIDATING)).webhooks[0].clientConfig.caBundle).toBe(btoa("the CA"));
+      expect((await admin.find(pathTo("ConfigMap", "supported-nic-ids", NAMESPACE))).data).toEqual({
+        own: "8086 158b 154c",
+      });
+      await stop();
+    }
 
-    expect(printed).toMatch(/sriov-device-plugin: waits for confirmation \(restarts its Pods\)\s+@ spec.template.spec.hostIPC/);
-    await soon(async () => expect(await generations()).toEqual([1, 1, 2, 1]));
-  });
+    it("migrates with kubectl and rolls back, restarting no Pod", async () => {
+      await migrate("Migrate with kubectl");
 
-  it("renders templates", async () => {
-    const values = { Namespace: "sriov", NodeSelectorField: {}, SRIOVDevicePluginImage: "i", ReleaseVersion: "v", ResourcePrefix: "p", ImagePullSecrets: [], UseCDI: false };
-    writeFileSync(join(reader.home, "values.yaml"), JSON.stringify(values));
+      await reader.follow("Roll back");
+      await writeAsUpstream("replace");
+      await reader.sh("kubectl delete -k sriov-migration --wait=false");
 
-    expect(await reader.follow("Use your own templates")).toContain("--resource-prefix=p");
-  });
+      expect(await generations()).toEqual([1, 1, 1, 1]);
+    });
 
-  it("needs no permission beyond the shipped ServiceAccount's", async () => {
-    const requests = await plane().requests({ user: `system:serviceaccount:${NAMESPACE}:keelson-sriov` });
+    it("migrates with Helm, and retires the upstream release without losing an operand", async () => {
+      await migrate("Migrate with Helm");
+      await reader.follow("Run only the config controller");
 
-    expect(requests.length).toBeGreaterThan(0);
-    expect(requests.filter(({ code }) => code === 403).map(({ verb, uri }) => `${verb} ${uri}`)).toEqual([]);
-  });
-}, { auditLog: true });
+      await reader.follow("Retire the upstream release");
+
+      expect(await reader.sh(`helm list -q -n ${NAMESPACE}`)).toBe("keelson-sriov\n");
+      expect((await admin.list(DEPLOYMENTS)).map(({ metadata }) => metadata.name)).toEqual(["keelson-sriov"]);
+      expect((await admin.find(CONFIG)).metadata.deletionTimestamp).toBeUndefined();
+      expect(await generations()).toEqual([1, 1, 1, 1]);
+    });
+
+    it("rolls a DaemonSet after an upgrade only when that is confirmed", async () => {
+      await reader.follow("Switch to Keelson's templates");
+      await reader.runKeelson();
+      await soon(async () =>
+        expect(await admin.get(pathTo("ConfigMap", "keelson-sriov-plan", NAMESPACE))).toBeDefined(),
+      );
+      await expect(reader.sh("keelson sriov confirm daemonset/sriov-device-plugin typo")).rejects.toThrow(
+        "typo waits for no confirmation",
+      );
+      expect(await generations()).toEqual([1, 1, 1, 1]);
+
+      const printed = await reader.follow("Confirm held changes");
+
+      expect(printed).toMatch(
+        /sriov-device-plugin: waits for confirmation \(restarts its Pods\)\s+@ spec.template.spec.hostIPC/,
+      );
+      await soon(async () => expect(await generations()).toEqual([1, 1, 2, 1]));
+    });
+
+    it("renders templates", async () => {
+      const values = {
+        Namespace: "sriov",
+        NodeSelectorField: {},
+        SRIOVDevicePluginImage: "i",
+        ReleaseVersion: "v",
+        ResourcePrefix: "p",
+        ImagePullSecrets: [],
+        UseCDI: false,
+      };
+      writeFileSync(join(reader.home, "values.yaml"), JSON.stringify(values));
+
+      expect(await reader.follow("Use your own templates")).toContain("--resource-prefix=p");
+    });
+
+    it("needs no permission beyond the shipped ServiceAccount's", async () => {
+      const requests = await plane().requests({ user: `system:serviceaccount:${NAMESPACE}:keelson-sriov` });
+
+      expect(requests.length).toBeGreaterThan(0);
+      expect(requests.filter(({ code }) => code === 403).map(({ verb, uri }) => `${verb} ${uri}`)).toEqual([]);
+    });
+  },
+  { auditLog: true },
+);

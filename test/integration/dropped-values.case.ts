@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { addonIdentity, namesOf } from "../../src/controllers/addon/identity.ts";
-import { droppedValues, resolveDesired } from "../../src/converge/index.ts";
+import { droppedValues } from "../../src/converge/actions/dropped-values.ts";
+import { resolveDesired } from "../../src/converge/index.ts";
 import { observe } from "../../src/converge/live/observe.ts";
 import { loadText } from "../../src/manifest/index.ts";
 import { equalJson, type KubeObject } from "../../src/object/index.ts";

@@ -260,9 +260,13 @@ describeWithControlPlane(
     });
 
     it.each([
-{ version: "after 1.6", removed: ["components", "observedGeneration"], more: { conditions: expect.arrayContaining([expect.objectContaining({ reason: "ComponentFailed" })]) } },
-{ version: "1.6", removed: ["conditions"], more: {} },
-])("reports errors with the CRD of upstream $version", async ({ removed, more }) => {
+      {
+        version: "after 1.6",
+        removed: ["components", "observedGeneration"],
+        more: { conditions: expect.arrayContaining([expect.objectContaining({ reason: "ComponentFailed" })]) },
+      },
+      { version: "1.6", removed: ["conditions"], more: {} },
+    ])("reports errors with the CRD of upstream $version", async ({ removed, more }) => {
       const path =
         "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/sriovoperatorconfigs.sriovnetwork.openshift.io";
       const remove = removed.map((field) => ({

@@ -22,7 +22,11 @@ export interface SriovCluster extends InspectOptions {
 }
 
 /** Connects and reads the config, policies and nodes. */
-export function withSriovCluster<T>(settings: Settings, io: OperationIo, work: (cluster: SriovCluster) => Promise<T>): Promise<T> {
+export function withSriovCluster<T>(
+  settings: Settings,
+  io: OperationIo,
+  work: (cluster: SriovCluster) => Promise<T>,
+): Promise<T> {
   const { signal } = io;
   return withClient(settings, io, async (client) => {
     const survey = await surveyPolicies(client, sriovNamespace(settings, io), { signal });
@@ -42,15 +46,22 @@ export interface Installation {
 /** Finds the operators by the labels of their Pods, whatever their releases are called. */
 export async function readInstallation(cluster: InspectOptions): Promise<Installation> {
   const { namespace } = cluster.config;
-  const [deployments, daemonSets] = await Promise.all([listAll(cluster, DEPLOYMENTS, namespace), listAll(cluster, DAEMON_SETS, namespace)]);
+  const [deployments, daemonSets] = await Promise.all([
+    listAll(cluster, DEPLOYMENTS, namespace),
+    listAll(cluster, DAEMON_SETS, namespace),
+  ]);
   const labelled = (key: string, value: string): KubeObject | undefined => {
-    const found = deployments.filter(({ spec }) => ["template", "metadata", "labels", key].reduce(fieldOf, spec) === value);
+    const found = deployments.filter(
+      ({ spec }) => ["template", "metadata", "labels", key].reduce(fieldOf, spec) === value,
+    );
     return found.find(isRunning) ?? found[0];
   };
   return {
     upstream: labelled("name", UPSTREAM),
     keelson: labelled("app.kubernetes.io/name", "keelson-sriov"),
-    daemonSets: daemonSets.filter(({ metadata }) => metadata.ownerReferences?.some(({ kind }) => kind === "SriovOperatorConfig")),
+    daemonSets: daemonSets.filter(({ metadata }) =>
+      metadata.ownerReferences?.some(({ kind }) => kind === "SriovOperatorConfig"),
+    ),
   };
 }
 
@@ -60,7 +71,11 @@ export function isRunning(deployment: KubeObject | undefined): boolean {
 }
 
 /** The objects of a namespace, or of all if it is undefined. */
-export async function listAll({ client, signal }: InspectOptions, resource: ApiResource, namespace?: string): Promise<readonly KubeObject[]> {
+export async function listAll(
+  { client, signal }: InspectOptions,
+  resource: ApiResource,
+  namespace?: string,
+): Promise<readonly KubeObject[]> {
   const objects: KubeObject[] = [];
   for await (const page of client.list(resource, { namespace, signal })) objects.push(...page.objects);
   return objects;
@@ -81,7 +96,8 @@ export function podOf({ spec }: KubeObject): unknown {
 export function containerOf(deployment: KubeObject): JsonObject {
   const containers = itemsOf(podOf(deployment), "containers");
   const isOperator = (container: JsonObject): boolean =>
-    String(container.command).endsWith(UPSTREAM) || itemsOf(container, "env").some(({ name }) => name === "RESOURCE_PREFIX");
+    String(container.command).endsWith(UPSTREAM) ||
+    itemsOf(container, "env").some(({ name }) => name === "RESOURCE_PREFIX");
   return containers.find(isOperator) ?? containers[0] ?? {};
 }
 
@@ -94,22 +110,34 @@ export async function resolveVariables(cluster: InspectOptions, deployment: Kube
       variables.set(textOf(from, "prefix") + key, value);
   }
   const expand = (text: string): string =>
-    text.replace(/\$\$|\$\(([^)]+)\)/g, (whole, name?: string) => (name === undefined ? "$" : (variables.get(name) ?? whole)));
+    text.replace(/\$\$|\$\(([^)]+)\)/g, (whole, name?: string) =>
+      name === undefined ? "$" : (variables.get(name) ?? whole),
+    );
   for (const variable of itemsOf(container, "env")) {
     const { valueFrom } = variable;
-    const value = isJsonObject(valueFrom) ? await resolveReference(cluster, valueFrom) : expand(textOf(variable, "value"));
+    const value = isJsonObject(valueFrom)
+      ? await resolveReference(cluster, valueFrom)
+      : expand(textOf(variable, "value"));
     if (value !== undefined) variables.set(textOf(variable, "name"), value);
   }
   return Object.fromEntries(variables);
 }
 
-async function resolveReference(cluster: InspectOptions, { fieldRef, secretKeyRef, configMapKeyRef }: JsonObject): Promise<string | undefined> {
+async function resolveReference(
+  cluster: InspectOptions,
+  { fieldRef, secretKeyRef, configMapKeyRef }: JsonObject,
+): Promise<string | undefined> {
   const reference = secretKeyRef ?? configMapKeyRef;
-  if (reference !== undefined) return (await readSource(cluster, secretKeyRef, configMapKeyRef)).get(textOf(reference, "key"));
+  if (reference !== undefined)
+    return (await readSource(cluster, secretKeyRef, configMapKeyRef)).get(textOf(reference, "key"));
   return textOf(fieldRef, "fieldPath") === "metadata.namespace" ? cluster.config.namespace : undefined;
 }
 
-async function readSource(cluster: InspectOptions, secret: unknown, configMap: unknown): Promise<ReadonlyMap<string, string>> {
+async function readSource(
+  cluster: InspectOptions,
+  secret: unknown,
+  configMap: unknown,
+): Promise<ReadonlyMap<string, string>> {
   const [resource, reference] = secret === undefined ? [CONFIG_MAPS, configMap] : [SECRETS, secret];
   const target = { namespace: cluster.config.namespace, name: textOf(reference, "name") };
   const object = await findObject(cluster, resource, target);
@@ -121,5 +149,10 @@ async function readSource(cluster: InspectOptions, secret: unknown, configMap: u
     throw new KeelsonError("NotFound", message, { disposition: "user" });
   }
   const entries = Object.entries(isJsonObject(object?.data) ? object.data : {});
-  return new Map(entries.map(([name, value]) => [name, Buffer.from(String(value), secret === undefined ? "utf8" : "base64").toString()]));
+  return new Map(
+    entries.map(([name, value]) => [
+      name,
+      Buffer.from(String(value), secret === undefined ? "utf8" : "base64").toString(),
+    ]),
+  );
 }

@@ -40,7 +40,11 @@ const WEBHOOK_IMAGE = "SRIOV_NETWORK_WEBHOOK_IMAGE";
 const UNUSED = ["WATCH_NAMESPACE", "POD_NAME", "NODE_NAME", "OPERATOR_NAME"];
 
 /** Reads the upstream Deployment. Changes nothing in the cluster, and copies references to Secrets, not their values. */
-export function sriovMigrate(settings: Settings, { base, allowsNewer }: MigrateOptions, io: OperationIo): Promise<Migration> {
+export function sriovMigrate(
+  settings: Settings,
+  { base, allowsNewer }: MigrateOptions,
+  io: OperationIo,
+): Promise<Migration> {
   return withSriovCluster(settings, io, async (cluster) => {
     const { namespace } = cluster.config;
     const installation = await readInstallation(cluster);
@@ -78,7 +82,10 @@ function carry(upstream: KubeObject, isNewer: boolean): Carried {
     // Such variables tune the Go runtime, and may name the upstream container.
     fieldOf(variable.valueFrom, "resourceFieldRef") === undefined &&
     all.findLast(({ name }) => name === variable.name) === variable;
-  const fields = ["imagePullSecrets", "nodeSelector", "tolerations"].map((field) => [field, fieldOf(podOf(upstream), field)]);
+  const fields = ["imagePullSecrets", "nodeSelector", "tolerations"].map((field) => [
+    field,
+    fieldOf(podOf(upstream), field),
+  ]);
   return {
     image: isNewer ? "" : textOf(container, "image"),
     env: all.filter(isCarried),
@@ -89,18 +96,24 @@ function carry(upstream: KubeObject, isNewer: boolean): Carried {
 
 function warningsOf(upstream: KubeObject): readonly string[] {
   return [
-    ...itemsOf(containerOf(upstream), "volumeMounts").map(({ mountPath }) => `the volume at ${mountPath} is not carried over`),
+    ...itemsOf(containerOf(upstream), "volumeMounts").map(
+      ({ mountPath }) => `the volume at ${mountPath} is not carried over`,
+    ),
     ...(upstream.metadata.ownerReferences ?? []).map(
-      ({ kind, name }) => `${kind} ${name} owns the upstream Deployment and may scale it up again, which pauses Keelson`,
+      ({ kind, name }) =>
+        `${kind} ${name} owns the upstream Deployment and may scale it up again, which pauses Keelson`,
     ),
   ];
 }
 
 function helmValues({ image, env, envFrom, pod }: Carried): JsonObject {
   // The chart sorts `environment` and evaluates its values as templates.
-  const isPlain = (variable: JsonObject): boolean => variable.valueFrom === undefined && !/\{\{|\$\(/.test(textOf(variable, "value"));
+  const isPlain = (variable: JsonObject): boolean =>
+    variable.valueFrom === undefined && !/\{\{|\$\(/.test(textOf(variable, "value"));
   // Null removes a default of the chart: a variable that upstream did not set stays unset.
-  const unset = OPERATOR_VARIABLES.filter(({ name }) => name !== "NAMESPACE" && (image !== "" || name !== WEBHOOK_IMAGE));
+  const unset = OPERATOR_VARIABLES.filter(
+    ({ name }) => name !== "NAMESPACE" && (image !== "" || name !== WEBHOOK_IMAGE),
+  );
   return {
     originalImage: image,
     certificates: "given",
@@ -117,7 +130,12 @@ function helmValues({ image, env, envFrom, pod }: Carried): JsonObject {
 }
 
 /** Objects of deploy/sriov that the upstream installation already provides. */
-const PROVIDED = [{ kind: "Namespace" }, { group: "cert-manager.io" }, { name: "sriov-network-config-daemon" }, { name: "supported-nic-ids" }];
+const PROVIDED = [
+  { kind: "Namespace" },
+  { group: "cert-manager.io" },
+  { name: "sriov-network-config-daemon" },
+  { name: "supported-nic-ids" },
+];
 
 function kustomization(carried: Carried, namespace: string, base: string): JsonObject {
   const deletion = "$patch: delete\napiVersion: v1\nkind: Any\nmetadata: {name: any}\n";
@@ -146,10 +164,16 @@ function deploymentPatch({ image, env, envFrom, pod }: Carried): readonly JsonOb
     add("containers/0/volumeMounts", [{ ...mount, readOnly: true }]),
     add("containers/0/args/-", `--manifests=${mount.mountPath}`),
   ];
-  const ownWebhook = [add("containers/0/env/0", { name: WEBHOOK_IMAGE }), copy("containers/0/image", "containers/0/env/0/value")];
+  const ownWebhook = [
+    add("containers/0/env/0", { name: WEBHOOK_IMAGE }),
+    copy("containers/0/image", "containers/0/env/0/value"),
+  ];
   return [
     ...Object.entries(pod).map(([field, value]) => add(field, value)),
-    add("containers/0/env", [{ name: "NAMESPACE", valueFrom: { fieldRef: { fieldPath: "metadata.namespace" } } }, ...env]),
+    add("containers/0/env", [
+      { name: "NAMESPACE", valueFrom: { fieldRef: { fieldPath: "metadata.namespace" } } },
+      ...env,
+    ]),
     ...(envFrom.length === 0 ? [] : [add("containers/0/envFrom", envFrom)]),
     ...(image === "" ? ownWebhook : upstreamTemplates),
   ];

@@ -12,7 +12,10 @@ const UNSUPPORTED = [
 ];
 
 /** If the upstream operator is newer than 1.6: the evidence, and what Keelson lacks. Image tags alone often say nothing. */
-export function describeNewerUpstream({ upstream, daemonSets }: Installation, variables: Environment): string | undefined {
+export function describeNewerUpstream(
+  { upstream, daemonSets }: Installation,
+  variables: Environment,
+): string | undefined {
   if (upstream === undefined) return undefined;
   const image = textOf(containerOf(upstream), "image");
   // Vendors number their builds 4.x and 25.x.
@@ -21,7 +24,9 @@ export function describeNewerUpstream({ upstream, daemonSets }: Installation, va
   const evidence = [
     ...(major === "2" || Number(minor) > 6 ? [`image ${image}`] : []),
     ...NEWER_VARIABLES.filter((name) => variables[name] !== undefined).map((name) => `variable ${name}`),
-    ...initContainers.filter(({ name }) => name === "sriov-device-plugin-init").map(({ name }) => `init container ${name}`),
+    ...initContainers
+      .filter(({ name }) => name === "sriov-device-plugin-init")
+      .map(({ name }) => `init container ${name}`),
   ];
   if (evidence.length === 0) return undefined;
   return `the upstream operator is newer than 1.6 (${evidence.join(", ")}). Keelson does not support: ${UNSUPPORTED.join(", ")}`;

@@ -1,11 +1,26 @@
 import type { Settings } from "../../config/index.ts";
 import { CONFIG_MAPS, DAEMON_SETS, SUPPORTED_NICS, textOf } from "../../controllers/sriov/api/index.ts";
-import { caBundleOf, findObject, rolloutOf, WEBHOOK_CONFIGURATIONS, webhooksOf } from "../../controllers/sriov/config/index.ts";
+import {
+  caBundleOf,
+  findObject,
+  rolloutOf,
+  WEBHOOK_CONFIGURATIONS,
+  webhooksOf,
+} from "../../controllers/sriov/config/index.ts";
 import { type SriovProblem, type SriovStatusReport, statusReport } from "../../controllers/sriov/policies/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import { type ApiResource, defineResource } from "../../kube/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
-import { isRunning, itemsOf, listAll, podOf, readInstallation, SECRETS, type SriovCluster, withSriovCluster } from "./installation.ts";
+import {
+  isRunning,
+  itemsOf,
+  listAll,
+  podOf,
+  readInstallation,
+  SECRETS,
+  type SriovCluster,
+  withSriovCluster,
+} from "./installation.ts";
 import { changesOf, planObjects } from "./plan.ts";
 
 const NAMESPACES = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
@@ -56,8 +71,12 @@ async function* checkNamespace(cluster: SriovCluster): Problems {
 async function* checkOperands(cluster: SriovCluster): Problems {
   const { daemonSets, upstream, keelson } = await readInstallation(cluster);
   if (isRunning(upstream) && isRunning(keelson))
-    yield { object: `Deployment ${upstream?.metadata.name}`, message: "the upstream operator runs: scale it to 0 for Keelson to take over" };
-  if (daemonSets.length === 0) yield { object: "Operands", message: "no DaemonSet exists: check that the operator runs" };
+    yield {
+      object: `Deployment ${upstream?.metadata.name}`,
+      message: "the upstream operator runs: scale it to 0 for Keelson to take over",
+    };
+  if (daemonSets.length === 0)
+    yield { object: "Operands", message: "no DaemonSet exists: check that the operator runs" };
   for (const daemonSet of daemonSets) {
     const { problem } = rolloutOf(daemonSet);
     if (problem !== undefined) yield { object: `DaemonSet ${daemonSet.metadata.name}`, message: problem };
@@ -68,7 +87,8 @@ async function* checkOperands(cluster: SriovCluster): Problems {
     if (await isMissing(cluster, SERVICE_ACCOUNTS, account)) yield { object: `ServiceAccount ${account}`, message };
     for (const { secret } of itemsOf(podOf(daemonSet), "volumes")) {
       const name = textOf(secret, "secretName");
-      if (await isMissing(cluster, SECRETS, name)) yield { object: `Secret ${name}`, message: `${message}: check cert-manager, or create the certificate` };
+      if (await isMissing(cluster, SECRETS, name))
+        yield { object: `Secret ${name}`, message: `${message}: check cert-manager, or create the certificate` };
     }
   }
 }
@@ -77,7 +97,10 @@ async function* checkWebhooks(cluster: SriovCluster): Problems {
   for (const { resource, name } of WEBHOOK_CONFIGURATIONS) {
     const live = await findObject(cluster, resource, { namespace: "", name });
     if (webhooksOf(live ?? {}).some((webhook) => caBundleOf(webhook) === ""))
-      yield { object: `${resource.kind} ${name}`, message: "has no caBundle: check cert-manager, or set the *_CA_CRT variables" };
+      yield {
+        object: `${resource.kind} ${name}`,
+        message: "has no caBundle: check cert-manager, or set the *_CA_CRT variables",
+      };
   }
 }
 
@@ -90,5 +113,7 @@ async function* checkPlan(cluster: SriovCluster, settings: Settings, io: Operati
 }
 
 async function isMissing(cluster: SriovCluster, resource: ApiResource, name: string): Promise<boolean> {
-  return name !== "" && (await findObject(cluster, resource, { namespace: cluster.config.namespace, name })) === undefined;
+  return (
+    name !== "" && (await findObject(cluster, resource, { namespace: cluster.config.namespace, name })) === undefined
+  );
 }

@@ -15,7 +15,10 @@ export const SECTIONS: ReadonlyMap<string, string> = new Map(
   readFileSync(join(repositoryRoot, "docs/guides/sriov.md"), "utf8")
     .split(/^#+ /m)
     .filter((section) => section.includes("```sh"))
-    .map((section) => [section.split("\n")[0] ?? "", [...section.matchAll(/```sh\n(.*?)```/gs)].map(([, block]) => block).join("")]),
+    .map((section) => [
+      section.split("\n")[0] ?? "",
+      [...section.matchAll(/```sh\n(.*?)```/gs)].map(([, block]) => block).join(""),
+    ]),
 );
 
 /** An administrator who follows the guide, and the kubelet that the control plane lacks. */
@@ -34,7 +37,8 @@ export class Reader {
     this.upstreamTemplates = join(this.home, "upstream-templates");
     const bin = join(this.home, "bin");
     mkdirSync(bin, { recursive: true });
-    for (const name of ["deploy", "templates", "examples"]) cpSync(join(repositoryRoot, name), join(this.home, name), { recursive: true });
+    for (const name of ["deploy", "templates", "examples"])
+      cpSync(join(repositoryRoot, name), join(this.home, name), { recursive: true });
     cpSync(join(repositoryRoot, "templates/sriov"), this.upstreamTemplates, { recursive: true });
     const found = findBinaries();
     if (found.kind === "ready") symlinkSync(found.binaries.kubectl, join(bin, "kubectl"));
@@ -55,13 +59,19 @@ export class Reader {
 
   /** The variables that a Pod of the Deployment would get. */
   async variablesOf(deployment: string): Promise<Record<string, string>> {
-    const { env, envFrom = [] } = (await this.#admin.find(`${DEPLOYMENTS}/${deployment}`)).spec.template.spec.containers[0];
+    const { env, envFrom = [] } = (await this.#admin.find(`${DEPLOYMENTS}/${deployment}`)).spec.template.spec
+      .containers[0];
     const dataOf = async (path: string) => (await this.#admin.find(`/api/v1/namespaces/${NAMESPACE}/${path}`)).data;
     const variables: Record<string, string> = {};
     for (const { configMapRef } of envFrom) Object.assign(variables, await dataOf(`configmaps/${configMapRef.name}`));
-    for (const { name, value = "", valueFrom: { secretKeyRef, fieldRef } = { secretKeyRef: undefined, fieldRef: undefined } } of env) {
+    for (const {
+      name,
+      value = "",
+      valueFrom: { secretKeyRef, fieldRef } = { secretKeyRef: undefined, fieldRef: undefined },
+    } of env) {
       if (fieldRef !== undefined) variables[name] = NAMESPACE;
-      else if (secretKeyRef !== undefined) variables[name] = atob((await dataOf(`secrets/${secretKeyRef.name}`))[secretKeyRef.key]);
+      else if (secretKeyRef !== undefined)
+        variables[name] = atob((await dataOf(`secrets/${secretKeyRef.name}`))[secretKeyRef.key]);
       else variables[name] = value.replace(/\$\((\w+)\)/g, (whole: string, other: string) => variables[other] ?? whole);
     }
     return variables;
@@ -71,8 +81,15 @@ export class Reader {
   async runKeelson(): Promise<() => Promise<void>> {
     const pod = (await this.#admin.find(`${DEPLOYMENTS}/keelson-sriov`)).spec.template.spec;
     const token = (await this.#plane.kubectl("create", "token", "-n", NAMESPACE, pod.serviceAccountName)).stdout.trim();
-    const args = pod.containers[0].args.map((arg: string) => arg.replace("=:10270", "=127.0.0.1:0").replace("=/manifests", `=${this.upstreamTemplates}`));
-    const env = { ...(await this.variablesOf("keelson-sriov")), PATH: this.#path, HOME: this.home, KUBECONFIG: this.#plane.kubeconfigFor(token) };
+    const args = pod.containers[0].args.map((arg: string) =>
+      arg.replace("=:10270", "=127.0.0.1:0").replace("=/manifests", `=${this.upstreamTemplates}`),
+    );
+    const env = {
+      ...(await this.variablesOf("keelson-sriov")),
+      PATH: this.#path,
+      HOME: this.home,
+      KUBECONFIG: this.#plane.kubeconfigFor(token),
+    };
     const child = spawn(join(repositoryRoot, "bin/keelson"), args, { env, stdio: "ignore" });
     const ended = once(child, "exit");
     onTestFinished(() => void child.kill("SIGKILL"));

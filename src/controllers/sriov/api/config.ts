@@ -40,7 +40,19 @@ export interface OperatorConfig {
   readonly unknownFields?: readonly string[];
 }
 
-const KNOWN_FIELDS: readonly string[] = ["configDaemonEnvVars", "configDaemonNodeSelector", "configurationMode", "disableDrain", "disablePlugins", "enableInjector", "enableOperatorWebhook", "enableOvsOffload", "featureGates", "logLevel", "useCDI"];
+const KNOWN_FIELDS: readonly string[] = [
+  "configDaemonEnvVars",
+  "configDaemonNodeSelector",
+  "configurationMode",
+  "disableDrain",
+  "disablePlugins",
+  "enableInjector",
+  "enableOperatorWebhook",
+  "enableOvsOffload",
+  "featureGates",
+  "logLevel",
+  "useCDI",
+];
 
 /** Reads a config. Total: the API server's schema has checked it, and what it lets through otherwise counts as absent. */
 export function parseConfig(object: KubeObject): OperatorConfig {

@@ -289,7 +289,10 @@ describe("a toggle changes these paths, and no other", () => {
           ADMISSION_CONTROLLERS_CERTIFICATES_INJECTOR_CA_CRT: "Yg==",
         },
       },
-      expected: [...[NRI, MUTATING, VALIDATING].map((name) => `${name}.webhooks.0.clientConfig.caBundle`), `${VALIDATING}.webhooks.1.clientConfig.caBundle`],
+      expected: [
+        ...[NRI, MUTATING, VALIDATING].map((name) => `${name}.webhooks.0.clientConfig.caBundle`),
+        `${VALIDATING}.webhooks.1.clientConfig.caBundle`,
+      ],
     },
     {
       toggle: "cert-manager",

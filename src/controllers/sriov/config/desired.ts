@@ -68,7 +68,8 @@ interface Rendering {
 
 function renderComponent(templates: Templates, component: Component, context: RenderContext): Rendering {
   const typo = mistypedSwitch(component, context);
-  if (typo !== undefined) return { objects: [], errors: [new KeelsonError("InvalidFlag", typo, { object: component.name })] };
+  if (typo !== undefined)
+    return { objects: [], errors: [new KeelsonError("InvalidFlag", typo, { object: component.name })] };
   const refusal = component.isEnabled(context) ? refusalOf(component, context) : undefined;
   if (refusal !== undefined) return { objects: [], errors: [refusal] };
   const { objects, problems } = templates.render(component.data(context), component.folder);
@@ -89,9 +90,16 @@ function renderComponent(templates: Templates, component: Component, context: Re
 }
 
 /** An empty file or folder is a failed copy or a lost mount, not a request to delete the operands. */
-function missingTemplates({ name, folder }: Component, files: ReadonlyMap<string, string>, objects: readonly ManifestObject[]): readonly KeelsonError[] {
-  const messages = [...files].filter(([, text]) => text.trim() === "").map(([file]) => `${file} is empty: restore or remove it`);
-  if (!objects.some(runsOnNodes)) messages.push(`${folder} renders no DaemonSet or MachineConfig: restore its templates`);
+function missingTemplates(
+  { name, folder }: Component,
+  files: ReadonlyMap<string, string>,
+  objects: readonly ManifestObject[],
+): readonly KeelsonError[] {
+  const messages = [...files]
+    .filter(([, text]) => text.trim() === "")
+    .map(([file]) => `${file} is empty: restore or remove it`);
+  if (!objects.some(runsOnNodes))
+    messages.push(`${folder} renders no DaemonSet or MachineConfig: restore its templates`);
   return messages.map((message) => new KeelsonError("InvalidTemplate", message, { object: name }));
 }
 

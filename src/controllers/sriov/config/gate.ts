@@ -62,7 +62,12 @@ async function keepBundles(
   const isApplied = !isForeign(live) && annotations?.[APPLIED_ANNOTATION]?.startsWith(digest) === true;
   const webhooks = bundlesToKeep(desired, live);
   if (isApplied || webhooks.length === 0) return undefined;
-  const body = stringifyJson({ apiVersion: live.apiVersion, kind: live.kind, metadata: { name, resourceVersion }, webhooks });
+  const body = stringifyJson({
+    apiVersion: live.apiVersion,
+    kind: live.kind,
+    metadata: { name, resourceVersion },
+    webhooks,
+  });
   try {
     await client.apply(resource, refOf(live), body, { fieldManager: `${MANAGER}-ca`, signal });
     return undefined;

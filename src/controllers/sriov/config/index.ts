@@ -17,10 +17,10 @@ export { WEBHOOK_CONFIGURATIONS } from "./identity.ts";
 export { NEWER_VARIABLES, unsupportedInputs } from "./inputs.ts";
 export { findObject, type InspectOptions, isForeign, type OperandChange } from "./inspect.ts";
 export { previewOperands } from "./preview.ts";
-export { confirmOperands, type OperandPlan, readStoredPlan } from "./stored-plan.ts";
-export { caBundleOf, webhooksOf } from "./webhooks.ts";
 export {
   SriovOperatorConfigController,
   type SriovOptions,
   type SriovPorts,
 } from "./reconciler.ts";
+export { confirmOperands, type OperandPlan, readStoredPlan } from "./stored-plan.ts";
+export { caBundleOf, webhooksOf } from "./webhooks.ts";

@@ -35,7 +35,9 @@ export function mistypedSwitch(component: Component, context: RenderContext): st
   const { featureGates } = context.config.spec;
   for (const [gate, owner] of GATES) {
     if (owner !== component.name || gate in featureGates) continue;
-    const typo = Object.keys(featureGates).find((name) => featureGates[name] && editDistance(name.toLowerCase(), gate.toLowerCase()) <= 2);
+    const typo = Object.keys(featureGates).find(
+      (name) => featureGates[name] && editDistance(name.toLowerCase(), gate.toLowerCase()) <= 2,
+    );
     if (typo !== undefined) return `spec.featureGates.${typo} is unknown: did you mean ${gate}?`;
   }
   if (!component.isEnabled(context)) return undefined;

@@ -24,7 +24,11 @@ const ROLE_LABEL = "machineconfiguration.openshift.io/role";
  *
  * @throws KeelsonError InvalidManifest where the object cannot be an operand
  */
-export function toOperand(manifest: ManifestObject, component: Component, context: RenderContext & { readonly inputs: string }): ManifestObject {
+export function toOperand(
+  manifest: ManifestObject,
+  component: Component,
+  context: RenderContext & { readonly inputs: string },
+): ManifestObject {
   const tree = parseJson(manifest.body) as JsonObject;
   const kind = groupKindKey(groupVersionKindOf(manifest));
   const isClusterScoped = CLUSTER_KINDS.has(kind);
@@ -34,14 +38,23 @@ export function toOperand(manifest: ManifestObject, component: Component, contex
   const labels = { ...labelsOf(kind, metadata, context), ...SET_LABELS };
   const owners = isClusterScoped ? {} : { ownerReferences: [ownerReferenceOf(context.config)] };
   const inputs = runsOnNodes(manifest) ? { [INPUTS_ANNOTATION]: context.inputs } : undefined;
-  const annotated = inputs && { annotations: { ...(isJsonObject(metadata.annotations) && metadata.annotations), ...inputs } };
+  const annotated = inputs && {
+    annotations: { ...(isJsonObject(metadata.annotations) && metadata.annotations), ...inputs },
+  };
   // Some upstream templates give a cluster-scoped object a namespace, which the API server drops.
   const { namespace: _dropped, ...unplaced } = metadata;
   const marked = { ...tree, metadata: { ...(isClusterScoped ? unplaced : metadata), labels, ...annotated, ...owners } };
   const variables = component.name === "config-daemon" ? context.config.spec.daemonVariables : undefined;
   const object = adapt(kind, withVariables(marked, variables), { manifest, selector: component.nodeSelector(context) });
   const annotations = { ...manifest.annotations, ...inputs };
-  return { ...manifest, namespace: isClusterScoped ? undefined : namespace, labels, annotations, body: stringifyJson(object), digest: digestOf(object) };
+  return {
+    ...manifest,
+    namespace: isClusterScoped ? undefined : namespace,
+    labels,
+    annotations,
+    body: stringifyJson(object),
+    digest: digestOf(object),
+  };
 }
 
 /** Whether changing the object restarts Pods or reboots nodes. */
@@ -51,12 +64,17 @@ export function runsOnNodes({ kind }: ManifestObject): boolean {
 
 /** Appends variables to the Pod's containers, sorted by name. They replace the template's variables of the same names. */
 function withVariables(object: JsonObject, variables: Readonly<Record<string, string>> = {}): JsonObject {
-  const added = Object.keys(variables).sort().map((name) => ({ name, value: variables[name] }));
+  const added = Object.keys(variables)
+    .sort()
+    .map((name) => ({ name, value: variables[name] }));
   if (added.length === 0) return object;
   const extend = (container: unknown): unknown => {
     if (!isJsonObject(container)) return container;
     const present: readonly unknown[] = Array.isArray(container.env) ? container.env : [];
-    return { ...container, env: [...present.filter((each) => !added.some(({ name }) => name === fieldOf(each, "name"))), ...added] };
+    return {
+      ...container,
+      env: [...present.filter((each) => !added.some(({ name }) => name === fieldOf(each, "name"))), ...added],
+    };
   };
   return mapField(object, "spec", (spec) =>
     mapField(spec, "template", (template) => mapField(template, "spec", (pod) => mapList(pod, "containers", extend))),

@@ -4,7 +4,11 @@ import { type InspectOptions, inspectOperands } from "./inspect.ts";
 import { type OperandPlan, operandPlan } from "./stored-plan.ts";
 
 /** What a controller with these templates and variables would write. Uses dry runs only. */
-export async function previewOperands(templates: Templates, variables: Environment, options: InspectOptions): Promise<OperandPlan> {
+export async function previewOperands(
+  templates: Templates,
+  variables: Environment,
+  options: InspectOptions,
+): Promise<OperandPlan> {
   const { client, config, signal } = options;
   const environment = readEnvironment({ ...variables, NAMESPACE: config.namespace });
   const platform = await detectPlatform(client, environment, signal);

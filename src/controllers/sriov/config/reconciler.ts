@@ -10,12 +10,10 @@ import {
   type Term,
   watch,
 } from "../../../controller/index.ts";
+import { KeelsonError } from "../../../errors/index.ts";
 import type { EventRecorder, KubeClient } from "../../../kube/index.ts";
 import { ChangeLog, type Logger } from "../../../log/index.ts";
 import type { ControllerFigures, EngineMeter } from "../../../metrics/index.ts";
-import { KeelsonError } from "../../../errors/index.ts";
-import { type Rollout, rolloutOf } from "./daemon-sets.ts";
-import { unsupportedInputs } from "./inputs.ts";
 import { apiVersionOf, parseRefKey } from "../../../object/index.ts";
 import {
   CONFIG_NAME,
@@ -32,10 +30,12 @@ import {
 } from "../api/index.ts";
 import { serviceAccounts } from "./accounts.ts";
 import type { RenderContext } from "./components.ts";
+import { type Rollout, rolloutOf } from "./daemon-sets.ts";
 import type { Templates } from "./desired.ts";
 import { ignoreFailures } from "./failure-policies.ts";
 import { holdConfig, releaseConfig } from "./finalizer.ts";
 import { CONFIG_DAEMON, FINALIZER, MACHINE_CONFIG_NAME } from "./identity.ts";
+import { unsupportedInputs } from "./inputs.ts";
 import { OperandSet } from "./operand-set.ts";
 import { namesByRank, type PolicyRank, policyRanks } from "./policies.ts";
 import { OperandReporter } from "./reporter.ts";

@@ -100,11 +100,8 @@ function troublesOf(component: RenderedComponent, input: ConfigStatusInput): rea
     const standing = standingOf(key);
     const hold = holds?.get(key);
     if (hold !== undefined) troubles.push(holdTrouble(name, hold));
-    else if (standing.kind === "failed") {
-      const { code, message } = standing.failure.error;
-      const reason = code === "Forbidden" ? "MissingRights" : "ComponentFailed";
-      troubles.push({ kind: "failed", reason, message: message.includes(name) ? message : `${name}: ${message}` });
-    } else if (standing.kind === "blocked")
+    else if (standing.kind === "failed") troubles.push(failureTrouble(name, standing.failure.error));
+    else if (standing.kind === "blocked")
       troubles.push({ kind: "waiting", reason: "Waiting", message: `${name}: ${standing.detail}` });
     else if (standing.kind === "fighting")
       troubles.push({ kind: "waiting", reason: "Applying", message: `${name}: ${describeFight(standing.fight)}` });
@@ -116,9 +113,18 @@ function troublesOf(component: RenderedComponent, input: ConfigStatusInput): rea
   return troubles.length === 0 && component.isEnabled ? podTroubles(component, input) : troubles;
 }
 
+function failureTrouble(name: string, { code, message }: KeelsonError): Trouble {
+  const reason = code === "Forbidden" ? "MissingRights" : "ComponentFailed";
+  return { kind: "failed", reason, message: message.includes(name) ? message : `${name}: ${message}` };
+}
+
 function holdTrouble(name: string, { error }: Hold): Trouble {
   if (error !== undefined) return { kind: "failed", reason: "ComponentFailed", message: error };
-  return { kind: "waiting", reason: "AwaitsConfirmation", message: `${name}: a change is held: run keelson sriov plan` };
+  return {
+    kind: "waiting",
+    reason: "AwaitsConfirmation",
+    message: `${name}: a change is held: run keelson sriov plan`,
+  };
 }
 
 function podTroubles({ keys }: RenderedComponent, { podProblemOf }: ConfigStatusInput): readonly Trouble[] {
@@ -146,7 +152,9 @@ function errorTrouble({ code, message }: KeelsonError): Trouble {
 
 function conditionsOf(troubles: readonly Trouble[], input: ConfigStatusInput): readonly Condition[] {
   const failed = troubles.filter(({ kind }) => kind === "failed");
-  const waiting = troubles.filter(({ kind }) => kind === "waiting").toSorted((a, b) => Number(a.reason === PODS_NOT_READY) - Number(b.reason === PODS_NOT_READY));
+  const waiting = troubles
+    .filter(({ kind }) => kind === "waiting")
+    .toSorted((a, b) => Number(a.reason === PODS_NOT_READY) - Number(b.reason === PODS_NOT_READY));
   const blind = [...input.engine.unavailable].map(
     ([kind, error]): Trouble => ({
       kind: "failed",

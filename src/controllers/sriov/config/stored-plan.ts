@@ -59,7 +59,10 @@ export async function readStoredPlan(options: InspectOptions): Promise<OperandPl
 const MAX_CONFIRMATIONS = 64;
 
 /** Confirms held changes by an annotation on the config, which also triggers the reconcile. */
-export async function confirmOperands(changes: readonly OperandChange[], { client, config, signal }: InspectOptions): Promise<void> {
+export async function confirmOperands(
+  changes: readonly OperandChange[],
+  { client, config, signal }: InspectOptions,
+): Promise<void> {
   if (changes.length === 0) return;
   const all = new Set([...(config.confirmed ?? []), ...changes.flatMap(({ confirmation }) => confirmation ?? [])]);
   const annotations = { "keelson.dev/confirmed-operands": [...all].slice(-MAX_CONFIRMATIONS).join(",") };

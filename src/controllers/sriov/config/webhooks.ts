@@ -26,7 +26,10 @@ export function withConfigFailingOpen<T extends JsonObject>(object: T): T {
     if (own.length === 0) return [webhook];
     const open = { ...webhook, rules: own, failurePolicy: "Ignore" };
     if (others.length === 0) return [open];
-    return [{ ...webhook, rules: others }, { ...open, name: `${CONFIG_PREFIX}${webhook.name}` }];
+    return [
+      { ...webhook, rules: others },
+      { ...open, name: `${CONFIG_PREFIX}${webhook.name}` },
+    ];
   });
   return { ...object, webhooks };
 }
