@@ -69,5 +69,8 @@ withRegistry(
     expect(readdirSync(join(root, "p")).sort()).toEqual(["a.yaml", "b.yaml", "keelson.yaml", "tiny-2.0.0.tgz"]);
     expect(readFileSync(join(root, "p/b.yaml"), "utf8")).toBe("b: z # mine");
     expect((await keelson("render", join(root, "p"))).out).toContain("v: 2.0.0 x z");
+
+    await add("2.0.0", "-f", join(values, "a.yaml"));
+    expect((await keelson("render", join(root, "p"))).out).toContain("v: 2.0.0 x x");
   },
 );

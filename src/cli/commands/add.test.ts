@@ -73,3 +73,20 @@ it.each([
   expect(await keelson("add", ...line.split(" "))).toMatchObject({ code: 3, err: expect.stringMatching(message) });
   expect(list()).toEqual(before);
 });
+
+it("takes a package's folder for one add-on, never for the whole set", async () => {
+  const folder = join(
+    directoryWith({ "cni/keelson.yaml": descriptorOf("cni"), "cni/release.yaml": unlabelled("cni") }),
+    "cni",
+  );
+
+  expect((await runCli(["lint", folder], { operations })).out).toMatch(/Reconcile +ConfigMap \S+\/cni/);
+  expect(await runCli(["plan", folder, "--offline"], { operations })).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("pass the whole add-on directory"),
+  });
+});
+
+it("leaves --version to the program after every other command", async () => {
+  expect(await runCli(["status", "--version"])).toMatchObject({ code: 0, out: "keelson 1.2.3\n" });
+});
