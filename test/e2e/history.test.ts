@@ -388,7 +388,7 @@ describeWithControlPlane(
       expect((await about("bad"))[0]).toMatchObject({ action: "create", result: "failed", error: { code: "Invalid" } });
       expect(await bed.lines("--since", "1h", "--limit", "2")).toHaveLength(2);
 
-      expect(await bed.run("audit", "verify")).toMatchObject({ code: 0, out: expect.stringContaining("Whole") });
+      expect(await bed.run("audit", "verify")).toMatchObject({ code: 0, out: expect.stringContaining("Intact") });
       await daemon.end();
       const path = join(bed.stateDir, `audit-${set}.jsonl`);
       const whole = readFileSync(path, "utf8");

@@ -412,7 +412,7 @@ describeWithControlPlane(
 
       const { summary, phase } = await daemon.statusWhere(
         "all is told",
-        (status) => status.summary.failed === 2 && summary.desired === 4,
+        (status) => status.summary.failed === 2 && status.summary.desired === 4,
       );
       expect(phase).toBe("degraded");
       expect(summary).toMatchObject({ desired: 4, converged: 1, blocked: 1 });

@@ -45,6 +45,7 @@ spec:
         - name: banner
           configMap:
             name: banner
+            optional: true
 ---
 apiVersion: v1
 kind: Service

@@ -1,17 +1,17 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: { { .Release.Name } }
+  name: {{ .Release.Name }}
 spec:
-  replicas: { { .Values.replicas } }
+  replicas: {{ .Values.replicas }}
   selector:
-    matchLabels: { app: { { .Release.Name } } }
+    matchLabels: { app: {{ .Release.Name }} }
   template:
     metadata:
-      labels: { app: { { .Release.Name } } }
+      labels: { app: {{ .Release.Name }} }
     spec:
       containers:
         - name: web
-          image: { { .Values.image } }
+          image: {{ .Values.image }}
           envFrom:
-            - secretRef: { name: { { .Release.Name } } }
+            - secretRef: { name: {{ .Release.Name }} }

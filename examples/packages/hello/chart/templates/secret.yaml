@@ -2,6 +2,6 @@
 apiVersion: v1
 kind: Secret
 metadata:
-  name: { { .Release.Name } }
+  name: {{ .Release.Name }}
 data:
-  token: { { randAlphaNum 24 | b64enc } }
+  token: {{ randAlphaNum 24 | b64enc }}
