@@ -359,6 +359,19 @@ describeWithApiServer(
       expect(await admin.get(pathOf(configMap("keep-a")))).toBeDefined();
     });
 
+    it("deletes a Service for its successor's node port only if it has that port", async () => {
+      const on = (name: string, nodePort: number) =>
+        reconciled(service(name, { type: "NodePort", ports: [{ port: 80, nodePort }] }));
+      const directory = directoryOf("port", on("port-old", 30071), on("port-other", 30072));
+      await directory.apply();
+
+      directory.replace(on("port-new", 30072), on("port-other", 30072));
+      expect((await directory.apply()).summary).toEqual({ unchanged: 1, failed: 1 });
+
+      directory.replace(on("port-new", 30071), on("port-other", 30072));
+      expect((await directory.apply()).summary).toEqual({ unchanged: 1, created: 1, deleted: 1 });
+    });
+
     it("converges a Service and its successor with the same address", async () => {
       const { spec } = await admin.find("/api/v1/namespaces/default/services/kubernetes");
       const clusterIP = `${spec.clusterIP.split(".").slice(0, 3).join(".")}.88`;

@@ -32,6 +32,7 @@ import type { ObjectIdentity, SetIdentity } from "../set.ts";
 import { identityFor, packageOf } from "../set.ts";
 import { expiryOf, isFailedJob } from "./finished-jobs.ts";
 import { type Baseline, equalsBaseline, type Keeper, type LiveRecord } from "./record.ts";
+import { serviceAddresses } from "./service-addresses.ts";
 
 /** What an observation is made against. */
 export interface ObserveContext {
@@ -156,6 +157,7 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
     hasInstaller: hasInstaller(object),
     hasBareDigest: applied !== undefined && place === undefined,
     hasFailed: isFailedJob(object),
+    addresses: serviceAddresses(ref, object),
     hasLastApplied: annotations[LAST_APPLIED_ANNOTATION] !== undefined,
     isTrackingReliable: trackingReliable(object, context.servedVersions),
     keeper: keeperOf(object, identity, classLabels),

@@ -39,6 +39,8 @@ export interface LiveRecord {
   readonly hasBareDigest?: boolean;
   /** It is a Job that failed. */
   readonly hasFailed?: boolean;
+  /** See `serviceAddresses`. */
+  readonly addresses?: readonly string[] | undefined;
   /** kubectl's last-applied annotation is there. */
   readonly hasLastApplied: boolean;
   /** An entry of anybody names a version that is no longer served: the server's tracking is not reliable. */

@@ -188,6 +188,8 @@ function isProtected(live: LiveRecord): boolean {
 
 /** A new object anywhere, or an update in the same package or file. If the file is not known, it may have been any. */
 function mayReplace(unapplied: Unapplied, live: LiveRecord, context: PruneContext): boolean {
+  // A successor that needs the address of this Service can only be applied after the prune.
+  if (unapplied.takenAddress !== undefined && live.addresses?.includes(unapplied.takenAddress)) return false;
   if (unapplied.isNew) return true;
   if (live.package !== undefined || unapplied.package !== undefined) return live.package === unapplied.package;
   return (lastFileOf(live, context) ?? unapplied.file) === unapplied.file;

@@ -3,6 +3,7 @@ import { compareText, describeRef } from "../../object/index.ts";
 import type { ObjectFacts } from "../decide.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { NotedFailure } from "../failures.ts";
+import { takenAddress } from "../live/service-addresses.ts";
 import type { Decision } from "../step.ts";
 import type { Changes } from "./changes.ts";
 
@@ -21,6 +22,8 @@ export interface Unapplied {
   readonly state: "soon" | "waiting" | "failed";
   /** A clause that names it and its error. */
   readonly reason: string;
+  /** It is a Service that was rejected because another one has this cluster IP or node port. */
+  readonly takenAddress?: string | undefined;
 }
 
 /** What is known of an object that is not in sync. */
@@ -51,6 +54,7 @@ export function unappliedOf(open: Iterable<OpenObject>, set: DesiredSet, changes
       package: manifest.package?.name,
       state,
       reason,
+      takenAddress: takenAddress(why),
     });
   }
   for (const [name, { input: digest, rendered, state, message, isGrowing = false }] of set.packages ?? []) {

@@ -1,0 +1,17 @@
+import { fieldOf, type GroupKind } from "../../object/index.ts";
+
+/** The cluster IPs and node ports of a Service, which no second Service can have. Undefined for other kinds. Pure. */
+export function serviceAddresses({ group, kind }: GroupKind, object: unknown): readonly string[] | undefined {
+  if (kind !== "Service" || group !== "") return undefined;
+  const spec = fieldOf(object, "spec");
+  const nodePorts = [fieldOf(spec, "ports")].flat().map((port) => fieldOf(port, "nodePort"));
+  return [fieldOf(spec, "clusterIP"), fieldOf(spec, "clusterIPs"), fieldOf(spec, "healthCheckNodePort"), nodePorts]
+    .flat()
+    .filter((address) => Boolean(address) && address !== "None")
+    .map(String);
+}
+
+/** The cluster IP or node port that the API server's error calls taken, if it is such an error. Pure. */
+export function takenAddress(message: string): string | undefined {
+  return /(\S+): provided (?:IP|port) is already allocated/.exec(message)?.[1];
+}
