@@ -154,6 +154,9 @@ describeWithControlPlane(
         const first = workload.kubeconfigFor((await workload.kubectl("create", "token", "first")).stdout.trim());
         await plane().kubectl("create", "secret", "generic", "edge-kubeconfig", `--from-file=value=${first}`);
         const manifest = `--set-file=addons.a\\.yaml=${write(join(scratch(), "a.yaml"), addon("remote"))}`;
+        await expect(run(HELM, "template", CHART, "--set=kubeConfigSecret=edge-kubeconfig")).rejects.toThrow(
+          "unknown value kubeConfigSecret",
+        );
         await run(HELM, "install", "edge", CHART, manifest, "--set=kubeconfigSecret=edge-kubeconfig");
         await run(
           HELM,

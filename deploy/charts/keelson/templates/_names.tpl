@@ -1,5 +1,10 @@
 {{/* Releases for workload clusters can share a namespace, so their objects are named after the release by default. */}}
 {{- define "keelson.name" -}}
+{{- range $key, $_ := omit .Values "kubeconfigSecret" "kubeconfigSecretKey" -}}
+{{- if regexMatch "^kube[-_]?config[-_]?secret" (lower $key) -}}
+{{- fail (printf "unknown value %s: use kubeconfigSecret and kubeconfigSecretKey, or the add-ons go to this cluster" $key) -}}
+{{- end -}}
+{{- end -}}
 {{- if and .Values.kubeconfigSecret (eq .Values.name "keelson") }}{{ .Release.Name }}{{ else }}{{ .Values.name }}{{ end -}}
 {{- end -}}
 
