@@ -99,6 +99,7 @@ function warningsOf(upstream: KubeObject): readonly string[] {
     ...itemsOf(containerOf(upstream), "volumeMounts").map(
       ({ mountPath }) => `the volume at ${mountPath} is not carried over`,
     ),
+    ...(fieldOf(podOf(upstream), "affinity") === undefined ? [] : ["the Pod's affinity is not carried over"]),
     ...(upstream.metadata.ownerReferences ?? []).map(
       ({ kind, name }) =>
         `${kind} ${name} owns the upstream Deployment and may scale it up again, which pauses Keelson`,

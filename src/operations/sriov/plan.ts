@@ -104,7 +104,8 @@ export function sriovConfirm(
 /** `name` is a node, `KIND/NAME` or `KIND/NAMESPACE/NAME`. */
 function findHeld(name: string, held: readonly string[]): string {
   const spellings = (each: string): readonly string[] => [each, each.replace(" ", "/"), each.replace(/ .*\//, "/")];
-  const [found, other] = held.filter((each) => spellings(each.toLowerCase()).includes(name.toLowerCase()));
+  const wanted = name.toLowerCase().replace(/^(ds|daemonsets?)(\.apps)?\//, "daemonset/");
+  const [found, other] = held.filter((each) => spellings(each.toLowerCase()).includes(wanted));
   if (found !== undefined && other === undefined) return found;
   const known = held.length === 0 ? "nothing" : held.map((each) => each.replace(" ", "/")).join(", ");
   const message = `${name} ${found === undefined ? "waits for no confirmation" : "is ambiguous"}; held: ${known}`;
@@ -185,7 +186,8 @@ async function planOperands(
     stringifyJson(installation.keelson?.spec).includes("sriov-operator-config");
   const stored = manifests !== undefined || (isUpstreamActive && !isBeside) ? undefined : await readStoredPlan(cluster);
   if (stored !== undefined) return { operands: stored, notes: [] };
-  if (!isExplicit && !installation.daemonSets.some(isForeign))
+  const isStopped = installation.keelson !== undefined && !isRunning(installation.keelson);
+  if (!isExplicit && !isStopped && !installation.daemonSets.some(isForeign))
     return { operands: { changes: [], errors: [] }, notes: [] };
   const operands = await previewOperands(new TemplateFolder(manifests ?? bundledTemplates()), variables, cluster);
   const note =

@@ -10,8 +10,8 @@ import { faultOfBridge } from "./bridges.ts";
 
 const PCI_ID = /^[0-9a-f]{4}$/;
 const PCI_ADDRESS = /^[0-9a-f]{4,}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$/;
-/** Linux allows none of these characters in the name of an interface. */
-const INTERFACE_NAME = /^[^\s/:]+$/;
+/** Linux allows no blank, slash or colon in the name of an interface. A comma is a list written as one item. */
+const INTERFACE_NAME = /^[^\s/:,]+$/;
 
 /** Why a policy is invalid; undefined if it is valid. The admission webhook may be off. Pure. */
 export function faultOfPolicy(policy: NodePolicy, gates: { readonly managesBridges: boolean }): string | undefined {
