@@ -59,12 +59,13 @@ function bashScript(completed: readonly Completed[]): string {
       .slice(0, 1)
       .find(({ name, words: fixed }) => fixed !== undefined || LISTED.has(name));
     const otherwise = operand === undefined ? "" : `else ${bashReply(operand.name, operand.words)}; `;
-    return `    ${command.name}) if [[ $cur == -* ]]; then _keelson_reply ${words}; ${otherwise}fi ;;`;
+    return `    ${command.name}) flags='${words}'; if [[ $cur == -* ]]; then _keelson_reply $flags; ${otherwise}fi ;;`;
   });
   return `# bash completion for keelson
 ${BASH_FUNCTIONS}
 _keelson() {
   local cur=\${COMP_WORDS[COMP_CWORD]} prev=\${COMP_WORDS[COMP_CWORD-1]} command=\${COMP_WORDS[1]} replaced=\${2-\${COMP_WORDS[COMP_CWORD]}}
+  local flags IFS=' '
   COMPREPLY=()
   # bash takes "--flag=value" for three words.
   if [[ $cur == "=" ]]; then cur=""; elif [[ $prev == "=" ]]; then prev=\${COMP_WORDS[COMP_CWORD-2]}; fi
