@@ -194,7 +194,7 @@ describeWithControlPlane(
       await soon(async () =>
         expect(await admin.get(pathTo("ConfigMap", "keelson-sriov-plan", NAMESPACE))).toBeDefined(),
       );
-      await expect(reader.sh("keelson sriov confirm daemonset/sriov-device-plugin typo")).rejects.toThrow(
+      await expect(reader.sh("keelson sriov confirm ds/sriov-device-plugin typo")).rejects.toThrow(
         "typo waits for no confirmation",
       );
       expect(await generations()).toEqual([1, 1, 1, 1]);

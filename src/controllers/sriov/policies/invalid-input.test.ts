@@ -55,6 +55,7 @@ describe.each<{ name: string; own: JsonObject; others: readonly NodePolicy[] }>(
     pf("ens0#0_3"),
     pf("ens0#3-0"),
     pf("ens0 "),
+    pf("ens0,ens1"),
     { nicSelector: {} },
     { nicSelector: { vendor: "0x8086" } },
     { nicSelector: { rootDevices: ["86:00.0"] } },
