@@ -334,10 +334,10 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
         await daemon.engine.whenIdle();
         const before = daemon.changes.length;
         await admin.patch(path.replace("/v1/", "/v2/"), { metadata: { labels: { at: String(Date.now()) } } });
-        const { resourceVersion } = (await admin.find(path)).metadata;
-        await eventually("seen", () =>
-          [...daemon.engine.objects].some(({ live }) => live?.resourceVersion === resourceVersion),
-        );
+        await eventually("seen", async () => {
+          const { resourceVersion } = (await admin.find(path)).metadata;
+          return [...daemon.engine.objects].some(({ live }) => live?.resourceVersion === resourceVersion);
+        });
         await daemon.engine.whenIdle();
         return daemon.changes.length === before;
       });
