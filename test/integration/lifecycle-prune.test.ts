@@ -141,12 +141,19 @@ describeWithControlPlane("the precedence rules of prune", (plane) => {
       await gone(configMap("older-b"));
     });
 
-    it("deletes the old object on confirmation, which lets a successor with its clusterIP in", async () => {
+    it("deletes the old object on confirmation although its successor is rejected", async () => {
+      const daemon = await installed("sure", { "a.yaml": addon(configMap("sure-old")) });
+      daemon.write("a.yaml", addon(rejected("sure-new")));
+
+      await daemon.confirm((await daemon.holding("sure-old", /sure-new.*failed/)).held.digest);
+
+      await gone(configMap("sure-old"));
+    });
+
+    it("deletes a Service first if its successor needs its clusterIP", async () => {
       const at = (name: string) => service(name, { clusterIP: "10.96.0.53" });
       const daemon = await installed("ip", { "a.yaml": addon(at("ip-old")) });
       daemon.write("a.yaml", addon(at("ip-new")));
-
-      await daemon.confirm((await daemon.holding("ip-old", /already allocated/)).held.digest);
 
       await eventually("the successor exists", () => live(at("ip-new")));
     });
