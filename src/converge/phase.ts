@@ -6,13 +6,8 @@ export const PHASES = ["definitions", "configuration", "workloads", "routes", "r
 /** Index into {@link PHASES}. */
 export type ApplyPhase = number;
 
-const DEFINITIONS: ReadonlySet<string> = new Set([
-  "CustomResourceDefinition.apiextensions.k8s.io",
-  "Namespace",
-  "PriorityClass.scheduling.k8s.io",
-  "RuntimeClass.node.k8s.io",
-]);
-const WORKLOADS: ReadonlySet<string> = new Set([
+/** Kinds that are Pods or have a Pod template. */
+export const POD_KINDS: ReadonlySet<string> = new Set([
   "Pod",
   "ReplicationController",
   "DaemonSet.apps",
@@ -21,14 +16,29 @@ const WORKLOADS: ReadonlySet<string> = new Set([
   "StatefulSet.apps",
   "Job.batch",
   "CronJob.batch",
+]);
+
+/** Kinds that make the API server call a Service. */
+export const SERVICE_CALLERS: ReadonlySet<string> = new Set([
+  "APIService.apiregistration.k8s.io",
+  "MutatingWebhookConfiguration.admissionregistration.k8s.io",
+  "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
+]);
+
+const DEFINITIONS: ReadonlySet<string> = new Set([
+  "CustomResourceDefinition.apiextensions.k8s.io",
+  "Namespace",
+  "PriorityClass.scheduling.k8s.io",
+  "RuntimeClass.node.k8s.io",
+]);
+const WORKLOADS: ReadonlySet<string> = new Set([
+  ...POD_KINDS,
   "HorizontalPodAutoscaler.autoscaling",
   "PodDisruptionBudget.policy",
 ]);
 const ROUTES: ReadonlySet<string> = new Set(["Ingress.networking.k8s.io"]);
 const REGISTRATIONS: ReadonlySet<string> = new Set([
-  "APIService.apiregistration.k8s.io",
-  "MutatingWebhookConfiguration.admissionregistration.k8s.io",
-  "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
+  ...SERVICE_CALLERS,
   "MutatingAdmissionPolicy.admissionregistration.k8s.io",
   "MutatingAdmissionPolicyBinding.admissionregistration.k8s.io",
   "ValidatingAdmissionPolicy.admissionregistration.k8s.io",

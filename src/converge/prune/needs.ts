@@ -6,6 +6,7 @@ import type { GroupKind, KubeObject, ObjectRef } from "../../object/index.ts";
 import { fieldOf, groupKindKey, isJsonObject, parseJson, refKey, refOf } from "../../object/index.ts";
 import type { Cluster } from "../cluster.ts";
 import type { LiveRecord } from "../live/record.ts";
+import { POD_KINDS, SERVICE_CALLERS } from "../phase.ts";
 import { mentionsIn } from "./rollouts.ts";
 
 /** What one object of the set needs. Objects are named by key. */
@@ -25,27 +26,12 @@ export interface SetObject {
   readonly body: string | undefined;
 }
 
-const REGISTRATIONS: ReadonlySet<string> = new Set([
-  "APIService.apiregistration.k8s.io",
-  "MutatingWebhookConfiguration.admissionregistration.k8s.io",
-  "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
-]);
-const WORKLOADS: ReadonlySet<string> = new Set([
-  "Pod",
-  "ReplicationController",
-  "DaemonSet.apps",
-  "Deployment.apps",
-  "ReplicaSet.apps",
-  "StatefulSet.apps",
-  "Job.batch",
-  "CronJob.batch",
-]);
 const NAMED_BY_PODS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "ServiceAccount", "PersistentVolumeClaim"]);
 const PARALLEL = 8;
 
 /** Whether objects of a kind run Pods. */
 export function isWorkload(kind: GroupKind): boolean {
-  return WORKLOADS.has(groupKindKey(kind));
+  return POD_KINDS.has(groupKindKey(kind));
 }
 
 /** Groups of the API server itself have no dot, or end like this; so do a few defined ones, which need no operator to go. */
@@ -68,7 +54,7 @@ export async function findNeeds(
   const found = objects.map((object): Promise<readonly Need[]> | readonly Need[] => {
     const { ref } = object.live;
     if (isWorkload(ref)) return configured.has(ref.namespace) ? reader.template(object) : [];
-    if (REGISTRATIONS.has(groupKindKey(ref))) return serving.size > 0 ? reader.backends(object, serving) : [];
+    if (SERVICE_CALLERS.has(groupKindKey(ref))) return serving.size > 0 ? reader.backends(object, serving) : [];
     const isOperated = ref.kind === "CustomResourceDefinition" || isCustomResource(ref);
     return isOperated && losesWorkload && !object.isDesired ? reader.finalizers(object) : [];
   });
