@@ -28,6 +28,7 @@ export type {
   ManifestSnapshot,
   ObjectWarning,
   Origin,
+  OverriddenField,
   PackageRef,
   Problem,
   SnapshotState,

@@ -1,5 +1,5 @@
 import type { ErrorCode } from "../errors/index.ts";
-import type { Digest } from "../object/index.ts";
+import type { Digest, FieldChange } from "../object/index.ts";
 
 /** Where an object is declared. */
 export interface Origin {
@@ -49,6 +49,14 @@ export interface ManifestObject extends ManifestIdentity {
   readonly hooks?: readonly string[];
   /** In plans only: the fields that its chart generates in each render, and its digest without their values. */
   readonly generated?: { readonly fields: readonly string[]; readonly digest: Digest };
+  /** The fields that overrides have changed, in the order of merging. Absent without overrides, and in stored revisions. */
+  readonly overridden?: readonly OverriddenField[];
+}
+
+/** A field that an override changes. `before` is the add-on's own value; the values of a Secret are masked. */
+export interface OverriddenField extends FieldChange {
+  /** The override. Its file starts with the overrides directory, as an absolute path. */
+  readonly origin: Origin;
 }
 
 /** What a package's descriptor says about each of its objects. */
