@@ -34,13 +34,23 @@ export function isBuiltIn(apiVersion: string, kind: string): boolean {
   return KINDS.has(`${apiVersion}/${kind}`);
 }
 
+/** The name of a built-in object's type in the table. */
+export function typeOfObject(object: JsonObject): string | undefined {
+  return KINDS.get(`${String(object.apiVersion)}/${String(object.kind)}`);
+}
+
+/** The shape of a type's field, if the field leads to a keyed list. */
+export function shapeOfField(type: string, field: string): Shape | undefined {
+  return TYPES.get(type)?.get(field);
+}
+
 /**
  * Keeps the last item of each key in every keyed list of a built-in kind, at the last one's place. `kubectl apply`
  * accepts a repeated key; a server-side apply is refused ("duplicate entries for key"), whatever
  * the field validation. Lists of other kinds are left alone: their schema is in the cluster.
  */
 export function withoutDuplicateKeys(object: JsonObject): Deduplicated {
-  const type = KINDS.get(`${String(object.apiVersion)}/${String(object.kind)}`);
+  const type = typeOfObject(object);
   if (type === undefined) return { object, duplicates: [] };
   const duplicates: DuplicateKeys[] = [];
   return { object: walkObject(object, type, { parent: undefined, step: "", duplicates }), duplicates };

@@ -1,0 +1,11 @@
+/**
+ * # manifest/merge: partial objects
+ *
+ * Strategic merge patches for built-in kinds and JSON merge patches for all others. Pure; no input is changed.
+ *
+ * The result is that of `kubectl patch`, list order included, except where that loses data or fails to remove it:
+ * - Ports are matched by number and protocol, as in kustomize, and topology spread constraints by both of their keys.
+ * - `$patch: delete` removes a mapping, as in kustomize, instead of emptying it.
+ * - `$patch: replace` in an item with a key replaces that item, not the list.
+ */
+export { mergePatch, type PatchedField, patchedFields, strategicMerge } from "./merge.ts";

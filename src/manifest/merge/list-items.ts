@@ -1,0 +1,55 @@
+import { equalJson, type FieldPath, fieldOf } from "../../object/index.ts";
+import { patchError } from "./patch-error.ts";
+import { type KeyedList, keyOfItem } from "./strategy.ts";
+
+/** An item of a patch's list, and its place in the patch. */
+interface PatchItem {
+  readonly item: unknown;
+  readonly at: FieldPath;
+}
+
+/**
+ * The items that agree with the patch's item in every key that it has. `kubectl patch` compares only the first key, and
+ * so takes 53/UDP for 53/TCP.
+ */
+export function matchingItems(items: readonly unknown[], { item, at }: PatchItem, list: KeyedList): readonly unknown[] {
+  const mergeKey = list.keys[0]?.name ?? "";
+  if (typeof (fieldOf(item, mergeKey) ?? null) === "object")
+    throw patchError(at, `the item needs "${mergeKey}", because this list is merged by that key`);
+  const given = list.keys.filter(({ name }) => (fieldOf(item, name) ?? null) !== null);
+  return items.filter((other) =>
+    given.every(({ name }) => equalJson(keyOfItem(other, list)[name], fieldOf(item, name))),
+  );
+}
+
+/** The one item that the patch's item changes, if there is any. */
+export function matchingItem(items: readonly unknown[], wanted: PatchItem, list: KeyedList): unknown {
+  const matches = matchingItems(items, wanted, list);
+  if (matches.length < 2) return matches[0];
+  const names = list.keys.map(({ name }) => name);
+  const exact = matches.find((other) => names.every((name) => fieldOf(other, name) === fieldOf(wanted.item, name)));
+  if (exact !== undefined) return exact;
+  throw patchError(wanted.at, `${matches.length} items have this ${names[0]}: add "${names.at(-1)}" to select one`);
+}
+
+/**
+ * Orders a merged list as the API server does. The `named` items keep the order of the patch. Another item precedes one
+ * of them only if it did so in `original`, so new items come as early as possible.
+ */
+export function inPatchOrder(
+  merged: readonly unknown[],
+  { named, original }: { readonly named: readonly unknown[]; readonly original: readonly unknown[] },
+  identify: (item: unknown) => string,
+): readonly unknown[] {
+  const items = new Map(merged.map((item) => [identify(item), item]));
+  const ranks = new Map(original.map((item, rank) => [identify(item), rank]));
+  const ids = new Set(named.map(identify).filter((id) => items.has(id)));
+  const others = merged.filter((item) => !ids.has(identify(item)));
+  const result: unknown[] = [];
+  for (const id of ids) {
+    while (others.length > 0 && (ranks.get(identify(others[0])) ?? Infinity) < (ranks.get(id) ?? -1))
+      result.push(others.shift());
+    result.push(items.get(id));
+  }
+  return [...result, ...others];
+}
