@@ -25,18 +25,12 @@ export interface Contender {
   /** Whether it sets the mark that the others are measured against. */
   readonly isFloor?: boolean;
   readonly onePass: (bed: Bed, input: Input, program: string) => readonly Command[];
-  /** Another pass over a cluster that has everything, measured beside the first sort. */
-  readonly look?: {
-    readonly name: string;
-    readonly onePass: (bed: Bed, input: Input, program: string) => readonly Command[];
-  };
 }
 
 /** Keelson first, then the floor, then the peers. Builds what has to be built. */
-export function findContenders(wanted: readonly string[] | undefined): readonly Contender[] {
-  const isWanted = (id: string): boolean => wanted === undefined || wanted.includes(id);
+export function findContenders(wanted: readonly string[]): readonly Contender[] {
   return declareContenders().flatMap(({ id, find, ...rest }) =>
-    isWanted(id) ? [{ id, ...rest, program: find() }] : [],
+    wanted.includes(id) ? [{ id, ...rest, program: find() }] : [],
   );
 }
 
@@ -52,14 +46,10 @@ function declareContenders(): readonly (Omit<Contender, "program"> & { readonly 
     },
     {
       id: "floor",
-      name: "floor: apply each object, 16 at a time",
+      name: "baseline",
       isFloor: true,
       find: () => built("floor"),
       onePass: (bed, { directory }, program) => [command(bed, program, [directory])],
-      look: {
-        name: "floor: list each kind",
-        onePass: (bed, { directory }, program) => [command(bed, program, ["-list", directory])],
-      },
     },
     {
       id: "kubectl",
@@ -71,7 +61,7 @@ function declareContenders(): readonly (Omit<Contender, "program"> & { readonly 
     },
     {
       id: "flux",
-      name: "Flux's ssa, 4 at a time",
+      name: "Flux ssa library, 4 workers",
       find: () => built("flux"),
       onePass: (bed, { directory }, program) => [command(bed, program, [directory])],
     },
@@ -88,14 +78,14 @@ function declareContenders(): readonly (Omit<Contender, "program"> & { readonly 
     },
     {
       id: "original-1.37",
-      name: "the original's pass, kubectl 1.37",
+      name: "kube-addon-manager's commands, kubectl 1.37",
       isSlow: true,
       find: kubectlOfThePlane,
       onePass: originalPass,
     },
     {
       id: "original-1.32",
-      name: "the original's pass, kubectl 1.32",
+      name: "kube-addon-manager's commands, kubectl 1.32",
       isSlow: true,
       find: () => kubectlOnPath("1.32"),
       onePass: originalPass,

@@ -10,8 +10,8 @@ import { BenchError } from "./errors.ts";
 import { cpuSecondsOf, peakMegabytesOf, residentMegabytesOf } from "./process-tree.ts";
 import type { Command } from "./run-pass.ts";
 
-/** The program under test, as the checkout has built it. */
-export const keelsonProgram: string = join(repositoryRoot, "bin/keelson");
+/** The program under test: this checkout's build, or another one to compare with. */
+export const keelsonProgram: string = process.env.KEELSON_BENCH_PROGRAM ?? join(repositoryRoot, "bin/keelson");
 
 /** The original's environment, as a static pod would set it, with the election off. */
 export function keelsonEnvironment(bed: Bed, directory: string): NodeJS.ProcessEnv {
@@ -76,6 +76,10 @@ export class Daemon {
     this.startedOn = Date.now();
     this.#process = spawn(keelsonProgram, ["run"], { env: environment, stdio: ["ignore", log, log] });
     closeSync(log);
+    // A failed part may leave it running.
+    const kill = (): boolean => this.#process.kill("SIGKILL");
+    process.once("exit", kill);
+    this.#process.once("exit", () => process.off("exit", kill));
     if (this.#process.pid === undefined) throw new BenchError(`${keelsonProgram} cannot be run`);
     this.pid = this.#process.pid;
     this.#exited = new Promise((resolve) => {
@@ -96,7 +100,7 @@ export class Daemon {
   }
 
   /** Waits until it says that its first pass is done. @returns seconds since its start. */
-  async untilReady(timeoutMs = 600_000): Promise<number> {
+  async untilReady(timeoutMs = 180_000): Promise<number> {
     await eventually("keelson is ready", () => this.#isReady(), { timeoutMs, intervalMs: 10 });
     return (performance.now() - this.startedAt) / 1000;
   }

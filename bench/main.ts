@@ -1,27 +1,25 @@
 /**
- * The bench: what Keelson costs, beside what else can apply a directory. `npm run bench -- --help` tells its flags.
+ * Benchmarks of Keelson and its peers. `npm run bench -- --help` lists the flags.
  *
- * Invariants: each measurement has a fresh, quiet control plane; requests are counted by the API server's audit log and
- * times by watches of the bench's own client, never by the program under test; it prints and judges nothing by exit
- * code, for times depend on the machine.
- *
- * `passes` runs whole passes of all contenders, `daemon`, `memory` and `serving` a running daemon, `program` the program
- * alone, `sandbox` the built-in API server beside the real one, `trouble` how soon all is right again after it, `node` static
- * pods on real nodes, `fleet` one beside hundreds of simulated nodes, `sriov` the SR-IOV operator's infrastructure,
- * `sriov-nodes` its policies and `sriov-drain` its drains on many nodes.
+ * Each part has its own control plane. Requests come from the API server's audit log and times from the benchmark's own
+ * watches, never from the program under test. The exit code is 1 if a part could not be measured; a missed target does
+ * not change it, because times depend on the machine.
  */
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BenchError, messageOf } from "./errors.ts";
 import { keelsonProgram } from "./keelson.ts";
+import { describeMachine, isMachineBusy } from "./machine.ts";
 import { help, parseOptions, type Settings } from "./options.ts";
-import { measureCharts } from "./parts/charts.ts";
+import { updatePage } from "./page.ts";
+import { measureCharts, measureChartsDaemon } from "./parts/charts.ts";
 import { measureDaemonParts } from "./parts/daemon.ts";
 import { measureFleet } from "./parts/fleet.ts";
 import { measureHistory } from "./parts/history.ts";
 import { measureMemory } from "./parts/memory.ts";
 import { measureNode } from "./parts/node.ts";
+import { measureOverrides } from "./parts/overrides.ts";
 import { measurePasses } from "./parts/passes.ts";
 import { measureProgram } from "./parts/program.ts";
 import { measureSandbox } from "./parts/sandbox.ts";
@@ -30,20 +28,21 @@ import { measureSriov } from "./parts/sriov.ts";
 import { measureSriovDrain } from "./parts/sriov-drain.ts";
 import { measureSriovNodes } from "./parts/sriov-nodes.ts";
 import { measureTrouble } from "./parts/trouble.ts";
-import { loadAverage } from "./process-tree.ts";
-import { describeMachine, PART_NAMES, type PartName, renderSections, type Section, saveSections } from "./results.ts";
+import { type PartName, renderSection, type Section } from "./results.ts";
 
 const GROUPS: readonly {
   readonly parts: readonly PartName[];
   readonly measure: (settings: Settings) => Promise<readonly Section[]>;
 }[] = [
   { parts: ["version"], measure: measureProgram },
-  { parts: ["first", "one-pass"], measure: measurePasses },
+  { parts: ["apply"], measure: measurePasses },
   { parts: ["steady", "drift", "file", "restart"], measure: measureDaemonParts },
   { parts: ["rss"], measure: measureMemory },
   { parts: ["serving"], measure: measureServing },
   { parts: ["history"], measure: measureHistory },
   { parts: ["charts"], measure: measureCharts },
+  { parts: ["charts-daemon"], measure: measureChartsDaemon },
+  { parts: ["overrides"], measure: measureOverrides },
   { parts: ["trouble"], measure: measureTrouble },
   { parts: ["sandbox"], measure: measureSandbox },
   { parts: ["sriov"], measure: measureSriov },
@@ -55,9 +54,8 @@ const GROUPS: readonly {
 
 const workspace = mkdtempSync(join(tmpdir(), "keelson-bench-load-"));
 try {
-  const args = process.argv.slice(2);
-  const settings = parseOptions(args, workspace);
-  if (settings) await run(settings, args);
+  const settings = parseOptions(process.argv.slice(2), workspace);
+  if (settings) await run(settings);
   else process.stdout.write(help);
 } catch (error) {
   process.stderr.write(`bench: ${messageOf(error)}\n`);
@@ -65,25 +63,36 @@ try {
 } finally {
   rmSync(workspace, { recursive: true, force: true });
 }
+// Do not wait for a process or socket that a failed part left behind.
+process.stdout.write("", () => process.exit());
 
-async function run(settings: Settings, args: readonly string[]): Promise<void> {
-  if (!existsSync(keelsonProgram)) throw new BenchError("bin/keelson is not there");
-  const load = loadAverage();
-  settings.progress(`${describeMachine()}; load average at the start: ${load}`);
-  const measured: Section[] = [];
-  const commandOf = (part: string): string => ["npm run bench --", ...withoutOnly(args), "--only", part].join(" ");
-  for (const { parts, measure } of GROUPS) {
-    if (!parts.some((part) => settings.parts.includes(part))) continue;
-    const sections = await measure(settings);
-    measured.push(...sections);
-    // After each group, so that a run that is ended in between leaves what it has measured.
-    if (settings.isSaved) saveSections(sections, { commandOf, load });
+async function run(settings: Settings): Promise<void> {
+  const { progress, pageFolder } = settings;
+  if (!existsSync(keelsonProgram)) throw new BenchError(`${keelsonProgram} does not exist`);
+  const machine = describeMachine();
+  progress(`${machine}; ${pageFolder === undefined ? "printing only" : `writing ${join(pageFolder, "RESULTS.md")}`}`);
+  const fail = (what: string, error: unknown): readonly Section[] => {
+    progress(`FAILED: ${what}: ${messageOf(error)}`);
+    process.exitCode = 1;
+    return [];
+  };
+  // A failed part may leave requests in flight. They must not end the run.
+  process.on("unhandledRejection", (error) => fail("a background task", error));
+  let wasBusy = await isMachineBusy();
+  for (const group of GROUPS) {
+    const parts = group.parts.filter((part) => settings.parts.includes(part));
+    if (parts.length === 0) continue;
+    const sections = await group.measure(settings).catch((error: unknown) => fail(`--only ${parts.join(",")}`, error));
+    for (const section of sections) process.stdout.write(`${renderSection(section)}\n`);
+    const isBusy = await isMachineBusy();
+    const run = { date: new Date().toISOString().slice(0, 10), machine, isBusy: wasBusy || isBusy };
+    wasBusy = isBusy;
+    progress(`${parts.join(",")}: finished${run.isBusy ? " on a busy machine" : ""}`);
+    if (pageFolder !== undefined)
+      updatePage(
+        pageFolder,
+        parts,
+        sections.map(({ tables: _, notes: __, ...section }) => ({ ...section, ...run })),
+      );
   }
-  measured.sort((a, b) => PART_NAMES.indexOf(a.part) - PART_NAMES.indexOf(b.part));
-  process.stdout.write(`${renderSections(measured)}\n`);
-}
-
-/** The flags of this run, without the choice of parts: each part's section names its own. */
-function withoutOnly(args: readonly string[]): readonly string[] {
-  return args.filter((arg, at) => !/^--only(=|$)/.test(arg) && args[at - 1] !== "--only");
 }

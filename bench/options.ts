@@ -1,16 +1,15 @@
+import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { repositoryRoot } from "../test/control-plane/binaries.ts";
 import { contenderIds } from "./contenders.ts";
 import { BenchError } from "./errors.ts";
-import { PART_NAMES, type PartName } from "./results.ts";
-
-/** The soak is a test, and writes its part itself. */
-const MEASURED: readonly PartName[] = PART_NAMES.filter((name) => name !== "soak");
+import { OTHER_PARTS, PAGE_PARTS, type PartName } from "./results.ts";
 
 /** What a run measures, and how long. */
 export interface Settings {
   readonly parts: readonly PartName[];
-  /** Contenders by id; all where undefined. */
-  readonly peers: readonly string[] | undefined;
+  /** Contenders by id. */
+  readonly peers: readonly string[];
   /** Object counts of the passes; at `mainSize` all contenders and all rounds. */
   readonly passSizes: readonly number[];
   readonly mainSize: number;
@@ -30,36 +29,52 @@ export interface Settings {
   readonly memoryPasses: number;
   /** How many troubles of the table. */
   readonly troubles: number;
-  readonly isSaved: boolean;
+  /** Simulated SR-IOV nodes. */
+  readonly nodes: number;
+  /** A smoke test. */
+  readonly isQuick: boolean;
+  /** The folder of RESULTS.md; undefined if results are only printed. */
+  readonly pageFolder: string | undefined;
   /** Folder for the load; goes at the end. */
   readonly workspace: string;
   /** Says on stderr what is going on. */
   readonly progress: (message: string) => void;
 }
 
-export const help: string = `Usage: npm run bench -- [flags]      (make bench does it all)
+const DEFAULT_PEERS = contenderIds.filter((id) => id !== "original-1.32");
 
-Measures Keelson and what else can apply a directory, prints tables, and writes bench/RESULTS.md: about an hour.
+export const help: string = `Usage: tools/node24 bench/bench.mjs [flags]     on the shipped Node.js, like make bench
+       npm run bench -- [flags]                 on your Node.js
 
-  --only PARTS           of ${MEASURED.join(",")}
-  --peers IDS            of ${contenderIds.join(",")}
-  --pass-sizes N,…       objects, for first and one-pass            (100,500,5000)
-  --daemon-sizes N,…     objects, for steady, drift, file, restart  (500,5000)
-  --memory-sizes N,…     objects, for rss                           (500,5000,20000,50000)
-  --rounds N             fresh control planes for Keelson and the floor at N=500  (5)
-  --peer-rounds N        fresh control planes for each peer at N=500              (2)
-  --drifts N             edits and deletes by someone else          (200)
-  --quick                small sizes and few samples, 3 minutes; writes nothing
-  --no-write             leave bench/RESULTS.md as it is
+Measures Keelson and its peers, and prints the results. On Node.js 24, a run with no flag except --only also
+updates bench/RESULTS.md after each part. The default parts take about 20 minutes.
+
+  --only PARTS        default: ${PAGE_PARTS.join(",")}
+                      on request: ${OTHER_PARTS.join(",")}
+  --peers IDS         of ${contenderIds.join(",")} (all but the last)
+  --pass-sizes N,…    objects, for apply (500)
+  --daemon-sizes N,…  objects, for steady, drift, file and restart (500)
+  --memory-sizes N,…  objects, for rss (500,5000; 20000 and 50000 have targets too)
+  --nodes N           simulated nodes, for sriov-nodes and sriov-drain (300)
+  --rounds N          new control planes for Keelson and the baseline (3)
+  --peer-rounds N     new control planes for each peer (2)
+  --drifts N          edits and deletions by another user (200)
+  --quick             a smoke test: small sizes and few samples
+  --no-write          only print the results
+  --out DIR           write RESULTS.md there, whatever the other flags
+
+KEELSON_BENCH_PROGRAM names the bin/keelson of another build to measure; its results are only printed.
+KEELSON_BENCH_CHARTS names a directory of charts to use instead of the example chart.
 `;
 
 const FULL = {
-  passSizes: [100, 500, 5000],
-  rounds: 5,
+  passSizes: [500],
+  rounds: 3,
   peerRounds: 2,
-  unchangedPasses: 3,
-  daemonSizes: [500, 5000],
-  memorySizes: [500, 5000, 20_000, 50_000],
+  unchangedPasses: 2,
+  daemonSizes: [500],
+  memorySizes: [500, 5000],
+  nodes: 300,
   steadySeconds: 60,
   drifts: 200,
   fileChanges: 20,
@@ -75,11 +90,12 @@ const QUICK = {
   unchangedPasses: 1,
   daemonSizes: [100],
   memorySizes: [100],
-  steadySeconds: 10,
+  nodes: 30,
+  steadySeconds: 3,
   drifts: 40,
   fileChanges: 5,
   restarts: 1,
-  memoryPasses: 10,
+  memoryPasses: 3,
   troubles: 1,
 } as const;
 
@@ -97,6 +113,8 @@ export function parseOptions(args: readonly string[], workspace: string): Settin
       rounds: { type: "string" },
       "peer-rounds": { type: "string" },
       drifts: { type: "string" },
+      nodes: { type: "string" },
+      out: { type: "string" },
       quick: { type: "boolean" },
       "no-write": { type: "boolean" },
     },
@@ -104,10 +122,14 @@ export function parseOptions(args: readonly string[], workspace: string): Settin
   if (values.help) return undefined;
   const defaults = values.quick ? QUICK : FULL;
   const passSizes = numbers(values["pass-sizes"]) ?? defaults.passSizes;
+  const isStandard =
+    Object.keys(values).every((flag) => flag === "only") &&
+    process.versions.node.startsWith("24.") &&
+    process.env.KEELSON_BENCH_PROGRAM === undefined;
   return {
     ...defaults,
-    parts: words(values.only, MEASURED) ?? MEASURED,
-    peers: words(values.peers, contenderIds),
+    parts: words(values.only, [...PAGE_PARTS, ...OTHER_PARTS]) ?? PAGE_PARTS,
+    peers: words(values.peers, contenderIds) ?? DEFAULT_PEERS,
     passSizes,
     mainSize: passSizes.includes(500) ? 500 : (passSizes[0] ?? 0),
     daemonSizes: numbers(values["daemon-sizes"]) ?? defaults.daemonSizes,
@@ -115,7 +137,9 @@ export function parseOptions(args: readonly string[], workspace: string): Settin
     rounds: numbers(values.rounds)?.[0] ?? defaults.rounds,
     peerRounds: numbers(values["peer-rounds"])?.[0] ?? defaults.peerRounds,
     drifts: numbers(values.drifts)?.[0] ?? defaults.drifts,
-    isSaved: !values.quick && !values["no-write"],
+    nodes: numbers(values.nodes)?.[0] ?? defaults.nodes,
+    isQuick: values.quick === true,
+    pageFolder: values.out ?? (isStandard ? join(repositoryRoot, "bench") : undefined),
     workspace,
     progress: (message) => process.stderr.write(`bench: ${new Date().toISOString().slice(11, 19)} ${message}\n`),
   };

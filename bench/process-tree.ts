@@ -20,11 +20,6 @@ export function cpuSecondsOfEndedChildren(): number {
   return (ticksOf(process.pid, 13) + ticksOf(process.pid, 14)) / TICKS_PER_SECOND;
 }
 
-/** The share of the machine's CPU that was in use during the last minute or so, by whatever: 1 is one core. */
-export function loadAverage(): number {
-  return Number(readFileSync("/proc/loadavg", "utf8").split(" ")[0]);
-}
-
 // USER_HZ: 100 on every Linux that Node supports.
 const TICKS_PER_SECOND = 100;
 

@@ -31,57 +31,75 @@ export async function measureCharts(settings: Settings): Promise<readonly Sectio
     const apply = keelsonApply(bed, load.directory);
     return twoPasses(bed, [{ ...apply, args: [...apply.args, "--helm", load.helm] }]);
   });
+  const beside = (pass: "first" | "unchanged"): string =>
+    `${keelson[pass].toFixed(2)} s; Helm ${helm[pass].toFixed(2)} s`;
+  const figures = [
+    {
+      name: "first install",
+      bar: "as fast as Helm",
+      measured: beside("first"),
+      isMet: keelson.first <= helm.first,
+    },
+    {
+      name: "unchanged pass",
+      bar: "10 times as fast as Helm",
+      measured: beside("unchanged"),
+      isMet: 10 * keelson.unchanged <= helm.unchanged,
+    },
+  ];
+  const method = `One run of \`keelson apply\` beside one \`helm upgrade --install\` per chart, with default values and without hooks. ${describeCharts(load)}`;
+  return [{ part: "charts", title: "Helm charts", method, figures, tables: [], notes: [] }];
+}
+
+function describeCharts({ charts }: Charts): string {
+  return process.env.KEELSON_BENCH_CHARTS === undefined
+    ? `The charts are ${charts.size} copies of the small example chart.`
+    : `The charts, given in \`KEELSON_BENCH_CHARTS\`: ${[...charts.keys()].join(", ")}.`;
+}
+
+export async function measureChartsDaemon(settings: Settings): Promise<readonly Section[]> {
+  const load = writeCharts(settings);
   settings.progress("charts: daemons");
   const plain = await withDaemon(writePlain(load), load, (bed, daemon) => idle(bed, daemon, load));
   const packaged = await withDaemon(load.directory, load, async (bed, daemon) => ({
     ...(await idle(bed, daemon, load)),
     p99: await driftDuringRenders(bed, load),
   }));
-  const beside = (pass: "first" | "unchanged"): string =>
-    `${keelson[pass].toFixed(2)} s; Helm ${helm[pass].toFixed(2)} s`;
   const memory = `${packaged.megabytes.toFixed(1)} MB; plain files ${plain.megabytes.toFixed(1)} MB`;
   const figures = [
     {
-      name: "charts, first install",
-      bar: "as fast as Helm",
-      measured: beside("first"),
-      isMet: keelson.first <= helm.first,
-    },
-    {
-      name: "charts, unchanged pass",
-      bar: "10 times as fast as Helm",
-      measured: beside("unchanged"),
-      isMet: 10 * keelson.unchanged <= helm.unchanged,
-    },
-    {
-      name: "charts, steady state",
+      name: "steady state",
       bar: "0 requests",
       measured: `${packaged.requests} requests`,
       isMet: packaged.requests === 0,
     },
     {
-      name: "charts, drift repair during renders",
+      name: "drift repair during renders",
       bar: "p99 < 50 ms",
       measured: `${packaged.p99.toFixed(0)} ms`,
       isMet: packaged.p99 < 50,
     },
     {
-      name: "charts, idle memory",
+      name: "idle memory",
       bar: "within 5 MB of plain files",
       measured: memory,
       isMet: packaged.megabytes - plain.megabytes <= 5,
     },
   ];
-  const method = `One run with default values and without hooks, which need a node. Charts: ${[...load.charts.keys()].join(", ")}.`;
   const notes = ["Helm reads the cluster through the daemon, so a steady state without requests has no render either."];
-  return [{ part: "charts", title: "Charts", method, figures, tables: [], notes }];
+  return [
+    { part: "charts-daemon", title: "Daemon with charts", method: describeCharts(load), figures, tables: [], notes },
+  ];
 }
 
 function writeCharts(settings: Settings): Charts {
   const given = process.env.KEELSON_BENCH_CHARTS;
   const charts = new Map<string, string>(
     given === undefined
-      ? Array.from({ length: 10 }, (_, at) => [`hello-${at}`, join(repositoryRoot, "examples/packages/hello/chart")])
+      ? Array.from({ length: settings.isQuick ? 2 : 10 }, (_, at) => [
+          `hello-${at}`,
+          join(repositoryRoot, "examples/packages/hello/chart"),
+        ])
       : readdirSync(given).map((file) => [file.replace(/(?:-v?\d.*)?\.tgz$/, ""), join(given, file)]),
   );
   const directory = join(settings.workspace, "charts");

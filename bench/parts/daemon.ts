@@ -1,7 +1,6 @@
 // "steady", "drift", "file" and "restart": one running daemon after the other, at each size.
 import { join } from "node:path";
 import { untilQuiet, withBed } from "../bed.ts";
-import { messageOf } from "../errors.ts";
 import { Daemon } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { writeLoad } from "../load.ts";
@@ -22,13 +21,9 @@ interface Samples {
 
 export async function measureDaemonParts(settings: Settings): Promise<readonly Section[]> {
   const samples: Samples = { steady: [], drift: [], file: [], restart: [] };
-  const failures: string[] = [];
   for (const size of settings.daemonSizes) {
     const load = writeLoad(join(settings.workspace, `daemon-${size}`), size);
-    await withBed((bed) => measureSize({ bed, load, settings }, samples)).catch((error: unknown) => {
-      failures.push(`N=${size}: failed: ${messageOf(error)}.`);
-      settings.progress(`daemon, N=${size}: failed: ${messageOf(error)}`);
-    });
+    await withBed((bed) => measureSize({ bed, load, settings }, samples));
   }
   const sections = [
     steadySection(samples.steady, settings.steadySeconds),
@@ -36,9 +31,7 @@ export async function measureDaemonParts(settings: Settings): Promise<readonly S
     fileSection(samples.file),
     restartSection(samples.restart),
   ];
-  return sections
-    .filter(({ part }) => settings.parts.includes(part))
-    .map((section) => ({ ...section, notes: [...section.notes, ...failures] }));
+  return sections.filter(({ part }) => settings.parts.includes(part));
 }
 
 async function measureSize(start: Omit<Session, "daemon" | "view">, samples: Samples): Promise<void> {

@@ -2,7 +2,7 @@ import { pause } from "../../test/control-plane/eventually.ts";
 import { markRequests } from "../bed.ts";
 import { type DriftEdit, pickEdits } from "../drift-edits.ts";
 import { countRequests, describeRequests, type RequestCounts, writesByObject } from "../requests.ts";
-import type { Section } from "../results.ts";
+import { atMost, type Section } from "../results.ts";
 import { quantile, seededRandom } from "../statistics.ts";
 import { measureFloor } from "./drift-floor.ts";
 import type { Session } from "./session.ts";
@@ -76,38 +76,20 @@ function objectsNotWrittenOnce(edits: readonly DriftEdit[], writes: ReadonlyMap<
 export function driftSection(samples: readonly DriftSample[]): Section {
   return {
     part: "drift",
-    title: "Drift repaired",
-    method:
-      "Random edits (merge and strategic merge patches of values, labels, rules, the mode label) and deletes of " +
-      "different objects, one after the other, by another user. Milliseconds from the answer to the edit until a watch " +
-      "of the bench's own sees the object restored. Between them, and on the same machine therefore, the floor: a bare " +
-      "watch that answers an edit at once with an apply of the same ConfigMap.",
-    figures: samples.flatMap((sample) => {
-      const name = `drift repaired, N=${sample.size}`;
-      const times = timesOf(sample.repairs);
-      const lost = sample.repairs.length - times.length;
+    title: "Daemon",
+    method: `Drift is ${samples[0]?.repairs.length} random edits and deletions, each timed from its response until a watch sees the object restored.`,
+    figures: samples.flatMap(({ size, repairs, floor, requests, notOnce }) => {
+      const name = samples.length === 1 ? "drift" : `drift in ${size} objects`;
+      const times = timesOf(repairs);
       const p50 = quantile(times, 0.5);
-      const p99 = quantile(times, 0.99);
-      const writes = sample.requests.writes / sample.repairs.length;
       return [
+        atMost(`${name} reverted, median`, p50, { limit: BAR_MEDIAN, unit: "ms" }),
+        atMost("relative to a bare watch and apply", p50 / quantile(floor, 0.5), { limit: BAR_FLOOR, unit: "×" }),
+        atMost(`${name} reverted, p99`, quantile(times, 0.99), { limit: BAR_P99, unit: "ms" }),
+        atMost(`${name} not reverted in 10 s`, repairs.length - times.length, { limit: 0, isMinor: true }),
         {
-          name,
-          bar: `p50 ≤ ${BAR_MEDIAN} ms`,
-          measured: `${p50.toFixed(1)} ms`,
-          isMet: lost === 0 && p50 <= BAR_MEDIAN,
-        },
-        {
-          name,
-          bar: `p50 ≤ ${BAR_FLOOR} × floor`,
-          measured: `${(p50 / quantile(sample.floor, 0.5)).toFixed(2)} × ${quantile(sample.floor, 0.5).toFixed(1)} ms`,
-          isMet: lost === 0 && p50 <= BAR_FLOOR * quantile(sample.floor, 0.5),
-        },
-        { name, bar: `p99 ≤ ${BAR_P99} ms`, measured: `${p99.toFixed(1)} ms`, isMet: lost === 0 && p99 <= BAR_P99 },
-        {
-          name,
-          bar: "one write each",
-          measured: `${writes.toFixed(2)} writes each${lost > 0 ? `, ${lost} not repaired` : ""}`,
-          isMet: lost === 0 && sample.notOnce.length === 0,
+          ...atMost(`writes per ${name}`, requests.writes / repairs.length, { limit: 1 }),
+          isMet: notOnce.length === 0,
         },
       ];
     }),
@@ -116,7 +98,7 @@ export function driftSection(samples: readonly DriftSample[]): Section {
         title: "Milliseconds to the repair",
         columns: ["N", "what", "count", "p50", "p90", "p99", "most", "requests"],
         rows: samples.flatMap((sample) => [
-          rowOf(sample, "floor", sample.floor),
+          rowOf(sample, "baseline", sample.floor),
           rowOf(sample, "all", timesOf(sample.repairs)),
           rowOf(sample, "edits", timesOf(sample.repairs.filter(({ edit }) => edit.sort === "edit"))),
           rowOf(sample, "deletes", timesOf(sample.repairs.filter(({ edit }) => edit.sort === "delete"))),

@@ -4,7 +4,7 @@ import { pause } from "../../test/control-plane/eventually.ts";
 import type { Live } from "../api-client.ts";
 import { BenchError } from "../errors.ts";
 import { renderFile } from "../load.ts";
-import type { Section } from "../results.ts";
+import { atMost, type Section } from "../results.ts";
 import { quantile } from "../statistics.ts";
 import type { Session } from "./session.ts";
 
@@ -42,19 +42,14 @@ export async function measureFileChanges({ load, view, settings }: Session): Pro
 export function fileSection(samples: readonly FileSample[]): Section {
   return {
     part: "file",
-    title: "File changed → applied",
-    method:
-      `A file is written anew with another value in its ConfigMap: milliseconds until a watch sees the value, of which ` +
-      `${SETTLE_MS} are the settle time.`,
-    figures: samples.map(({ size, milliseconds }) => {
-      const most = quantile(milliseconds, 1);
-      return {
-        name: `file changed → applied, N=${size}`,
-        bar: `≤ ${BAR_MS} ms (settle time + 150)`,
-        measured: `${quantile(milliseconds, 0.5).toFixed(0)} ms, at most ${most.toFixed(0)}`,
-        isMet: most <= BAR_MS,
-      };
-    }),
+    title: "Daemon",
+    method: `A file change includes the settle time of ${SETTLE_MS} ms.`,
+    figures: samples.map(({ milliseconds }) =>
+      atMost(`file change applied, slowest of ${milliseconds.length}`, quantile(milliseconds, 1), {
+        limit: BAR_MS,
+        unit: "ms",
+      }),
+    ),
     tables: [
       {
         title: "Milliseconds until it is applied",

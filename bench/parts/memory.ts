@@ -2,12 +2,11 @@
 import { join } from "node:path";
 import { pause } from "../../test/control-plane/eventually.ts";
 import { untilQuiet, withBed } from "../bed.ts";
-import { messageOf } from "../errors.ts";
 import { Daemon } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { writeLoad } from "../load.ts";
 import type { Settings } from "../options.ts";
-import type { Section } from "../results.ts";
+import { atMost, type Section } from "../results.ts";
 import { median } from "../statistics.ts";
 
 interface MemorySample {
@@ -25,17 +24,8 @@ const FLAT_MEGABYTES = 5;
 
 export async function measureMemory(settings: Settings): Promise<readonly Section[]> {
   const samples: MemorySample[] = [];
-  const failures: string[] = [];
-  for (const size of settings.memorySizes) {
-    await measureSize(size, settings).then(
-      (sample) => samples.push(sample),
-      (error: unknown) => {
-        failures.push(`N=${size}: failed: ${messageOf(error)}.`);
-        settings.progress(`memory, N=${size}: failed: ${messageOf(error)}`);
-      },
-    );
-  }
-  return [{ ...memorySection(samples, settings), notes: failures }];
+  for (const size of settings.memorySizes) samples.push(await measureSize(size, settings));
+  return [memorySection(samples, settings)];
 }
 
 function measureSize(size: number, settings: Settings): Promise<MemorySample> {
@@ -72,21 +62,20 @@ function measureSize(size: number, settings: Settings): Promise<MemorySample> {
 function memorySection(samples: readonly MemorySample[], settings: Settings): Section {
   return {
     part: "rss",
-    title: "Daemon, memory",
-    method:
-      `Resident memory (10^6 bytes) of a daemon that has applied everything itself, over ${settings.memoryPasses} ` +
-      "passes, one a second: as many as an hour has. Peak is the most since its start, first convergence included.",
+    title: "Daemon",
+    method: `Memory is the resident set after ${settings.memoryPasses} passes, one per second.`,
     figures: samples.flatMap(({ size, resident }) => {
-      const bar = BARS_MEGABYTES[size];
-      const end = median(resident.slice(-10));
-      const growth = growthOf(resident);
-      const name = `daemon RSS after an hour's worth of passes, N=${size}`;
-      return bar === undefined
-        ? []
-        : [
-            { name, bar: `≤ ${bar} MB`, measured: `${end.toFixed(0)} MB`, isMet: end <= bar },
-            { name, bar: "flat", measured: `${growth.toFixed(1)} MB more`, isMet: growth <= FLAT_MEGABYTES },
-          ];
+      const limit = BARS_MEGABYTES[size];
+      return [
+        ...(limit === undefined
+          ? []
+          : [atMost(`memory, ${size} objects`, median(resident.slice(-10)), { limit, unit: "MB" })]),
+        atMost(`memory growth, ${size} objects`, growthOf(resident), {
+          limit: FLAT_MEGABYTES,
+          unit: "MB",
+          isMinor: true,
+        }),
+      ];
     }),
     tables: [
       {

@@ -42,12 +42,12 @@ export async function measureNode({ progress }: Settings): Promise<readonly Sect
       part: "node",
       title: "On real nodes",
       method:
-        "Two control-plane nodes with kubelet and containerd; the add-ons are CoreDNS and a web server. Seconds from the manifest (of the original: from the start of its script) until it is ready and until all add-ons are; from a SIGKILL until a ConfigMap that was changed at that moment is right again; the same once the lead has come to the other node.",
+        "Two control-plane nodes with kubelet and containerd; the add-ons are CoreDNS and a web server. Seconds from the manifest (for kube-addon-manager: from the start of its script) until it is ready and until all add-ons are; from a SIGKILL until a ConfigMap that was changed at that moment is in sync; the same after a failover.",
       figures: [],
       tables: [
         {
           title: "Seconds",
-          columns: ["", "ready", "all add-ons ready", "killed → next write", "lead moved → next write"],
+          columns: ["", "ready", "all add-ons ready", "killed → next write", "failover → next write"],
           rows,
         },
       ],

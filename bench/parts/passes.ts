@@ -1,4 +1,4 @@
-// "first" and "one-pass": what a single pass takes, of Keelson and of the peers, on fresh control planes in turn.
+// "apply": what a single pass takes, of Keelson and of the peers, on fresh control planes in turn.
 import { join } from "node:path";
 import { type Bed, countLive, markRequests, untilQuiet, withBed } from "../bed.ts";
 import { type Contender, findContenders, type Input } from "../contenders.ts";
@@ -7,24 +7,24 @@ import { Daemon } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { type Load, writeChart, writeLoad } from "../load.ts";
 import type { Settings } from "../options.ts";
-import { countRequests, listOf } from "../requests.ts";
+import { countRequests } from "../requests.ts";
 import type { Section } from "../results.ts";
 import { type Command, runPass } from "../run-pass.ts";
-import { firstSection, type Outcome, type PassSample, unchangedSection } from "./passes-report.ts";
+import { applySection, type Outcome, type PassSample } from "./passes-report.ts";
 
 interface Job {
   readonly contender: Contender;
   readonly outcome: Outcome;
-  readonly look: Outcome | undefined;
   readonly input: Input;
   readonly load: Load;
 }
 
 export async function measurePasses(settings: Settings): Promise<readonly Section[]> {
   const contenders = findContenders(settings.peers);
-  const outcomes: Outcome[] = [];
-  for (const size of settings.passSizes) outcomes.push(...(await measureSize(size, contenders, settings)));
-  return [firstSection(outcomes), unchangedSection(outcomes)].filter(({ part }) => settings.parts.includes(part));
+  const sections: Section[] = [];
+  for (const size of settings.passSizes)
+    sections.push(applySection(await measureSize(size, contenders, settings), size));
+  return sections;
 }
 
 async function measureSize(
@@ -35,14 +35,14 @@ async function measureSize(
   const load = writeLoad(join(settings.workspace, `load-${size}`), size);
   const input = { directory: load.directory, chart: writeChart(join(settings.workspace, `chart-${size}`), size) };
   const main = size === settings.mainSize;
-  const daemon = newOutcome("keelson run, until the last object is there", { size, isKeelson: true });
+  const daemon = newOutcome("keelson run", { isKeelson: true });
   const jobs = contenders
     .filter(({ isSlow }) => main || !isSlow)
     .map((contender): Job => {
-      const { id, name, isFloor = false, look, program } = contender;
-      const outcome = newOutcome(name, { size, isFloor, isKeelson: id === "keelson" });
+      const { id, name, isFloor = false, program } = contender;
+      const outcome = newOutcome(name, { isFloor, isKeelson: id === "keelson" });
       if (program.kind === "missing") outcome.failure = `skipped: ${program.why}`;
-      return { contender, outcome, look: look && newOutcome(look.name, { size, isFloor: true }), input, load };
+      return { contender, outcome, input, load };
     });
 
   // Round by round, so that a slow spell of the machine falls on everybody.
@@ -55,26 +55,24 @@ async function measureSize(
       settings.progress(`N=${size}, round ${round}: ${job.outcome.name}`);
       await measureJob(job, settings).catch((error: unknown) => fail(job.outcome, error));
     }
-    if (daemon.failure !== undefined || !settings.parts.includes("first")) continue;
+    if (daemon.failure !== undefined) continue;
     settings.progress(`N=${size}, round ${round}: ${daemon.name}`);
     await measureDaemon(daemon, load).catch((error: unknown) => fail(daemon, error));
   }
-  return [daemon, ...jobs.flatMap(({ outcome, look }) => (look ? [outcome, look] : [outcome]))];
+  return [daemon, ...jobs.map(({ outcome }) => outcome)];
 }
 
-async function measureJob(job: Job, { unchangedPasses, parts }: Settings): Promise<void> {
-  const { contender, outcome, look, input, load } = job;
+async function measureJob(job: Job, { unchangedPasses }: Settings): Promise<void> {
+  const { contender, outcome, input, load } = job;
   if (contender.program.kind === "missing") return;
   const { path } = contender.program;
   await withBed(async (bed) => {
     outcome.first.push(await measurePass(bed, contender.onePass(bed, input, path)));
     const live = await countLive(bed);
     if (live !== load.objects.length) throw new BenchError(`${live} of ${load.objects.length} objects are there`);
-    if (!parts.includes("one-pass")) return;
     await untilQuiet(bed);
     for (let pass = 1; pass <= (contender.isSlow ? 1 : unchangedPasses); pass += 1) {
       outcome.unchanged.push(await measurePass(bed, contender.onePass(bed, input, path)));
-      if (look && contender.look) look.unchanged.push(await measurePass(bed, contender.look.onePass(bed, input, path)));
     }
   });
 }
@@ -83,7 +81,7 @@ async function measurePass(bed: Bed, commands: readonly Command[]): Promise<Pass
   const since = await markRequests(bed);
   const cost = await runPass(commands);
   const requests = await since();
-  return { ...cost, requests: countRequests(requests), listing: listOf(requests) };
+  return { ...cost, requests: countRequests(requests) };
 }
 
 async function measureDaemon(outcome: Outcome, load: Load): Promise<void> {
@@ -99,7 +97,6 @@ async function measureDaemon(outcome: Outcome, load: Load): Promise<void> {
         cpuSeconds: daemon.cpuSeconds(),
         peakMegabytes: daemon.peakMegabytes(),
         requests: countRequests(requests),
-        listing: [],
       });
     } finally {
       await daemon.stop();
@@ -109,9 +106,9 @@ async function measureDaemon(outcome: Outcome, load: Load): Promise<void> {
 
 function newOutcome(
   name: string,
-  { size, isFloor = false, isKeelson = false }: { size: number; isFloor?: boolean; isKeelson?: boolean },
+  { isFloor = false, isKeelson = false }: { isFloor?: boolean; isKeelson?: boolean },
 ): Outcome {
-  return { name, size, isFloor, isKeelson, first: [], unchanged: [], failure: undefined };
+  return { name, isFloor, isKeelson, first: [], unchanged: [], failure: undefined };
 }
 
 function fail(outcome: Outcome, error: unknown): void {

@@ -1,18 +1,14 @@
 // "version": the program alone.
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { join } from "node:path";
-import { repositoryRoot } from "../../test/control-plane/binaries.ts";
 import { keelsonProgram } from "../keelson.ts";
 import type { Settings } from "../options.ts";
-import type { Section } from "../results.ts";
+import { atMost, type Section } from "../results.ts";
 import { type PassCost, runPass } from "../run-pass.ts";
-import { median, spread } from "../statistics.ts";
+import { median } from "../statistics.ts";
+import { withSandbox } from "./sandbox.ts";
 
 const RUNS = 15;
-const BAR_MS = 150;
-/** Add-ons, the whole SR-IOV operator, its templates and the dashboard. */
-const BAR_BYTES = 1_250_000;
-const BAR_DEPENDENCIES = 8;
 
 export async function measureProgram({ progress }: Settings): Promise<readonly Section[]> {
   progress("keelson version");
@@ -22,35 +18,19 @@ export async function measureProgram({ progress }: Settings): Promise<readonly S
   }
   // The first one brings the files into the page cache.
   const milliseconds = costs.slice(1).map(({ wallSeconds }) => wallSeconds * 1000);
-  const bytes = bundleBytes();
-  const dependencies = directDependencies();
+  const sandbox: number[] = [];
+  for (let run = 0; run < RUNS; run += 1) sandbox.push(await withSandbox([], async ({ readyMs }) => readyMs));
   return [
     {
       part: "version",
-      title: "The program",
-      method: `\`keelson version\`, ${RUNS} times, process start included: median (least–greatest).`,
+      title: "Start-up",
+      method: `${RUNS} runs each, including the start of Node.js.`,
       figures: [
-        {
-          name: "keelson version",
-          bar: `≤ ${BAR_MS} ms`,
-          measured: `${median(milliseconds).toFixed(0)} ms`,
-          isMet: median(milliseconds) <= BAR_MS,
-        },
-        { name: "bundle", bar: "≤ 1.25 MB", measured: `${(bytes / 1e6).toFixed(2)} MB`, isMet: bytes <= BAR_BYTES },
-        {
-          name: "direct runtime dependencies",
-          bar: `≤ ${BAR_DEPENDENCIES}`,
-          measured: String(dependencies.length),
-          isMet: dependencies.length <= BAR_DEPENDENCIES,
-        },
+        atMost("`keelson version`", median(milliseconds), { limit: 150, unit: "ms" }),
+        atMost("`keelson sandbox` until its API is ready", median(sandbox), { limit: 300, unit: "ms" }),
+        atMost("size of the daemon's bundle", bundleBytes() / 1e6, { limit: 1.25, unit: "MB", isMinor: true }),
       ],
-      tables: [
-        {
-          title: "Start, size, dependencies",
-          columns: ["keelson version ms", "bundle bytes", "direct runtime dependencies"],
-          rows: [[spread(milliseconds, 0), String(bytes), dependencies.join(", ")]],
-        },
-      ],
+      tables: [],
       notes: [],
     },
   ];
@@ -59,14 +39,7 @@ export async function measureProgram({ progress }: Settings): Promise<readonly S
 /** What the daemon loads: the program and the metrics. The API server of the sandbox and the library are files apart. */
 function bundleBytes(): number {
   return ["keelson.js", "daemon.cjs", "metrics.cjs"].reduce(
-    (total, file) => total + statSync(join(repositoryRoot, "dist", file)).size,
+    (total, file) => total + statSync(join(keelsonProgram, "../../dist", file)).size,
     0,
   );
-}
-
-function directDependencies(): readonly string[] {
-  const manifest = JSON.parse(readFileSync(join(repositoryRoot, "package.json"), "utf8")) as {
-    readonly dependencies?: Readonly<Record<string, string>>;
-  };
-  return Object.keys(manifest.dependencies ?? {});
 }

@@ -2,7 +2,7 @@ import type { AuditedRequest } from "../../test/control-plane/audit-log.ts";
 import { markRequests, untilQuiet } from "../bed.ts";
 import { Daemon } from "../keelson.ts";
 import { countRequests, describeRequests, listOf, listsPerKind, type RequestCounts, withoutOwn } from "../requests.ts";
-import type { Section } from "../results.ts";
+import { atMost, type Section } from "../results.ts";
 import { median, spread } from "../statistics.ts";
 import type { Session } from "./session.ts";
 
@@ -58,26 +58,16 @@ function lastRequestSeconds(requests: readonly AuditedRequest[], daemon: Daemon)
 export function restartSection(samples: readonly RestartSample[]): Section {
   return {
     part: "restart",
-    title: "Restart after a graceful stop",
-    method:
-      "Nothing has changed: seconds from the start of the process until `/readyz` answers 200 and its last request is " +
-      "made, whichever comes later; and all requests of the last start until the control plane is quiet again.",
+    title: "Daemon",
+    method: "A restart lasts until the daemon is ready and has made its last request.",
     figures: samples
-      .filter(({ size }) => size === MAIN_SIZE)
-      .flatMap(({ size, readySeconds, requests, listsPerKind: lists }) => {
-        const name = `restart, converged, N=${size}`;
-        const seconds = median(readySeconds);
-        return [
-          { name, bar: "0 writes", measured: String(requests.writes), isMet: requests.writes === 0 },
-          {
-            name,
-            bar: `lists only, at most ${BAR_LISTS} a kind, by label`,
-            measured: `${lists.most} a kind, ${lists.unlabelled.length} not by label, ${requests.gets} gets`,
-            isMet: lists.most <= BAR_LISTS && lists.unlabelled.length === 0,
-          },
-          { name, bar: `≤ ${BAR_SECONDS} s`, measured: `${seconds.toFixed(2)} s`, isMet: seconds <= BAR_SECONDS },
-        ];
-      }),
+      .filter(({ size }) => size <= MAIN_SIZE)
+      .flatMap(({ readySeconds, requests, listsPerKind: lists }) => [
+        atMost("restart", median(readySeconds), { limit: BAR_SECONDS, unit: "s" }),
+        atMost("restart: writes", requests.writes, { limit: 0 }),
+        atMost("restart: lists per kind", lists.most, { limit: BAR_LISTS, isMinor: true }),
+        atMost("restart: lists without a label selector", lists.unlabelled.length, { limit: 0, isMinor: true }),
+      ]),
     tables: [
       {
         title: "Stop and start",

@@ -22,7 +22,7 @@ const BAR = { readyMs: 300, ratio: 3, megabytes: 150 };
 
 export async function measureSandbox(settings: Settings): Promise<readonly Section[]> {
   const floor = buildPeer("floor");
-  if (floor.kind === "missing") return [];
+  if (floor.kind === "missing") throw new BenchError(`the baseline client is missing: ${floor.why}`);
   const { directory } = writeLoad(join(settings.workspace, "sandbox"), SIZE);
   const apply = async (kubeconfig: string, home: string): Promise<number> => {
     const environment = { ...process.env, HOME: home, KUBECONFIG: kubeconfig };
@@ -100,7 +100,7 @@ interface Sandbox {
   readonly readyMs: number;
 }
 
-async function withSandbox<T>(args: readonly string[], measure: (sandbox: Sandbox) => Promise<T>): Promise<T> {
+export async function withSandbox<T>(args: readonly string[], measure: (sandbox: Sandbox) => Promise<T>): Promise<T> {
   const home = mkdtempSync(join(tmpdir(), "keelson-bench-"));
   mkdirSync(join(home, ".cache"));
   const startedAt = performance.now();

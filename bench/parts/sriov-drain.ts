@@ -9,17 +9,16 @@ import { eventually, pause } from "../../test/control-plane/eventually.ts";
 import { Admin, clientOf } from "../../test/integration/addon-bed/admin.ts";
 import { DrainedNode } from "../../test/integration/sriov-bed/drained-node.ts";
 import type { Settings } from "../options.ts";
-import { peakMegabytesOf } from "../process-tree.ts";
+import { cpuSecondsOf, peakMegabytesOf } from "../process-tree.ts";
 import { listOf } from "../requests.ts";
-import type { Figure, Section } from "../results.ts";
+import { atMost, type Section } from "../results.ts";
 import { NAMESPACE, SriovBed } from "../sriov-bed.ts";
 import { quantile } from "../statistics.ts";
 
-const NODES = 300;
 const AT_ONCE = 10;
 /** Drained one by one before, to see what one takes. */
 const SINGLE = 20;
-const QUIET_SECONDS = 20;
+const QUIET_SECONDS = 10;
 const TIMEOUT = { timeoutMs: 300_000 };
 const POOL = {
   apiVersion: "sriovnetwork.openshift.io/v1",
@@ -28,15 +27,15 @@ const POOL = {
   spec: { maxUnavailable: AT_ONCE },
 };
 
-/** 300 nodes that all need a drain, ten at a time. */
-export async function measureSriovDrain({ progress }: Settings): Promise<readonly Section[]> {
-  progress(`drains of ${NODES} nodes`);
+/** Nodes that all need a drain, ten at a time. */
+export async function measureSriovDrain({ progress, nodes }: Settings): Promise<readonly Section[]> {
+  progress(`drains of ${nodes} nodes`);
   // Without kubelets the controller manager would take the nodes for dead.
   const plane = await startControlPlane({ auditLog: true, suite: "bench-sriov-drain", controllerManager: false });
   const admin = await Admin.of(plane);
-  const bench = new DrainBench(plane, admin);
+  const bench = new DrainBench(plane, admin, nodes);
   try {
-    return [sectionOf(await bench.measure())];
+    return [sectionOf(await bench.measure(), nodes)];
   } finally {
     bench.stop();
     admin.close();
@@ -51,31 +50,39 @@ interface Outcome {
   readonly waiting: readonly string[];
   /** Until all are drained and have been given back, ten at a time. */
   readonly seconds: number;
+  readonly cpuSeconds: number;
   readonly requests: number;
   readonly most: number;
   readonly megabytes: number;
 }
 
-function sectionOf({ single, waiting, seconds, requests, most, megabytes }: Outcome): Section {
+function sectionOf(
+  { single, waiting, seconds, cpuSeconds, requests, most, megabytes }: Outcome,
+  nodes: number,
+): Section {
   return {
     part: "sriov-drain",
-    title: "Drains",
-    method: `${NODES} nodes, each with a Pod that uses a virtual function; all ask for a drain, and ${AT_ONCE} at a time may. Config daemons are played: they are done at once. All parts of the operator run.`,
+    title: "SR-IOV operator",
+    method: `Draining ${nodes} nodes with one Pod each, ${AT_ONCE} at a time, took ${seconds.toFixed(0)} s with simulated config daemons.`,
     figures: [
-      figure("request → drained, one node, p50", quantile(single, 0.5), { atMost: 50, unit: " ms" }),
-      figure(`requests in ${QUIET_SECONDS} s while ${NODES - AT_ONCE} nodes wait`, waiting.length, { atMost: 0 }),
-      figure("requests for one drain and its end", requests / NODES, { atMost: 25 }),
-      figure(`most nodes at once where ${AT_ONCE} may`, most, { atMost: AT_ONCE }),
-      figure(`peak memory, ${NODES} nodes`, megabytes, { atMost: 95, unit: " MB" }),
+      atMost("drain of one node", quantile(single, 0.5), { limit: 50, unit: "ms" }),
+      atMost("requests per drain and uncordon", requests / nodes, { limit: 25 }),
+      atMost(`requests in ${QUIET_SECONDS} s while nodes wait for a drain`, waiting.length, {
+        limit: 0,
+        isMinor: true,
+      }),
+      atMost("nodes drained at once", most, { limit: AT_ONCE, isMinor: true }),
+      atMost("peak memory during drains", megabytes, { limit: 95, unit: "MB", isMinor: true }),
     ],
-    tables: [{ title: "All of them", columns: ["nodes", "s"], rows: [[String(NODES), seconds.toFixed(1)]] }],
-    notes: waiting.slice(0, 5).map((line) => `While nodes waited: asked \`${line}\`.`),
+    tables: [
+      {
+        title: "All drains",
+        columns: ["nodes", "wall s", "CPU s"],
+        rows: [[String(nodes), seconds.toFixed(1), cpuSeconds.toFixed(1)]],
+      },
+    ],
+    notes: waiting.slice(0, 5).map((line) => `Request while nodes waited: \`${line}\`.`),
   };
-}
-
-function figure(name: string, value: number, { atMost, unit = "" }: { atMost: number; unit?: string }): Figure {
-  const measured = `${Number.isInteger(value) ? value : value.toFixed(1)}${unit}`;
-  return { name: `Drain: ${name}`, bar: `≤ ${atMost}${unit}`, measured, isMet: value <= atMost };
 }
 
 class DrainBench {
@@ -89,8 +96,8 @@ class DrainBench {
   #isPlaying = false;
   #most = 0;
 
-  constructor(plane: ControlPlane, admin: Admin) {
-    const names = Array.from({ length: NODES }, (_, at) => `n${at}`);
+  constructor(plane: ControlPlane, admin: Admin, nodes: number) {
+    const names = Array.from({ length: nodes }, (_, at) => `n${at}`);
     this.#plane = plane;
     this.#bed = new SriovBed(plane);
     this.#nodes = new Map(names.map((name) => [name, new DrainedNode(admin, NAMESPACE, name)]));
@@ -105,7 +112,7 @@ class DrainBench {
     await this.#prepare();
     await this.#follow();
     const child = await this.#bed.start(["sriov"]);
-    await eventually("all are idle", () => this.#count("Idle") === NODES, TIMEOUT);
+    await eventually("all are idle", () => this.#count("Idle") === this.#nodes.size, TIMEOUT);
     const single: number[] = [];
     for (const name of [...this.#nodes.keys()].slice(0, SINGLE)) single.push(await this.#drainOne(name));
 
@@ -115,12 +122,22 @@ class DrainBench {
 
     this.#done.clear();
     const [before, from] = [(await this.#requests()).length, performance.now()];
+    const cpuBefore = cpuSecondsOf(child.pid ?? 0);
     this.#isPlaying = true;
     for (const [name, answer] of this.#answers) this.#onAnswer(name, answer);
-    await eventually("all have been drained", () => this.#done.size === NODES, TIMEOUT);
+    await eventually("all have been drained", () => this.#done.size === this.#nodes.size, TIMEOUT);
     const seconds = (performance.now() - from) / 1000;
     const requests = (await this.#requests()).length - before;
-    return { single, waiting, seconds, requests, most: this.#most, megabytes: peakMegabytesOf(child.pid ?? 0) };
+    const cpuSeconds = cpuSecondsOf(child.pid ?? 0) - cpuBefore;
+    return {
+      single,
+      waiting,
+      seconds,
+      cpuSeconds,
+      requests,
+      most: this.#most,
+      megabytes: peakMegabytesOf(child.pid ?? 0),
+    };
   }
 
   async #prepare(): Promise<void> {

@@ -5,12 +5,11 @@ import { type ControlPlane, startControlPlane } from "../../test/control-plane/c
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
 import { Admin } from "../../test/integration/addon-bed/admin.ts";
 import type { Settings } from "../options.ts";
-import { residentMegabytesOf } from "../process-tree.ts";
-import type { Section } from "../results.ts";
+import { cpuSecondsOf, residentMegabytesOf } from "../process-tree.ts";
+import { atMost, type Section } from "../results.ts";
 import { at, NAMESPACE, SriovBed } from "../sriov-bed.ts";
 import { quantile } from "../statistics.ts";
 
-const NODES = 300;
 const POLICIES = 12;
 const ROUNDS = 9;
 const GROUP = "/apis/sriovnetwork.openshift.io/v1";
@@ -18,22 +17,27 @@ const OWN = `${GROUP}/namespaces/${NAMESPACE}`;
 const WRITES = ["create", "update", "patch", "delete"];
 const WORKER = { "kubernetes.io/os": "linux", "node-role.kubernetes.io/worker": "" };
 
-interface Row {
-  readonly what: string;
-  readonly value: number;
-  readonly unit: "ms" | "MB" | "writes";
-  readonly atMost: number;
-  /** The same of the original operator, on 2 cores and the same API server. */
-  readonly operator: string;
+interface Edits {
+  /** Median time from an edit to the last node state that it changes. */
+  readonly ms: number;
+  /** Per edit. */
+  readonly cpuMs: number;
+  readonly requests: number;
 }
 
-export async function measureSriovNodes({ progress }: Settings): Promise<readonly Section[]> {
-  progress(`SR-IOV policies on ${NODES} nodes`);
+interface Outcome {
+  readonly edits: Readonly<Record<"one" | "all" | "reported", Edits>>;
+  readonly megabytes: number;
+  readonly restartWrites: number;
+}
+
+export async function measureSriovNodes({ progress, nodes }: Settings): Promise<readonly Section[]> {
+  progress(`SR-IOV policies on ${nodes} nodes`);
   const plane = await startControlPlane({ auditLog: true, suite: "bench-sriov-nodes" });
   const admin = await Admin.of(plane);
   const bed = new SriovBed(plane);
   try {
-    return [sectionOf(await new NodesBench(plane, bed, admin).measure())];
+    return [sectionOf(await new NodesBench(plane, bed, admin).measure(nodes), nodes)];
   } finally {
     bed.killAll();
     admin.close();
@@ -41,24 +45,23 @@ export async function measureSriovNodes({ progress }: Settings): Promise<readonl
   }
 }
 
-function sectionOf(rows: readonly Row[]): Section {
-  const text = ({ value, unit }: Pick<Row, "value" | "unit">): string =>
-    unit === "writes" ? String(value) : `${value.toFixed(0)} ${unit}`;
+function sectionOf({ edits, megabytes, restartWrites }: Outcome, nodes: number): Section {
   return {
     part: "sriov-nodes",
-    title: "SR-IOV policies on many nodes",
-    method: `${NODES} nodes with two cards each, ${POLICIES} policies, the whole operator in one process. The operator's own figures were seen on 2 cores with the same API server.`,
-    figures: rows.map((row) => ({
-      name: `SR-IOV: ${row.what}`,
-      bar: `≤ ${text({ ...row, value: row.atMost })}`,
-      measured: text(row),
-      isMet: row.value <= row.atMost,
-    })),
+    title: "SR-IOV operator",
+    method: `${POLICIES} policies select ${nodes} simulated nodes with two NICs each. In a separate measurement with 300 nodes on 2 cores, which this command does not repeat, the upstream operator took 1.0 s for one node and 14.5 s for all, and used 93–101 MiB.`,
+    figures: [
+      atMost("policy edit written to one node state", edits.one.ms, { limit: 150, unit: "ms" }),
+      atMost(`policy edit written to ${nodes} node states`, edits.all.ms, { limit: 2000, unit: "ms" }),
+      atMost("new NICs until the node state is written", edits.reported.ms, { limit: 200, unit: "ms", isMinor: true }),
+      atMost(`memory, ${nodes} nodes`, megabytes, { limit: 95, unit: "MB" }),
+      atMost("restart: writes to node states", restartWrites, { limit: 0, isMinor: true }),
+    ],
     tables: [
       {
-        title: "Beside the operator",
-        columns: ["figure", "keelson", "the operator"],
-        rows: rows.map((row) => [row.what, text(row), row.operator]),
+        title: "Cost per edit",
+        columns: ["edit", "CPU ms", "requests"],
+        rows: Object.entries(edits).map(([name, { cpuMs, requests }]) => [name, cpuMs.toFixed(0), requests.toFixed(1)]),
       },
     ],
     notes: [],
@@ -69,6 +72,7 @@ class NodesBench {
   readonly #plane: ControlPlane;
   readonly #bed: SriovBed;
   readonly #admin: Admin;
+  #pid = 0;
 
   constructor(plane: ControlPlane, bed: SriovBed, admin: Admin) {
     this.#plane = plane;
@@ -76,37 +80,25 @@ class NodesBench {
     this.#admin = admin;
   }
 
-  async measure(): Promise<readonly Row[]> {
+  async measure(nodes: number): Promise<Outcome> {
     await this.#bed.prepare();
-    await this.#createNodes();
+    await this.#createNodes(nodes);
     const keelson = await this.#bed.start(["sriov"]);
+    this.#pid = keelson.pid ?? 0;
     await this.#untilQuiet();
     const policies = `${OWN}/sriovnetworknodepolicies`;
     const edit = (round: number): object => ({ spec: { mtu: 2000 + round } });
     const one = await this.#measureEdits(`${policies}/one`, edit, 1);
-    const all = await this.#measureEdits(`${policies}/p0`, edit, NODES);
+    const all = await this.#measureEdits(`${policies}/p0`, edit, nodes);
     const report = (round: number): object => ({ status: { interfaces: cardsAt(`0000:87:0${round}`) } });
     const reported = await this.#measureEdits(`${OWN}/sriovnetworknodestates/n0/status`, report, 1);
-    const memory = residentMegabytesOf(keelson.pid ?? 0);
-    const restart = await this.#measureRestart(keelson);
-    return [
-      { what: "policy edited → its one node told, p50", value: one, unit: "ms", atMost: 150, operator: "1.0 s" },
-      { what: `policy edited → ${NODES} nodes told, p50`, value: all, unit: "ms", atMost: 2000, operator: "14.5 s" },
-      {
-        what: "cards reported → their policies told, p50",
-        value: reported,
-        unit: "ms",
-        atMost: 200,
-        operator: "≤ 5 min",
-      },
-      { what: `RSS with ${NODES} nodes`, value: memory, unit: "MB", atMost: 95, operator: "93–101 MiB" },
-      { what: "writes to node states of a restart", value: restart, unit: "writes", atMost: 0, operator: "0" },
-    ];
+    const megabytes = residentMegabytesOf(this.#pid);
+    return { edits: { one, all, reported }, megabytes, restartWrites: await this.#measureRestart(keelson) };
   }
 
-  async #createNodes(): Promise<void> {
+  async #createNodes(nodes: number): Promise<void> {
     await this.#admin.create(`${OWN}/sriovoperatorconfigs`, object("SriovOperatorConfig", "default", { spec: {} }));
-    for (let node = 0; node < NODES; node += 1) {
+    for (let node = 0; node < nodes; node += 1) {
       const name = `n${node}`;
       const labels = { ...WORKER, "kubernetes.io/hostname": name };
       await this.#admin.create("/api/v1/nodes", { apiVersion: "v1", kind: "Node", metadata: { name, labels } });
@@ -123,8 +115,8 @@ class NodesBench {
     await this.#admin.create(`${OWN}/sriovnetworknodepolicies`, object("SriovNetworkNodePolicy", name, { spec }));
   }
 
-  /** Milliseconds from an edit to the last node state that follows it; the median of some edits. */
-  async #measureEdits(path: string, edit: (round: number) => object, nodes: number): Promise<number> {
+  async #measureEdits(path: string, edit: (round: number) => object, nodes: number): Promise<Edits> {
+    const [cpuBefore, requestsBefore] = [cpuSecondsOf(this.#pid), (await this.#bed.requests()).length];
     const times: number[] = [];
     for (let round = 0; round < ROUNDS; round += 1) {
       const before = (await this.#bed.requests()).length;
@@ -139,7 +131,13 @@ class NodesBench {
       );
       times.push(Math.max(...told.map(at)) - (await this.#bed.lastOf("patch", path)));
     }
-    return quantile(times, 0.5);
+    // The watch events of the last writes cause one more pass.
+    await pause(500);
+    return {
+      ms: quantile(times, 0.5),
+      cpuMs: ((cpuSecondsOf(this.#pid) - cpuBefore) * 1000) / ROUNDS,
+      requests: ((await this.#bed.requests()).length - requestsBefore) / ROUNDS,
+    };
   }
 
   async #measureRestart(keelson: ChildProcess): Promise<number> {

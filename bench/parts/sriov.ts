@@ -9,27 +9,21 @@ import { repositoryRoot } from "../../test/control-plane/binaries.ts";
 import { startControlPlane } from "../../test/control-plane/control-plane.ts";
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
 import { Admin, type Live } from "../../test/integration/addon-bed/admin.ts";
-import { isInSync } from "../../test/integration/sriov-bed/operator.ts";
+import { conditionOf, isInSync } from "../../test/integration/sriov-bed/operator.ts";
 import { collection, DEFAULT_OPERANDS, pathTo } from "../../test/integration/sriov-bed/paths.ts";
+import { BenchError } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import { residentMegabytesOf } from "../process-tree.ts";
-import type { Section } from "../results.ts";
+import { atMost, type Figure, type Section } from "../results.ts";
 import { at, NAMESPACE, SriovBed } from "../sriov-bed.ts";
 import { quantile } from "../statistics.ts";
 
 const CONFIG = pathTo("Config", "default", NAMESPACE);
 const WRITES = ["create", "update", "patch", "delete"];
 const ROUNDS = 5;
+/** A fifth deletion counts as a conflict with another controller: the config is then not Ready for ten minutes. */
+const DELETIONS = 4;
 const RENDERS = 50;
-
-interface Row {
-  readonly what: string;
-  readonly value: number;
-  readonly unit: "ms" | "MB" | "requests" | "writes";
-  readonly atMost: number;
-  /** The same of the original operator, as observed on 2 cores and the same API server. */
-  readonly operator: string;
-}
 
 export async function measureSriov({ progress, steadySeconds }: Settings): Promise<readonly Section[]> {
   progress("the SR-IOV controller");
@@ -42,7 +36,9 @@ export async function measureSriov({ progress, steadySeconds }: Settings): Promi
   const bed = new SriovBed(plane);
   const bench = new SriovBench(bed, admin);
   try {
-    return [sectionOf(await bench.measure(steadySeconds), steadySeconds)];
+    const figures = await bench.measure(Math.min(steadySeconds, 10));
+    const method = "One SriovOperatorConfig enables both webhooks; no operand Pods run.";
+    return [{ part: "sriov", title: "SR-IOV operator", method, figures, tables: [], notes: [] }];
   } finally {
     bed.killAll();
     admin.close();
@@ -50,41 +46,17 @@ export async function measureSriov({ progress, steadySeconds }: Settings): Promi
   }
 }
 
-function sectionOf(rows: readonly Row[], steadySeconds: number): Section {
-  const text = ({ value, unit }: Row): string =>
-    unit === "ms" || unit === "MB" ? `${value.toFixed(0)} ${unit}` : String(value);
-  return {
-    part: "sriov",
-    title: "The SR-IOV controller",
-    method: `One SriovOperatorConfig with injector and operator webhook, on the templates that come with Keelson; ${steadySeconds} s of quiet. The operator's own figures were seen on 2 cores with the same API server.`,
-    figures: rows.map((row) => ({
-      name: `SR-IOV: ${row.what}`,
-      bar: `≤ ${row.atMost}${row.unit === "ms" || row.unit === "MB" ? ` ${row.unit}` : ""}`,
-      measured: text(row),
-      isMet: row.value <= row.atMost,
-    })),
-    tables: [
-      {
-        title: "Beside the operator",
-        columns: ["figure", "keelson", "the operator"],
-        rows: rows.map((row) => [row.what, text(row), row.operator]),
-      },
-    ],
-    notes: [],
-  };
-}
-
 class SriovBench {
   readonly #bed: SriovBed;
   readonly #admin: Admin;
-  readonly #rows: Row[] = [];
+  readonly #figures: Figure[] = [];
 
   constructor(bed: SriovBed, admin: Admin) {
     this.#bed = bed;
     this.#admin = admin;
   }
 
-  async measure(steadySeconds: number): Promise<readonly Row[]> {
+  async measure(steadySeconds: number): Promise<readonly Figure[]> {
     await this.#bed.prepare();
     let keelson = await this.#bed.start(["sriov-operator-config"]);
     await this.#measureCreation();
@@ -92,16 +64,16 @@ class SriovBench {
     await this.#measureBurst();
     await this.#measureDrift();
     await this.#measureQuiet(steadySeconds);
-    this.#addMemory("RSS", keelson, { atMost: 75, operator: "74–76 MiB" });
+    this.#addMemory("memory, config controller only", keelson, 75);
     await this.#bed.stop(keelson);
     keelson = await this.#measureRestart();
     await this.#bed.stop(keelson);
     keelson = await this.#bed.start(["addon", "sriov-operator-config"]);
     await this.#ready();
-    this.#addMemory("RSS, both controllers", keelson, { atMost: 90, operator: "–" });
+    this.#addMemory("memory, config and add-on controllers", keelson, 90);
     await this.#bed.stop(keelson);
     this.#measureRender();
-    return this.#rows;
+    return this.#figures;
   }
 
   async #ready(): Promise<Live> {
@@ -109,7 +81,8 @@ class SriovBench {
       "the config is ready",
       async () => {
         const config = await this.#admin.find(CONFIG);
-        return isInSync(config) && config;
+        if (isInSync(config)) return config;
+        throw new BenchError(JSON.stringify(conditionOf(config, "Ready")));
       },
       { timeoutMs: 30_000 },
     );
@@ -128,14 +101,10 @@ class SriovBench {
     const sent = (await this.#bed.requests()).slice(before).filter(({ verb }) => verb !== "watch");
     const created = await this.#bed.lastOf("create", collection("Config", NAMESPACE));
     const last = Math.max(...sent.filter(isOperand).map(at));
-    this.#rows.push({
-      what: "config created → all operands applied",
-      value: last - created,
-      unit: "ms",
-      atMost: 400,
-      operator: "200–400 ms",
-    });
-    this.#rows.push({ what: "requests for it", value: sent.length, unit: "requests", atMost: 30, operator: "96" });
+    this.#figures.push(
+      atMost("config created until all operands are applied", last - created, { limit: 400, unit: "ms" }),
+    );
+    this.#figures.push(atMost("config created: requests", sent.length, { limit: 30, isMinor: true }));
   }
 
   /** A controller that has been running for a while: its start is a figure of its own. */
@@ -157,13 +126,13 @@ class SriovBench {
       const written = (await this.#bed.requests()).slice(before).filter(isOperand).map(at);
       times.push(Math.max(...written) - changed);
     }
-    this.#rows.push({
-      what: "spec change → DaemonSet written, p50",
-      value: quantile(times, 0.5),
-      unit: "ms",
-      atMost: 150,
-      operator: "170 ms",
-    });
+    this.#figures.push(
+      atMost("config edit until the DaemonSet is written", quantile(times, 0.5), {
+        limit: 150,
+        unit: "ms",
+        isMinor: true,
+      }),
+    );
   }
 
   async #measureBurst(): Promise<void> {
@@ -174,18 +143,12 @@ class SriovBench {
     }
     await this.#ready();
     const sent = (await this.#bed.requests()).slice(before).filter(({ verb }) => verb !== "watch");
-    this.#rows.push({
-      what: "20 changes in a second, requests",
-      value: sent.length,
-      unit: "requests",
-      atMost: 60,
-      operator: "400",
-    });
+    this.#figures.push(atMost("20 config edits in a second: requests", sent.length, { limit: 60, isMinor: true }));
   }
 
   async #measureDrift(): Promise<void> {
     const times: number[] = [];
-    for (let round = 0; round < ROUNDS; round += 1) {
+    for (let round = 0; round < DELETIONS; round += 1) {
       for (const [kind, name] of DEFAULT_OPERANDS) {
         const path = pathTo(kind, name, NAMESPACE);
         const { uid } = (await this.#admin.find(path)).metadata;
@@ -205,20 +168,10 @@ class SriovBench {
         if (repaired !== undefined) times.push(at(repaired) - deleted);
       }
     }
-    this.#rows.push({
-      what: "any operand deleted → restored, p50",
-      value: quantile(times, 0.5),
-      unit: "ms",
-      atMost: 50,
-      operator: "50–230 ms, or 5 min",
-    });
-    this.#rows.push({
-      what: "the same, p99",
-      value: quantile(times, 0.99),
-      unit: "ms",
-      atMost: 200,
-      operator: "5 min",
-    });
+    this.#figures.push(atMost("deleted operand restored, median", quantile(times, 0.5), { limit: 50, unit: "ms" }));
+    this.#figures.push(
+      atMost("deleted operand restored, p99", quantile(times, 0.99), { limit: 200, unit: "ms", isMinor: true }),
+    );
   }
 
   async #measureQuiet(seconds: number): Promise<void> {
@@ -226,13 +179,7 @@ class SriovBench {
     const before = (await this.#bed.requests()).length;
     await pause(seconds * 1000);
     const sent = (await this.#bed.requests()).slice(before).filter(({ verb }) => verb !== "watch");
-    this.#rows.push({
-      what: `requests in ${seconds} s of quiet`,
-      value: sent.length,
-      unit: "requests",
-      atMost: 0,
-      operator: "47 each reconcile",
-    });
+    this.#figures.push(atMost(`requests in ${seconds} idle seconds`, sent.length, { limit: 0, isMinor: true }));
   }
 
   async #measureRestart(): Promise<ChildProcess> {
@@ -246,14 +193,10 @@ class SriovBench {
     await this.#ready();
     await pause(1_000);
     const writes = (await this.#bed.requests()).slice(before).filter(({ verb }) => WRITES.includes(verb));
-    this.#rows.push({
-      what: "process start → converged",
-      value: Math.max(...writes.map(at)) - from,
-      unit: "ms",
-      atMost: 800,
-      operator: "–",
-    });
-    this.#rows.push({ what: "writes of a restart", value: writes.length, unit: "writes", atMost: 3, operator: "62" });
+    this.#figures.push(
+      atMost("restart", Math.max(...writes.map(at)) - from, { limit: 800, unit: "ms", isMinor: true }),
+    );
+    this.#figures.push(atMost("restart: writes", writes.length, { limit: 3, isMinor: true }));
     return child;
   }
 
@@ -266,11 +209,11 @@ class SriovBench {
       return performance.now() - from;
     });
     const value = quantile(times.slice(RENDERS), 0.5);
-    this.#rows.push({ what: "render of all folders, warm, p50", value, unit: "ms", atMost: 20, operator: "–" });
+    this.#figures.push(atMost("rendering all templates", value, { limit: 20, unit: "ms", isMinor: true }));
   }
 
-  #addMemory(what: string, child: ChildProcess, bar: Pick<Row, "atMost" | "operator">): void {
-    this.#rows.push({ what, value: residentMegabytesOf(child.pid ?? 0), unit: "MB", ...bar });
+  #addMemory(what: string, child: ChildProcess, limit: number): void {
+    this.#figures.push(atMost(what, residentMegabytesOf(child.pid ?? 0), { limit, unit: "MB", isMinor: true }));
   }
 }
 

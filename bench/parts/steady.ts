@@ -1,7 +1,7 @@
 import { pause } from "../../test/control-plane/eventually.ts";
 import { markRequests } from "../bed.ts";
 import { countRequests, listOf, type RequestCounts } from "../requests.ts";
-import type { Section } from "../results.ts";
+import { atMost, type Section } from "../results.ts";
 import type { Session } from "./session.ts";
 
 export interface SteadySample {
@@ -15,7 +15,7 @@ const BAR_CPU_SECONDS = 0.3;
 
 /** What the daemon asks and burns while nothing happens. */
 export async function measureSteady({ bed, daemon, load, settings }: Session): Promise<SteadySample> {
-  settings.progress(`daemon, N=${load.objects.length}: ${settings.steadySeconds} s of nothing`);
+  settings.progress(`daemon, N=${load.objects.length}: ${settings.steadySeconds} s idle`);
   const since = await markRequests(bed);
   const cpuBefore = daemon.cpuSeconds();
   await pause(settings.steadySeconds * 1000);
@@ -27,26 +27,12 @@ export async function measureSteady({ bed, daemon, load, settings }: Session): P
 export function steadySection(samples: readonly SteadySample[], seconds: number): Section {
   return {
     part: "steady",
-    title: "Daemon, steady state",
-    method: `${seconds} s of a converged daemon with the default interval of 60 s, so at least one pass is among them.`,
-    figures: samples.flatMap(({ size, requests, cpuSeconds }) => {
-      const name = `steady state, ${seconds} s, N=${size}`;
-      const asked = requests.total - requests.watches;
-      return [
-        {
-          name,
-          bar: "0 requests but watch renewals, 0 writes",
-          measured: `${asked} requests, ${requests.writes} of them writes`,
-          isMet: asked === 0,
-        },
-        {
-          name,
-          bar: `≤ ${BAR_CPU_SECONDS} s CPU`,
-          measured: `${cpuSeconds.toFixed(2)} s`,
-          isMet: cpuSeconds <= BAR_CPU_SECONDS + 1e-9,
-        },
-      ];
-    }),
+    title: "Daemon",
+    method: `An idle daemon is observed for ${seconds} s, with leader election off; watch renewals are not counted.`,
+    figures: samples.flatMap(({ size, requests, cpuSeconds }) => [
+      atMost(`idle requests, ${size} objects`, requests.total - requests.watches, { limit: 0 }),
+      atMost(`idle CPU time, ${size} objects`, Number(cpuSeconds.toFixed(2)), { limit: BAR_CPU_SECONDS, unit: "s" }),
+    ]),
     tables: [
       {
         title: "Requests and CPU",

@@ -1,4 +1,4 @@
-// "trouble": how soon everything is as declared again once a trouble is over, beside the original's loop.
+// "trouble": how soon everything is in sync again once a trouble is over, beside the original's loop.
 import { startControlPlane } from "../../test/control-plane/control-plane.ts";
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
 import { adminOf } from "../../test/faults/bed/index.ts";
@@ -63,7 +63,7 @@ export async function measureTrouble({ progress, troubles }: Settings): Promise<
   return [sectionOf(samples, notes)];
 }
 
-/** Ends a trouble; seconds from then on until everything of each program is as declared. */
+/** Ends a trouble; seconds from then on until everything of each program is in sync. */
 async function secondsAfter(end: () => Promise<void>, subjects: readonly Subject[]): Promise<readonly number[]> {
   await end();
   const ended = performance.now();
@@ -82,14 +82,14 @@ function sectionOf(samples: readonly Sample[], notes: readonly string[]): Sectio
   const slowest = Math.max(...samples.map(({ keelson }) => median(keelson)));
   return {
     part: "trouble",
-    title: "Right again after trouble",
+    title: "Recovery after faults",
     method:
-      `${EACH} daemons and ${EACH} loops of the original (a pass each minute), with ten files each, meet the same trouble ` +
-      `for ${LASTS_MS / 1000} s. Files change before it, and somebody else changes and deletes objects at its end. Seconds ` +
-      "from its end until everything is as declared: medians (least–greatest).",
+      `${EACH} daemons and ${EACH} kube-addon-manager loops (a pass each minute), with ten files each, meet the same fault ` +
+      `for ${LASTS_MS / 1000} s. Files change before it, and another user changes and deletes objects at its end. Seconds ` +
+      "from its end until everything is in sync: medians (least–greatest).",
     figures: [
       {
-        name: "right again after any trouble",
+        name: "slowest recovery",
         bar: `≤ ${MINUTE_S} s`,
         measured: `${slowest.toFixed(1)} s`,
         isMet: notes.length === 0 && slowest <= MINUTE_S,
@@ -97,8 +97,8 @@ function sectionOf(samples: readonly Sample[], notes: readonly string[]): Sectio
     ],
     tables: [
       {
-        title: "Seconds until all is as declared",
-        columns: ["trouble", "keelson", "the original's loop"],
+        title: "Seconds until all is in sync",
+        columns: ["fault", "keelson", "kube-addon-manager"],
         rows: samples.map(({ what, keelson, original }) => [what, textOf(keelson), textOf(original)]),
       },
     ],

@@ -4,13 +4,13 @@ import { median } from "../../bench/statistics.ts";
 /** One trouble, and what came of it. */
 export interface Round {
   readonly what: string;
-  /** From its end until everything was as declared. */
+  /** From its end until everything was in sync. */
   readonly seconds: number;
   /** Resident memory of each program afterwards. */
   readonly megabytes: readonly number[];
 }
 
-/** What a soak has shown, as a part of bench/RESULTS.md. */
+/** The results of a soak test. */
 export function soakSection(rounds: readonly Round[], programs: readonly string[]): Section {
   const half = Math.ceil(rounds.length / 2);
   const slowest = Math.max(...rounds.map(({ seconds }) => seconds));
@@ -18,13 +18,13 @@ export function soakSection(rounds: readonly Round[], programs: readonly string[
     median(of.map(({ megabytes }) => megabytes[program] ?? 0)).toFixed(0);
   return {
     part: "soak",
-    title: "Half an hour of churn and trouble",
+    title: "Soak test",
     method:
-      `${rounds.length} troubles, one a minute, in random order, on ${programs.join(" and ")}, never restarted. Files and ` +
-      "cluster change every second in between. At the end everything was as declared, and nothing was lost.",
+      `${rounds.length} faults, one a minute, in random order, on ${programs.join(" and ")}, never restarted. Files and ` +
+      "cluster change every second in between. At the end everything was in sync, and nothing was lost.",
     figures: [
       {
-        name: "soak: right again after each trouble",
+        name: "slowest recovery",
         bar: "≤ 60 s",
         measured: `${slowest.toFixed(1)} s`,
         isMet: slowest <= 60,
@@ -32,8 +32,8 @@ export function soakSection(rounds: readonly Round[], programs: readonly string[
     ],
     tables: [
       {
-        title: "Each trouble",
-        columns: ["trouble", "right after s", ...programs.map((name) => `${name}: MB`)],
+        title: "Each fault",
+        columns: ["fault", "recovery s", ...programs.map((name) => `${name}: MB`)],
         rows: rounds.map(({ what, seconds, megabytes }) => [
           what,
           seconds.toFixed(1),

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { loadAverage, residentMegabytesOf } from "../../bench/process-tree.ts";
-import { saveSections } from "../../bench/results.ts";
+import { residentMegabytesOf } from "../../bench/process-tree.ts";
+import { renderSection } from "../../bench/results.ts";
 import { describeWithControlPlane, eventually, pause } from "../control-plane/index.ts";
 import { type Admin, adminOf, configMapPath, expectSurvival, uidsOf } from "../faults/bed/index.ts";
 import {
@@ -17,8 +17,6 @@ import { type Round, soakSection } from "./section.ts";
 
 /** How long it goes on. */
 const MINUTES = Number(process.env.KEELSON_SOAK_MINUTES ?? "30");
-/** What is written down in bench/RESULTS.md has lasted so long. */
-const FULL_MINUTES = 30;
 const MINUTE_MS = 60_000;
 const CHURN_MS = 1_000;
 /** What a trouble lasts at most, once it has been met. */
@@ -93,7 +91,6 @@ describeWithControlPlane(
         still.names.map((name) => configMapPath(name)),
       );
       const rounds: Round[] = [];
-      const load = loadAverage();
       const random = generator(TEST_SEED);
       const pick = chooser(TROUBLES, random);
       for (const end = performance.now() + MINUTES * MINUTE_MS; performance.now() < end; ) {
@@ -119,8 +116,7 @@ describeWithControlPlane(
         expect(most(rounds.slice(half))).toBeLessThan(most(rounds.slice(0, half)) * MORE_MEMORY);
       }
       const names = subjects.map(({ name }) => name);
-      if (MINUTES >= FULL_MINUTES)
-        saveSections([soakSection(rounds, names)], { commandOf: () => "make test-soak", load });
+      process.stdout.write(renderSection(soakSection(rounds, names)));
     });
   },
   { controllerManager: false },

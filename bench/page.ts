@@ -1,0 +1,69 @@
+// RESULTS.md and its data, results.json, which lets a single part be measured again.
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { PAGE_PARTS, type PartName, paragraphs, renderFigures, renderTable, type Section } from "./results.ts";
+
+/** The circumstances of a measurement. */
+export interface Run {
+  readonly date: string;
+  readonly machine: string;
+  /** Other processes used the CPU just before or after it. */
+  readonly isBusy: boolean;
+}
+
+export type PageSection = Omit<Section, "tables" | "notes"> & Run;
+
+const METHOD = `etcd, kube-apiserver 1.37, kube-controller-manager and the measured program share these cores. Requests are counted in
+the API server's audit log, without Keelson's own Lease, ConfigMaps, revisions and Events. The default workload is 500 small objects:
+ConfigMaps, ServiceAccounts, Services, ClusterRoles and Deployments without replicas. Repeated measurements are given as medians.`;
+
+const COMMANDS = `\`make bench\` regenerates this page in about 20 minutes; it needs Linux and Go. \`tools/node24 bench/bench.mjs --only PART\` repeats one
+part and prints more detail. \`--help\` lists the parts, including longer ones that only print their results: outage recovery, real
+nodes and larger workloads.`;
+
+/** Replaces the results of `parts`. A part without a new section loses its old one, so no stale figure remains. */
+export function updatePage(folder: string, parts: readonly PartName[], sections: readonly PageSection[]): void {
+  const store = join(folder, "results.json");
+  const stored = existsSync(store) ? (JSON.parse(readFileSync(store, "utf8")) as readonly PageSection[]) : [];
+  const known = [...stored.filter(({ part }) => !parts.includes(part)), ...sections];
+  const all = PAGE_PARTS.flatMap((name) => known.filter(({ part }) => part === name));
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(store, `${JSON.stringify(all, undefined, 2)}\n`);
+  writeFileSync(join(folder, "RESULTS.md"), renderPage(all));
+}
+
+function renderPage(sections: readonly PageSection[]): string {
+  const distinct = (field: "date" | "machine" | "title"): readonly string[] => [
+    ...new Set(sections.map((section) => section[field])),
+  ];
+  const list = (label: string, parts: readonly string[]): string =>
+    parts.length === 0 ? "" : `**${label}:** ${parts.join(", ")}.`;
+  const figures = sections.flatMap((section) => section.figures);
+  const summary = `Measured on ${distinct("date").join(" and ")}: ${distinct("machine").join("; ")}.
+${figures.filter(({ isMet }) => isMet).length} of ${figures.length} targets are met. Every missed target is marked below; minor ones that are met are only in [results.json](results.json).`;
+  return paragraphs([
+    "# Benchmark results",
+    ...(sections.length === 0 ? [] : [summary, METHOD]),
+    COMMANDS,
+    list(
+      "Not measured",
+      PAGE_PARTS.filter((name) => !sections.some(({ part }) => part === name)),
+    ),
+    list(
+      "Measured on a busy machine",
+      sections.filter(({ isBusy }) => isBusy).map(({ part }) => part),
+    ),
+    ...distinct("title").flatMap((title) => [
+      `## ${title}`,
+      ...renderTopic(sections.filter((section) => section.title === title)),
+    ]),
+  ]);
+}
+
+function renderTopic(sections: readonly PageSection[]): readonly string[] {
+  return [
+    sections.map(({ method }) => method).join("\n"),
+    ...sections.flatMap(({ comparison }) => (comparison === undefined ? [] : renderTable(comparison))),
+    renderFigures(sections.flatMap(({ figures }) => figures).filter(({ isMinor, isMet }) => !isMinor || !isMet)),
+  ];
+}

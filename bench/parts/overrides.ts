@@ -1,0 +1,146 @@
+// "overrides": the cost of overriding every tenth object, in the first convergence and when idle.
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Live } from "../api-client.ts";
+import { type Bed, untilQuiet, withBed } from "../bed.ts";
+import { BenchError } from "../errors.ts";
+import { Daemon } from "../keelson.ts";
+import { LiveView } from "../live-view.ts";
+import { collections, type Load, MODE_LABEL, NAMESPACE, writeLoad } from "../load.ts";
+import type { Settings } from "../options.ts";
+import { atMost, type Section } from "../results.ts";
+import { median, spread } from "../statistics.ts";
+import type { Session } from "./session.ts";
+import { measureSteady, type SteadySample } from "./steady.ts";
+
+const IMAGE = "mirror.example/server:overridden";
+const IDLE_PASSES = 10;
+
+interface Fixture extends Omit<Session, "daemon"> {
+  readonly overrides: { readonly directory: string; readonly count: number };
+}
+
+interface Sample {
+  readonly wallSeconds: number;
+  readonly cpuSeconds: number;
+}
+
+type Samples = Readonly<Record<"with" | "without", Sample[]>>;
+
+export function measureOverrides(settings: Settings): Promise<readonly Section[]> {
+  const load = writeLoad(join(settings.workspace, "overridden"), settings.mainSize);
+  const overrides = writeOverrides(join(settings.workspace, "overrides"), load);
+  // One control plane for all samples: two new ones differ by more than the 5 % in question.
+  return withBed(async (bed) => {
+    const fixture = { bed, load, settings, overrides, view: await LiveView.open(bed.client) };
+    // First, because it also warms up the API server.
+    const idle = await measureIdle(fixture);
+    const samples: Samples = { with: [], without: [] };
+    for (let pair = 0; pair < (settings.isQuick ? 1 : 2 * settings.rounds); pair += 1) {
+      settings.progress(`overrides, pair ${pair + 1}`);
+      for (const isOverridden of pair % 2 === 0 ? [true, false] : [false, true]) {
+        await emptyCluster(bed);
+        samples[isOverridden ? "with" : "without"].push(await converge(fixture, isOverridden));
+      }
+    }
+    return [sectionOf(samples, idle, overrides.count)];
+  });
+}
+
+/** One file for every second Deployment, with a list item that merges by key. */
+function writeOverrides(directory: string, { objects }: Load): Fixture["overrides"] {
+  mkdirSync(directory);
+  const targets = objects.filter(({ kind, index }) => kind === "Deployment" && index % 2 === 0);
+  for (const { name } of targets) {
+    const text = `apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: ${name}
+  namespace: ${NAMESPACE}
+spec:
+  template:
+    spec:
+      containers:
+        - name: server
+          image: ${IMAGE}
+`;
+    writeFileSync(join(directory, `${name}.yaml`), text);
+  }
+  return { directory, count: targets.length };
+}
+
+async function measureIdle(fixture: Fixture): Promise<SteadySample> {
+  const { bed, load, view, overrides, settings } = fixture;
+  const environment = { KEELSON_OVERRIDES: overrides.directory };
+  const daemon = await Daemon.start({ bed, directory: load.directory, environment, intervalSeconds: 1 });
+  try {
+    await view.untilCount(load.objects.length);
+    await daemon.untilReady();
+    await untilQuiet(bed);
+    return await measureSteady({ ...fixture, daemon, settings: { ...settings, steadySeconds: IDLE_PASSES } });
+  } finally {
+    await daemon.stop();
+  }
+}
+
+async function converge({ bed, load, view, overrides }: Fixture, isOverridden: boolean): Promise<Sample> {
+  const environment = isOverridden ? { KEELSON_OVERRIDES: overrides.directory } : {};
+  const daemon = await Daemon.start({ bed, directory: load.directory, environment });
+  try {
+    const doneAt = await view.untilCount(load.objects.length);
+    const sample = { wallSeconds: (doneAt - daemon.startedAt) / 1000, cpuSeconds: daemon.cpuSeconds() };
+    const { body } = await bed.client.send({ method: "GET", path: collections.Deployment });
+    const [found, expected] = [body.split(`"image":"${IMAGE}"`).length - 1, isOverridden ? overrides.count : 0];
+    if (found !== expected) throw new BenchError(`${found} Deployments are overridden, expected ${expected}`);
+    return sample;
+  } finally {
+    await daemon.stop();
+  }
+}
+
+/** Deletes the workload and everything that Keelson has recorded. */
+async function emptyCluster(bed: Bed): Promise<void> {
+  const remove = (path: string): Promise<unknown> => bed.client.send({ method: "DELETE", path });
+  await Promise.all(Object.values(collections).map((path) => remove(`${path}?labelSelector=${MODE_LABEL}`)));
+  const others = [
+    `/api/v1/namespaces/${NAMESPACE}/secrets`,
+    `/apis/coordination.k8s.io/v1/namespaces/${NAMESPACE}/leases`,
+  ];
+  for (const path of [collections.ConfigMap, ...others]) {
+    const { body } = await bed.client.send({ method: "GET", path });
+    for (const { metadata } of (JSON.parse(body) as { readonly items: readonly Live[] }).items)
+      if (metadata.name.startsWith("keelson")) await remove(`${path}/${metadata.name}`);
+  }
+  rmSync(join(bed.home, "state"), { recursive: true });
+  await untilQuiet(bed);
+}
+
+function sectionOf(samples: Samples, { size, requests, listing }: SteadySample, count: number): Section {
+  const wall = (of: readonly Sample[]): readonly number[] => of.map(({ wallSeconds }) => wallSeconds);
+  const [overridden, plain] = [median(wall(samples.with)), median(wall(samples.without))];
+  const percent = (overridden / plain - 1) * 100;
+  return {
+    part: "overrides",
+    title: "Overrides",
+    method: `A daemon creates ${size} objects with and without ${count} overrides, alternately, ${samples.with.length} times each on one control plane.`,
+    figures: [
+      {
+        ...atMost("extra time with overrides", percent, { limit: 5, unit: "%" }),
+        measured: `${percent.toFixed(1)} % (${overridden.toFixed(2)} s; without ${plain.toFixed(2)} s)`,
+      },
+      atMost(`requests in ${IDLE_PASSES} idle passes`, requests.total - requests.watches, { limit: 0 }),
+    ],
+    tables: [
+      {
+        title: "Median (minimum–maximum)",
+        columns: ["overrides", "wall s", "CPU s"],
+        rows: Object.entries(samples).map(([name, of]) => [
+          name,
+          spread(wall(of)),
+          spread(of.map(({ cpuSeconds }) => cpuSeconds)),
+        ]),
+      },
+    ],
+    notes: listing.slice(0, 5).map((line) => `Request while idle: \`${line}\`.`),
+  };
+}
