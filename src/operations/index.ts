@@ -49,4 +49,3 @@ export { type SriovObjectChange, type SriovPlan, sriovConfirm, sriovPlan } from 
 export { sriovStatus } from "./sriov/status.ts";
 export { explainStatus, readStatus, status, watchStatus } from "./status.ts";
 export { unpause } from "./unpause.ts";
-export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./workload-pods.ts";

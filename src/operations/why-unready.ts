@@ -1,10 +1,10 @@
 import { throwIfAborted, withTimeout } from "../async/index.ts";
 import type { StatusReport, UnreadyReport } from "../controllers/addon/index.ts";
+import { eventsAbout, podsOf, readLogEnd, workloadResource } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import type { KubeObject, ObjectRef } from "../object/index.ts";
 import { type NextEvidence, nextEvidence, whyUnready } from "../readiness/index.ts";
-import { eventsAbout, podsOf, readLogEnd, workloadResource } from "./workload-pods.ts";
 
 /** Workloads that are looked into, each with four requests at most. */
 const MAX_WORKLOADS = 10;

@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
+import { podsOf } from "../../src/controllers/addon/status/workload-pods.ts";
 import { readinessIn } from "../../src/converge/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
-import { podsOf } from "../../src/operations/workload-pods.ts";
 import { eventually } from "../control-plane/index.ts";
 import {
   type Admin,

@@ -84,4 +84,5 @@ export { describeAbsence, problemReports, statusReport } from "./status/status.t
 export { byUrgency } from "./status/status-files.ts";
 export type * from "./status/status-reports.ts";
 export { StatusWriter } from "./status/status-writer.ts";
+export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./status/workload-pods.ts";
 export type { AddonView, Spectator } from "./view.ts";

@@ -1,10 +1,10 @@
 import { dump } from "js-yaml";
+import { workloadResource } from "../../controllers/addon/index.ts";
 import type { DesiredObject, LiveRecord, SetIdentity } from "../../converge/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { treeOf } from "../../manifest/index.ts";
 import { fieldOwners, type KubeObject, maskSecret, type OwnedField, parseRefKey } from "../../object/index.ts";
-import { workloadResource } from "../../operations/index.ts";
 import type { FieldView, ManifestView, ObjectDetail, ObjectRowView, PauseView, TimelineEntry } from "../api/types.ts";
 import { shortText, valueText } from "./texts.ts";
 

@@ -1,6 +1,7 @@
 import type { AddonView, StatusReport } from "../../controllers/addon/index.ts";
+import { workloadResource } from "../../controllers/addon/index.ts";
 import { refKey } from "../../object/index.ts";
-import { confirmationsOf, workloadResource } from "../../operations/index.ts";
+import { confirmationsOf } from "../../operations/index.ts";
 import {
   type AttentionRow,
   type ClusterName,

@@ -1,7 +1,7 @@
+import { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { describeRef, type KubeObject, type ObjectRef } from "../../object/index.ts";
-import { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "../../operations/index.ts";
 import { nextEvidence, whyUnready } from "../../readiness/index.ts";
 import type { LogView, WorkloadPods } from "../api/pod-types.ts";
 import { eventView, type ProjectedPod, projectPod } from "./pod-views.ts";

@@ -1,6 +1,12 @@
-import { type ApiResource, defineResource, type KubeClient, type ListOptions, selectorText } from "../kube/index.ts";
-import { withoutCredentials } from "../log/index.ts";
-import { fieldOf, type GroupKind, groupKindKey, type KubeObject } from "../object/index.ts";
+import {
+  type ApiResource,
+  defineResource,
+  type KubeClient,
+  type ListOptions,
+  selectorText,
+} from "../../../kube/index.ts";
+import { withoutCredentials } from "../../../log/index.ts";
+import { fieldOf, type GroupKind, groupKindKey, type KubeObject } from "../../../object/index.ts";
 
 const PODS = defineResource("v1", "Pod", "pods");
 const EVENTS = defineResource("v1", "Event", "events");
