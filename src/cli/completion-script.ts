@@ -2,6 +2,7 @@ import { assertNever } from "../errors/index.ts";
 import type { Command, Operand } from "./command.ts";
 import { type CommandFlag, flagsOf } from "./command-flags.ts";
 import type { Backend } from "./host.ts";
+import { shellQuote } from "./shell-quote.ts";
 
 /** Shells that a script can be made for. */
 export type Shell = "bash" | "zsh" | "fish";
@@ -120,18 +121,14 @@ _keelson_names() {
 
 function bashReply(placeholder: string, words: readonly string[] = []): string {
   const listed = LISTED.get(placeholder);
-  return listed === undefined ? ["_keelson_reply", ...words.map(bashQuote)].join(" ") : `_keelson_names ${listed}`;
-}
-
-function bashQuote(text: string): string {
-  return `'${text.replaceAll("'", "'\\''")}'`;
+  return listed === undefined ? ["_keelson_reply", ...words.map(shellQuote)].join(" ") : `_keelson_names ${listed}`;
 }
 
 function zshScript(completed: readonly Completed[]): string {
-  const list = completed.map(({ command }) => `    ${bashQuote(`${command.name}:${command.summary}`)}`);
+  const list = completed.map(({ command }) => `    ${shellQuote(`${command.name}:${command.summary}`)}`);
   const cases = completed.map(({ command, flags }) => {
     const specs = [...flags.map(zshFlag), ...command.operands.map(zshOperand)];
-    return `    ${command.name}) _arguments -s ${specs.map(bashQuote).join(" \\\n      ")} ;;`;
+    return `    ${command.name}) _arguments -s ${specs.map(shellQuote).join(" \\\n      ")} ;;`;
   });
   return `#compdef keelson kubectl-keelson
 _keelson() {

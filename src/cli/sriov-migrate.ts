@@ -5,6 +5,7 @@ import { KeelsonError, messageOf } from "../errors/index.ts";
 import type { Migration } from "../operations/index.ts";
 import type { BackedInvocation } from "./command.ts";
 import { formatYaml, printReport } from "./print-report.ts";
+import { shellQuote } from "./shell-quote.ts";
 
 /** Writes the Helm values or the kustomize overlay, and prints the commands that complete the migration. */
 export async function migrate({ operations, settings, io, host, options }: BackedInvocation): Promise<void> {
@@ -28,8 +29,8 @@ export async function migrate({ operations, settings, io, host, options }: Backe
   );
   const commands = [
     base === undefined
-      ? `helm install keelson-sriov deploy/charts/keelson-sriov -n ${namespace} --skip-crds -f ${quoted(file)}`
-      : `kubectl apply -k ${quoted(folder)}`,
+      ? `helm install keelson-sriov deploy/charts/keelson-sriov -n ${namespace} --skip-crds -f ${shellQuote(file)}`
+      : `kubectl apply -k ${shellQuote(folder)}`,
     `kubectl scale deployment/${deployment} -n ${namespace} --replicas=0`,
     `keelson sriov plan -n ${namespace}`,
   ];
@@ -48,10 +49,6 @@ async function writeNew(file: string, text: string): Promise<void> {
       cause,
     });
   }
-}
-
-function quoted(path: string): string {
-  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }
 
 interface MigrationReport extends Omit<Migration, "document"> {
