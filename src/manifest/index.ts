@@ -14,6 +14,7 @@ export { withLiveIgnoredFields } from "./ignored-fields.ts";
 export { Interner } from "./interner.ts";
 export { type LoadedText, loadText, MAX_FILE_BYTES } from "./load-text.ts";
 export { DocumentLines, lineOf } from "./locate.ts";
+export { createPatch, manualPatch, patchedFields, strategicMerge } from "./merge/index.ts";
 export type { Finding, Normalised } from "./normalise.ts";
 export { addonOf, addonOfFile, inPackage, namespaceOf, treeOf, withPackage } from "./package-object.ts";
 export { buildProblem, contentDigest } from "./problem.ts";

@@ -8,4 +8,7 @@
  * - `$patch: delete` removes a mapping, as in kustomize, instead of emptying it.
  * - `$patch: replace` in an item with a key replaces that item, not the list.
  */
+
+export { createPatch } from "./create-patch.ts";
+export { manualPatch } from "./manual-change.ts";
 export { mergePatch, type PatchedField, patchedFields, strategicMerge } from "./merge.ts";

@@ -1,0 +1,73 @@
+import { canonicalJson, equalJson, fieldOf, isJsonObject, type JsonObject } from "../../object/index.ts";
+import { typeOfObject } from "../keyed-lists.ts";
+import { inPatchOrder } from "./list-items.ts";
+import { DELETE_VALUES, type KeyedList, keyOfItem, PATCH, SET_ORDER, type Strategy, strategyOf } from "./strategy.ts";
+
+interface Pair<T> {
+  readonly from: T;
+  readonly to: T;
+}
+
+type Entries = readonly (readonly [string, unknown])[];
+
+/** The patch with which `strategicMerge` turns `from` into `to`. Empty if they are equal. */
+export function createPatch(from: JsonObject, to: JsonObject): JsonObject {
+  return mappingPatch({ from, to }, typeOfObject(from) ?? "");
+}
+
+function mappingPatch({ from, to }: Pair<unknown>, type: string): JsonObject {
+  const names = new Set([from, to].flatMap((each) => (isJsonObject(each) ? Object.keys(each) : [])));
+  return Object.fromEntries(
+    [...names].flatMap((name) =>
+      fieldPatch(name, { from: fieldOf(from, name), to: fieldOf(to, name) }, strategyOf(type, name)),
+    ),
+  );
+}
+
+function fieldPatch(name: string, { from, to }: Pair<unknown>, strategy: Strategy): Entries {
+  if (equalJson(from, to)) return [];
+  if (isJsonObject(from) && isJsonObject(to) && strategy.kind === "default")
+    return [[name, mappingPatch({ from, to }, strategy.type)]];
+  // Items are removed one by one even if none is left, so that the patch keeps those that an upgrade adds.
+  const items = to ?? [];
+  if (Array.isArray(from) && Array.isArray(items)) {
+    if (strategy.kind === "keyed") return keyedPatch(name, { from, to: items }, strategy);
+    if (strategy.kind === "set") return setPatch(name, { from, to: items });
+  }
+  return [[name, to ?? null]];
+}
+
+function keyedPatch(name: string, { from, to }: Pair<readonly unknown[]>, list: KeyedList): Entries {
+  const keyOf = (item: unknown): JsonObject => keyOfItem(item, list);
+  const find = (items: readonly unknown[], item: unknown): unknown =>
+    items.find((other) => equalJson(keyOf(other), keyOf(item)));
+  const changed = to
+    .filter((item) => !equalJson(find(from, item), item))
+    .map((item) => ({ ...keyOf(item), ...mappingPatch({ from: find(from, item), to: item }, list.type) }));
+  const deleted = from.filter((item) => find(to, item) === undefined);
+  return [
+    ...listEntry(name, [...changed, ...deleted.map((item) => ({ ...keyOf(item), [PATCH]: "delete" }))]),
+    ...orderEntry(name, { from: from.map(keyOf), to: to.map(keyOf) }, changed.map(keyOf)),
+  ];
+}
+
+function setPatch(name: string, { from, to }: Pair<readonly unknown[]>): Entries {
+  const added = to.filter((value) => !from.includes(value));
+  const deleted = from.filter((value) => !to.includes(value));
+  return [
+    ...listEntry(name, added),
+    ...listEntry(`${DELETE_VALUES}${name}`, deleted),
+    ...orderEntry(name, { from, to }, added),
+  ];
+}
+
+/** The order directive, if the merge would produce another order without it. The lists contain keys. */
+function orderEntry(name: string, { from, to }: Pair<readonly unknown[]>, named: readonly unknown[]): Entries {
+  const original = from.filter((key) => to.some((other) => equalJson(key, other)));
+  const merged = inPatchOrder([...original, ...named], { named, original }, canonicalJson);
+  return equalJson(merged, to) ? [] : [[`${SET_ORDER}${name}`, to]];
+}
+
+function listEntry(name: string, items: readonly unknown[]): Entries {
+  return items.length === 0 ? [] : [[name, items]];
+}

@@ -1,0 +1,130 @@
+import {
+  canonicalJson,
+  equalJson,
+  type FieldSet,
+  fieldOf,
+  isJsonObject,
+  isLeaf,
+  itemFields,
+  type JsonObject,
+  type KubeObject,
+  type ManagedFieldsEntry,
+  shapeOf,
+  subtree,
+  unionFields,
+} from "../../object/index.ts";
+import { normalise } from "../normalise.ts";
+import { createPatch } from "./create-patch.ts";
+
+/** The field managers of interactive tools. `kubectl create` installs, and `kubectl rollout restart` is no setting. */
+const INTERACTIVE = /^(?:kubectl(?!-create$|-rollout$)|k9s$|oc$)/;
+
+/** The field managers that {@link manualPatch} distinguishes. */
+export interface Editors {
+  /** The one that applied the manifest. */
+  readonly manager: string;
+  /** Their additions count as manual, like those of kubectl. */
+  readonly editors: readonly string[];
+}
+
+/** One field in the manifest, in the live object, and in managedFields. */
+interface Field {
+  readonly declared: unknown;
+  readonly live: unknown;
+  readonly ours: FieldSet | undefined;
+  readonly manual: FieldSet | undefined;
+  /** The fields of all managers, which show whether a value is atomic and how a list is keyed. */
+  readonly shape: FieldSet | undefined;
+  /** The object was created instead of applied, so we do not own the zero values that the API server dropped. */
+  readonly isCreated: boolean;
+}
+
+/**
+ * The patch that adds the manual changes of a live object to its manifest: declared fields that were changed or removed,
+ * and fields that an editor added. It omits defaults and controllers' additions. The values of a Secret are not masked.
+ */
+export function manualPatch(manifest: KubeObject, live: KubeObject, { manager, editors }: Editors): JsonObject {
+  const entries = live.metadata.managedFields ?? [];
+  const ours = entries.filter((entry) => entry.manager === manager);
+  const manual = entries.filter(
+    ({ manager: name = "" }) => name !== manager && (INTERACTIVE.test(name) || editors.includes(name)),
+  );
+  const edited = editedMapping({
+    declared: manifest,
+    live: { ...live, metadata: { ...live.metadata, namespace: manifest.metadata.namespace } },
+    ours: fieldsOf(ours),
+    manual: fieldsOf(manual),
+    shape: shapeOf(live),
+    isCreated: !ours.some(({ operation }) => operation === "Apply"),
+  });
+  return createPatch(manifest, normalise(edited).object);
+}
+
+function fieldsOf(entries: readonly ManagedFieldsEntry[]): FieldSet {
+  return entries.reduce<FieldSet>((all, { fieldsV1 = {} }) => unionFields(all, fieldsV1), {});
+}
+
+/** The value that the manifest would have with the manual change. Undefined if it would lack the field. */
+function editedValue(field: Field): unknown {
+  const { declared, live, ours, manual, shape } = field;
+  if (equalJson(declared, live) || (declared === undefined && manual === undefined)) return declared;
+  if (live === undefined) return isDroppedByServer(field) ? declared : undefined;
+  const isAtomic = shape !== undefined && isLeaf(shape);
+  if (isJsonObject(live) && !isAtomic) return editedMapping(field);
+  if (Array.isArray(live) && shape !== undefined && !isAtomic) return editedList(field, live, shape);
+  // A change takes the field from us. If it is still ours, the API server or a webhook rewrote our value.
+  return ours === undefined ? live : declared;
+}
+
+function isDroppedByServer(field: Field): boolean {
+  const { declared, ours, isCreated } = field;
+  if (declared === null || equalJson(declared, []) || (ours !== undefined && isLeaf(ours))) return true;
+  if (!isJsonObject(declared)) return isCreated && !declared;
+  return (isCreated || ours !== undefined) && equalJson(editedMapping(field), declared);
+}
+
+function below(
+  field: Field,
+  values: Pick<Field, "declared" | "live">,
+  step: (fields: FieldSet) => FieldSet | undefined,
+): Field {
+  const [ours, manual, shape] = [field.ours, field.manual, field.shape].map((fields) => fields && step(fields));
+  return { ...field, ...values, ours, manual, shape };
+}
+
+function editedMapping(field: Field): JsonObject {
+  const { declared, live } = field;
+  const names = new Set([declared, live].flatMap((each) => (isJsonObject(each) ? Object.keys(each) : [])));
+  const entries = [...names].map((name) => {
+    const values = { declared: fieldOf(declared, name), live: fieldOf(live, name) };
+    return [name, editedValue(below(field, values, (fields) => subtree(fields, `f:${name}`)))] as const;
+  });
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+}
+
+function editedList(field: Field, items: readonly unknown[], shape: FieldSet): readonly unknown[] {
+  const unmatched: unknown[] = Array.isArray(field.declared) ? [...field.declared] : [];
+  const step = Object.keys(shape).find((each) => each.startsWith("k:"));
+  if (step === undefined)
+    return items.filter(
+      (item) =>
+        unmatched.some((other) => equalJson(other, item)) ||
+        subtree(field.manual, `v:${canonicalJson(item)}`) !== undefined,
+    );
+  const keys = Object.keys(JSON.parse(step.slice(2)));
+  return items.flatMap((live) => {
+    const index = unmatched.findIndex((item) => keys.every((key) => hasSameKey(item, live, key)));
+    const [declared] = index < 0 ? [] : unmatched.splice(index, 1);
+    const edited = editedValue(below(field, { declared, live }, (fields) => itemFields(fields, live)));
+    if (!isJsonObject(edited)) return [];
+    // The key of an item that a controller added belongs to that controller.
+    const key = declared === undefined ? keys.map((name) => [name, fieldOf(live, name)]) : [];
+    return [{ ...Object.fromEntries(key), ...edited }];
+  });
+}
+
+/** A key that the manifest omits has a default: TCP for a port, and an unknown one in a custom resource. */
+function hasSameKey(declared: unknown, live: unknown, key: string): boolean {
+  const [written, actual] = [fieldOf(declared, key), fieldOf(live, key)];
+  return written === undefined ? actual !== "UDP" && actual !== "SCTP" : equalJson(written, actual);
+}
