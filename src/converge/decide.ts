@@ -48,7 +48,7 @@ function decideUndesired({ live, isKnown }: ObjectFacts): Decision {
   if (live.terminating === undefined) return isKnown ? { kind: "candidate", live } : UNKNOWN;
   // What of ours hangs in its deletion is told until it is gone.
   return live.isProven && live.terminating.length > 0
-    ? { kind: "blocked", detail: `it left the set, and ${deletingDetail(live.terminating)}` }
+    ? { kind: "blocked", detail: `it was removed from the set, and ${deletingDetail(live.terminating)}` }
     : IGNORED;
 }
 
@@ -75,7 +75,7 @@ function decideAbsent({ key }: DesiredObject, live: LiveRecord | undefined): Dec
 }
 
 function terminatingDetail(finalizers: readonly string[]): string {
-  return `${deletingDetail(finalizers)}: created again when it is gone`;
+  return `${deletingDetail(finalizers)}: it will be recreated afterwards`;
 }
 
 function deletingDetail(finalizers: readonly string[]): string {

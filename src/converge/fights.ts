@@ -90,7 +90,7 @@ function idOf(over: Contested): string {
 
 /** A fight in words, without what can be done about it. */
 export function describeFight({ over }: Fight): string {
-  return over.kind === "object" ? "somebody keeps deleting it" : `${over.manager} keeps changing ${over.path}`;
+  return over.kind === "object" ? "another client keeps deleting it" : `${over.manager} keeps changing ${over.path}`;
 }
 
 /** The fight that an object is in, or was until a while ago. */

@@ -21,7 +21,7 @@ describe("describeReason", () => {
       text: "drift: spec.replicas 2→5 by kubectl-edit",
     },
     { reason: { kind: "drifted", fields: [field({})] }, text: "drift: spec.replicas 2→5" },
-    { reason: { kind: "drifted", fields: [] }, text: "drift: our entry in managedFields was changed" },
+    { reason: { kind: "drifted", fields: [] }, text: "drift: Keelson's entry in managedFields was changed" },
     {
       reason: { kind: "drifted", fields: [field({ kind: "removed", live: undefined })] },
       text: "drift: spec.replicas removed",
@@ -32,7 +32,7 @@ describe("describeReason", () => {
     },
     {
       reason: { kind: "drifted", fields: [field({ kind: "added", path: "data.c" })] },
-      text: "drift: data.c applied under our name",
+      text: "drift: data.c applied under Keelson's field manager name",
     },
     {
       reason: { kind: "drifted", fields: ["a", "b", "c", "d", "e"].map((path) => field({ path, kind: "removed" })) },

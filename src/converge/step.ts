@@ -182,23 +182,23 @@ export function describeReason(reason: Reason): string {
     case "changed":
       return `file ${reason.file}:${reason.line} changed`;
     case "adopted":
-      return "in the cluster, not yet kept by this set";
+      return "in the cluster, not yet managed by this set";
     case "unverified":
-      return "the server stores other text than the file";
+      return "the stored text differs from the file";
     case "drifted":
       return `drift: ${describeDrift(reason.fields)}`;
     case "mode-changed":
-      return "is EnsureExists now: its label follows, nothing else";
+      return "is EnsureExists now: only its label is updated";
     case "filtered":
       return reason.text;
     case "unwanted":
-      return "must not be there";
+      return "must not exist";
     case "left":
-      return "left the directory";
+      return "removed from the directory";
     case "protected":
-      return "left the directory, and must never be deleted";
+      return "removed from the directory, but must never be deleted";
     case "not-ours":
-      return `left the directory, and stays: ${reason.why}`;
+      return `removed from the directory, but kept: ${reason.why}`;
   }
 }
 
@@ -206,7 +206,7 @@ const SHOWN_FIELDS = 3;
 
 /** Drifted fields in words, with their writers; values longer than a few words are cut. */
 export function describeDrift(fields: readonly DriftedField[]): string {
-  if (fields.length === 0) return "our entry in managedFields was changed";
+  if (fields.length === 0) return "Keelson's entry in managedFields was changed";
   const shown = fields.slice(0, SHOWN_FIELDS).map(describeField);
   const more = fields.length - shown.length;
   return more > 0 ? `${shown.join(", ")} and ${more} more` : shown.join(", ");
@@ -224,7 +224,7 @@ function describeField(field: DriftedField): string {
     case "unowned":
       return `${field.path} no longer owned${by}`;
     case "added":
-      return `${field.path} applied under our name`;
+      return `${field.path} applied under Keelson's field manager name`;
   }
 }
 

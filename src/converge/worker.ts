@@ -157,7 +157,7 @@ export class Worker {
     const row = this.#ports.objects.get(step.key);
     if (verdict === "leave" || row?.failure?.error.code === "PlanStale") return undefined;
     const object = describeRef(refOfStep(step));
-    const message = `${object}: it moved since the plan was made: left as it is; plan again`;
+    const message = `${object}: skipped: it changed after the plan was created; run keelson plan again`;
     const error = new KeelsonError("PlanStale", message, { object });
     this.#noteFailure(step, error, { atLeastMs: Number.POSITIVE_INFINITY });
     this.#ports.onChange(this.#changeOf(step, this.#cluster.clock.monotonic(), failed(error)));
@@ -277,7 +277,7 @@ export class Worker {
   }
 
   #reasonOf(step: Step, outcome: Change["outcome"]): string {
-    if (wasThere(step, outcome)) return "was there, without the label that finds it";
+    if (wasThere(step, outcome)) return "already existed, without an add-on label";
     return (isOfSource(step) ? this.#ports.objects.desired.cause : undefined) ?? describeReason(step.reason);
   }
 }

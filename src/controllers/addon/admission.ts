@@ -86,7 +86,7 @@ function tryFile(options: AdmissionOptions, file: string, signal: AbortSignal): 
       const fields = { file, error: outcome.message, left };
       if (left === 0) {
         const tries = MAX_TRIES;
-        log.error("Failed to apply admission control {file}: {error}; given up after {tries} tries", {
+        log.error("Failed to apply admission control {file}: {error}; giving up after {tries} tries", {
           ...fields,
           tries,
         });

@@ -115,6 +115,8 @@ describe("ApplySetKeeper", () => {
 
     expect(writes).toEqual([]);
     expect(keeper.isRefused).toBe(true);
-    expect(keeper.problem).toMatch(`kube-system/${parentRefOf(names).name} is not touched: kubectl/v1.37.0 keeps it`);
+    expect(keeper.problem).toMatch(
+      `kube-system/${parentRefOf(names).name} is left unchanged: kubectl/v1.37.0 manages it`,
+    );
   });
 });

@@ -163,8 +163,8 @@ export class ApplySetKeeper implements Membership {
   }
 
   #onFailure(error: unknown): void {
-    const why = isAborted(error) ? `no answer within ${WRITE_WITHIN_MS / 1000} s` : messageOf(error);
-    this.#say({ level: "warn", message: `${this.#name} cannot be written: ${why}; it is tried again` });
+    const why = isAborted(error) ? `no response within ${WRITE_WITHIN_MS / 1000} s` : messageOf(error);
+    this.#say({ level: "warn", message: `${this.#name} cannot be written: ${why}; retrying` });
   }
 
   async #narrow(signal: AbortSignal): Promise<void> {
@@ -233,7 +233,7 @@ export class ApplySetKeeper implements Membership {
 
   #refuse(why: string): void {
     this.#isRefused = true;
-    const message = `${this.#name} is not touched: ${why}; the set is no ApplySet, no member gets the label ${APPLYSET_PART_OF_LABEL}`;
+    const message = `${this.#name} is left unchanged: ${why}; the set is not an ApplySet, and no member gets the label ${APPLYSET_PART_OF_LABEL}`;
     this.#say({ level: "error", message });
   }
 

@@ -80,10 +80,14 @@ describe("the parent of a set", () => {
 
   it.each([
     { name: "no tooling", parent: { tooling: undefined }, fault: /no annotation applyset/ },
-    { name: "another tool", parent: { tooling: "kubectl/v1.37.0" }, fault: /kubectl\/v1\.37\.0 keeps it/ },
-    { name: "a tool with a slash", parent: { tooling: "keelson/x/v1" }, fault: /keeps it/ },
+    { name: "another tool", parent: { tooling: "kubectl/v1.37.0" }, fault: /kubectl\/v1\.37\.0 manages it/ },
+    { name: "a tool with a slash", parent: { tooling: "keelson/x/v1" }, fault: /manages it/ },
     { name: "no id", parent: { id: undefined }, fault: /no label applyset/ },
-    { name: "an id of another name", parent: { id: "applyset-x-v1" }, fault: /not that of its name/ },
+    {
+      name: "an id of another name",
+      parent: { id: "applyset-x-v1" },
+      fault: /does not match the id derived from its name/,
+    },
     { name: "another version of this tool", parent: { tooling: "keelson/v9" }, fault: undefined },
   ])("is looked at before it is touched: $name", ({ parent, fault }) => {
     const whole = { id: "i", tooling: TOOLING, groupKinds: [], groupResources: undefined, namespaces: [], ...parent };

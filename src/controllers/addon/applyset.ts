@@ -74,9 +74,9 @@ export function faultOfParent(
   wanted: { readonly id: string; readonly tooling: string },
 ): string | undefined {
   if (tooling === undefined) return `it has no annotation ${TOOLING_ANNOTATION}`;
-  if (toolNameOf(tooling) !== toolNameOf(wanted.tooling)) return `${tooling} keeps it`;
+  if (toolNameOf(tooling) !== toolNameOf(wanted.tooling)) return `${tooling} manages it`;
   if (id === undefined) return `it has no label ${APPLYSET_ID_LABEL}`;
-  return id === wanted.id ? undefined : `its id ${id} is not that of its name, ${wanted.id}`;
+  return id === wanted.id ? undefined : `its id ${id} does not match the id derived from its name, ${wanted.id}`;
 }
 
 /** Where these members are, for a parent in kube-system. */

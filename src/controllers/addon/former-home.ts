@@ -42,7 +42,7 @@ export async function moveIn(ports: MovePorts, signal: AbortSignal): Promise<voi
   if (own?.annotations[IMPORTED] !== undefined) return;
   let former = await readFormer(ports, signal);
   if (former !== undefined) {
-    const message = "an older release of Keelson still acts on this set: this one waits until it is stopped ({error})";
+    const message = "an older release of Keelson still manages this set: waiting until it is stopped ({error})";
     const onRefused = ({ message: error }: KeelsonError): void =>
       void ports.changeLog.report({ key: "older", level: "warn", message, fields: { error } });
     await ifAllowed("questions", formerGuard(ports).untilFree(onRefused, signal), ports);
@@ -98,7 +98,7 @@ export function formerGuard({ client, clock, names, instance }: MovePorts): Inst
 function ifAllowed<T>(what: string, work: Promise<T>, { changeLog }: MovePorts): Promise<T | undefined> {
   return work.catch((error: unknown) => {
     if (!isKeelsonError(error, "Forbidden")) throw error;
-    const message = "{what} of an older release are not taken over from kube-system: {error}";
+    const message = "{what} of an older release cannot be imported from kube-system: {error}";
     changeLog.report({ key: `import ${what}`, level: "warn", message, fields: { what, error: error.message } });
     return undefined;
   });

@@ -65,7 +65,7 @@ export class InstanceGuard {
     const withinMs = this.#isTwin(stored) ? TWIN_ANSWERS_WITHIN_MS : ANSWER_WITHIN_MS;
     const poll = { name: names.statusConfigMap, look, everyMs: LOOK_EVERY_MS, withinMs };
     if ((await pollOwn({ client, clock }, poll, signal)) !== "answered") return;
-    const message = `instance ${owner} acts on this set and answers: this one refuses; stop one of the two, or give each a --set of its own`;
+    const message = `instance ${owner} already manages this set: stop one of the two instances, or give each its own --set`;
     throw new KeelsonError("AnotherInstance", message);
   }
 
@@ -97,7 +97,7 @@ export class InstanceGuard {
     if (owner !== undefined && owner !== instance) {
       // The Lease itself tells who has lost it.
       if (!this.#isOfAnotherTerm(own))
-        onLost(new KeelsonError("AnotherInstance", `instance ${owner} took over while this one did not answer`));
+        onLost(new KeelsonError("AnotherInstance", `instance ${owner} took over while this one was not responding`));
     } else if (challenger !== undefined && challenger !== instance && own.annotations[ANSWER] !== challenger) {
       this.#annotate({ [ANSWER]: challenger, [CHALLENGE]: null }, signal).catch(() => {});
     }

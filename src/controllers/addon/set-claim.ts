@@ -99,7 +99,7 @@ export class SetClaim {
           configMap: `${SYSTEM_NAMESPACE}/${this.#options.names.statusConfigMap}`,
           error: messageOf(error),
         };
-        const message = "cannot claim this set in {configMap}: {error}; nothing is deleted before that";
+        const message = "cannot claim this set in {configMap}: {error}; nothing is deleted until the claim succeeds";
         changeLog.report({ key: "claim", level: "warn", message, fields });
         // An elected one is needed, perhaps to mend what refuses the write.
         if (election !== undefined || isKeelsonError(error, "Forbidden")) {

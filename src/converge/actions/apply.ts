@@ -169,7 +169,7 @@ function repairFor(error: KeelsonError, attempt: Attempt): Repair | undefined {
 }
 
 async function recreateInstead(attempt: Attempt): Promise<WriteResult> {
-  attempt.remarks.push("deleted and created: an immutable field changed");
+  attempt.remarks.push("recreated: an immutable field changed");
   const { cluster, desired, signal } = attempt;
   const initial = initialTree(desired, cluster.identity);
   const result = await sendDroppingNulls(initial ?? attempt.tree, (tree) =>
@@ -256,7 +256,7 @@ async function finish(attempt: Attempt, step: ApplyStep | CreateStep, first: Wri
   if (wasWiped(step)) {
     const restored = await patchLive(attempt, (object) => restoreOwnershipPatch(object, cluster.identity.manager));
     if (restored !== undefined) {
-      attempt.remarks.push("took our fields back from before-first-apply: somebody had wiped managedFields");
+      attempt.remarks.push("reclaimed field ownership from before-first-apply: managedFields had been cleared");
       live = await recordOf(cluster, restored, desired);
     }
   }
@@ -301,11 +301,11 @@ async function patchLive(
 function requireSame({ uid, onlyAt, desired }: Attempt, { metadata }: KubeObject): void {
   if (uid !== undefined && metadata.uid !== uid) throw replacedMeanwhile(desired);
   if (onlyAt === undefined || metadata.resourceVersion === onlyAt) return;
-  throw new KeelsonError("Conflict", `${describeRef(desired.ref)}: it moved since the plan was made`);
+  throw new KeelsonError("Conflict", `${describeRef(desired.ref)}: it changed after the plan was created`);
 }
 
 function replacedMeanwhile({ ref }: DesiredObject, cause?: KeelsonError): KeelsonError {
-  return new KeelsonError("Conflict", `${describeRef(ref)}: it was deleted and created again meanwhile`, { cause });
+  return new KeelsonError("Conflict", `${describeRef(ref)}: it was deleted and recreated in the meantime`, { cause });
 }
 
 async function takeOver(attempt: Attempt): Promise<void> {
@@ -322,7 +322,7 @@ async function takeOver(attempt: Attempt): Promise<void> {
 
 async function migrateVersions(attempt: Attempt): Promise<undefined> {
   const patched = await patchLive(attempt, (live) => migrateApiVersion(live)?.patch);
-  if (patched !== undefined) attempt.remarks.push("migrated managedFields from a version that is gone");
+  if (patched !== undefined) attempt.remarks.push("migrated managedFields from a version that is no longer served");
 }
 
 /** Versions that a definition drops stay in it until no object is stored in them any more. */
@@ -338,7 +338,7 @@ async function migrateStored(attempt: Attempt): Promise<undefined> {
   attempt.onlyAt = undefined;
   const count = await migrateStorage(cluster, { ref, resource, migration }, signal);
   attempt.remarks.push(
-    `rewrote ${count} ${migration.resource.kind} in ${storage}, so that ${dropped.join(", ")} can go`,
+    `rewrote ${count} ${migration.resource.kind} in ${storage}, so that ${dropped.join(", ")} can be dropped`,
   );
 }
 
@@ -353,7 +353,7 @@ async function replaceParents(attempt: Attempt, first: KeelsonError): Promise<Wr
   for (let refusal = first; ; ) {
     const patched = await replaceOnce(attempt, repair);
     if (patched === undefined) throw refusal;
-    attempt.remarks.push(`replaced what an apply alone cannot repair: ${repair.paths}`);
+    attempt.remarks.push(`replaced fields that server-side apply cannot revert: ${repair.paths}`);
     try {
       return await applyAfter(attempt, patched);
     } catch (error) {

@@ -35,7 +35,7 @@ export async function releaseObject(cluster: Cluster, step: ReleaseStep, signal:
   try {
     const object = await client.get(resource, targetOf(live.ref), { signal });
     if (step.isBound === true && object.metadata.resourceVersion !== live.resourceVersion) {
-      throw new KeelsonError("Conflict", `${describeRef(live.ref)}: it moved since it was planned to be released`);
+      throw new KeelsonError("Conflict", `${describeRef(live.ref)}: it changed before it could be orphaned`);
     }
     if (object.metadata.uid !== live.uid) return { outcome: "skipped", live: undefined, ...NOTHING };
     const isShared = live.keeper?.isOtherSet === true;

@@ -41,7 +41,7 @@ export async function recreate(
   const { resource, ref } = desired;
   const name = describeRef(ref);
   if (resource === undefined || !isRecreatable(ref)) {
-    throw new KeelsonError("Refused", `${name}: a ${ref.kind} is never deleted and created; change it by hand`);
+    throw new KeelsonError("Refused", `${name}: Keelson never recreates a ${ref.kind}; change it by hand`);
   }
   const { signal, tree } = work;
   const options = { fieldManager: identity.manager, signal } as const;
@@ -66,7 +66,7 @@ export async function recreate(
     if (result !== undefined && result.object.metadata.deletionTimestamp === undefined)
       return { ...result, created: true };
     if (clock.monotonic() > deadline) {
-      throw new KeelsonError("Timeout", `${name}: deleted for re-creation, but its finalizers are still at work`);
+      throw new KeelsonError("Timeout", `${name}: deleted in order to recreate it; waiting for its finalizers`);
     }
     await clock.sleep(GONE_POLL_MS, signal);
   }

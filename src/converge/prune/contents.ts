@@ -84,7 +84,7 @@ export async function foreignContents(
     counts.set(resource.kind, (counts.get(resource.kind) ?? 0) + 1);
   }
   const parts = [...[...counts].sort().map(([kind, count]) => `${count} ${kind}`), ...refused.sort()];
-  const reason = `it holds what is not of this set: ${parts.join(", ")}`;
+  const reason = `it contains objects from outside this set: ${parts.join(", ")}`;
   if (parts.length > 0) return { reason, isPassing, isConfirmable: true };
   return unfinalized(found, isGoing);
 }

@@ -74,18 +74,18 @@ export const PRUNE_FILTERS: readonly PruneFilter[] = [
     judge: ({ uid, keeper, hasApplyEntry }, { confirmed }) => {
       if (keeper === undefined) return undefined;
       const { manager, isOtherSet } = keeper;
-      if (isOtherSet) return { kind: "release", why: `${manager} keeps it` };
+      if (isOtherSet) return { kind: "release", why: `${manager} manages it` };
       // What only they apply was never ours.
       return !hasApplyEntry || confirmed.has(uid)
         ? undefined
-        : keep(`${manager} applies it, too: is it theirs now?`, true);
+        : keep(`${manager} also applies it and may own it now`, true);
     },
   },
   {
     name: "not-made-by-us",
     judge: ({ isCopy, isAdopted, hasApplyEntry, package: of }) => {
       if (!hasApplyEntry || !(isCopy || (isAdopted && of === undefined))) return undefined;
-      return { kind: "release", why: isCopy ? "it is a copy" : "it was there before the add-on" };
+      return { kind: "release", why: isCopy ? "it is a copy" : "it existed before the add-on" };
     },
   },
   {
@@ -97,7 +97,7 @@ export const PRUNE_FILTERS: readonly PruneFilter[] = [
     judge: ({ uid, mistypedMark }, { confirmed }) =>
       mistypedMark === undefined || confirmed.has(uid)
         ? undefined
-        : keep(`it may be meant to be protected: ${mistypedMark}`, true),
+        : keep(`its prune protection may be mistyped: ${mistypedMark}`, true),
   },
   {
     name: "holds-others",
@@ -160,13 +160,13 @@ export const PRUNE_FILTERS: readonly PruneFilter[] = [
       const within = isContainer(ref) ? declaredWithin(ref, desired) : undefined;
       if (within === undefined) return undefined;
       const { file, line } = within.origin;
-      const reason = `${describeRef(within.ref)} would go with it, which ${file}:${line} declares`;
+      const reason = `it would also delete ${describeRef(within.ref)}, which ${file}:${line} declares`;
       return { kind: "wait", untilMs: now + INTERVAL_MS, reason };
     },
   },
   {
     name: "switched-off",
-    judge: (_live, { isOff }) => (isOff ? keep("prune is switched off") : undefined),
+    judge: (_live, { isOff }) => (isOff ? keep("pruning is disabled") : undefined),
   },
   {
     name: "package-hold",

@@ -289,7 +289,7 @@ export class RemovalJudge {
     };
     const found = await look().catch((error: unknown): Obstacle => {
       if (!isKeelsonError(error) || error.code === "Aborted") throw error;
-      const reason = `whether it is still needed cannot be seen: ${error.message}`;
+      const reason = `cannot check whether it is still needed: ${error.message}`;
       return { reason, isPassing: true, isConfirmable: true };
     });
     const untilMs = clock.monotonic() + (found?.isPassing === true ? PASSING_MS : OBSTACLE_MS);

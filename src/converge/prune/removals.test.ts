@@ -76,7 +76,7 @@ describe("judgeRemovals, of what holds other objects", () => {
       { what: "somebody asked to keep", options: { isPruneDisabled: true }, isConfirmable: false },
       { what: "somebody else applies, too", options: { keeper: flux }, isConfirmable: true },
     ])("is kept with what $what", ({ options, isConfirmable }) => {
-      const reason = "Widget.example.dev apps/w is kept, and may go with it";
+      const reason = "Widget.example.dev apps/w is kept, and could be deleted with it";
 
       expect(judgedWith(options)).toMatchObject({ kind: "kept", reason, isConfirmable });
     });

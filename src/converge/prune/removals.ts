@@ -147,7 +147,7 @@ function awaitCustomResources(removals: Map<string, Removal>, context: RemovalCo
     if (!isDelete || isCustomResource(live.ref)) continue;
     const resource = awaited.find((each) => isDefinitionOf(live, each) || isTogether(live, each));
     if (resource === undefined) continue;
-    const reason = `${describeRef(resource.ref)} goes first, and may need it`;
+    const reason = `${describeRef(resource.ref)} is deleted first, and may need it`;
     removals.set(live.key, { kind: "waiting", live, untilMs: now + LOOK_AGAIN_MS, reason });
   }
 }
@@ -181,7 +181,7 @@ function holdAround(removals: Map<string, Removal>, { now }: RemovalContext): vo
       removals.set(live.key, { kind: "waiting", live, untilMs: now + LOOK_AGAIN_MS, reason });
     } else {
       const { isConfirmable } = within.kept;
-      const reason = `${what} is kept, and may go with it`;
+      const reason = `${what} is kept, and could be deleted with it`;
       removals.set(live.key, { kind: "kept", live, filter: "holds-kept", reason, isConfirmable });
     }
   }

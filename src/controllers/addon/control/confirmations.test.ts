@@ -37,6 +37,6 @@ it("warns of one that names another list, but not at each restart of one that wa
   expect(lines).toEqual([]);
   say("v1:now", clock.now());
 
-  expect(lines.join("")).toMatch(/confirmation v1:now is not followed: nothing is held/);
+  expect(lines.join("")).toMatch(/confirmation v1:now is ignored: nothing is held/);
   expect(confirmed).toEqual([]);
 });

@@ -49,7 +49,7 @@ export class Confirmations {
       // From before this start: it was followed then, or refused.
       if (confirmation.at < this.#since) return;
       const now = held === undefined ? "nothing is held" : `the held list is ${held} now`;
-      const message = "Prune confirmation {digest} is not followed: {reason}; look at `keelson status` again";
+      const message = "Prune confirmation {digest} is ignored: {reason}; check `keelson status` again";
       changeLog.report({ key: "confirm", level: "warn", message, fields: { digest, reason: now } });
       return;
     }

@@ -114,7 +114,7 @@ describe("confirmedDigest", () => {
 describe("staleConfirmation", () => {
   it.each([
     { current: "v1:new", text: /the held list is v1:new now/ },
-    { current: undefined, text: /nothing is held/ },
+    { current: undefined, text: /there is no held prune/ },
   ])("refuses, and says how the list is now ($current)", ({ current, text }) => {
     const error = staleConfirmation("v1:old", current);
 

@@ -89,7 +89,7 @@ export function parseControl(own: Pick<OwnConfigMap, "data" | "writers">): Contr
           by: claimOf(said.output.by ?? own.writers.get(key) ?? "unknown"),
           at: said.output.at,
         };
-      faults.push(`${key}: ${WANTED[key.replace(/[.-].*/, "")] ?? "is no JSON object"}`);
+      faults.push(`${key}: ${WANTED[key.replace(/[.-].*/, "")] ?? "is not a JSON object"}`);
     } catch (error) {
       faults.push(`${key}: ${messageOf(error)}`);
     }
@@ -130,17 +130,17 @@ export const NOTHING_SAID: Control = {
   faults: [],
 };
 
-const NO_REVISION = 'has no "revision" that is a number from 1';
+const NO_REVISION = 'has no valid "revision" (a positive number)';
 
 /** What a malformed entry lacks, by the first word of its key. */
 const WANTED: Readonly<Record<string, string>> = {
-  prune: 'has no "digest", or no "at" that is a time',
+  prune: 'has no "digest", or no valid time in "at"',
   hold: NO_REVISION,
   refresh: 'has no "addon"',
   adopt: 'has no "addon", or no "release"',
   suspended: NO_REVISION,
   pin: `${NO_REVISION}, or no "addon"`,
-  pause: 'has no "object" or "file", or no "until" that is a time',
+  pause: 'has no "object" or "file", or no valid time in "until"',
 };
 
 const TIME = v.pipe(v.string(), v.transform(Date.parse), v.number());
@@ -346,8 +346,8 @@ export async function watchControl(
 
 /** The refusal of a confirmation whose list has changed. */
 export function staleConfirmation(digest: string, current: string | undefined): KeelsonError {
-  const now = current === undefined ? "nothing is held that could be confirmed" : `the held list is ${current} now`;
-  return new KeelsonError("Refused", `prune --confirm ${digest}: ${now}; look at \`keelson status\` again`);
+  const now = current === undefined ? "there is no held prune to confirm" : `the held list is ${current} now`;
+  return new KeelsonError("Refused", `prune --confirm ${digest}: ${now}; check \`keelson status\` again`);
 }
 
 /** A hold, for people. */

@@ -21,9 +21,9 @@ export interface PauseChange {
 }
 
 const MESSAGES = {
-  began: "{target} is paused until {until} by {by}: drift is reported, not repaired",
+  began: "{target} is paused until {until} by {by}: drift is reported, not reverted",
   ended: "{target} is no longer paused",
-  over: "{target} is no longer paused: the time is over",
+  over: "{target} is no longer paused: the pause expired",
 } as const;
 
 /** Keeps the engine told of what is paused, and ends each pause when its time is over. */

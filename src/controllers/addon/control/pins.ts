@@ -105,7 +105,7 @@ export function logPinChange(change: HoldChange, log: Logger): string {
   else if (change.kind === "held")
     log.info("Add-on {addon} is pinned to revision {revision}: {cause}", { addon, revision, cause });
   else
-    log.error("Add-on {addon} cannot be pinned: {error}; it is not written to until keelson resume", {
+    log.error("Add-on {addon} cannot be pinned: {error}; it is not reconciled until keelson resume", {
       addon,
       error: change.error.message,
     });

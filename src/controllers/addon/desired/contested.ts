@@ -35,7 +35,7 @@ function scaledMessage(manifest: ManifestObject, scaled: ReadonlyMap<string, str
   const { kind, name, namespace = "", body } = manifest;
   const autoscaler = AUTOSCALED.has(kind) ? scaled.get(`${kind}/${namespace}/${name}`) : undefined;
   if (autoscaler === undefined || fieldOf(fieldOf(parseJson(body), "spec"), "replicas") === undefined) return undefined;
-  return `HorizontalPodAutoscaler ${autoscaler} scales it: leave spec.replicas out of the manifest, or both take the other's value back`;
+  return `HorizontalPodAutoscaler ${autoscaler} scales it: leave spec.replicas out of the manifest, or each keeps reverting the other's value`;
 }
 
 /** Who sets a field again whatever happens, and what to do about it; undefined where it may have been a person. */
@@ -51,7 +51,7 @@ export function knownRival(path: string, manager: string, subresource = ""): str
 /** How a tug of war about an object ends. */
 export function adviceOn(over: Fight["over"]): string {
   if (over.kind === "object")
-    return "take it out of the directory, or find who it is (an audit log tells; a token goes with its ServiceAccount)";
+    return "remove it from the directory, or find the client in the API server's audit log (a token Secret is deleted if its ServiceAccount is missing)";
   const { path, manager, subresource } = over;
   const known = knownRival(path, manager, subresource);
   return known ?? `leave ${path} out of the manifest, or stop ${manager} from setting it`;

@@ -130,8 +130,8 @@ export class Declarations {
       } catch (error) {
         if (isAborted(error)) return;
         const isPassing = isKeelsonError(error, ...PASSING);
-        const consequence = isPassing ? "asking again" : "it counts";
-        const message = "cannot tell whether this node's directory is the newest: {error}; {consequence}";
+        const consequence = isPassing ? "retrying" : "applying it anyway";
+        const message = "cannot determine whether this node's directory is the newest: {error}; {consequence}";
         changeLog.report({ key: "nodes", level: "warn", message, fields: { error: messageOf(error), consequence } });
         if (!isPassing) break;
       }
@@ -163,7 +163,7 @@ export class Declarations {
       this.#lookAgainSoon(lag === undefined ? `no node has revision ${ahead.lag.newest} any more` : undefined);
       return;
     }
-    log.info("This node's directory counts again: {why}", { why });
+    log.info("This node's directory is active again: {why}", { why });
     this.#ahead = undefined;
     onLag?.(undefined);
     void this.#declare();
@@ -175,7 +175,7 @@ export class Declarations {
     if (nodes === undefined || this.#held !== undefined || this.#ahead !== undefined) return;
     await nodes.note(signal, this.#pins.size === 0 ? undefined : this.#addons?.input).catch((error: unknown) => {
       if (isAborted(error)) return;
-      const message = "cannot note what this node's directory holds: {error}";
+      const message = "cannot record the state of this node's directory: {error}";
       changeLog.report({ key: "nodes", level: "warn", message, fields: { error: messageOf(error) } });
     });
   }
@@ -266,7 +266,7 @@ export class Declarations {
     if (hold === undefined) return;
     this.#cause = `resume by ${resumed?.by ?? "unknown"}`;
     const fields = { revision: hold.revision, cause: this.#cause };
-    this.#ports.log.info("Revision {revision} is no longer held: {cause}; the directory is applied again", fields);
+    this.#ports.log.info("Revision {revision} is no longer pinned: {cause}; the directory is applied again", fields);
     this.#ports.onHold({ kind: "resumed", hold, resumed });
     void this.#declare();
   }
@@ -280,16 +280,16 @@ export class Declarations {
       this.#isControlKnown = true;
       changeLog.clear("hold");
       const fields = { revision: hold.revision, cause: describeRollback(hold) };
-      log.info("Revision {revision} is held: {cause}; changes of the directory wait", fields);
+      log.info("Revision {revision} is pinned: {cause}; changes to the directory wait", fields);
       if (!isFirst) onHold({ kind: "held", hold });
       void this.#declare();
     } catch (error) {
       if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
       this.#refused = { hold, error };
       // At a start nothing is desired then: who has held a revision does not want the directory.
-      const rest = isFirst ? "nothing is done until keelson resume" : "what was desired before stays so";
+      const rest = isFirst ? "nothing is reconciled until keelson resume" : "the previous desired state stays active";
       const fields = { revision: hold.revision, error: error.message, consequence: rest };
-      const message = "Revision {revision} cannot be held: {error}; {consequence}";
+      const message = "Revision {revision} cannot be pinned: {error}; {consequence}";
       changeLog.report({ key: "hold", level: "error", message, fields });
       if (!isFirst) onHold({ kind: "refused", hold, error });
       onDeclared();
@@ -304,7 +304,7 @@ export class Declarations {
         return await store.load(revision, this.#signal);
       } catch (error) {
         if (isAborted(error) || isKeelsonError(error, "NotFound", "Unreadable")) throw error;
-        const message = "cannot read revision {revision}, which is held: {error}";
+        const message = "cannot read the pinned revision {revision}: {error}";
         changeLog.report({ key: "hold", level: "warn", message, fields: { revision, error: messageOf(error) } });
       }
       await clock.sleep(LOAD_AGAIN_MS, this.#signal);
@@ -327,7 +327,7 @@ export class Declarations {
         if (isAborted(error)) return;
         const what = this.#held === undefined ? "the directory" : `revision ${this.#held.hold.revision}`;
         const fields = { source: what, error: messageOf(error) };
-        changeLog.report({ key: "declare", level: "error", message: "{source} cannot be taken in: {error}", fields });
+        changeLog.report({ key: "declare", level: "error", message: "{source} cannot be loaded: {error}", fields });
         // Discovery may have failed: the same set is tried again until it is in force or another one has come.
         clock.after(DECLARE_AGAIN_MS, () => {
           if (this.#count === count && !this.#signal.aborted) void this.#declare();
@@ -375,6 +375,6 @@ function describeLag({ own, newest, node, has }: Lag): string {
   const [holds, others] =
     own === undefined
       ? ["this node's directory declares nothing", ""]
-      : [`this node has revision ${own}`, `, or go back with keelson rollback ${own}`];
-  return `${holds}, the cluster is at ${newest} (${node} has ${what}), which stays in force: upgrade this node${others}`;
+      : [`this node has revision ${own}`, `, or roll back with keelson rollback ${own}`];
+  return `${holds}, the cluster is at ${newest} (${node} has ${what}), which stays active: upgrade this node${others}`;
 }

@@ -175,7 +175,7 @@ export class RevisionRecorder {
   }
 
   #onFailure({ message: error }: KeelsonError): void {
-    const message = "cannot store a revision: {error}; it is tried again, everything else goes on";
+    const message = "cannot store a revision: {error}; retrying while reconciliation continues";
     this.#ports.changeLog.report({ key: "revision", level: "warn", message, fields: { error } });
   }
 
@@ -289,7 +289,7 @@ export function causeOf(desired: DesiredSet, difference: SetDifference, before: 
   const parts = [...files.keys()].sort().slice(0, SHOWN_FILES);
   const more = files.size - parts.length;
   const changed = parts.length === 0 ? [] : [`${parts.join(", ")}${more > 0 ? ` and ${more} more files` : ""} changed`];
-  const removed = difference.removed.length === 0 ? [] : [`${leftText(difference.removed)} left the directory`];
+  const removed = difference.removed.length === 0 ? [] : [`${leftText(difference.removed)} removed from the directory`];
   return [...changed, ...removed].join("; ") || "files changed, objects did not";
 }
 

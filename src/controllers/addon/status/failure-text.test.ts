@@ -8,7 +8,7 @@ it("names the verb that the API server keeps to itself, where a role is refused 
   const refused = new KeelsonError("Forbidden", "attempting to grant more");
 
   expect(failureText(role, refused)).toBe(
-    "attempting to grant more; writing a Role takes the verb escalate on roles besides, or every right that it grants",
+    "attempting to grant more; writing a Role also requires the verb escalate on roles, or every permission that it grants",
   );
   expect(failureText({ ...role, kind: "ClusterRoleBinding" }, refused)).toContain("the verb bind");
   expect(failureText({ ...role, group: "", kind: "Secret" }, refused)).toBe("attempting to grant more");
@@ -22,7 +22,7 @@ describe("an immutable field", () => {
 
   it("is told without naming the object again, with what to do", () => {
     expect(failureText(deployment, new KeelsonError("Immutable", refusal))).toBe(
-      "spec.selector: field is immutable; undo the change, or let Keelson delete the object and create it anew: keelson.dev/recreate: allowed",
+      "spec.selector: field is immutable; undo the change, or let Keelson delete and recreate the object: keelson.dev/recreate: allowed",
     );
   });
 
@@ -30,7 +30,7 @@ describe("an immutable field", () => {
     const claim = { ...deployment, group: "", kind: "PersistentVolumeClaim" };
 
     expect(failureText(claim, new KeelsonError("Immutable", "spec is immutable"))).toBe(
-      "spec is immutable; undo the change: a PersistentVolumeClaim is never deleted and created anew",
+      "spec is immutable; undo the change: Keelson never recreates a PersistentVolumeClaim",
     );
   });
 });

@@ -24,13 +24,13 @@ function remedyFor(ref: ObjectRef, { code }: KeelsonError): string | undefined {
     if (ref.kind === "Job")
       return `the Job of a package is recreated when it has finished; any other needs ${RECREATE_ANNOTATION}: allowed`;
     return isRecreatable(ref)
-      ? `undo the change, or let Keelson delete the object and create it anew: ${RECREATE_ANNOTATION}: allowed`
-      : `undo the change: a ${ref.kind} is never deleted and created anew`;
+      ? `undo the change, or let Keelson delete and recreate the object: ${RECREATE_ANNOTATION}: allowed`
+      : `undo the change: Keelson never recreates a ${ref.kind}`;
   }
   // The API server does not name the verb that would let somebody write a role beyond the rights that he has himself.
   const verb = ref.group === "rbac.authorization.k8s.io" ? GRANTING[ref.kind] : undefined;
   if (code !== "Forbidden" || verb === undefined) return undefined;
-  return `writing a ${ref.kind} takes ${verb} besides, or every right that it grants`;
+  return `writing a ${ref.kind} also requires ${verb}, or every permission that it grants`;
 }
 
 /** The client names the object and what was asked, and the API server names it once more: the reader knows it already. */

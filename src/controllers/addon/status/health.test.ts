@@ -19,13 +19,13 @@ describe("health", () => {
   });
 
   it.each([
-    ["the start-up waits", { engine: undefined }, ["api: waiting for its first answer", "caches: not synced"]],
+    ["the start-up waits", { engine: undefined }, ["api: waiting for its first response", "caches: not synced"]],
     [
       "a failed write",
       { engine: { isReachable: false, isSynced: true } },
-      ["api: unreachable, or refuses our credentials"],
+      ["api: unreachable, or rejects the credentials"],
     ],
-    ["a watch that finds no server", { isAnswering: false }, ["api: unreachable, or refuses our credentials"]],
+    ["a watch that finds no server", { isAnswering: false }, ["api: unreachable, or rejects the credentials"]],
     [
       "watches that have not told everything",
       { engine: { isReachable: true, isSynced: false } },

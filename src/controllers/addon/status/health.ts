@@ -17,9 +17,9 @@ export function healthComponents(input: HealthInput): readonly HealthComponent[]
 }
 
 function api({ engine, isAnswering }: HealthInput): HealthComponent {
-  if (engine === undefined) return { name: "api", ok: false, message: "waiting for its first answer" };
+  if (engine === undefined) return { name: "api", ok: false, message: "waiting for its first response" };
   const ok = engine.isReachable && isAnswering !== false;
-  return { name: "api", ok, message: ok ? "reachable" : "unreachable, or refuses our credentials" };
+  return { name: "api", ok, message: ok ? "reachable" : "unreachable, or rejects the credentials" };
 }
 
 function caches({ engine }: HealthInput): HealthComponent {

@@ -107,20 +107,20 @@ export class AddonReporter implements EngineListener {
     }
     const fields = { kind: groupKindKey(resource), error: error.message };
     const message =
-      "{kind} cannot be listed or watched: {error}; drift of these objects is looked for at every interval only";
+      "{kind} cannot be listed or watched: {error}; these objects are checked for drift only once per interval";
     this.#options.changeLog.report({ key, level: "warn", message, fields });
     this.#options.onStatus();
   }
 
   onDefinitionsUnwatched(resource: ApiResource, error: KeelsonError): void {
     const kind = groupKindKey(resource);
-    const message = "{kind} cannot be watched: {error}; kinds that come or go are seen at every interval only";
+    const message = "{kind} cannot be watched: {error}; new and removed kinds are detected only once per interval";
     const fields = { kind, error: error.message };
     this.#options.changeLog.report({ key: `definitions ${kind}`, level: "warn", message, fields });
   }
 
   onReachable(isReachable: boolean, error: KeelsonError | undefined): void {
-    if (isReachable) this.#options.log.info("The API server answers again");
+    if (isReachable) this.#options.log.info("The API server is reachable again");
     else this.#options.log.warn("The API server cannot be reached: waiting for it", { error: error?.message });
     this.#options.onStatus();
   }
@@ -128,7 +128,7 @@ export class AddonReporter implements EngineListener {
   onFight(key: string, fight: Fight, step: Step): void {
     const ref = parseRefKey(key);
     const what = describeFight(fight);
-    const text = `${what}; repairs back off, up to a minute: ${adviceOn(fight.over)}`;
+    const text = `${what}; reverts back off, up to a minute: ${adviceOn(fight.over)}`;
     this.#options.log.warn("{object}: {fight}", { object: describeRef(ref), fight: text });
     const { kind, namespace, name } = ref;
     const apiVersion = "desired" in step ? step.desired.apiVersion : apiVersionIn(ref);
@@ -153,7 +153,7 @@ export class AddonReporter implements EngineListener {
   }
 
   onSelfCheckMiss(key: string): void {
-    const message = "{object}: the self-check found drift that no event told; please report this";
+    const message = "{object}: the self-check found drift that no watch event reported; please report this bug";
     this.#options.log.error(message, { object: describeRef(parseRefKey(key)) });
   }
 
@@ -284,7 +284,7 @@ function eventOf({ outcome, step }: Change, note: string): EventText {
     const fields = reason.fields.map(({ path, kind, owner }) => `${path} ${kind} ${owner?.manager}`);
     return { reason: "DriftReverted", note, about: `drift ${fields.join(" ")}` };
   }
-  if (reason.kind === "deleted") return { reason: "DriftReverted", note: `${note}: created again` };
+  if (reason.kind === "deleted") return { reason: "DriftReverted", note: `${note}: recreated` };
   if (outcome === "deleted") return { reason: "Pruned", note };
   if (outcome === "released") return { reason: "Released", note };
   return { reason: outcome === "created" ? "Created" : "Configured", note, isMinor: true };

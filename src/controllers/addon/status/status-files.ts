@@ -51,7 +51,7 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
     const readiness = readinessIn(row) ?? "Current";
     if (readiness === "Current") tally.ready += 1;
     else if (tally.unready.length < SHOWN)
-      tally.unready.push({ object: ref, readiness, message: live?.unready ?? "it is not there" });
+      tally.unready.push({ object: ref, readiness, message: live?.unready ?? "it does not exist" });
   }
   for (const { file, addon } of input.problems) {
     if (file === "") continue;
