@@ -17,24 +17,24 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: No Keelson is scraped
-            description: Nobody keeps the cluster's add-ons as declared, or Prometheus cannot see who does.
+            summary: No Keelson instance is scraped
+            description: Keelson is not running, or Prometheus cannot reach it.
         - alert: KeelsonNoLeader
           expr: sum by (cluster, job, controller) (keelson_leader) == 0
           for: 5m
           labels:
             severity: critical
           annotations:
-            summary: "No instance of Keelson leads: {{ $labels.controller }}"
-            description: Drift stays, and files are not applied. Look at /readyz?verbose of each instance, and at the Lease.
+            summary: "Keelson has no leader: {{ $labels.controller }}"
+            description: Drift is not reverted and files are not applied. Check /readyz?verbose of each instance, and the Lease.
         - alert: KeelsonStuck
           expr: keelson_stuck_loops > 0
           for: 1m
           labels:
             severity: critical
           annotations:
-            summary: "Loops of Keelson on {{ $labels.instance }} that no longer go round: {{ $value }}"
-            description: /livez?verbose says which. A liveness probe restarts it; please report it.
+            summary: "Stuck loops in Keelson on {{ $labels.instance }}: {{ $value }}"
+            description: /livez?verbose names them. The liveness probe restarts Keelson; please report this bug.
         - alert: KeelsonApiUnreachable
           expr: keelson_api_reachable == 0
           for: 5m
@@ -42,23 +42,23 @@ spec:
             severity: critical
           annotations:
             summary: Keelson on {{ $labels.instance }} cannot reach the API server
-            description: Nothing is repaired until it can.
+            description: Nothing is reconciled until it can.
         - alert: KeelsonNotConverged
           expr: keelson_converged == 0 and on (job, instance, controller) keelson_leader == 1
           for: 15m
           labels:
             severity: warning
           annotations:
-            summary: "Not everything is as declared: {{ $labels.controller }}"
-            description: "`keelson status` lists what is not, and why. It was so last at keelson_last_converged_timestamp_seconds."
+            summary: "Some objects are out of sync: {{ $labels.controller }}"
+            description: "`keelson status` lists them with the cause. All were last in sync at keelson_last_converged_timestamp_seconds."
         - alert: KeelsonNotHealthy
           expr: keelson_healthy == 0 and on (job, instance, controller) keelson_leader == 1
           for: 15m
           labels:
             severity: warning
           annotations:
-            summary: "Not everything is healthy: {{ $labels.controller }}"
-            description: "`keelson status` lists what is not ready, and why. It was so last at keelson_last_healthy_timestamp_seconds."
+            summary: "Some objects are not ready: {{ $labels.controller }}"
+            description: "`keelson status` lists them with the cause. All were last ready at keelson_last_healthy_timestamp_seconds."
         - alert: KeelsonObjectsFailed
           expr: sum by (cluster, job, instance, controller, code) (keelson_objects_failed) > 0 and on (job, instance, controller) keelson_leader == 1
           for: 10m
@@ -66,7 +66,7 @@ spec:
             severity: warning
           annotations:
             summary: "Objects that cannot be applied: {{ $value }}, {{ $labels.code }} ({{ $labels.controller }})"
-            description: "`keelson status` names them. What the code means: docs/reference/errors.md."
+            description: "`keelson status` names them. Error codes: docs/reference/errors.md."
         # Deprecated in favour of KeelsonNotHealthy; kept for routes and silences that name it.
         - alert: KeelsonObjectsNotReady
           expr: sum by (cluster, job, instance, controller, readiness) (keelson_objects{readiness=~"Failed|NotFound|InProgress|Terminating"}) > 0 and on (job, instance, controller) keelson_leader == 1
@@ -82,7 +82,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: "Problems in what Keelson reads: {{ $value }} ({{ $labels.controller }})"
+            summary: "Problems in manifests or templates: {{ $value }} ({{ $labels.controller }})"
             description: "`keelson status` names file and line. Objects of a broken file are neither changed nor deleted."
         - alert: KeelsonPrunesHeld
           expr: sum by (cluster, job, instance, controller, reason) (keelson_prunes_held) > 0 and on (job, instance, controller) keelson_leader == 1
@@ -90,23 +90,23 @@ spec:
           labels:
             severity: info
           annotations:
-            summary: "Objects that wait for somebody to confirm their deletion: {{ $value }}, {{ $labels.reason }}"
-            description: "`keelson status` lists them, `keelson prune --confirm` lets them go."
+            summary: "Objects whose deletion needs confirmation: {{ $value }}, {{ $labels.reason }}"
+            description: "`keelson status` lists them, `keelson prune --confirm` deletes them."
         - alert: KeelsonFights
           expr: keelson_objects_contested > 0
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: "Objects that somebody changes back again and again: {{ $value }} ({{ $labels.controller }})"
-            description: Keelson backs off. `keelson status` names field and manager; leave the field out of the file, or stop the other.
+            summary: "Objects with a field manager conflict: {{ $value }} ({{ $labels.controller }})"
+            description: Keelson backs off. `keelson status` names field and manager; leave the field out of the file, or stop the other manager.
         - alert: KeelsonMuchDrift
           expr: sum by (cluster, job, instance, controller, manager) (increase(keelson_drift_repairs_total[1h])) > 30
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.manager }} has changed objects of Keelson {{ $value | humanize }} times within an hour"
-            description: Each change was undone. The log names objects and fields.
+            summary: "{{ $labels.manager }} has changed Keelson's objects {{ $value | humanize }} times within an hour"
+            description: Each change was reverted. The log names objects and fields.
         - alert: KeelsonKindsUnavailable
           expr: keelson_unavailable_kinds > 0
           for: 15m
@@ -114,7 +114,7 @@ spec:
             severity: warning
           annotations:
             summary: "Kinds that cannot be listed or watched: {{ $value }} ({{ $labels.controller }})"
-            description: Rights are missing, or an aggregated API server does not answer. Their drift is seen at the interval only.
+            description: RBAC permissions are missing, or an aggregated API server is down. Drift is detected only once per interval.
         - alert: KeelsonApiErrors
           expr: |
             sum by (cluster, job, instance) (rate(keelson_api_requests_total{code=~"0|403|429|5.."}[10m]))
@@ -124,38 +124,38 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $value | humanizePercentage }} of the requests of Keelson on {{ $labels.instance }} fail"
-            description: Code 0 means no answer, 403 a missing right, 429 throttling.
+            description: Code 0 means no response, 403 a missing permission, 429 throttling.
         - alert: KeelsonWatchesBreak
           expr: sum by (cluster, job, instance, reason) (increase(keelson_watch_restarts_total{reason!="ended"}[15m])) > 100
           for: 15m
           labels:
             severity: warning
           annotations:
-            summary: "Watches of Keelson on {{ $labels.instance }} break again and again: {{ $labels.reason }}"
-            description: Drift is found late. Look at proxies between Keelson and the API server.
+            summary: "Watches of Keelson on {{ $labels.instance }} keep failing: {{ $labels.reason }}"
+            description: Drift is detected late. Check the proxies between Keelson and the API server.
         - alert: KeelsonSelfCheckMiss
           expr: increase(keelson_self_check_misses_total[1h]) > 0
           labels:
             severity: warning
           annotations:
-            summary: Keelson found drift that no event had told ({{ $labels.controller }})
-            description: It was repaired. Please report it with the log's line.
+            summary: Keelson found drift that no watch event reported ({{ $labels.controller }})
+            description: The drift was reverted. Please report this bug with the log line.
         - alert: KeelsonRevisionHeld
           expr: keelson_revision_held > 0 or keelson_pauses > 0
           for: 24h
           labels:
             severity: info
           annotations:
-            summary: Somebody has held a revision or paused Keelson for a day ({{ $labels.controller }})
-            description: Changes of the files have no effect until `keelson resume`.
+            summary: A rollback or a pause has been active for a day ({{ $labels.controller }})
+            description: Changes to the affected files wait until `keelson resume` or `keelson unpause`.
         - alert: KeelsonJournalBroken
           expr: keelson_journal_writable == 0 or increase(keelson_journal_gaps_total[1h]) > 0
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: The audit journal on {{ $labels.instance }} loses lines
-            description: Look at the disk of --state-dir. The work goes on.
+            summary: The audit journal on {{ $labels.instance }} is losing entries
+            description: Check the disk of --state-dir. Reconciliation continues.
         - alert: KeelsonMemory
           expr: (process_resident_memory_bytes and on (job, instance) keelson_build_info) > 300 * 1024 * 1024
           for: 15m
@@ -163,22 +163,22 @@ spec:
             severity: warning
           annotations:
             summary: Keelson on {{ $labels.instance }} uses {{ $value | humanize1024 }}B
-            description: It needs some 100 MB for thousands of objects.
+            description: It normally needs about 100 MB for thousands of objects.
         - alert: KeelsonSriovDrainWaits
           expr: keelson_sriov_nodes{drain=~"waiting|draining"} > 0 and on (job, instance, controller) keelson_leader == 1
           for: 1h
           labels:
             severity: warning
           annotations:
-            summary: "Nodes that have been {{ $labels.drain }} for an hour, and whose network cards cannot be configured: {{ $value }}"
-            description: "`keelson sriov status` says which Pods and budgets hold them up."
+            summary: "Nodes that have been {{ $labels.drain }} for an hour, and whose NICs cannot be configured: {{ $value }}"
+            description: "`keelson sriov status` names the Pods and PodDisruptionBudgets that block the drain."
         - alert: KeelsonSriovPolicyUnmatched
           expr: keelson_sriov_policies_unmatched > 0 and on (job, instance, controller) keelson_leader == 1
           for: 1h
           labels:
             severity: info
           annotations:
-            summary: "SriovNetworkNodePolicies that match no card of any node: {{ $value }}"
+            summary: "SriovNetworkNodePolicies that match no NIC on any node: {{ $value }}"
             description: "`keelson sriov status` shows policies and nodes. Compare nicSelector and nodeSelector with the SriovNetworkNodeStates."
         - alert: KeelsonSriovFunctionsMissing
           expr: keelson_sriov_functions{status="asked"} > on (job, instance, controller) keelson_sriov_functions{status="made"} and on (job, instance, controller) keelson_leader == 1
@@ -187,4 +187,4 @@ spec:
             severity: warning
           annotations:
             summary: "Nodes have fewer virtual functions than the {{ $value }} that policies ask for"
-            description: "`keelson sriov status` shows where. A card may have fewer than a policy asks for, or a config daemon fails: its SriovNetworkNodeState says why."
+            description: "`keelson sriov status` names the nodes. A NIC may support fewer, or a config daemon failed: see the SriovNetworkNodeState."

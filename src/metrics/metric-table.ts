@@ -70,37 +70,37 @@ export type MetricName =
  * none names an object. `docs/reference/metrics.md` is checked against this table.
  */
 export const METRICS: Readonly<Record<MetricName, MetricSpec>> = {
-  keelson_build_info: { type: "gauge", labels: ["version", "node"], help: "1; its labels say what runs." },
+  keelson_build_info: { type: "gauge", labels: ["version", "node"], help: "Always 1; the labels identify the build." },
   keelson_api_reachable: {
     type: "gauge",
     labels: [],
-    help: "1 where the API server answered the last request, else 0.",
+    help: "1 if the API server responded to the last request, else 0.",
   },
   keelson_api_requests_total: {
     type: "counter",
     labels: ["verb", "resource", "code"],
-    help: "Requests sent to the API server, each attempt; code 0: no answer came. Writes are the verbs apply, create, update, patch and delete.",
+    help: "Requests to the API server, including retries; code 0 means no response. Writes are the verbs apply, create, update, patch and delete.",
   },
   keelson_api_request_duration_seconds: {
     type: "histogram",
     labels: ["verb"],
     buckets: REQUEST_SECONDS,
-    help: "Time to the whole answer of the API server; to its headers for a watch.",
+    help: "Time until the complete response; for a watch, until its headers.",
   },
   keelson_watch_restarts_total: {
     type: "counter",
     labels: ["resource", "reason"],
-    help: "Watches that ended and were started again; reason ended is the regular end of a stream.",
+    help: "Watch restarts; reason ended is the normal end of a stream.",
   },
   keelson_objects: {
     type: "gauge",
     labels: ["controller", "mode", "readiness"],
-    help: "Desired objects by their mode and by what the cluster has made of them (kstatus).",
+    help: "Desired objects by mode and readiness (kstatus).",
   },
   keelson_objects_converged: {
     type: "gauge",
     labels: ["controller"],
-    help: "Desired objects that are as declared.",
+    help: "Desired objects that are in sync.",
   },
   keelson_objects_blocked: {
     type: "gauge",
@@ -115,48 +115,48 @@ export const METRICS: Readonly<Record<MetricName, MetricSpec>> = {
   keelson_plan_steps: {
     type: "gauge",
     labels: ["controller", "action"],
-    help: "Steps that are to be taken now: the size of the plan.",
+    help: "Pending steps: the size of the plan.",
   },
   keelson_changes_total: {
     type: "counter",
     labels: ["controller", "outcome"],
-    help: "Steps taken, by what became of them.",
+    help: "Executed steps, by outcome.",
   },
   keelson_drift_repairs_total: {
     type: "counter",
     labels: ["controller", "kind", "manager"],
-    help: "Objects put right after somebody else had changed or deleted them, by the field manager that did where that is known.",
+    help: "Reverted changes and deletions, by the field manager that made them, if known.",
   },
   keelson_pass_duration_seconds: {
     type: "histogram",
     labels: ["controller"],
     buckets: PASS_SECONDS,
-    help: "Time of a full pass over all objects, without the steps that it asks for.",
+    help: "Duration of a full pass, excluding the steps that it queues.",
   },
   keelson_converged: {
     type: "gauge",
     labels: ["controller"],
-    help: "1 where every desired object is as declared, else 0. Only a leader knows.",
+    help: "1 if every desired object is in sync, else 0. Leader only.",
   },
   keelson_last_converged_timestamp_seconds: {
     type: "gauge",
     labels: ["controller"],
-    help: "When every desired object was last seen to be as declared, in seconds since the epoch.",
+    help: "Unix time at which all desired objects were last in sync.",
   },
   keelson_healthy: {
     type: "gauge",
     labels: ["controller"],
-    help: "1 where every desired object is ready, by the rules of kstatus, else 0. Only a leader knows.",
+    help: "1 if every desired object is ready (kstatus), else 0. Leader only.",
   },
   keelson_last_healthy_timestamp_seconds: {
     type: "gauge",
     labels: ["controller"],
-    help: "When every desired object was last seen to be ready, in seconds since the epoch.",
+    help: "Unix time at which all desired objects were last ready.",
   },
   keelson_synced: {
     type: "gauge",
     labels: ["controller"],
-    help: "1 where every kind that is watched has been listed, else 0.",
+    help: "1 if every watched kind has been listed, else 0.",
   },
   keelson_unavailable_kinds: {
     type: "gauge",
@@ -166,7 +166,7 @@ export const METRICS: Readonly<Record<MetricName, MetricSpec>> = {
   keelson_problems: {
     type: "gauge",
     labels: ["controller"],
-    help: "Things wrong with the source: unreadable files, documents that are no objects, duplicates.",
+    help: "Problems in the source: unreadable files, invalid documents, duplicates.",
   },
   keelson_package_state: {
     type: "gauge",
@@ -186,23 +186,23 @@ export const METRICS: Readonly<Record<MetricName, MetricSpec>> = {
   keelson_prunes_held: {
     type: "gauge",
     labels: ["controller", "reason"],
-    help: "Objects that prune leaves alone until somebody decides, by the rule that holds them.",
+    help: "Objects whose prune is held, by the rule that holds it.",
   },
   keelson_objects_left_over: {
     type: "gauge",
     labels: ["controller"],
-    help: "Objects that left the directory and are not pruned by themselves: `keelson prune` lists and deletes them.",
+    help: "Objects removed from the directory but not pruned automatically: `keelson prune` lists and deletes them.",
   },
   keelson_objects_contested: {
     type: "gauge",
     labels: ["controller"],
-    help: "Objects of which a field is changed back again and again by another manager.",
+    help: "Objects with a field that another field manager keeps changing.",
   },
-  keelson_fights_total: { type: "counter", labels: ["controller"], help: "Fights that have begun." },
+  keelson_fights_total: { type: "counter", labels: ["controller"], help: "Field manager conflicts detected." },
   keelson_leader: {
     type: "gauge",
     labels: ["controller"],
-    help: "1 where this instance leads, else 0.",
+    help: "1 if this instance is the leader, else 0.",
   },
   keelson_leadership_terms_total: {
     type: "counter",
@@ -212,12 +212,12 @@ export const METRICS: Readonly<Record<MetricName, MetricSpec>> = {
   keelson_self_check_misses_total: {
     type: "counter",
     labels: ["controller"],
-    help: "Drift that the self-check found and no event had told.",
+    help: "Drift that the self-check found and no watch event reported.",
   },
   keelson_revision: {
     type: "gauge",
     labels: ["controller"],
-    help: "Number of the latest revision of the set that was recorded.",
+    help: "Number of the latest recorded revision.",
   },
   keelson_revisions_recorded_total: {
     type: "counter",
@@ -227,47 +227,47 @@ export const METRICS: Readonly<Record<MetricName, MetricSpec>> = {
   keelson_revision_held: {
     type: "gauge",
     labels: ["controller"],
-    help: "Number of the revision that is held after a rollback, 0 where the files count.",
+    help: "Revision to which a rollback has pinned the whole set, or 0.",
   },
   keelson_pauses: {
     type: "gauge",
     labels: ["controller"],
-    help: "Pauses in force: of everything, of a namespace, of an object.",
+    help: "Active pauses of add-ons, files and objects.",
   },
   keelson_journal_writable: {
     type: "gauge",
     labels: ["controller"],
-    help: "1 where the audit journal takes lines, else 0.",
+    help: "1 if the audit journal is writable, else 0.",
   },
   keelson_journal_gaps_total: {
     type: "counter",
     labels: ["controller"],
-    help: "Gaps that had to be recorded in the audit journal.",
+    help: "Gaps recorded in the audit journal.",
   },
   keelson_journal_lost_lines_total: {
     type: "counter",
     labels: ["controller"],
-    help: "Lines of the audit journal that were lost because nothing could be written for too long.",
+    help: "Audit journal entries lost while the journal was not writable.",
   },
   keelson_sriov_nodes: {
     type: "gauge",
     labels: ["controller", "drain"],
-    help: "Nodes of the SR-IOV operator, by what is done with them for their config daemon.",
+    help: "Nodes of the SR-IOV operator, by drain state.",
   },
   keelson_sriov_functions: {
     type: "gauge",
     labels: ["controller", "status"],
-    help: "Virtual functions that policies ask for, and those that the nodes have.",
+    help: "Virtual functions requested by policies and present on nodes.",
   },
   keelson_sriov_policies_unmatched: {
     type: "gauge",
     labels: ["controller"],
-    help: "SriovNetworkNodePolicies that match no card of any node.",
+    help: "SriovNetworkNodePolicies that match no NIC on any node.",
   },
   keelson_stuck_loops: {
     type: "gauge",
     labels: [],
-    help: "Loops that no longer go round: what makes /livez fail.",
+    help: "Stuck loops; any of them makes /livez fail.",
   },
   process_cpu_seconds_total: {
     type: "counter",

@@ -15,8 +15,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No Keelson is scraped
-              description: Nobody keeps the cluster's add-ons as declared, or Prometheus cannot see who does.
+              summary: No Keelson instance is scraped
+              description: Keelson is not running, or Prometheus cannot reach it.
 
   - name: all is well with a leader and a follower, who knows less
     interval: 1m
@@ -51,8 +51,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: k, controller: addon }
             exp_annotations:
-              summary: "No instance of Keelson leads: addon"
-              description: Drift stays, and files are not applied. Look at /readyz?verbose of each instance, and at the Lease.
+              summary: "Keelson has no leader: addon"
+              description: Drift is not reverted and files are not applied. Check /readyz?verbose of each instance, and the Lease.
 
   - name: the leader sees something that is not as declared
     interval: 1m
@@ -70,15 +70,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: k, instance: a, controller: addon }
             exp_annotations:
-              summary: "Not everything is as declared: addon"
-              description: "`keelson status` lists what is not, and why. It was so last at keelson_last_converged_timestamp_seconds."
+              summary: "Some objects are out of sync: addon"
+              description: "`keelson status` lists them with the cause. All were last in sync at keelson_last_converged_timestamp_seconds."
       - eval_time: 30m
         alertname: KeelsonObjectsFailed
         exp_alerts:
           - exp_labels: { severity: warning, job: k, instance: a, controller: addon, code: Forbidden }
             exp_annotations:
               summary: "Objects that cannot be applied: 2, Forbidden (addon)"
-              description: "`keelson status` names them. What the code means: docs/reference/errors.md."
+              description: "`keelson status` names them. Error codes: docs/reference/errors.md."
 
   - name: all is as declared, and not healthy
     interval: 1m
@@ -94,8 +94,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: k, instance: a, controller: addon }
             exp_annotations:
-              summary: "Not everything is healthy: addon"
-              description: "`keelson status` lists what is not ready, and why. It was so last at keelson_last_healthy_timestamp_seconds."
+              summary: "Some objects are not ready: addon"
+              description: "`keelson status` lists them with the cause. All were last ready at keelson_last_healthy_timestamp_seconds."
 
   - name: a loop is stuck
     interval: 1m
@@ -107,8 +107,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: k, instance: a }
             exp_annotations:
-              summary: "Loops of Keelson on a that no longer go round: 1"
-              description: /livez?verbose says which. A liveness probe restarts it; please report it.
+              summary: "Stuck loops in Keelson on a: 1"
+              description: /livez?verbose names them. The liveness probe restarts Keelson; please report this bug.
 
   - name: somebody works against it
     interval: 1m
@@ -127,8 +127,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: k, instance: a, controller: addon, manager: helm }
             exp_annotations:
-              summary: helm has changed objects of Keelson 60 times within an hour
-              description: Each change was undone. The log names objects and fields.
+              summary: helm has changed Keelson's objects 60 times within an hour
+              description: Each change was reverted. The log names objects and fields.
 
   - name: a tenth of the requests fail
     interval: 1m
@@ -152,7 +152,7 @@ tests:
           - exp_labels: { severity: warning, job: k, instance: a }
             exp_annotations:
               summary: 20% of the requests of Keelson on a fail
-              description: Code 0 means no answer, 403 a missing right, 429 throttling.
+              description: Code 0 means no response, 403 a missing permission, 429 throttling.
 
   - name: memory of Keelson, and of nobody else
     interval: 1m
@@ -167,7 +167,7 @@ tests:
           - exp_labels: { severity: warning, job: k, instance: a }
             exp_annotations:
               summary: Keelson on a uses 400MiB
-              description: It needs some 100 MB for thousands of objects.
+              description: It normally needs about 100 MB for thousands of objects.
 
   - name: nodes wait for their drain, and have fewer virtual functions than they should
     interval: 1m
@@ -195,12 +195,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: k, instance: a, controller: sriov-operator-config, drain: waiting }
             exp_annotations:
-              summary: "Nodes that have been waiting for an hour, and whose network cards cannot be configured: 2"
-              description: "`keelson sriov status` says which Pods and budgets hold them up."
+              summary: "Nodes that have been waiting for an hour, and whose NICs cannot be configured: 2"
+              description: "`keelson sriov status` names the Pods and PodDisruptionBudgets that block the drain."
       - eval_time: 70m
         alertname: KeelsonSriovFunctionsMissing
         exp_alerts:
           - exp_labels: { severity: warning, job: k, instance: a, controller: sriov-operator-config }
             exp_annotations:
               summary: Nodes have fewer virtual functions than the 16 that policies ask for
-              description: "`keelson sriov status` shows where. A card may have fewer than a policy asks for, or a config daemon fails: its SriovNetworkNodeState says why."
+              description: "`keelson sriov status` names the nodes. A NIC may support fewer, or a config daemon failed: see the SriovNetworkNodeState."
