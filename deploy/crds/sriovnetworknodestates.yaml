@@ -1,4 +1,4 @@
-# What a node has, and what its config daemon is told to make of it. Policies write the spec, the daemon the status.
+# The desired and actual NIC configuration of a node. Policies write the spec, the daemon the status.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -153,7 +153,7 @@ spec:
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
-                  description: What the operator says of the node; Draining tells what a drain waits for.
+                  description: Conditions set by the operator; Draining reports what blocks a drain.
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]

@@ -1,4 +1,4 @@
-# Nodes that are drained by a rule of their own, or a MachineConfigPool whose Open vSwitch offloads to the cards.
+# A pool of nodes with its own drain limit, or a MachineConfigPool whose Open vSwitch offloads to the NICs.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -81,7 +81,7 @@ spec:
                   properties:
                     name:
                       type: string
-                      description: On OpenShift a MachineConfigPool. Its nodes reboot when this is set or taken away.
+                      description: On OpenShift a MachineConfigPool. Its nodes reboot when this is set or removed.
             status:
               type: object
               x-kubernetes-preserve-unknown-fields: true

@@ -46,10 +46,10 @@ spec:
               properties:
                 resourceName:
                   type: string
-                  description: Name of the device plugin's resource, behind the operator's prefix.
+                  description: Name of the device plugin's resource, without the operator's prefix.
                 networkNamespace:
                   type: string
-                  description: Where the NetworkAttachmentDefinition is made; by default in the network's own namespace.
+                  description: Namespace of the NetworkAttachmentDefinition; by default the network's own namespace.
                 capabilities:
                   type: string
                   description: Capabilities of the CNI plug-in, as a JSON object.
@@ -58,7 +58,7 @@ spec:
                   description: Configuration of the IPAM plug-in, as a JSON object.
                 metaPlugins:
                   type: string
-                  description: Plug-ins chained behind the network's own, as JSON objects with commas between them.
+                  description: Plug-ins chained after the network's own, as JSON objects with commas between them.
                 vlan:
                   type: integer
                   minimum: 0

@@ -1,5 +1,5 @@
-# The one object `default` in the operator's namespace says what of the SR-IOV operator is to run, and how.
-# Accepts everything that the operator's own definition accepts; its status says more.
+# The one object `default` in the operator's namespace configures the SR-IOV operator's components.
+# Accepts everything that the upstream CRD accepts, and adds status fields.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -41,7 +41,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: What of the SR-IOV operator is to run, and how. Only the object named default in the operator's namespace counts.
+          description: Configures the components of the SR-IOV operator. Only the object named default in the operator's namespace takes effect.
           properties:
             apiVersion:
               type: string
@@ -124,13 +124,13 @@ spec:
                         type: boolean
                       objects:
                         type: integer
-                        description: Objects that the component consists of; those that must not be there where it is disabled.
+                        description: Objects of the component; if it is disabled, the objects that must not exist.
                       ready:
                         type: boolean
                         description: Every object is in sync, and the Pods are available.
                       message:
                         type: string
-                        description: What keeps it from being ready.
+                        description: Why it is not ready.
                 conditions:
                   type: array
                   x-kubernetes-list-type: map

@@ -1,5 +1,5 @@
-# For the original operator's Deployment, so that Keelson's config controller can run beside it: an empty folder lies over
-# the templates of the original's own config controller, which then renders and writes nothing. Its other controllers go on.
+# For the upstream operator's Deployment, so that Keelson's config controller can run beside it: an empty folder hides
+# the templates of upstream's own config controller, which then renders and writes nothing. Its other controllers keep running.
 #
 #   kubectl -n sriov-network-operator patch deployment sriov-network-operator --patch-file deploy/sriov/beside-the-original.yaml
 #

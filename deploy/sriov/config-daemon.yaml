@@ -1,5 +1,5 @@
-# What the operator's config daemon runs as, on every node with SR-IOV cards. Keelson makes its DaemonSet, not its rights:
-# those come with the installation. Where the original operator is installed, its release has made these already.
+# ServiceAccount and roles of the config daemon. Keelson creates its DaemonSet, but not these.
+# If the upstream operator is installed, they already exist.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

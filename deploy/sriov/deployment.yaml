@@ -1,4 +1,4 @@
-# The whole SR-IOV operator: two replicas with the Lease keelson-sriov, one acts. The variables are the operator's
+# The whole SR-IOV operator: two replicas with the Lease keelson-sriov, one is the leader. The variables are the operator's
 # (docs/reference/sriov.md); the operands' images are those of their projects, Keelson's is that of a release's archive.
 apiVersion: apps/v1
 kind: Deployment
@@ -97,7 +97,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          # The reason of a failed start stands in `kubectl describe`.
+          # `kubectl describe` shows why a start failed.
           terminationMessagePolicy: FallbackToLogsOnError
           livenessProbe:
             httpGet: { path: /livez, port: http, scheme: HTTPS }

@@ -1,4 +1,4 @@
-# Decides which replica acts; here so that it goes with the rest, as the addon manager's in ../base.
+# For leader election. It is declared here so that uninstalling deletes it.
 apiVersion: coordination.k8s.io/v1
 kind: Lease
 metadata:

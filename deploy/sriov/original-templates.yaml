@@ -1,5 +1,5 @@
-# For Keelson's Deployment, while it takes over from the original operator: it renders the original's own templates, so that
-# no DaemonSet changes and nothing restarts on the nodes. Name the image that the original runs.
+# For Keelson's Deployment, while it takes over from the upstream operator: it renders upstream's own templates, so that
+# no DaemonSet changes and nothing restarts on the nodes. Name the image that the upstream operator runs.
 #
 #   kubectl -n sriov-network-operator patch deployment keelson-sriov --patch-file deploy/sriov/original-templates.yaml
 spec:

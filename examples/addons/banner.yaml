@@ -1,4 +1,4 @@
-# What every page of the intranet says at its top. Whoever wants another text changes this file.
+# The banner on every intranet page. To change the text, edit this file.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,4 @@
-# A start for whoever looks after the intranet, who may then set it as they like.
+# Initial values. EnsureExists lets administrators change them in the cluster.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,6 +1,6 @@
-# What a cluster has before the SR-IOV operator comes: a namespace, what config daemons run as (with their rights:
-# deploy/sriov/config-daemon.yaml), the list of supported cards (in full: deploy/sriov/supported-nic-ids.yaml), and the kind
-# that Multus brings. Here for the sandbox, where there is nothing of it.
+# Prerequisites of the SR-IOV operator, for the sandbox: a namespace, the config daemon's ServiceAccount (its roles are in
+# deploy/sriov/config-daemon.yaml), the supported NICs (full list: deploy/sriov/supported-nic-ids.yaml), and the
+# NetworkAttachmentDefinition CRD, which Multus normally installs.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,4 +1,4 @@
-# Pods of the namespace default ask for a virtual function of the policy's by the annotation
+# Pods of the namespace default request one of the policy's virtual functions with the annotation
 # `k8s.v1.cni.cncf.io/networks: fast`.
 apiVersion: sriovnetwork.openshift.io/v1
 kind: SriovNetwork

@@ -1,4 +1,4 @@
-# Eight virtual functions on every port of the workers' Intel XXV710 cards, as the resource openshift.io/intel_netdevice.
+# Eight virtual functions on every port of the workers' Intel XXV710 NICs, as the resource openshift.io/intel_netdevice.
 apiVersion: sriovnetwork.openshift.io/v1
 kind: SriovNetworkNodePolicy
 metadata:

@@ -1,4 +1,4 @@
-# With these values the chart makes the same objects as deploy/sriov.
+# With these values the chart renders the same objects as deploy/sriov.
 
 image:
   repository: localhost/keelson
@@ -19,13 +19,13 @@ tolerations:
     effect: NoSchedule
   - key: CriticalAddonsOnly
     operator: Exists
-# -- Image of the original operator whose templates are used in place of Keelson's, so that a take-over restarts nothing on
+# -- Image of the upstream operator whose templates are used in place of Keelson's, so that a migration restarts nothing on
 # the nodes. Empty: Keelson's own.
 originalImage: ""
-# -- Who makes the certificates of the webhooks and the metrics exporter: cert-manager, self-made (ten years, by Helm), or
-# given: you make the three Secrets, and set the variables for the CAs.
+# -- Source of the certificates of the webhooks and the metrics exporter: cert-manager, self-made (ten years, by Helm), or
+# given: you create the three Secrets, and set the variables for the CAs.
 certificates: cert-manager
-# -- The operator's variables (docs/reference/sriov.md), all of them texts; NAMESPACE is the release's. The operands' images
+# -- The operator's variables (docs/reference/sriov.md), all strings; NAMESPACE is the release's. The operands' images
 # are those of their projects.
 environment:
   ADMISSION_CONTROLLERS_CERTIFICATES_CERT_MANAGER_ENABLED: '{{ eq .Values.certificates "cert-manager" }}'
@@ -51,14 +51,14 @@ extraEnv: []
 envFrom: []
 # -- A Service for metrics and dashboard.
 service: true
-# -- A PodMonitor for the Prometheus operator, with an account that may read metrics; labels are for its selector.
+# -- A PodMonitor for the Prometheus operator, with a ServiceAccount that may read metrics; labels are for its selector.
 podMonitor: false
 podMonitorLabels: {}
 configDaemon:
-  # -- The config daemon's ServiceAccount and roles; false beside a release of the original operator, which has them.
+  # -- The config daemon's ServiceAccount and roles; false beside a release of the upstream operator, which has them.
   create: true
-# -- The network cards that policies may name, by PCI ids: vendor, physical function, virtual function. Null beside a
-# release of the original operator, which has the ConfigMap.
+# -- The NICs that policies may select, by PCI ids: vendor, physical function, virtual function. Null beside a
+# release of the upstream operator, which has the ConfigMap.
 supportedNics:
   broadcom-bcm57414: "14e4 16d7 16dc"
   broadcom-bcm57508: "14e4 1750 1806"

@@ -1,4 +1,4 @@
-# How the network cards of some nodes are to be split.
+# Configures virtual functions on the selected NICs and nodes.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -33,7 +33,7 @@ spec:
               properties:
                 resourceName:
                   type: string
-                  description: Name of the resource that the device plugin offers, behind the operator's prefix.
+                  description: Name of the resource that the device plugin offers, without the operator's prefix.
                 nodeSelector:
                   type: object
                   additionalProperties:

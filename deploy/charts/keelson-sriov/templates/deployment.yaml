@@ -102,7 +102,7 @@ spec:
               mountPath: /manifests
               readOnly: true
           {{- end }}
-          # The reason of a failed start stands in `kubectl describe`.
+          # `kubectl describe` shows why a start failed.
           terminationMessagePolicy: FallbackToLogsOnError
           livenessProbe:
             httpGet: {path: /livez, port: http, scheme: HTTPS}

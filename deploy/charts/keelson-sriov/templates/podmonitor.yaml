@@ -23,7 +23,7 @@ spec:
       authorization:
         credentials: {name: {{ $reader }}, key: token}
 ---
-# Who scrapes says who it is by this token, which may read metrics and nothing else.
+# Prometheus authenticates with this token, which may only read metrics.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,4 +1,4 @@
-# What `keelson run --controllers sriov` may do. It writes the roles of the operands, so that it needs escalate and bind on
+# Permissions of `keelson run --controllers sriov`. It writes the roles of the operands, so it needs escalate and bind on
 # roles; MachineConfigs are read by name alone.
 apiVersion: v1
 kind: ServiceAccount
@@ -25,14 +25,14 @@ rules:
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworknodepolicies]
     verbs: [list, watch]
-  # What config daemons are told; their condition tells what holds a drain up.
+  # Input of the config daemons; a condition reports what blocks a drain.
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworknodestates]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworknodestates/status, sriovnetworknodepolicies/status]
     verbs: [patch]
-  # Finalizers, and where a network's definition was made last.
+  # Finalizers, and the last namespace of a network's NetworkAttachmentDefinition.
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworks, sriovibnetworks, ovsnetworks, sriovnetworkpoolconfigs]
     verbs: [list, watch, patch]
@@ -106,7 +106,7 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
-  # What is said of a Node stands in the namespace default.
+  # Events about a Node are in the namespace default.
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
@@ -134,7 +134,7 @@ rules:
   - apiGroups: [apiregistration.k8s.io]
     resources: [apiservices]
     verbs: [list, watch]
-  # Who asks for metrics or the dashboard: served beyond this machine, with TLS.
+  # Authenticates and authorizes clients of metrics and dashboard.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]

@@ -1,7 +1,7 @@
 {{- with .Values.supportedNics }}
-# The network cards that policies may name, by PCI ids: vendor, physical function, virtual function. The config daemon and
-# the admission webhook do not start without it; add a line for a card of your own. Where the original operator is installed,
-# its release has made this already.
+# The NICs that policies may select, by PCI ids: vendor, physical function, virtual function. The config daemon and
+# the admission webhook do not start without it; add a line for any other NIC. If the upstream operator is installed,
+# this ConfigMap already exists.
 apiVersion: v1
 kind: ConfigMap
 metadata:
