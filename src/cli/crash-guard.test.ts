@@ -30,7 +30,7 @@ describe("crashGuard", () => {
     source.emit(event, new TypeError("x is undefined"));
 
     expect(source.codes).toEqual([70]);
-    expect(seen.err).toContain("keelson: unforeseen error: x is undefined\n");
+    expect(seen.err).toContain("keelson: unexpected error: x is undefined\n");
     expect(seen.err).toContain("crash-guard.test.ts");
   });
 
@@ -39,7 +39,7 @@ describe("crashGuard", () => {
 
     source.emit("unhandledRejection", "just text");
 
-    expect(seen.err).toContain("unforeseen error: just text");
+    expect(seen.err).toContain("unexpected error: just text");
   });
 
   it("logs in the daemon, and stops it in good order", () => {
@@ -55,8 +55,8 @@ describe("crashGuard", () => {
     expect(seen.stops).toBe(1);
     expect(source.codes).toEqual([]);
     expect(lines).toHaveLength(2);
-    expect(lines[0]).toMatch(/^ERR: == unforeseen error: first error=.*crash-guard\.test\.ts/);
-    expect(lines[1]).toMatch(/^ERR: == unforeseen error: second /);
+    expect(lines[0]).toMatch(/^ERR: == unexpected error: first error=.*crash-guard\.test\.ts/);
+    expect(lines[1]).toMatch(/^ERR: == unexpected error: second /);
   });
 
   it("ends a daemon whose stop hangs", async () => {

@@ -48,7 +48,7 @@ export function crashGuard({ process, stop, stderr, graceMs = GRACE_MS }: CrashG
     setTimeout(() => process.exit(EXIT.internal), graceMs).unref();
   };
   const crash = (thrown: unknown): void => {
-    const error = new KeelsonError("Internal", `unforeseen error: ${messageOf(thrown)}`, { cause: thrown });
+    const error = new KeelsonError("Internal", `unexpected error: ${messageOf(thrown)}`, { cause: thrown });
     if (thrown instanceof Error && thrown.stack !== undefined) error.stack = thrown.stack;
     if (daemonLog !== undefined) {
       stopDaemon(daemonLog, error);

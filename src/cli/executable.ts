@@ -15,7 +15,7 @@ function locate(bundle: string): string {
     return join(folder, "dist", bundle);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    const remedy = "name a folder that can be written in XDG_CACHE_HOME or TMPDIR";
+    const remedy = "set XDG_CACHE_HOME or TMPDIR to a writable folder";
     process.stderr.write(`keelson: the program cannot be unpacked: ${why}: ${remedy}\n`);
     process.exit(EXIT.user);
   }

@@ -31,11 +31,11 @@ export function openDaemonLog(
   if (logFile === undefined) return onStdout;
   try {
     const log = open(rotatingFileSink({ path: logFile }), true);
-    onStdout.info("The log goes to {file}", { file: logFile });
+    onStdout.info("Logging to {file}", { file: logFile });
     return log;
   } catch (error) {
     if (!isKeelsonError(error, "Unreadable")) throw error;
-    onStdout.warn("{error}: the log goes to stdout", { error: error.message });
+    onStdout.warn("{error}: logging to stdout", { error: error.message });
     return onStdout;
   }
 }

@@ -192,7 +192,7 @@ describe("printPlanMarkdown", () => {
     const steps: readonly StepReport[] = [
       { ...step, action: "create", reason: "not in the cluster" },
       { ...step, diff: [{ path: "spec.replicas", before: 3, after: 2 }] },
-      { ...step, action: "delete", reason: "left the directory" },
+      { ...step, action: "delete", reason: "removed from the directory" },
       { ...step, adopts: true },
     ];
 
@@ -206,7 +206,7 @@ describe("printPlanMarkdown", () => {
         "@@ spec.replicas @@",
         "- 3",
         "+ 2",
-        "- delete Deployment kube-system/dns (dns.yaml:12) left the directory",
+        "- delete Deployment kube-system/dns (dns.yaml:12) removed from the directory",
         "! 1 object is adopted: no field changes",
         "```",
         "",

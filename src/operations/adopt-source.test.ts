@@ -67,7 +67,7 @@ describe("the parent of an ApplySet that is to be adopted", () => {
       why: "is a parent of Keelson's own",
       name: "own",
       marks: { labels: { [APPLYSET_ID_LABEL]: idOf("own"), [PART_OF_LABEL]: "keelson" } },
-      message: "the parent of a set of Keelson's",
+      message: "the parent of a Keelson set",
     },
   ])("is refused where it $why", async ({ name, marks, message }) => {
     await parent(name, marks);

@@ -59,10 +59,10 @@ export async function findForeignSet(
   const { id, tooling } = parseParent(object);
   const wanted = applySetId(ref);
   if (id === undefined) throw refused(ref, `it is not an ApplySet parent: it has no label ${APPLYSET_ID_LABEL}`);
-  if (id !== wanted) throw refused(ref, `its id ${id} is not that of its name, ${wanted}: it may be a copy`);
+  if (id !== wanted)
+    throw refused(ref, `its id ${id} does not match the id derived from its name, ${wanted}: it may be a copy`);
   if (tooling === undefined) throw refused(ref, `it has no annotation ${TOOLING_ANNOTATION}`);
-  if (object.metadata.labels?.[PART_OF_LABEL] === "keelson")
-    throw refused(ref, "it is the parent of a set of Keelson's");
+  if (object.metadata.labels?.[PART_OF_LABEL] === "keelson") throw refused(ref, "it is the parent of a Keelson set");
   const tool = toolNameOf(tooling);
   if (tool !== "kubectl" && tool !== toolNameOf(of.tooling)) throw refused(ref, `${tooling} manages it, not kubectl`);
   return { ref, resource, object, id, tooling };
@@ -176,7 +176,7 @@ async function kindsOf(
     }
     if (resource !== undefined) resources.push(resource);
     else if (discovery.unavailableGroups().includes(parseGroupKindKey(text).group)) {
-      throw refused(set.ref, `its members of kind ${text} cannot be listed: the server of that group does not answer`);
+      throw refused(set.ref, `its members of kind ${text} cannot be listed: the server of that group does not respond`);
     } else missing.push(text);
   }
   return { resources, missing };

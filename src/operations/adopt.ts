@@ -230,7 +230,7 @@ async function takeMember({ member, report, isPackaged = false }: Planned, takin
       if (isAborted(error)) throw error;
       return { ...report, error: messageOf(error) };
     }
-    if (live.metadata.uid !== uid) return { ...report, error: "it was deleted and created again meanwhile" };
+    if (live.metadata.uid !== uid) return { ...report, error: "it was deleted and recreated in the meantime" };
   }
 }
 

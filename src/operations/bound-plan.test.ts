@@ -32,7 +32,7 @@ describe("whatMoved", () => {
   });
 
   it.each<[string, PlanReport, RegExp]>([
-    ["another set", { ...plan, set: "edge" }, /^it is for the set without a name, and this is set "edge"$/],
+    ["another set", { ...plan, set: "edge" }, /^it is for the default set, and this is set "edge"$/],
     ["another cluster", { ...plan, cluster: "c2" }, /another cluster/],
     ["another directory", { ...plan, desired: "v1:e" }, /directory has changed/],
     ["a write to the object", withStep({ resourceVersion: "8" }), /dns: it changed: resourceVersion 8, planned 7$/],

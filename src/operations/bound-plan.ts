@@ -40,7 +40,7 @@ export function parseBoundPlan(text: string, from: string): BoundPlan {
   const { set, path, cluster, desired } = value;
   if (typeof set !== "string" || typeof path !== "string" || typeof desired !== "string")
     throw noPlan(from, "it lacks set, path or desired");
-  if (cluster !== undefined && typeof cluster !== "string") throw noPlan(from, "its cluster is no uid");
+  if (cluster !== undefined && typeof cluster !== "string") throw noPlan(from, "its cluster is not a uid");
   const steps = value.steps.map((step: unknown, at) => {
     if (isStep(step)) return step;
     throw noPlan(from, `step ${at + 1} has no action or no object`);
@@ -82,7 +82,7 @@ export function whatMoved(plan: BoundPlan, now: PlanReport): readonly string[] {
 }
 
 function setName(set: string): string {
-  return set === "" ? "the set without a name" : `set "${set}"`;
+  return set === "" ? "the default set" : `set "${set}"`;
 }
 
 function stepsThatMoved(plan: BoundPlan, now: PlanReport): readonly string[] {

@@ -197,7 +197,7 @@ function untracked(
   origin: { readonly file: string; readonly line: number },
   by: { readonly client: KubeClient; readonly resource: ApiResource | undefined; readonly manager: string },
 ): Finding {
-  const message = "managedFields name a version that is no longer served: changes of others may go unseen";
+  const message = "managedFields name a version that is no longer served: drift may go undetected";
   const report = { kind: "untracked", object, message, fix: "migrate the entries' version", ...origin } as const;
   const { resource } = by;
   if (resource === undefined) return { report };

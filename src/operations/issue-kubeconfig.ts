@@ -31,7 +31,7 @@ export async function issueKubeconfig(client: KubeClient, options: IssueOptions)
   const { objects, signal } = options;
   for (const object of objects) await applyObject(client, object, signal);
   const account = objects.find(({ kind }) => kind === "ServiceAccount")?.metadata;
-  if (account === undefined) throw new KeelsonError("Internal", "there is no ServiceAccount among the rights");
+  if (account === undefined) throw new KeelsonError("Internal", "the RBAC objects include no ServiceAccount");
   const { namespace = "", name = "" } = account;
   const { token, expires } = await requestToken(client, { namespace, name, seconds: options.durationSeconds, signal });
   const text = kubeconfigText({ ...options, server: client.server, token });

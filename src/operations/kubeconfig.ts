@@ -59,7 +59,7 @@ export async function kubeconfig(
 async function authorityOf({ tls, origin }: ClusterConfig): Promise<string | undefined> {
   const { certificateAuthority: source, insecureSkipVerify } = tls;
   if (insecureSkipVerify) {
-    const message = `${origin} does not verify the server's certificate: a file that did the same would give its token to anybody; name the authority with --certificate-authority`;
+    const message = `${origin} does not verify the server's certificate, so the new kubeconfig could leak its token: pass the CA with --certificate-authority`;
     throw new KeelsonError("Refused", message);
   }
   if (source === undefined || source.kind === "inline") return source?.pem;

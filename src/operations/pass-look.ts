@@ -178,7 +178,7 @@ async function heldRevision(store: RevisionStore, hold: Hold, signal: AbortSigna
     return { revision: await store.load(hold.revision, signal), hold };
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
-    const message = `revision ${hold.revision} is held by ${hold.by}, and cannot be: ${error.message}; keelson resume goes back to the directory`;
+    const message = `revision ${hold.revision} was pinned by ${hold.by}, but cannot be applied: ${error.message}; keelson resume returns to the directory`;
     throw new KeelsonError("Refused", message, { cause: error });
   }
 }

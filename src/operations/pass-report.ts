@@ -111,7 +111,7 @@ async function judge(step: Step, input: PlanReportInput): Promise<Judged> {
       const place = placeOfFault(input.root, step.desired.origin, error);
       return { kind: "refused", problem: { ...place, message: `the API server rejects it: ${error.message}` } };
     }
-    const reason = `${bare.reason}; the API server cannot tell what changes: ${messageOf(error)}`;
+    const reason = `${bare.reason}; the server-side dry run failed: ${messageOf(error)}`;
     return { kind: "step", report: { ...bare, reason } };
   }
 }

@@ -91,19 +91,20 @@ async function migrationOf(error: unknown, { live, tree }: Pair, context: DiffCo
   const served = (await context.client.discovery.preferred(resource, context.signal)) ?? resource;
   const [found] = await count([served], "", context);
   const objects = `${found?.count ?? 0} ${resource.kind}`;
-  return `it drops ${dropped.join(", ")}: first ${objects} are rewritten in ${storage}, then status.storedVersions says so`;
+  return `it drops ${dropped.join(", ")}: first ${objects} are rewritten in ${storage}, then status.storedVersions is updated`;
 }
 
 /** The second step that an apply takes by itself where the server refuses the first; undefined where there is none. */
 function repairOf(error: unknown, desired: DesiredObject, object: Pair): string | undefined {
   if (object.live === undefined) return undefined;
   if (isKeelsonError(error, "Immutable") && mayRecreate(desired, readinessOf(object.live).kind))
-    return `an immutable field changes: it is deleted and created (${error.message})`;
-  if (isKeelsonError(error, "TrackingUnreliable")) return "managedFields name a version that is gone: migrated first";
+    return `an immutable field changes: it is deleted and recreated (${error.message})`;
+  if (isKeelsonError(error, "TrackingUnreliable"))
+    return "managedFields name a version that is no longer served: migrated first";
   if (!isKeelsonError(error, "Invalid")) return undefined;
   return replaceParentPatches(object.live, object.tree, error.causes).length === 0
     ? undefined
-    : `a part that an apply alone cannot change is replaced (${error.message})`;
+    : `a field that server-side apply cannot change is replaced (${error.message})`;
 }
 
 async function diffOfCreate(desired: DesiredObject, context: DiffContext): Promise<StepDiff> {

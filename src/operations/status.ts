@@ -148,10 +148,11 @@ async function leaseReport(
     const now = await lease.get(signal);
     if (now?.renewTime === first.renewTime) continue;
     const holder = now?.holderIdentity ?? "nobody";
-    const message = holder === instance ? "it renews its Lease" : `${holder} leads now and has had nothing to write`;
+    const message =
+      holder === instance ? "it renews its Lease" : `${holder} is the leader now and has had nothing to write`;
     return isHeld(now)
       ? { state: "running", message }
-      : { state: "stopped", message: `the Lease ${name} was given up` };
+      : { state: "stopped", message: `the Lease ${name} was released` };
   }
   const message = `${first.holderIdentity} does not renew the Lease ${name} any more: this may be outdated`;
   return { state: "stopped", message };

@@ -18,7 +18,7 @@ export function simulateSriov(
   const stop = new AbortController();
   const options = { client, clock: systemClock, log, namespace: SRIOV_NAMESPACE, nodes };
   const running = simulateNodes(options, stop.signal).catch((error: unknown) =>
-    log.error("The simulated nodes have ended: {error}", { error: messageOf(error) }),
+    log.error("The simulated nodes stopped: {error}", { error: messageOf(error) }),
   );
   return async () => {
     stop.abort();

@@ -18,7 +18,13 @@ export const configmapsCommand: Command = {
       fallback: "keelson-addons",
       help: "name of the first ConfigMap; the others are NAME-2 to NAME-8",
     },
-    { name: "namespace", short: "n", value: "NAMESPACE", fallback: "keelson-system", help: "where Keelson runs" },
+    {
+      name: "namespace",
+      short: "n",
+      value: "NAMESPACE",
+      fallback: "keelson-system",
+      help: "namespace in which Keelson runs",
+    },
   ],
   examples: [
     {
@@ -30,7 +36,7 @@ export const configmapsCommand: Command = {
   async run({ host, operands, options }) {
     const { operations } = await host.loadBackend();
     const [directory] = operands;
-    if (directory === undefined) throw new KeelsonError("InvalidFlag", "DIR: it has to be given");
+    if (directory === undefined) throw new KeelsonError("InvalidFlag", "DIR is required");
     const names = { name: options.get("name") ?? "", namespace: options.get("namespace") ?? "" };
     const { formatYaml } = await import("../print-report.ts");
     host.stdout.write(operations.configMaps(directory, names).map(formatYaml).join("---\n"));

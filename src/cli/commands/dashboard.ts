@@ -32,7 +32,7 @@ export const dashboardCommand: Command = {
     const opens = host.stdout.isTerminal && !options.has("no-browser");
     const onReady = ({ url, signIn }: DashboardAddress): void => {
       host.progress.clear();
-      host.stdout.write(`${url} (ctrl-C ends it)\n`);
+      host.stdout.write(`${url} (press Ctrl-C to stop)\n`);
       if (opens) openBrowser(signIn ?? url);
       else if (signIn !== undefined) host.stdout.write(`${signIn} signs in whoever opens it first\n`);
     };

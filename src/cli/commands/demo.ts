@@ -13,11 +13,11 @@ export const demoCommand: Command = {
   operands: [],
   options: [
     { name: "sriov", help: "show the SR-IOV operator instead, on simulated NICs" },
-    { name: "keep", help: "stay up at the end, until ctrl-C, for trying things with kubectl" },
+    { name: "keep", help: "keep the cluster running until Ctrl-C, for use with kubectl" },
   ],
   examples: [
-    { args: "demo --keep", does: "the tour, then a cluster to play with" },
-    { args: "demo --sriov", does: "virtual functions on three nodes, one drained after the other" },
+    { args: "demo --keep", does: "run the demo and keep its cluster" },
+    { args: "demo --sriov", does: "configure VFs on three nodes, draining one at a time" },
   ],
   exitCodes: [{ code: EXIT.ok, meaning: "the demo succeeded" }],
   async run({ host, options }) {

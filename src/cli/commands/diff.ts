@@ -18,7 +18,7 @@ export const diffCommand: Command = {
   options: [ADDON_OPTION, OUTPUT_OPTION],
   examples: [{ args: "diff 7 9", does: "what changed from revision 7 to 9" }],
   exitCodes: [
-    { code: EXIT.ok, meaning: "whether they differ or not" },
+    { code: EXIT.ok, meaning: "success, whether or not they differ" },
     { code: EXIT.user, meaning: "there is no such revision" },
   ],
   settings: "history",

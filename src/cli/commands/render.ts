@@ -27,7 +27,7 @@ export const renderCommand: Command = {
       value: "NAMES",
       words: FUNCTIONS,
       fallback: "sprig",
-      help: "Go's own functions only, or sprig's and getOr, isSet, toYaml, include besides",
+      help: "only Go's built-in functions, or also sprig's and getOr, isSet, toYaml, include",
     },
     {
       name: "missingkey",
@@ -37,7 +37,7 @@ export const renderCommand: Command = {
       help: "how to treat a missing variable",
     },
   ],
-  examples: [{ args: "render templates/ --values values.yaml", does: "the manifests that templates make" }],
+  examples: [{ args: "render templates/ --values values.yaml", does: "print the rendered manifests" }],
   exitCodes: [
     { code: EXIT.ok, meaning: "everything was rendered" },
     { code: EXIT.changes, meaning: "templates have problems; everything else was printed" },

@@ -13,16 +13,16 @@ export const sandboxCommand: Command = {
   group: "try",
   summary: "run a built-in Kubernetes API server for experiments",
   description:
-    "Serves a Kubernetes API on 127.0.0.1, in this process, for kubectl and for trying things. Prints KUBECONFIG=PATH once it is ready. SIGTERM and SIGINT end it; with --save, SIGHUP saves at once.",
+    "Serves a Kubernetes API on 127.0.0.1, in this process, for experiments with kubectl. Prints KUBECONFIG=PATH once it is ready. SIGTERM and SIGINT stop it; with --save, SIGHUP saves the state immediately.",
   operands: [],
   options: [
     { name: "load", value: "PATH", help: "start with the manifests of a directory, or with a saved state" },
-    { name: "save", value: "PATH", help: "save the state to a file at the end" },
+    { name: "save", value: "PATH", help: "save the state to a file on exit" },
     { name: "port", value: "PORT", help: "port on 127.0.0.1; 0: any free one", fallback: "0" },
     {
       name: "kubeconfig-out",
       value: "PATH",
-      help: "where the kubeconfig appears once the API is ready; default: a temporary file",
+      help: "kubeconfig to write once the API is ready; default: a temporary file",
     },
     { name: "simulate-workloads", help: "Deployments, DaemonSets, StatefulSets and Jobs become ready" },
     {
@@ -71,6 +71,6 @@ function pathOf({ options }: Invocation, name: string): string | undefined {
 function numberOf(flag: string, text: string, max: number): number {
   const number = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN;
   if (number <= max) return number;
-  const message = `--${flag}="${text}": no number from 0 to ${max}`;
+  const message = `--${flag}="${text}": not a number from 0 to ${max}`;
   throw new KeelsonError("InvalidFlag", message, { object: `--${flag}` });
 }

@@ -9,21 +9,21 @@ export const sriovWebhookCommand: Command = {
   group: "sriov",
   summary: "serve the admission webhook of the SR-IOV operator's resources",
   description:
-    "Checks SriovOperatorConfigs, SriovNetworkNodePolicies and SriovNetworkPoolConfigs before they are stored, and completes policies. NAMESPACE names the operator's namespace, where ConfigMap supported-nic-ids has to be; DEV_MODE=TRUE accepts any network card.",
+    "Validates SriovOperatorConfigs, SriovNetworkNodePolicies and SriovNetworkPoolConfigs, and sets the defaults of policies. NAMESPACE is the operator's namespace, which must contain ConfigMap supported-nic-ids. DEV_MODE=TRUE accepts any NIC.",
   operands: [],
   options: [
-    { name: "port", value: "PORT", fallback: "6443", help: "where it serves" },
-    { name: "tls-cert-file", value: "FILE", required: true, help: "certificate, PEM; read again when it is renewed" },
+    { name: "port", value: "PORT", fallback: "6443", help: "port to listen on" },
+    { name: "tls-cert-file", value: "FILE", required: true, help: "certificate, PEM; reloaded when it is renewed" },
     { name: "tls-private-key-file", value: "FILE", required: true, help: "its private key, PEM" },
   ],
   examples: [],
-  exitCodes: [{ code: EXIT.ok, meaning: "stopped by a signal, in good order" }],
+  exitCodes: [{ code: EXIT.ok, meaning: "stopped gracefully by a signal" }],
   settings: "sriov-webhook",
   takesDirectory: false,
   run({ operations, settings, io, options }) {
     const port = Number(options.get("port"));
     if (!Number.isInteger(port) || port < 0 || port > 65_535) {
-      throw new KeelsonError("InvalidFlag", `--port="${options.get("port")}": no port; accepted: 0 to 65535`, {
+      throw new KeelsonError("InvalidFlag", `--port="${options.get("port")}": not a port; accepted: 0 to 65535`, {
         object: "--port",
       });
     }

@@ -108,7 +108,7 @@ function findHeld(name: string, held: readonly string[]): string {
   const [found, other] = held.filter((each) => spellings(each.toLowerCase()).includes(wanted));
   if (found !== undefined && other === undefined) return found;
   const known = held.length === 0 ? "nothing" : held.map((each) => each.replace(" ", "/")).join(", ");
-  const message = `${name} ${found === undefined ? "waits for no confirmation" : "is ambiguous"}; held: ${known}`;
+  const message = `${name} ${found === undefined ? "has no held change" : "is ambiguous"}; held: ${known}`;
   throw new KeelsonError("NotFound", message, { object: name, disposition: "user" });
 }
 

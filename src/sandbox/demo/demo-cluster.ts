@@ -56,7 +56,7 @@ export class DemoCluster {
     const started = systemClock.monotonic();
     while (!(await probe())) {
       if (systemClock.monotonic() - started > WITHIN_MS) {
-        throw new KeelsonError("Timeout", `not within ${WITHIN_MS / 1000} s: ${what}`);
+        throw new KeelsonError("Timeout", `timed out after ${WITHIN_MS / 1000} s waiting until ${what}`);
       }
       await systemClock.sleep(POLL_MS, this.#signal);
     }

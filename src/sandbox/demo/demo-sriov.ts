@@ -55,7 +55,7 @@ export async function guideSriovTour(ports: SriovTourPorts): Promise<void> {
 
 async function install(ports: SriovTourPorts): Promise<void> {
   const { cluster, say } = ports;
-  sayTitle(say, "1. One config, and all infrastructure comes to be");
+  sayTitle(say, "1. One config deploys all components");
   say("$ kubectl apply -f examples/sriov/config.yaml");
   await apply(ports, "config");
   const took = await cluster.until(
@@ -63,13 +63,13 @@ async function install(ports: SriovTourPorts): Promise<void> {
     async () => conditionOf(await cluster.find(CONFIG)) === "True",
   );
   say(
-    `Ready after ${took} ms: injector, webhook, config daemon, device plugin and metrics exporter, with their rights.`,
+    `Ready after ${took} ms: injector, webhook, config daemon, device plugin and metrics exporter, with their RBAC objects.`,
   );
 }
 
 async function configureCards(ports: SriovTourPorts): Promise<void> {
   const { cluster, say } = ports;
-  sayTitle(say, "2. A policy, and every node makes virtual functions, one node after the other");
+  sayTitle(say, "2. A policy creates virtual functions, one node at a time");
   say("$ kubectl apply -f examples/sriov/policy.yaml");
   await apply(ports, "policy");
   const names = Array.from({ length: DEMO_NODES }, (_, index) => `worker-${index + 1}`);
@@ -79,7 +79,7 @@ async function configureCards(ports: SriovTourPorts): Promise<void> {
     const busy = states.filter((state) => state?.metadata.annotations?.[ANSWER] === DRAIN_COMPLETE);
     for (const { metadata } of busy.filter((state) => state !== undefined)) {
       const { name = "" } = metadata;
-      if (!said.has(name)) say(`  ${name} is drained: its config daemon changes the cards now`);
+      if (!said.has(name)) say(`  ${name} is drained: its config daemon configures the NICs now`);
       said.set(name, DRAIN_COMPLETE);
     }
     return states.every((state) => functionsOf(state) === 16);
@@ -89,25 +89,28 @@ async function configureCards(ports: SriovTourPorts): Promise<void> {
 
 async function defineNetwork(ports: SriovTourPorts): Promise<void> {
   const { cluster, say } = ports;
-  sayTitle(say, "3. A network, and Pods can ask for an interface");
+  sayTitle(say, "3. A network lets Pods request an interface");
   say("$ kubectl apply -f examples/sriov/network.yaml");
   await apply(ports, "network");
-  const took = await cluster.until("the definition is there", async () => (await definitionOf(ports)) !== undefined);
+  const took = await cluster.until(
+    "the NetworkAttachmentDefinition exists",
+    async () => (await definitionOf(ports)) !== undefined,
+  );
   say(`NetworkAttachmentDefinition default/${NETWORK.name} after ${took} ms:`);
   for (const line of configOf(await definitionOf(ports)).split("\n")) say(`  ${line}`);
 }
 
 async function repair(ports: SriovTourPorts): Promise<void> {
   const { cluster, say } = ports;
-  sayTitle(say, "4. Somebody deletes the device plugin, and it is there again");
+  sayTitle(say, "4. A deleted device plugin is recreated");
   const before = (await cluster.find(PLUGIN))?.metadata.uid;
   say(`$ kubectl delete daemonset ${PLUGIN.name}`);
   await cluster.delete(PLUGIN);
-  const took = await cluster.until("the device plugin is there again", async () => {
+  const took = await cluster.until("the device plugin is recreated", async () => {
     const now = (await cluster.find(PLUGIN))?.metadata.uid;
     return now !== undefined && now !== before;
   });
-  say(`There again after ${took} ms.`);
+  say(`Recreated after ${took} ms.`);
 }
 
 /** Applies one file of examples/sriov. */

@@ -63,16 +63,16 @@ export function sayTitle(say: (line: string) => void, title: string): void {
 
 async function converge(ports: TourPorts): Promise<void> {
   const { cluster, addons, say } = ports;
-  sayTitle(say, "1. Everything in the directory comes to be");
+  sayTitle(say, "1. Keelson applies the directory");
   const files = await readdir(addons, { recursive: true });
   const manifests = files.filter((file) => file.endsWith(".yaml")).sort();
   say(`The directory is a copy of examples/addons: ${manifests.join(", ")}.`);
-  const took = await cluster.until("the add-ons are there", async () => {
+  const took = await cluster.until("the add-ons exist", async () => {
     const found = await Promise.all(DECLARED.map((ref) => cluster.find(ref)));
     return !found.includes(undefined);
   });
-  await cluster.until("the status says so", async () => (await statusOf(ports))?.asDeclared === true);
-  say(`All of it was there within ${took} ms:`);
+  await cluster.until("the status is up to date", async () => (await statusOf(ports))?.asDeclared === true);
+  say(`All objects were created within ${took} ms:`);
   for (const ref of DECLARED) {
     const { managedFields = [] } = (await cluster.find(ref))?.metadata ?? {};
     const managers = new Set(managedFields.map(({ manager }) => manager ?? ""));
@@ -82,33 +82,37 @@ async function converge(ports: TourPorts): Promise<void> {
 
 async function repair(ports: TourPorts): Promise<void> {
   const { cluster, say } = ports;
-  sayTitle(say, "2. Somebody changes it, and it is put back");
+  sayTitle(say, "2. Drift is reverted");
   await meddle(ports, BANNER, { text: "Out of order", note: "mine" });
-  const took = await cluster.until("the banner is put back", async () => (await textOf(ports)) === "Welcome aboard");
+  const took = await cluster.until("the banner is reverted", async () => (await textOf(ports)) === "Welcome aboard");
   const text = await dataOf(ports, BANNER);
-  say(`Put back after ${took} ms: ${text}. The log names who had changed what, and the file and line of the truth.`);
-  say('"note" is still there: fields that the file does not name are left to whoever set them.');
+  say(
+    `Reverted after ${took} ms: ${text}. The log names the field, its field manager, and the manifest's file and line.`,
+  );
+  say('"note" is still there: Keelson does not touch fields that the manifest does not declare.');
 }
 
 async function recreate(ports: TourPorts): Promise<void> {
   const { cluster, say } = ports;
-  sayTitle(say, "3. Somebody deletes it, and it is there again");
+  sayTitle(say, "3. A deleted object is recreated");
   const before = (await cluster.find(WEB))?.metadata.uid;
   say(`$ kubectl delete ${nameOf(ports, WEB)}`);
   await cluster.delete(WEB);
-  const took = await cluster.until("the Deployment is there again", async () => {
+  const took = await cluster.until("the Deployment is recreated", async () => {
     const now = (await cluster.find(WEB))?.metadata.uid;
     return now !== undefined && now !== before;
   });
-  say(`There again after ${took} ms, with another uid.`);
+  say(`Recreated after ${took} ms, with a new uid.`);
 }
 
 async function leaveAlone(ports: TourPorts): Promise<void> {
   const { say, signal } = ports;
-  sayTitle(say, "4. What only has to exist is left to its users");
+  sayTitle(say, "4. EnsureExists objects keep their users' changes");
   await meddle(ports, PREFERENCES, { language: "de" });
   await systemClock.sleep(WATCHED_MS, signal);
-  say(`It is EnsureExists, so ${WATCHED_MS} ms later it still is as they set it: ${await dataOf(ports, PREFERENCES)}.`);
+  say(
+    `It is EnsureExists, so ${WATCHED_MS} ms later it still has the user's value: ${await dataOf(ports, PREFERENCES)}.`,
+  );
 }
 
 async function holdBroken(ports: TourPorts): Promise<void> {
@@ -116,28 +120,30 @@ async function holdBroken(ports: TourPorts): Promise<void> {
   sayTitle(say, "5. A broken file breaks only itself, and deletes nothing");
   const path = join(addons, "banner.yaml");
   const good = await readFile(path, "utf8");
-  say("banner.yaml is saved with a mistake in it: the colon behind data is missing.");
+  say("banner.yaml is saved with a mistake in it: the colon after data is missing.");
   await writeFile(path, good.replace("\ndata:\n", "\ndata\n"));
-  await cluster.until("the status tells of it", async () => (await statusOf(ports))?.problems.length === 1);
+  await cluster.until("the status reports the error", async () => (await statusOf(ports))?.problems.length === 1);
   say("$ keelson status");
   ports.sayStatus(await ports.readStatus());
-  say(`The ConfigMap stays: ${await dataOf(ports, BANNER)}. Then the file is mended.`);
+  say(`The ConfigMap stays: ${await dataOf(ports, BANNER)}. Then the file is fixed.`);
   await writeFile(path, good);
-  await cluster.until("the mended file is read", async () => (await statusOf(ports))?.asDeclared === true);
+  await cluster.until("the fixed file is read", async () => (await statusOf(ports))?.asDeclared === true);
 }
 
 async function prune(ports: TourPorts): Promise<void> {
   const { cluster, addons, say } = ports;
-  sayTitle(say, "6. A file goes, and its object goes with it");
+  sayTitle(say, "6. Removing a file prunes its object");
   say("$ rm banner.yaml");
   await rm(join(addons, "banner.yaml"));
   const took = await cluster.until("the banner is pruned", async () => (await cluster.find(BANNER)) === undefined);
-  say(`Deleted after ${took} ms: for half a second the file may come back (2 s where --prune-settle is not set).`);
+  say(
+    `Deleted after ${took} ms, including half a second in case the file comes back (--prune-settle, 2 s by default).`,
+  );
 }
 
 async function goBack(ports: TourPorts): Promise<void> {
   const { cluster, say, history } = ports;
-  sayTitle(say, "7. There is a way back, and a memory of everything");
+  sayTitle(say, "7. History, rollback and the audit journal");
   await cluster.until("the set without the banner is a revision", async () => {
     return (await history.list()).revisions.at(-1)?.removed === 1;
   });
@@ -145,16 +151,16 @@ async function goBack(ports: TourPorts): Promise<void> {
   for (const { revision, objects, cause } of (await history.list()).revisions) {
     say(`  ${revision}: ${objects} objects: ${cause}`);
   }
-  say('$ keelson rollback 1 --reason "the banner is missed"');
-  await history.rollback(1, "the banner is missed");
+  say('$ keelson rollback 1 --reason "restore the banner"');
+  await history.rollback(1, "restore the banner");
   const took = await cluster.until("the banner is back", async () => (await cluster.find(BANNER)) !== undefined);
   say(`The banner is back after ${took} ms, and stays: the directory waits until keelson resume.`);
   say("$ keelson resume");
   await history.resume();
-  await cluster.until("the hold is over", async () =>
+  await cluster.until("the rollback has ended", async () =>
     (await history.audit()).some(({ action }) => action === "resume"),
   );
-  say("The directory counts again; the banner goes as before. Each of these writes stands in the journal:");
+  say("The directory is active again, so the banner is pruned. The journal records each of these writes:");
   const lines = (await history.audit()).filter(({ object }) => object === undefined || object.name === BANNER.name);
   for (const { action, result, cause } of lines) say(`  ${action} ${result}: ${cause}`);
 }

@@ -128,7 +128,7 @@ function historyOf(settings: Settings, io: OperationIo): TourHistory {
 async function stay({ options, io, folder, server }: Stage, { left }: Tour): Promise<void> {
   const kubeconfig = join(folder, "kubeconfig");
   await writeWhole(kubeconfig, server.kubeconfig);
-  sayTitle(options.say, "It goes on until ctrl-C");
+  sayTitle(options.say, "The cluster keeps running until Ctrl-C");
   options.say(`export KUBECONFIG=${kubeconfig}`);
   if (left !== undefined) options.say(left);
   await new Promise<void>((resolve) => {
