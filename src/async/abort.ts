@@ -33,7 +33,7 @@ export const MAX_TIMER_MS: number = 2 ** 31 - 1;
  */
 export function withTimeout(signal: AbortSignal, ms: number): AbortSignal {
   const late = new AbortController();
-  const expire = (): void => late.abort(new DOMException(`not within ${ms / 1000} s`, "TimeoutError"));
+  const expire = (): void => late.abort(new DOMException(`timed out after ${ms / 1000} s`, "TimeoutError"));
   const timer = setTimeout(expire, Math.min(ms, MAX_TIMER_MS)).unref();
   const either = AbortSignal.any([signal, late.signal]);
   either.addEventListener("abort", () => clearTimeout(timer), { once: true });

@@ -129,6 +129,6 @@ export class Controller implements Runnable {
   }
 
   #onDone({ changeLog, log }: { readonly changeLog: ChangeLog; readonly log: Logger }, key: string): void {
-    if (changeLog.clear(key)) log.info("{controller}: {key}: done after all", { controller: this.name, key });
+    if (changeLog.clear(key)) log.info("{controller}: {key}: succeeded on retry", { controller: this.name, key });
   }
 }

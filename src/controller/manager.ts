@@ -145,11 +145,11 @@ export class Manager {
     const writes = this.#runnables.map(async (runnable) => {
       await runnable.onStop?.(term).catch((error: unknown) => {
         const fields = { controller: runnable.name, error: messageOf(error) };
-        log.warn("{controller}: the last writes before the stop failed: {error}", fields);
+        log.warn("{controller}: the final writes before shutdown failed: {error}", fields);
       });
     });
     await atMost({ clock, ms: lastWritesWithinMs }, Promise.all(writes));
-    over.abort(new KeelsonError("Aborted", `no answer within ${lastWritesWithinMs} ms`));
+    over.abort(new KeelsonError("Aborted", `no response within ${lastWritesWithinMs} ms`));
     unlink();
   }
 }

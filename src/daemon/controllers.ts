@@ -31,7 +31,7 @@ export function requireSettings(settings: Settings, io: Pick<OperationIo, "envir
   const { controllers } = settings;
   if (!controllers.some((name) => name !== "addon")) return;
   if (controllers.includes("sriov") && controllers.includes("sriov-operator-config")) {
-    throw new KeelsonError("InvalidFlag", "--controllers: sriov has sriov-operator-config in it: give one of them");
+    throw new KeelsonError("InvalidFlag", "--controllers: sriov includes sriov-operator-config: give one of them");
   }
   requireEnvironment(io.environment);
   manifestsOf(settings);

@@ -78,5 +78,5 @@ function routesOf({ controllers, watchdog, metrics, dashboard }: Served): readon
 }
 
 function loopComponents(watchdog: Watchdog): readonly HealthComponent[] {
-  return watchdog.loops().map(({ name, stuck }) => ({ name, ok: stuck === undefined, message: stuck ?? "goes round" }));
+  return watchdog.loops().map(({ name, stuck }) => ({ name, ok: stuck === undefined, message: stuck ?? "running" }));
 }

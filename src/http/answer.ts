@@ -39,7 +39,7 @@ export class Answerer {
   /** Never rejects. */
   async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const gone = new AbortController();
-    response.once("close", () => gone.abort(new KeelsonError("Aborted", "the client has gone")));
+    response.once("close", () => gone.abort(new KeelsonError("Aborted", "the client disconnected")));
     try {
       const reply = await this.#replyTo(request, gone.signal);
       if (typeof reply.body !== "function") send(request, response, reply);
@@ -63,7 +63,7 @@ export class Answerer {
       case "no-path":
         return { status: 404, body: "not found\n" };
       case "no-method":
-        return { status: 405, headers: { allow: found.allowed.join(", ") }, body: "not with this method\n" };
+        return { status: 405, headers: { allow: found.allowed.join(", ") }, body: "method not allowed\n" };
       case "route":
         return this.#replyOf(found.route, request, gone);
     }
@@ -71,7 +71,7 @@ export class Answerer {
 
   async #replyOf(route: Route, request: IncomingMessage, gone: AbortSignal): Promise<Reply> {
     const method = route.method ?? "GET";
-    if (method === "GET" && hasBody(request)) return { status: 413, body: "no request body is taken\n" };
+    if (method === "GET" && hasBody(request)) return { status: 413, body: "a request body is not allowed\n" };
     const foreign = method === "POST" ? refuseForeignPost(request) : undefined;
     if (foreign !== undefined) return foreign;
     const permit = await this.#permit(route, request, method);

@@ -97,7 +97,9 @@ describe("certificate files", () => {
 
   it("are refused, with their names, where they do not belong together or cannot be read", () => {
     const { key } = pairFor("other.example");
-    expect(() => write({ ...pairFor("a.example"), key }).current()).toThrow(/tls\.crt.*tls\.key: no certificate with/);
+    expect(() => write({ ...pairFor("a.example"), key }).current()).toThrow(
+      /tls\.crt.*tls\.key: not a valid certificate/,
+    );
     expect(() => new CertificateFiles(join(folder, "none"), join(folder, "tls.key")).current()).toThrow(/ENOENT.*none/);
   });
 });

@@ -28,7 +28,7 @@ export class CertificateFiles implements CertificateSource {
       // Throws where they do not belong together: in the middle of a renewal one of them is still the old one.
       createSecureContext(pair);
     } catch (error) {
-      const message = `${this.#certFile}, ${this.#keyFile}: no certificate with its key: ${messageOf(error)}`;
+      const message = `${this.#certFile}, ${this.#keyFile}: not a valid certificate and key pair: ${messageOf(error)}`;
       throw new KeelsonError("Unreadable", message, { object: this.#certFile, cause: error });
     }
     this.#pair = pair;

@@ -148,7 +148,7 @@ export class HttpServer {
         pair = now;
         this.#changeLog.clear("certificate");
       } catch (error) {
-        const message = "The certificate for HTTPS cannot be renewed: {error}; the last one goes on";
+        const message = "The certificate for HTTPS cannot be renewed: {error}; the previous one stays in use";
         this.#changeLog.report({ key: "certificate", level: "warn", message, fields: { error: messageOf(error) } });
       }
       cancel = clock.after(CERTIFICATE_MS, look);

@@ -14,7 +14,7 @@ export function hasBody({ headers }: IncomingMessage): boolean {
 /** Reads a body of JSON, at most `maxBytes`; a client that goes away or sends too slowly is the server's business. */
 export async function readJson(request: IncomingMessage, maxBytes: number): Promise<BodyResult> {
   if (!hasBody(request)) return { kind: "read", value: undefined };
-  if (request.headers["content-encoding"] !== undefined) return refused(415, "no content encoding is taken\n");
+  if (request.headers["content-encoding"] !== undefined) return refused(415, "content encodings are not supported\n");
   if (Number(request.headers["content-length"] ?? 0) > maxBytes) return tooLarge(maxBytes);
   const parts: Buffer[] = [];
   let size = 0;

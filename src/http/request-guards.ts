@@ -5,7 +5,7 @@ import type { Reply } from "./route.ts";
 /** Refuses requests for a name that is not this machine's own, where the server is bound to loopback. */
 export function refuseForeignHost(request: IncomingMessage): Reply | undefined {
   if (!isForeignHost(request.headers.host)) return undefined;
-  const body = "only localhost, 127.0.0.1 and [::1] are served here: ask for one of them by that name\n";
+  const body = "only localhost, 127.0.0.1 and [::1] are served here: use one of these host names\n";
   return { status: 421, body };
 }
 
@@ -16,12 +16,12 @@ export function refuseForeignHost(request: IncomingMessage): Reply | undefined {
 export function refuseForeignPost(request: IncomingMessage): Reply | undefined {
   const { headers } = request;
   const type = headers["content-type"]?.split(";", 1)[0]?.trim().toLowerCase();
-  if (type !== "application/json") return { status: 415, body: "only application/json is taken\n" };
+  if (type !== "application/json") return { status: 415, body: "only application/json is accepted\n" };
   const site = headers["sec-fetch-site"];
   const isForeignSite = site !== undefined && site !== "same-origin" && site !== "none";
   const { origin } = headers;
   if (isForeignSite || (origin !== undefined && hostOfOrigin(origin) !== headers.host?.toLowerCase())) {
-    return { status: 403, body: "not from another origin\n" };
+    return { status: 403, body: "cross-origin requests are not allowed\n" };
   }
   return undefined;
 }

@@ -169,7 +169,7 @@ describe("answers of the API server", () => {
 
     expect(await get("/metrics", "Bearer TOKEN-prometheus")).toMatchObject({
       status: 503,
-      body: "the API server cannot be asked who you are\n",
+      body: "the token cannot be verified with the API server\n",
     });
     await get("/metrics", "Bearer TOKEN-prometheus");
 

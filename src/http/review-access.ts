@@ -68,7 +68,7 @@ export class ReviewAccess implements AccessControl {
       return { kind: "granted", identity: { name: user.username }, isAllowed };
     } catch (error) {
       const message =
-        "HTTP clients cannot be told apart: {error}; its account needs to create tokenreviews and subjectaccessreviews (system:auth-delegator)";
+        "HTTP clients cannot be authenticated: {error}; Keelson's ServiceAccount needs permission to create tokenreviews and subjectaccessreviews (system:auth-delegator)";
       this.#changeLog.report({ key: "review", level: "warn", message, fields: { error: messageOf(error) } });
       return refused(UNKNOWN);
     }
@@ -119,7 +119,7 @@ const BUSY: Reply = { status: 429, headers: { "retry-after": "1" }, body: "too m
 const UNKNOWN: Reply = {
   status: 503,
   headers: { "retry-after": "5" },
-  body: "the API server cannot be asked who you are\n",
+  body: "the token cannot be verified with the API server\n",
 };
 
 /** Told to somebody whose name it is. */

@@ -74,6 +74,6 @@ async function ask(
     return fieldOf(JSON.parse(body), "status");
   } catch {
     // Not quoted: a review holds the token.
-    throw new KeelsonError("ServerError", `POST ${path}: the answer is no JSON`);
+    throw new KeelsonError("ServerError", `POST ${path}: the response is not JSON`);
   }
 }

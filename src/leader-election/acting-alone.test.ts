@@ -56,7 +56,7 @@ describe("LeaseFollower without a Lease", () => {
     await clock.advance(1);
 
     expect(elector.state).toEqual({ kind: "leading", holder: "k3s", term: "alone" });
-    expect(lines.join("")).toContain("this is the only control-plane node: it acts by itself");
+    expect(lines.join("")).toContain("this is the only control-plane node: running without leader election");
   });
 
   it("does not act without proof, and names what is in the way", async () => {

@@ -136,7 +136,8 @@ export class LeaseFollower implements LeaderElector {
     if (state.kind === "following" && state.holder === undefined) {
       this.#changeLog.report({ key: "lease", level: "error", message: NOT_LEADER, fields: { reason: state.reason } });
     } else if (this.#isAlone) {
-      const message = "There is no Lease {lease}, and this is the only control-plane node: it acts by itself";
+      const message =
+        "There is no Lease {lease}, and this is the only control-plane node: running without leader election";
       this.#changeLog.report({ key: "lease", level: "info", message, fields: { lease: this.#name } });
     } else this.#changeLog.clear("lease");
     const fields = { hostname: this.#options.hostname, holder: state.holder };
@@ -188,7 +189,7 @@ export class LeaseFollower implements LeaderElector {
   async #askedState(signal: AbortSignal): Promise<LeaderState> {
     const { controller, unlink } = linkedController(signal);
     const cancel = this.#options.clock.after(ASK_TIMEOUT_MS, () =>
-      controller.abort(new KeelsonError("Timeout", `no answer within ${ASK_TIMEOUT_MS} ms`)),
+      controller.abort(new KeelsonError("Timeout", `no response within ${ASK_TIMEOUT_MS} ms`)),
     );
     try {
       return await waitFor(this.#readState(controller.signal), controller.signal);
@@ -203,7 +204,7 @@ export class LeaseFollower implements LeaderElector {
 
 function withoutLease(name: string, obstacle?: string): LeaderState {
   const why = obstacle === undefined ? "" : `, and ${obstacle}`;
-  const remedy = "start with --leader-elect=false where no other instance acts, else with --leader-elect=lease";
+  const remedy = "start with --leader-elect=false if no other instance runs, else with --leader-elect=lease";
   return { kind: "following", holder: undefined, reason: `there is no Lease ${name}${why}: ${remedy}` };
 }
 

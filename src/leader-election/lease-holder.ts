@@ -219,7 +219,7 @@ export class LeaseHolder implements LeaderElector {
   ): Promise<T> {
     const { controller, unlink } = linkedController(signal);
     const cancel = this.#options.clock.after(ms, () =>
-      controller.abort(new KeelsonError("Timeout", `no answer within ${ms} ms`)),
+      controller.abort(new KeelsonError("Timeout", `no response within ${ms} ms`)),
     );
     try {
       return await waitFor(work(controller.signal), controller.signal);

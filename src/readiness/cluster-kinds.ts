@@ -34,8 +34,8 @@ export function definitionReadiness(object: KubeObject): Readiness {
   if (names.status === "False") return failed(wordsOf(names, "the names are taken"));
   const established = conditionOf(object, "Established");
   return established.status === "True"
-    ? current("the definition is established")
-    : inProgress(wordsOf(established, "the definition is being established"));
+    ? current("the CRD is established")
+    : inProgress(wordsOf(established, "the CRD is being established"));
 }
 
 /** APIService: its server answers. */

@@ -48,7 +48,7 @@ const RULES: ReadonlyMap<string, (object: KubeObject) => Readiness> = new Map([
  * that updates on delete).
  */
 export function readinessOf(object: KubeObject | undefined): Readiness {
-  if (object === undefined) return { kind: "NotFound", message: "the object is not there" };
+  if (object === undefined) return { kind: "NotFound", message: "the object does not exist" };
   if (object.metadata.deletionTimestamp !== undefined) {
     const { finalizers = [] } = object.metadata;
     const waiting = finalizers.length === 0 ? "" : `, waiting for finalizers: ${finalizers.join(", ")}`;

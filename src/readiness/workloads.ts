@@ -39,7 +39,7 @@ export function replicaSetReadiness(object: KubeObject): Readiness {
   const ready = numberOf(status, "readyReplicas");
   return (
     firstOf(
-      failure.status === "True" && inProgress(wordsOf(failure, "a replica could not be made")),
+      failure.status === "True" && inProgress(wordsOf(failure, "a replica could not be created")),
       labelled < wanted && inProgress(`labelled: ${labelled}/${wanted}`),
       available < wanted && inProgress(`available: ${available}/${wanted}`),
       ready < wanted && inProgress(`ready: ${ready}/${wanted}`),

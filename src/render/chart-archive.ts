@@ -22,7 +22,7 @@ export async function readChartArchive(archive: Uint8Array, name: string): Promi
     const field = (from: number, length: number): string => untilNul(tar.subarray(at + from, at + from + length));
     const [type, size] = [field(156, 1) || "0", Number.parseInt(field(124, 12), 8)];
     const content = tar.subarray(at + BLOCK, at + BLOCK + size);
-    if (content.length !== size) throw invalid("it is truncated, or no tar file");
+    if (content.length !== size) throw invalid("it is truncated, or not a tar file");
     const path = longName ?? [field(257, 6) === "ustar" && field(345, 155), field(0, 100)].filter(Boolean).join("/");
     at += BLOCK + Math.ceil(size / BLOCK) * BLOCK;
     longName = longNameIn(type, content);

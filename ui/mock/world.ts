@@ -34,7 +34,7 @@ const ODD: Readonly<Record<number, ObjectState>> = {
 };
 const MESSAGES: Readonly<Partial<Record<ObjectState, string>>> = {
   failed: "Invalid: spec.replicas: Invalid value: -1: must be greater than or equal to 0",
-  held: "left the directory while broken.yaml cannot be read",
+  held: "removed from the directory while broken.yaml cannot be read",
   fighting: "hpa-controller keeps changing spec.replicas: leave the field out of the manifest",
   paused: "paused by alice: looking into the memory leak",
 };

@@ -5,11 +5,7 @@ import { ApiError } from "../rest/index.ts";
 /** Throws where a web page asks: it may reach us under a name of its own, and this server knows no credentials. */
 export function refuseForeign({ headers }: IncomingMessage): void {
   if (isForeignHost(headers.host)) {
-    throw new ApiError(
-      421,
-      "",
-      "only localhost, 127.0.0.1 and [::1] are served here: ask for one of them by that name",
-    );
+    throw new ApiError(421, "", "only localhost, 127.0.0.1 and [::1] are served here: use one of these host names");
   }
-  if (isForeignOrigin(headers.origin)) throw new ApiError(403, "Forbidden", "not from another origin");
+  if (isForeignOrigin(headers.origin)) throw new ApiError(403, "Forbidden", "cross-origin requests are not allowed");
 }

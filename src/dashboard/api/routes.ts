@@ -109,7 +109,7 @@ const MOVED = "the preview is out of date: nothing was done; review it again";
 function unlessForeign(request: RouteRequest, answer: () => Promise<Reply>): Reply | Promise<Reply> {
   return request.header("x-keelson-action") === "1"
     ? answer()
-    : errorAnswer(403, "actions carry the header x-keelson-action: 1");
+    : errorAnswer(403, "actions require the header x-keelson-action: 1");
 }
 
 async function previewOf(

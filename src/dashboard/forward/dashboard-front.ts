@@ -60,7 +60,7 @@ function pass(request: IncomingMessage, response: ServerResponse, { port, scheme
     response.writeHead(answer.statusCode ?? 502, answer.headers);
     answer.pipe(response);
   });
-  onward.on("error", () => (response.headersSent ? response.destroy() : response.writeHead(502).end("no answer\n")));
+  onward.on("error", () => (response.headersSent ? response.destroy() : response.writeHead(502).end("no response\n")));
   response.on("close", () => onward.destroy());
   request.pipe(onward);
 }

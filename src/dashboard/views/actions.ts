@@ -128,7 +128,7 @@ export class DashboardControls implements DashboardActions {
 
   #view(): AddonView {
     const view = this.#ports.view();
-    if (view === undefined) throw new KeelsonError("Refused", "the cluster has not answered yet");
+    if (view === undefined) throw new KeelsonError("Refused", "the cluster has not responded yet");
     return view;
   }
 }

@@ -202,7 +202,7 @@ export class DashboardData implements DashboardSource, Spectator {
       healthy: false,
       since: new Date(this.#since).toISOString(),
       isReachable: health.isAnswering,
-      leader: { kind: "unknown", reason: "the cluster has not answered yet" },
+      leader: { kind: "unknown", reason: "the cluster has not responded yet" },
       pauses: [],
       counts: { ...none, paused: 0, held: 0, kept: 0, ready: 0, notReady: 0 },
       problems: [],

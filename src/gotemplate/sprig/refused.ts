@@ -4,11 +4,11 @@ import { ANY, type GoFunction } from "../go/values.ts";
 /** Why a function of sprig's is not offered. */
 const REASONS = {
   environment: "it reads the environment",
-  network: "it asks the network",
+  network: "it uses the network",
   random: "its result differs from run to run",
   clock: "it depends on the clock or on the machine's time zone",
-  secrets: "keys, passwords and certificates do not belong into rendered manifests",
-  url: "Go's parser of URLs is not carried over",
+  secrets: "keys, passwords and certificates do not belong in rendered manifests",
+  url: "Go's URL parser is not implemented",
 } as const;
 
 const REFUSED: Readonly<Record<keyof typeof REASONS, readonly string[]>> = {

@@ -63,7 +63,7 @@ export function ActionDialog({ request: first }: { readonly request: ActionReque
           disabled={!canAct}
           onClick={() => preview !== undefined && void act(preview.digest)}
         >
-          {isBusy.value ? "Asking Keelson…" : words.verb}
+          {isBusy.value ? "Loading the preview…" : words.verb}
         </button>
       </footer>
     </Dialog>

@@ -140,7 +140,7 @@ export class Api {
 
 async function failureOf(response: Response): Promise<ApiFailure> {
   const said = await response.text().catch(() => "");
-  const message = messageIn(said) ?? `The server answered ${response.status}.`;
+  const message = messageIn(said) ?? `The server returned HTTP ${response.status}.`;
   if (response.status === 401) return new ApiFailure("unauthenticated", message);
   return new ApiFailure(response.status === 403 ? "forbidden" : "failed", message);
 }

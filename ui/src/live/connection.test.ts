@@ -169,7 +169,7 @@ describe("Connection", () => {
     bed.sleeps.find(({ ms }) => ms === SILENCE_MS)?.ring();
 
     await until(() => bed.kinds.includes("lost"));
-    expect(bed.states.at(-1)).toMatchObject({ reason: "the server fell silent" });
+    expect(bed.states.at(-1)).toMatchObject({ reason: "the server stopped responding" });
     stop();
   });
 

@@ -133,7 +133,7 @@ class Watchdog {
     const turn = new AbortController();
     this.#turn = turn;
     void this.#ports.sleep(SILENCE_MS, turn.signal).then(() => {
-      if (!turn.signal.aborted) this.#attempt.abort(new Error("the server fell silent"));
+      if (!turn.signal.aborted) this.#attempt.abort(new Error("the server stopped responding"));
     });
   }
 }

@@ -55,7 +55,7 @@ function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
   if (newest === undefined) {
     return (
       <Empty title="No revision yet" icon="history">
-        {history.unavailable ?? "The first is kept as soon as the directory has been applied."}
+        {history.unavailable ?? "The first is stored as soon as the directory has been applied."}
       </Empty>
     );
   }

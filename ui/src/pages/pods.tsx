@@ -88,7 +88,7 @@ function Pod({ pod }: { readonly pod: PodView }): JSX.Element {
         {node !== "" && `, on ${oneLine(node, 80)}`}
         {created !== undefined && (
           <>
-            , made <Ago at={created} />
+            , created <Ago at={created} />
           </>
         )}
       </span>

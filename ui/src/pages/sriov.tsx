@@ -73,7 +73,7 @@ function Nodes({ nodes }: { readonly nodes: readonly SriovNode[] }): JSX.Element
           <tr>
             <th scope="col">Node</th>
             <th scope="col">State</th>
-            <th scope="col">VFs there</th>
+            <th scope="col">VFs present</th>
             <th scope="col">Waits for</th>
           </tr>
         </thead>

@@ -137,7 +137,7 @@ function ThemeChoice(): JSX.Element {
   const chosen = useSignal<Theme>(storedTheme());
   return (
     <fieldset class="themes">
-      <legend class="hidden">Colours</legend>
+      <legend class="hidden">Theme</legend>
       {THEMES.map(([theme, label, icon]) => (
         <label key={theme} title={label}>
           <input
