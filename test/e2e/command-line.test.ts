@@ -238,7 +238,7 @@ describe("the process", () => {
     const { status, stdout, stderr } = run(program, ["run", "--log-file", path, "--http-tls-cert", "/nonexistent"]);
 
     expect(status).toBe(2);
-    expect(stdout).toContain(`The log goes to ${path}`);
+    expect(stdout).toContain(`Logging to ${path}`);
     expect(stderr).toContain("keelson: ");
     expect(readFileSync(path, "utf8")).toMatch(/ERR: == .*--http-tls-key/);
   });
@@ -247,7 +247,7 @@ describe("the process", () => {
     const daemon = startDaemon("--log-file", directory);
     await started(daemon);
 
-    expect(daemon.output()).toMatch(/WRN: == cannot open the log file .*: the log goes to stdout/);
+    expect(daemon.output()).toMatch(/WRN: == cannot open the log file .*: logging to stdout/);
     daemon.child.kill("SIGTERM");
     expect(await daemon.ended).toEqual({ code: 0, signal: null });
   });

@@ -160,7 +160,7 @@ describeWithControlPlane(
       expect(second?.cause).toBe("a.yaml, c.yaml changed");
       daemon.remove("c.yaml");
       const [, , third] = await bed.revisions(3);
-      expect(third).toMatchObject({ removed: 1, cause: `ConfigMap/default/${set}-c left the directory` });
+      expect(third).toMatchObject({ removed: 1, cause: `ConfigMap/default/${set}-c removed from the directory` });
 
       await daemon.end("SIGKILL");
       const ownSecrets = async (): Promise<readonly string[]> => {
@@ -226,7 +226,7 @@ describeWithControlPlane(
           diff: [{ path: "data.a", before: "***", after: "*** (changed)" }],
         },
       ]);
-      expect((await bed.run("show", "9")).err).toContain("revision 9 is not there: there are 1, 2");
+      expect((await bed.run("show", "9")).err).toContain("revision 9 does not exist: the stored revisions are 1, 2");
       await bed.run("diff", "1", "2");
       await bed.run("show", "2", "-o", "yaml");
       await bed.run("audit");
@@ -305,7 +305,7 @@ describeWithControlPlane(
         `the API server no longer serves faults.dev/v1 ${singular[0]?.toUpperCase()}${singular.slice(1)}`,
       );
       expect((await bed.json<{ hold?: unknown }>("history")).hold).toBeUndefined();
-      expect((await bed.run("rollback", "7")).err).toContain("there are 1, 2");
+      expect((await bed.run("rollback", "7")).err).toContain("the stored revisions are 1, 2");
     });
 
     it.concurrent("leaves what is paused alone and tells of its drift, until the time is over or somebody ends it", async (context) => {
@@ -378,7 +378,7 @@ describeWithControlPlane(
         "apply configured: file a.yaml:1 changed",
         expect.stringMatching(/^apply configured: drift: data\.a 2→9 by kubectl-patch at \d{4}-.*Z$/),
         "create created: deleted",
-        "delete deleted: left the directory",
+        "delete deleted: removed from the directory",
       ]);
       expect((await about("a")).slice(1, 3).map(({ fields }) => fields)).toMatchObject([
         [{ path: "data.a", before: "1", after: "2" }],
@@ -408,7 +408,7 @@ describeWithControlPlane(
       const { daemon, set } = bed;
       daemon.write("a.yaml", file(configMap(`${set}-a`), configMap(`${set}-b`)));
       await daemon.converged(admin, 2);
-      await daemon.says(/^WRN: == the audit journal cannot be written: .*; its lines are kept in memory/);
+      await daemon.says(/^WRN: == the audit journal cannot be written: .*; its entries are kept in memory/);
       await bed.revisions(1);
 
       rmSync(blocked);

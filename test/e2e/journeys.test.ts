@@ -42,7 +42,7 @@ describeWithControlPlane(
 
       await eventually("it names the flag", () => service.output().includes("--leader-elect=false"));
       await eventually("it acts by itself", () => bed.kubectl("get", "configmap", "greeting"), { timeoutMs: 60_000 });
-      expect(service.output()).toContain("this is the only control-plane node: it acts by itself");
+      expect(service.output()).toContain("this is the only control-plane node: running without leader election");
       await bed.kubectl("patch", "configmap", "greeting", "--type=merge", "-p", '{"data":{"key":"bye"}}');
       await eventually("drift is put back", () => service.output().includes("drift: data.key hello→bye"));
       expect(bed.keelson("wait", "--set", "k3s", "--timeout", "30s").code).toBe(0);

@@ -139,7 +139,7 @@ describe("keelson sandbox", () => {
 
     expect([manifests.status, snapshot.status, kubeconfig.status]).toEqual([3, 3, 3]);
     expect(manifests.stderr).toContain("a.yaml:1: ");
-    expect(snapshot.stderr).toContain("is no snapshot of a cluster");
+    expect(snapshot.stderr).toContain("is not a cluster snapshot");
     expect(readFileSync(join(directory, "foreign"), "utf8")).toBe("apiVersion: v1\nkind: Config\n");
   });
 
@@ -234,12 +234,12 @@ describe("keelson demo", () => {
     expect(stdout).toMatch(/Deployment intranet\/web created: was deleted/);
     expect(stdout).toMatch(/"language":"de"/);
     expect(stdout).toMatch(/Held, not deleted:\n.*\n +ConfigMap intranet\/banner/);
-    expect(stdout).toMatch(/ConfigMap intranet\/banner deleted: left the directory/);
+    expect(stdout).toMatch(/ConfigMap intranet\/banner deleted: removed from the directory/);
     expect(stdout).toMatch(
-      /1: 10 objects: first revision\n +2: 9 objects: ConfigMap\/intranet\/banner left the directory/,
+      /1: 10 objects: first revision\n +2: 9 objects: ConfigMap\/intranet\/banner removed from the directory/,
     );
     expect(stdout).toMatch(/The banner is back after \d+ ms/);
-    expect(stdout).toMatch(/create created: rollback to 1 by .*: the banner is missed/);
+    expect(stdout).toMatch(/create created: rollback to 1 by .*: restore the banner/);
     expect(stdout).toMatch(/exit code 0/);
     expect(readdirSync(join(directory, "tmp")).filter((name) => name.startsWith("keelson-demo"))).toEqual([]);
   });

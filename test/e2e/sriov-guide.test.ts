@@ -195,7 +195,7 @@ describeWithControlPlane(
         expect(await admin.get(pathTo("ConfigMap", "keelson-sriov-plan", NAMESPACE))).toBeDefined(),
       );
       await expect(reader.sh("keelson sriov confirm ds/sriov-device-plugin typo")).rejects.toThrow(
-        "typo waits for no confirmation",
+        "typo has no held change",
       );
       expect(await generations()).toEqual([1, 1, 1, 1]);
 

@@ -184,7 +184,7 @@ describeWithControlPlane(
       });
       expect(await second.ended()).toEqual({ code: 5, signal: null });
 
-      expect(second.log()).toMatch(/^ERR: == instance cp-1_\S+ acts on this set and answers: this one refuses/m);
+      expect(second.log()).toMatch(/^ERR: == instance cp-1_\S+ already manages this set/m);
       expect(await admin.get(configMapPath(`${set}-b`))).toBeUndefined();
       expect(first.isRunning).toBe(true);
       await first.end("SIGKILL");

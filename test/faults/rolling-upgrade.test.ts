@@ -152,7 +152,7 @@ describeWithControlPlane(
       if (isWholeFirst) await first.says(/^INFO: == Revision 2: /);
 
       first.write("log.yaml", "");
-      await first.says(/== ConfigMap .*-log is not pruned: log.yaml is there and declares nothing/);
+      await first.says(/== ConfigMap .*-log is not pruned: log.yaml exists but declares nothing/);
       await eventually(
         "its directory is known as the newest revision",
         async () => {

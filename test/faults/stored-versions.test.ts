@@ -75,7 +75,7 @@ describeWithControlPlane("a definition that drops a version in which objects are
     await keelson.end();
     keelson.write("crd.yaml", files("dial", "v1")["crd.yaml"] ?? "");
     expect(await keelson.tells("plan")).toContain(
-      "it drops v1beta1: first 1200 Dial are rewritten in v1, then status.storedVersions says so",
+      "it drops v1beta1: first 1200 Dial are rewritten in v1, then status.storedVersions is updated",
     );
 
     const half = proxy.addFault({ method: "PATCH", path: /\/dials\/n-/, nth: 600 }, { kind: "hang", when: "before" });
@@ -92,7 +92,7 @@ describeWithControlPlane("a definition that drops a version in which objects are
     await migrated("dial");
     await readable("dial", 1_200);
     await keelson.converged(admin, 2);
-    expect(keelson.log()).toMatch(/rewrote 1200 Dial in v1, so that v1beta1 can go/);
+    expect(keelson.log()).toMatch(/rewrote 1200 Dial in v1, so that v1beta1 can be dropped/);
   });
 
   it("stays as it is where an object cannot be rewritten, which is told by name, until it can be", async (context) => {

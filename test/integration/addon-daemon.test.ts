@@ -204,7 +204,7 @@ describeWithApiServer(
 
       expect(daemon.log.slice(quiet)).toEqual([
         expect.stringMatching(/^INFO: == ConfigMap default\/log-a configured: drift: data\.a 1→9 by kubectl-edit/),
-        expect.stringMatching(/^INFO: == ConfigMap default\/log-b deleted: left the directory/),
+        expect.stringMatching(/^INFO: == ConfigMap default\/log-b deleted: removed from the directory/),
       ]);
     });
 

@@ -110,7 +110,7 @@ describeWithApiServer(
       expect(live.metadata.labels).toEqual({ [MODE]: "Reconcile" });
       expect(live.data).toEqual({ a: "1", b: "2" });
       expect(daemon.changes.map(({ reason, outcome }) => [outcome, reason])).toEqual([
-        ["configured", "in the cluster, not yet kept by this set"],
+        ["configured", "in the cluster, not yet managed by this set"],
       ]);
     });
 

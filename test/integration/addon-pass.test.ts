@@ -204,8 +204,8 @@ describeWithApiServer(
         "ensure ConfigMap/same-c: not in the cluster",
         "apply ConfigMap/same-a: drift: data.a 1→9 by kubectl-edit",
         "create Deployment/same: not in the cluster",
-        "delete ConfigMap/same-b: left the directory",
-        "delete Service/same: left the directory",
+        "delete ConfigMap/same-b: removed from the directory",
+        "delete Service/same: removed from the directory",
       ]);
       expect(applied.steps.map(bare)).toEqual(planned.steps.map(bare));
       expect(applied.summary).toEqual({ unchanged: 0, configured: 1, created: 2, deleted: 2 });
@@ -237,7 +237,10 @@ describeWithApiServer(
       expect((await admin.find(pathOf(b))).data.a).toBe("2");
       const failed = report.objects.filter(({ outcome }) => outcome === "failed");
       expect(failed).toMatchObject([
-        { object: { name: "race-a" }, message: expect.stringMatching(/moved since the plan was made.*plan again/) },
+        {
+          object: { name: "race-a" },
+          message: expect.stringMatching(/changed after the plan was created.*plan again/),
+        },
       ]);
     });
 

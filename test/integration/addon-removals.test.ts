@@ -97,7 +97,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     await daemon.converged();
 
     daemon.write("dns.yaml", "");
-    await held(daemon, "dns.yaml is there and declares nothing");
+    await held(daemon, "dns.yaml exists but declares nothing");
     daemon.write("dns.yaml", "# nothing yet\n");
     await held(daemon, "declares nothing");
     daemon.remove("dns.yaml");
@@ -145,7 +145,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     unmount();
     daemon.controller.rescan();
 
-    await held(daemon, "the folder site was a mount of its own");
+    await held(daemon, "the folder site is no longer mounted");
     expect(await uidOf(dns)).toBeDefined();
   });
 

@@ -33,7 +33,7 @@ describeWithControlPlane("deletions by others", (plane) => {
     const said = await eventually("it is told", () => daemon.log.find((line) => line.includes("keeps deleting")));
     const { phase, objects } = await daemon.statusWhere("it is in the status", (status) => status.objects.length > 0);
 
-    expect(said).toMatch(/^WRN: .*Secret default\/d-token: somebody keeps deleting it; .*ServiceAccount/);
+    expect(said).toMatch(/^WRN: .*Secret default\/d-token: another client keeps deleting it; .*ServiceAccount/);
     expect([phase, objects[0]?.state]).toEqual(["degraded", "fighting"]);
     // Five are made at once, and the next ones a second, two and four seconds later.
     expect(daemon.log.filter((line) => line.includes("d-token created")).length).toBeLessThan(9);

@@ -236,7 +236,7 @@ describeWithControlPlane(
       await daemon.converged();
 
       const reasons = daemon.changes.filter(({ outcome }) => outcome !== "created").map(({ reason }) => reason);
-      expect(new Set(reasons)).toEqual(new Set(["was there, without the label that finds it"]));
+      expect(new Set(reasons)).toEqual(new Set(["already existed, without an add-on label"]));
       const live = await admin.find(pathOf(keep));
       expect(live.metadata.labels).toBeUndefined();
       expect(live.data.extra).toBe("x");

@@ -86,7 +86,7 @@ describeWithApiServer("what an older release kept in kube-system", (plane) => {
       await admin.patch(path, { metadata: { annotations: { "keelson.dev/answer": challenge } } });
       return true;
     });
-    await eventually("it says that it waits", () => daemon.log.some((line) => line.includes("this one waits")));
+    await eventually("it says that it waits", () => daemon.log.some((line) => line.includes("still manages this set")));
     expect(await admin.get(pathOf(configMap("older-a")))).toBeUndefined();
 
     await admin.delete(path);

@@ -140,7 +140,7 @@ function filesOf(ns: string): Readonly<Record<"config.yaml" | "secret.yaml" | "r
 
 /** What the daemon must say when it lacks a verb: the API server's own words, or ours where it does not name the verb. */
 function saidOf({ verb, resource }: { readonly verb: string; readonly resource: string }): RegExp {
-  if (verb === "escalate" || verb === "bind") return new RegExp(`takes the verb ${verb} on`);
+  if (verb === "escalate" || verb === "bind") return new RegExp(`requires the verb ${verb} on`);
   return new RegExp(`cannot ${verb} resource \\\\*"${resource}`);
 }
 

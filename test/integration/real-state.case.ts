@@ -152,9 +152,7 @@ export function realStateCases(plane: () => Plane, admin: () => Admin): void {
       await daemon.converged();
     }
 
-    const recreated = daemon.changes.filter(({ remarks }) =>
-      remarks.some((remark) => remark.startsWith("deleted and created")),
-    );
+    const recreated = daemon.changes.filter(({ remarks }) => remarks.some((remark) => remark.startsWith("recreated")));
     expect(recreated.map(({ ref }) => ref.name).sort()).toEqual(
       immutables(2)
         .map(({ metadata }) => metadata.name)

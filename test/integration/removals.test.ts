@@ -165,7 +165,7 @@ describeWithControlPlane("removals", (plane) => {
       return reasons.length === 2 && reasons;
     });
 
-    expect(waiting.every((reason) => reason.includes("would go with it"))).toBe(true);
+    expect(waiting.every((reason) => reason.includes("it would also delete"))).toBe(true);
     for (const part of parts) expect((await admin.find(pathOf(part))).metadata.deletionTimestamp).toBeUndefined();
   });
 

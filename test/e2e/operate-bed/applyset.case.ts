@@ -106,7 +106,7 @@ export function applySetCases({ directory, apply, inSet, daemon, kubectl }: Bed)
 
     const { out } = apply("as", path, "--applyset", "--no-prune");
 
-    expect(out).toMatch(/keelson-applyset-as is not touched: other\/v1 keeps it/);
+    expect(out).toMatch(/keelson-applyset-as is left unchanged: other\/v1 manages it/);
     expect(out).toMatch(/a\.yaml:1 +label applyset\.kubernetes\.io\/part-of="elsewhere" makes it a member of another/);
     expect((await parent()).metadata.resourceVersion).toBe(before.metadata.resourceVersion);
     expect((await get("cm", "as-b")).data).toEqual({ key: "z" });

@@ -65,7 +65,7 @@ export function eventCases({ directory, daemon, keelson, kubectl }: Bed): void {
     writeFileSync(join(path, "a.yaml"), configMap("ev-a", "two"));
     expect((await told("ev-a", "Configured")).note).toBe("file a.yaml:1 changed");
     rmSync(join(path, "gone.yaml"));
-    expect(await told("ev-gone", "Pruned")).toMatchObject({ action: "Prune", note: "left the directory" });
+    expect(await told("ev-gone", "Pruned")).toMatchObject({ action: "Prune", note: "removed from the directory" });
 
     // As the HorizontalPodAutoscaler's controller writes.
     const scale = ["--subresource=scale", "--type=merge", "-p", '{"spec":{"replicas":3}}'] as const;
