@@ -137,7 +137,7 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: A rollback or a pause has been active for a day ({{ $labels.controller }})
+          summary: A rollback of the whole set or a pause has been active for a day ({{ $labels.controller }})
           description: Changes to the affected files wait until `keelson resume` or `keelson unpause`.
       - alert: KeelsonJournalBroken
         expr: keelson_journal_writable == 0 or increase(keelson_journal_gaps_total[1h]) > 0

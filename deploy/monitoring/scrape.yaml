@@ -1,5 +1,5 @@
 # How Prometheus scrapes Keelson in a pod that serves beyond loopback (--http-address :10270): a part of its
-# scrape_configs, and the right that its account needs. On loopback (the static pod) a Prometheus agent on the same host
+# scrape_configs, and the permission that its ServiceAccount needs. On loopback (the static pod) a Prometheus agent on the same host
 # scrapes http://127.0.0.1:10270/metrics without any of this.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
