@@ -10,11 +10,12 @@
  * scope of kinds), or what happens to objects that left.
  */
 
+export { flatten } from "./flatten.ts";
 export { withLiveIgnoredFields } from "./ignored-fields.ts";
 export { Interner } from "./interner.ts";
 export { type LoadedText, loadText, MAX_FILE_BYTES } from "./load-text.ts";
 export { DocumentLines, lineOf } from "./locate.ts";
-export { createPatch, manualPatch, patchedFields, strategicMerge } from "./merge/index.ts";
+export { createPatch, manualPatch, type PatchedField, patchedFields, strategicMerge } from "./merge/index.ts";
 export type { Finding, Normalised } from "./normalise.ts";
 export { addonOf, addonOfFile, inPackage, namespaceOf, treeOf, withPackage } from "./package-object.ts";
 export { buildProblem, contentDigest } from "./problem.ts";

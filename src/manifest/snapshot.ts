@@ -76,7 +76,7 @@ export interface SourceFile {
   readonly problems: readonly Problem[];
   /** Its absolute path with links resolved; absent if it could not be read. */
   readonly realPath?: string;
-  /** Its content; kept only for files that have a descriptor's name. */
+  /** Its content; kept only for overrides, and for files that have a descriptor's name. */
   readonly bytes?: Uint8Array;
 }
 
@@ -172,4 +172,6 @@ export interface ManifestSnapshot {
   readonly oldestChange: number | undefined;
   /** The manifest files in sub-folders, by path: what packages are made from. Absent for sources that are no directory. */
   readonly nested?: ReadonlyMap<string, SourceFile>;
+  /** The overrides directory, if there is one. It has no objects: all of its files are in `nested`, with their bytes. */
+  readonly overrides?: ManifestSnapshot;
 }

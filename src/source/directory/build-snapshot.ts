@@ -32,7 +32,9 @@ export function buildSnapshot({ root, ledger, ignored, mounts, sequence }: Snaps
     unsettled: ledger.unsettled,
     oldestChange: ledger.takeOldestChange(),
     nested: new Map(
-      files.flatMap(({ path, shown }) => (shown !== undefined && path.includes("/") ? [[path, shown]] : [])),
+      files.flatMap(({ path, shown }) =>
+        shown !== undefined && (path.includes("/") || shown.bytes !== undefined) ? [[path, shown]] : [],
+      ),
     ),
   };
 }

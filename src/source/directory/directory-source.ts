@@ -5,6 +5,7 @@ import { Interner } from "../../manifest/index.ts";
 import type { Source, SourceListener } from "../source.ts";
 import { buildSnapshot } from "./build-snapshot.ts";
 import { FileLedger } from "./file-ledger.ts";
+import type { DirectoryRole } from "./file-rules.ts";
 import { type FileSystem, nodeFileSystem } from "./file-system.ts";
 import { loadFile, reloadTouched } from "./load-file.ts";
 import { type ScanResult, scanDirectory } from "./scan.ts";
@@ -19,6 +20,10 @@ export interface DirectorySourceOptions {
   readonly clock?: Clock;
   /** How long a changed file must be quiet before its content counts; default 250. */
   readonly settleMs?: number;
+  /** The same for a file that shrank or vanished, if that is longer: its writer may only have paused. */
+  readonly shrinkSettleMs?: number;
+  /** Default: `addons`. */
+  readonly role?: DirectoryRole;
   /** How often everything is looked at though nothing was notified; default 30,000. */
   readonly pollMs?: number;
   /** The same where the system notifies nothing, or the root is missing; default 1,000. */
@@ -49,7 +54,7 @@ export class DirectorySource implements Source {
   readonly root: string;
   readonly #clock: Clock;
   readonly #fileSystem: FileSystem;
-  readonly #options: Required<Omit<DirectorySourceOptions, "root" | "clock" | "fileSystem" | "heart" | "readWithinMs">>;
+  readonly #options: Required<Pick<DirectorySourceOptions, "pollMs" | "fastPollMs" | "loadPatienceMs" | "role">>;
   readonly #heart: Heart | undefined;
   readonly #ledger: FileLedger;
   readonly #wake: Signal = new Signal();
@@ -78,8 +83,8 @@ export class DirectorySource implements Source {
     this.#clock = clock;
     this.#fileSystem = fileSystem;
     this.#heart = options.heart;
-    this.#options = { settleMs, pollMs, fastPollMs, loadPatienceMs };
-    this.#ledger = new FileLedger(settleMs);
+    this.#options = { pollMs, fastPollMs, loadPatienceMs, role: options.role ?? "addons" };
+    this.#ledger = new FileLedger(settleMs, options.shrinkSettleMs);
   }
 
   /**
@@ -197,9 +202,10 @@ export class DirectorySource implements Source {
     let bytes = 0;
     // Of one pass: else each string that ever stood in a file would be kept for ever.
     const interner = new Interner();
+    const isRaw = this.#options.role === "overrides";
     for (const { path, seen, shown } of this.#ledger.due(now)) {
       if (seen === undefined) continue;
-      const options = { fileSystem: this.#fileSystem, interner, limit: this.#limit, previous: shown };
+      const options = { fileSystem: this.#fileSystem, interner, limit: this.#limit, previous: shown, isRaw };
       const loaded = loadFile(seen, options);
       this.#ledger.settle(path, loaded, this.#clock.monotonic());
       // It is another one than the scan saw.
@@ -224,7 +230,7 @@ export class DirectorySource implements Source {
     const before = this.#clock.monotonic();
     const toldAt = this.#toldAt;
     this.#toldAt = undefined;
-    const scan = scanDirectory(this.#fileSystem, this.root);
+    const scan = scanDirectory(this.#fileSystem, this.root, this.#options.role);
     const now = this.#clock.monotonic();
     this.#scanMs = now - before;
     // Had a file changed again since, that would have been told, too.

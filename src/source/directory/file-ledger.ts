@@ -51,6 +51,8 @@ interface Entry extends TrackedFile {
  */
 export class FileLedger {
   readonly #settleMs: number;
+  /** For a file that shrank or vanished, and for the root: one that has just come back may still be empty. */
+  readonly #shrinkSettleMs: number;
   readonly #entries: Map<string, Entry> = new Map();
   readonly #reduced: Map<string, number> = new Map();
   #state: SnapshotState | undefined;
@@ -61,7 +63,8 @@ export class FileLedger {
   #lastChange: ContentChange | undefined;
   #oldestChange: number | undefined;
 
-  constructor(settleMs: number) {
+  constructor(settleMs: number, shrinkSettleMs = 0) {
+    this.#shrinkSettleMs = Math.max(settleMs, shrinkSettleMs);
     this.#settleMs = settleMs;
   }
 
@@ -158,7 +161,7 @@ export class FileLedger {
   /** What is to be loaded now: quiet for long enough, or to be tried again. Vanished files are dropped here. */
   due(now: number): readonly TrackedFile[] {
     const next = this.#nextState;
-    if (next !== undefined && next.since + this.#settleMs <= now) {
+    if (next !== undefined && next.since + this.#shrinkSettleMs <= now) {
       this.#noteChange(next.since);
       this.#noteContent("", next.since);
       this.#show(next.state);
@@ -170,7 +173,7 @@ export class FileLedger {
 
   /** When something will be due; undefined where everything is shown. */
   nextDueAt(now: number): number | undefined {
-    let next = this.#nextState === undefined ? undefined : this.#nextState.since + this.#settleMs;
+    let next = this.#nextState === undefined ? undefined : this.#nextState.since + this.#shrinkSettleMs;
     for (const entry of this.#entries.values()) {
       const at = this.#dueAt(entry, now);
       if (at !== undefined && (next === undefined || at < next)) next = at;
@@ -258,7 +261,8 @@ export class FileLedger {
 
   #dueAt(entry: Entry, now: number): number | undefined {
     if (!entry.isMoving) return entry.retryAt;
-    const quiet = entry.since + this.#settleMs;
+    const hasShrunk = entry.seen?.kind !== "file" || entry.seen.size < (entry.shown?.size ?? 0);
+    const quiet = entry.since + (hasShrunk && entry.shown !== undefined ? this.#shrinkSettleMs : this.#settleMs);
     if (entry.seen !== undefined || quiet > now || !this.#isAnyBeingWritten(now)) return quiet;
     return entry.since + Math.max(VANISH_PATIENCE_MS, this.#settleMs);
   }

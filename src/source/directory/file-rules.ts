@@ -45,3 +45,12 @@ export function isDescriptorPath(path: string): boolean {
 export function isLeftByEditor(name: string): boolean {
   return LEAVINGS.some(([pattern]) => pattern.test(name));
 }
+
+/**
+ * What a directory is read for.
+ *
+ * - `addons`: its manifests and packages.
+ * - `overridden`: the same, but an override may add patches to any package, so the files of each are tracked for kustomize.
+ * - `overrides`: the bytes of its files.
+ */
+export type DirectoryRole = "addons" | "overridden" | "overrides";

@@ -11,6 +11,8 @@ import type { TimeLimit } from "./time-limit.ts";
 const RETRY_MS = 5_000;
 const RETRY_SLOW_MS = 10 * 60_000;
 
+const UNPARSED = { kind: "unparsed", value: { objects: [], problems: [], isKustomization: false } } as const;
+
 /** A file's content as snapshots show it. */
 export interface LoadedFile extends SourceFile {
   /** Of the file that was read. */
@@ -27,6 +29,8 @@ export interface LoadedFile extends SourceFile {
 export interface LoadOptions {
   readonly fileSystem: FileSystem;
   readonly interner: Interner;
+  /** The bytes are kept, and not parsed. */
+  readonly isRaw?: boolean;
   /** For making objects of one file. */
   readonly limit: TimeLimit;
   /** What was loaded from this path before. */
@@ -41,12 +45,15 @@ export function loadFile(file: ScannedFile, options: LoadOptions): LoadedFile | 
     const { bytes, identity } = options.fileSystem.read(file.readPath, MAX_FILE_BYTES);
     if (identity !== file.identity) return undefined;
     const digest = contentDigest(bytes);
-    const { previous } = options;
+    const { previous, isRaw = false } = options;
     if (previous?.digest === digest)
       return { ...previous, identity, realPath: file.readPath, warnings: warningsOf(file) };
-    const loaded = options.limit.run(() => loadText(bytes, file.path, options.interner));
+    const loaded = isRaw ? UNPARSED : options.limit.run(() => loadText(bytes, file.path, options.interner));
     if (loaded.kind === "ended") return tooSlow(file, { identity, digest, retryMs: RETRY_SLOW_MS });
-    const kept = { realPath: file.readPath, ...(isDescriptorPath(file.path) ? { bytes: Uint8Array.from(bytes) } : {}) };
+    const kept = {
+      realPath: file.readPath,
+      ...(isRaw || isDescriptorPath(file.path) ? { bytes: Uint8Array.from(bytes) } : {}),
+    };
     return {
       identity,
       size: file.size,

@@ -1,8 +1,8 @@
 import { basename, dirname, join } from "node:path";
 import type { IgnoredFile, SnapshotState } from "../../manifest/index.ts";
 import { MAX_FILE_BYTES } from "../../manifest/index.ts";
-import { needsPrograms, parseDescriptor } from "../packages/descriptor.ts";
-import { DESCRIPTOR_FILE, ruleFor } from "./file-rules.ts";
+import { type Descriptor, needsPrograms, parseDescriptor } from "../packages/descriptor.ts";
+import { DESCRIPTOR_FILE, type DirectoryRole, ruleFor } from "./file-rules.ts";
 import { type DirectoryEntry, FileError, type FileStat, type FileSystem } from "./file-system.ts";
 import { type ScannedTree, scanTree, statOfTree } from "./package-tree.ts";
 
@@ -55,8 +55,8 @@ export interface ScanResult {
  * own name where it has one under the root, else under the first link by name. A ConfigMap or Secret volume's `..data`
  * is resolved once, so that all of its files come from one version of it.
  */
-export function scanDirectory(fileSystem: FileSystem, root: string): ScanResult {
-  return new Scan(fileSystem, root).run();
+export function scanDirectory(fileSystem: FileSystem, root: string, role: DirectoryRole = "addons"): ScanResult {
+  return new Scan(fileSystem, root, role).run();
 }
 
 interface PendingLink {
@@ -68,6 +68,7 @@ interface PendingLink {
 class Scan {
   readonly #fileSystem: FileSystem;
   readonly #root: string;
+  readonly #role: DirectoryRole;
   readonly #files: Map<string, ScannedFile> = new Map();
   readonly #ignored: IgnoredFile[] = [];
   readonly #targets: Map<string, WatchTarget> = new Map();
@@ -78,7 +79,8 @@ class Scan {
   #links: PendingLink[] = [];
   #hasRaced = false;
 
-  constructor(fileSystem: FileSystem, root: string) {
+  constructor(fileSystem: FileSystem, root: string, role: DirectoryRole) {
+    this.#role = role;
     this.#fileSystem = fileSystem;
     this.#root = root;
     this.#mountPoints = fileSystem.mountPoints?.() ?? new Set();
@@ -162,22 +164,24 @@ class Scan {
   /** The files of a chart or kustomization are no manifests: they become one entry, and only the descriptor remains. */
   #outsideTree({ real, path }: Place, entries: readonly DirectoryEntry[]): readonly DirectoryEntry[] {
     const descriptor = path === "" ? undefined : entries.find(({ name }) => name === DESCRIPTOR_FILE);
-    if (descriptor === undefined || !this.#needsPrograms(`${real}/${DESCRIPTOR_FILE}`)) return entries;
+    if (descriptor === undefined || this.#role === "overrides") return entries;
+    const parsed = this.#readDescriptor(`${real}/${DESCRIPTOR_FILE}`);
+    if (parsed === undefined || !(needsPrograms(parsed) || this.#role === "overridden")) return entries;
     const tree = scanTree(this.#fileSystem, real);
     for (const [directory, { inode, changedMs }] of tree.directories)
       this.#targets.set(directory, { inode, changedMs, names: undefined });
     const key = `${path}/`;
     this.#files.set(key, { kind: "file", path: key, readPath: real, ...statOfTree(tree), warning: undefined, tree });
-    return [descriptor];
+    return needsPrograms(parsed) ? [descriptor] : entries;
   }
 
-  #needsPrograms(descriptor: string): boolean {
+  #readDescriptor(descriptor: string): Descriptor | undefined {
     try {
       const parsed = parseDescriptor(this.#fileSystem.read(descriptor, MAX_FILE_BYTES).bytes);
-      return parsed.kind === "valid" && needsPrograms(parsed.descriptor);
+      return parsed.kind === "valid" ? parsed.descriptor : undefined;
     } catch (error) {
       // Loading the descriptor reports it.
-      if (error instanceof FileError) return false;
+      if (error instanceof FileError) return undefined;
       throw error;
     }
   }

@@ -37,6 +37,12 @@ export interface InvalidPackage {
   readonly problems: readonly Problem[];
 }
 
+/** Changes a valid descriptor, whose file has these bytes, or rejects the change. */
+export type DescriptorEditor = (
+  descriptor: Descriptor,
+  bytes: Uint8Array,
+) => Descriptor | { readonly problems: readonly Problem[] };
+
 /**
  * Finds the packages of a snapshot, by folder. Pure.
  *
@@ -46,12 +52,13 @@ export interface InvalidPackage {
 export function findPackages(
   snapshot: ManifestSnapshot,
   known: ReadonlyMap<string, string> = new Map(),
+  edit: DescriptorEditor = (descriptor) => descriptor,
 ): readonly FoundPackage[] {
   const described = [...(snapshot.nested?.keys() ?? [])].filter(isDescriptorPath).map((path) => posix.dirname(path));
   const found: FoundPackage[] = [];
   for (const folder of [...new Set([...described, ...known.keys()])].sort()) {
     if (found.some((outer) => isInFolder(folder, outer.folder))) continue;
-    const each = packageIn(snapshot, folder, known.get(folder));
+    const each = packageIn(snapshot, folder, { knownAs: known.get(folder), edit });
     if (each !== undefined) found.push(each);
   }
   return found.map((each) => withoutTwin(each, found));
@@ -62,7 +69,11 @@ export function isInFolder(path: string, folder: string): boolean {
   return path.startsWith(folder) && path[folder.length] === "/";
 }
 
-function packageIn(snapshot: ManifestSnapshot, folder: string, knownAs: string | undefined): FoundPackage | undefined {
+function packageIn(
+  snapshot: ManifestSnapshot,
+  folder: string,
+  { knownAs, edit }: { readonly knownAs: string | undefined; readonly edit: DescriptorEditor },
+): FoundPackage | undefined {
   const file = snapshot.nested?.get(`${folder}/${DESCRIPTOR_FILE}`);
   const parsed = file?.bytes === undefined ? undefined : parseDescriptor(file.bytes);
   if (parsed?.kind === "invalid")
@@ -71,7 +82,7 @@ function packageIn(snapshot: ManifestSnapshot, folder: string, knownAs: string |
       knownAs ?? parsed.name,
       parsed.errors.map((error) => packageProblem(folder, error)),
     );
-  if (parsed?.kind !== "valid" || file === undefined) {
+  if (parsed?.kind !== "valid" || file?.bytes === undefined) {
     if (knownAs === undefined || !mayHaveFiles(snapshot, folder)) return undefined;
     const message = describeLostDescriptor(knownAs, snapshot, file);
     return invalid(
@@ -80,10 +91,13 @@ function packageIn(snapshot: ManifestSnapshot, folder: string, knownAs: string |
       file !== undefined && file.problems.length > 0 ? file.problems : [packageProblem(folder, { message })],
     );
   }
-  const isTreeNeeded = needsPrograms(parsed.descriptor) && parsed.descriptor.spec.mode !== "Unmanaged";
+  const descriptor = edit(parsed.descriptor, file.bytes);
+  if ("problems" in descriptor) return invalid(folder, parsed.descriptor.metadata.name, descriptor.problems);
+  // If the descriptor on disk needs a program, the scan has not parsed the manifests.
+  const isTreeNeeded = [parsed.descriptor, descriptor].some(needsPrograms) && descriptor.spec.mode !== "Unmanaged";
   return isTreeNeeded
-    ? packageOfTree(snapshot, folder, parsed)
-    : packageOfManifests(snapshot, folder, { ...parsed, file });
+    ? packageOfTree(snapshot, folder, { ...parsed, descriptor })
+    : packageOfManifests(snapshot, folder, { ...parsed, descriptor, file });
 }
 
 function packageOfManifests(

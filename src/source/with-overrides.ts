@@ -1,0 +1,88 @@
+import { join, resolve } from "node:path";
+import { linkedController } from "../async/index.ts";
+import type { ManifestSnapshot } from "../manifest/index.ts";
+import { withBundles } from "./bundles/with-bundles.ts";
+import { DirectorySource, type DirectorySourceOptions } from "./directory/directory-source.ts";
+import { nodeFileSystem } from "./directory/file-system.ts";
+import type { Source, SourceListener } from "./source.ts";
+
+/** The add-on directory as a source whose snapshots also have the files of an overrides directory. */
+export function withOverrides(addons: DirectorySourceOptions, overrides: DirectorySourceOptions): Source {
+  return new PairedSource(
+    new DirectorySource({ ...addons, role: "overridden" }),
+    new DirectorySource({
+      fileSystem: withBundles(nodeFileSystem),
+      ...overrides,
+      root: resolve(overrides.root),
+      role: "overrides",
+    }),
+  );
+}
+
+/** Never yields the add-ons without their overrides. */
+class PairedSource implements Source {
+  readonly #addons: Source;
+  readonly #overrides: Source;
+  #last: { readonly addons: ManifestSnapshot; readonly paired: ManifestSnapshot } | undefined;
+
+  constructor(addons: Source, overrides: Source) {
+    this.#addons = addons;
+    this.#overrides = overrides;
+  }
+
+  async load(signal: AbortSignal): Promise<ManifestSnapshot> {
+    return this.#pair(...(await Promise.all([this.#addons.load(signal), this.#overrides.load(signal)])));
+  }
+
+  async look(signal: AbortSignal): Promise<ManifestSnapshot> {
+    return this.#pair(...(await Promise.all([this.#addons.look(signal), this.#overrides.look(signal)])));
+  }
+
+  async watch(listener: SourceListener, signal: AbortSignal): Promise<void> {
+    const { controller, unlink } = linkedController(signal);
+    const seen: (ManifestSnapshot | undefined)[] = [];
+    const watches = [this.#addons, this.#overrides].map((source, at) => {
+      const onSnapshot = (snapshot: ManifestSnapshot): void => {
+        seen[at] = snapshot;
+        const [addons, overrides] = seen;
+        if (addons !== undefined && overrides !== undefined) listener.onSnapshot(this.#pair(addons, overrides));
+      };
+      return source.watch({ onSnapshot, onWarning: (message) => listener.onWarning(message) }, controller.signal);
+    });
+    await Promise.all(watches).finally(() => {
+      controller.abort();
+      unlink();
+    });
+  }
+
+  rescan(): void {
+    this.#addons.rescan();
+    this.#overrides.rescan();
+  }
+
+  #pair(addonsSeen: ManifestSnapshot, overridesSeen: ManifestSnapshot): ManifestSnapshot {
+    const last = this.#last;
+    const [addons, overrides] = [newer(addonsSeen, last?.addons), newer(overridesSeen, last?.paired.overrides)];
+    if (addons === last?.addons && overrides === last.paired.overrides) return last.paired;
+    const change = overrides.lastChange;
+    const isLater = change !== undefined && change.at > (addons.lastChange?.at ?? Number.NEGATIVE_INFINITY);
+    const paired = {
+      ...addons,
+      overrides,
+      sequence: addons.sequence + overrides.sequence,
+      // A prune waits until both directories have settled.
+      lastChange: isLater ? { ...change, file: join(overrides.root, change.file) } : addons.lastChange,
+      oldestChange: (addons === last?.addons ? overrides : addons).oldestChange,
+      ignored: [
+        ...addons.ignored,
+        ...overrides.ignored.map((each) => ({ ...each, file: join(overrides.root, each.file) })),
+      ],
+    };
+    this.#last = { addons, paired };
+    return paired;
+  }
+}
+
+function newer(seen: ManifestSnapshot, known: ManifestSnapshot | undefined): ManifestSnapshot {
+  return known !== undefined && known.sequence > seen.sequence ? known : seen;
+}
