@@ -26,6 +26,7 @@ export {
   verifyJournal,
 } from "./journal-reader.ts";
 export { matchesPattern, type ObjectPattern, parseObjectPattern } from "./object-pattern.ts";
+export { OverrideStore } from "./override-store.ts";
 export type { Capabilities, HookEvent, HookRun, PackageRecord, Render, RenderDetails } from "./package-record.ts";
 export { RenderStore } from "./render-store.ts";
 export type { RevisionSource } from "./revision.ts";
@@ -43,5 +44,6 @@ export {
 export { contentOf, diffRevisions, type RevisionChange } from "./revision-diff.ts";
 export type { IndexEntry } from "./revision-index.ts";
 export { addonOfEntry } from "./revision-index.ts";
+export { overridesName } from "./revision-secrets.ts";
 export { type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
 export { unservedKinds } from "./served.ts";

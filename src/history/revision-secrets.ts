@@ -65,6 +65,11 @@ export function renderName(set: string, name: string): string {
   return `${prefix("keelson-render", set)}.${name}`;
 }
 
+/** Name of the Secret with the last good overrides. */
+export function overridesName(set: string): string {
+  return prefix("keelson-overrides", set);
+}
+
 /** Name of a revision's Secret. A dot cannot be in a set's name, so that no two sets meet. */
 export function revisionName(set: string, revision: number): string {
   return `${prefix("keelson-revision", set)}.${revision}`;

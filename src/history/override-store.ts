@@ -1,0 +1,71 @@
+import * as v from "valibot";
+import { isKeelsonError } from "../errors/index.ts";
+import { digestOfJson } from "../object/index.ts";
+import { packText, unpackText } from "./pack.ts";
+import { overridesName, ownLabels, packedValueOf } from "./revision-secrets.ts";
+import { SecretStore, type SecretStoreOptions } from "./secret-store.ts";
+
+/** The last good version of an overrides directory. */
+export interface StoredOverrides {
+  /** By path in the directory. */
+  readonly files: ReadonlyMap<string, Buffer>;
+  /** The folders that were mount points. */
+  readonly mounts: readonly string[];
+}
+
+/** The type of the Secret, and the annotation with the digest of its content. */
+const OVERRIDES = "keelson.dev/overrides";
+
+const CONTENT = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ files: v.array(v.tuple([v.string(), v.string()])), mounts: v.array(v.string()) }),
+);
+
+/** Keeps a set's overrides in one Secret, because they may contain Secret values. */
+export class OverrideStore {
+  readonly #options: SecretStoreOptions;
+  readonly #secrets: SecretStore;
+  /** Of the content that the Secret is known to have. */
+  #digest: string | undefined;
+
+  constructor(options: SecretStoreOptions) {
+    this.#options = options;
+    this.#secrets = new SecretStore(options);
+  }
+
+  /** Undefined if the Secret is missing or damaged. */
+  async load(signal: AbortSignal): Promise<StoredOverrides | undefined> {
+    this.#digest = undefined;
+    const secret = await this.#secrets.get(overridesName(this.#options.set), signal);
+    if (secret === undefined) return undefined;
+    try {
+      const text = await unpackText({
+        name: secret.metadata.annotations?.[OVERRIDES] ?? "",
+        chunks: [packedValueOf(secret)],
+      });
+      const { files, mounts } = v.parse(CONTENT, text);
+      this.#digest = digestOfJson(text);
+      return { files: new Map(files.map(([path, bytes]) => [path, Buffer.from(bytes, "latin1")])), mounts };
+    } catch (error) {
+      if (isKeelsonError(error, "Unreadable") || v.isValiError(error)) return undefined;
+      throw error;
+    }
+  }
+
+  /** Makes no request if the Secret has this content already. Calls must not overlap. */
+  async save({ files, mounts }: StoredOverrides, signal: AbortSignal): Promise<void> {
+    // Latin-1 keeps every byte, whatever the file's encoding is.
+    const text = JSON.stringify({ files: [...files].map(([path, bytes]) => [path, bytes.toString("latin1")]), mounts });
+    const digest = digestOfJson(text);
+    if (digest === this.#digest) return;
+    this.#digest = undefined;
+    const { set, namespace } = this.#options;
+    const [name, pack] = [overridesName(set), await packText(text)];
+    const metadata = { name, namespace, labels: ownLabels(set), annotations: { [OVERRIDES]: pack.name } };
+    const data = { gzip: Buffer.concat(pack.chunks).toString("base64") };
+    const body = JSON.stringify({ apiVersion: "v1", kind: "Secret", type: OVERRIDES, metadata, data });
+    await this.#secrets.write("apply", { name, body }, signal);
+    this.#digest = digest;
+  }
+}
