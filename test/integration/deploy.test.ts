@@ -281,6 +281,26 @@ describeWithControlPlane("deploy on an API server", (plane) => {
     },
   );
 
+  it.skipIf(helm.kind === "missing").each([
+    ["overrides.dns\\.yaml=kind: Addon", "keelson-overrides", { "dns.yaml": "kind: Addon" }],
+    ["overrides.dns\\.yaml.kind=Addon", "keelson-overrides", { "dns.yaml": "kind: Addon" }],
+    ["overridesConfigMap=mine", "mine", undefined],
+  ])("mounts the overrides of the value %s", (value, name, data) => {
+    const objects = byIdentity(template("charts/keelson", "ops", `--set=${value}`));
+
+    const container = {
+      args: expect.arrayContaining(["--overrides=/etc/keelson/overrides"]),
+      volumeMounts: expect.arrayContaining([
+        { name: "overrides", mountPath: "/etc/keelson/overrides", readOnly: true },
+      ]),
+    };
+    const volumes = expect.arrayContaining([{ name: "overrides", configMap: { name } }]);
+    expect(objects.get("Deployment ops keelson")).toMatchObject({
+      spec: { template: { spec: { containers: [container], volumes } } },
+    });
+    expect(objects.get(`ConfigMap ops ${name}`)).toEqual(data && expect.objectContaining({ data }));
+  });
+
   it.skipIf(helm.kind === "missing").each(CHARTS)(
     `gives the Prometheus operator an account of $chart that may read metrics and nothing else${helm.kind === "missing" ? ` (skipped: ${helm.why})` : ""}`,
     async ({ chart, namespace }) => {

@@ -18,6 +18,10 @@ env: []
 # -- Add-ons: file name to manifest. They stand in the ConfigMap `addonsConfigMap`; where it is empty, keep that yourself.
 addons: {}
 addonsConfigMap: keelson-addons
+# -- Overrides: file name to partial objects (docs/guides/overrides.md). The chart puts them in a ConfigMap.
+overrides: {}
+# -- The name of that ConfigMap; default NAME-overrides. If `overrides` is empty, name one that you maintain yourself.
+overridesConfigMap: ""
 # -- Namespace of manifests that name none. Empty: `default` for a new installation; an existing one keeps its namespace.
 defaultNamespace: ""
 # -- Manage another cluster: a Secret in the release's namespace with its kubeconfig (docs/guides/many-clusters.md).

@@ -16,6 +16,15 @@
 {{- end -}}
 {{- end -}}
 
+{{/* The ConfigMap with the overrides; empty if there are none. */}}
+{{- define "keelson.overrides" -}}
+{{- if .Values.overridesConfigMap -}}
+{{ .Values.overridesConfigMap }}
+{{- else if .Values.overrides -}}
+{{ include "keelson.name" . }}-overrides
+{{- end -}}
+{{- end -}}
+
 {{- define "keelson.cluster" -}}
 {{ .Values.clusterName | default (.Values.kubeconfigSecret | default "" | trimSuffix "-kubeconfig" | trimSuffix "-admin") }}
 {{- end -}}

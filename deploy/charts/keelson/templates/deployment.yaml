@@ -50,6 +50,9 @@ spec:
             - run
             - --leader-elect={{ .Values.leaderElect }}
             - --addon-path=/etc/keelson/addons
+            {{- if include "keelson.overrides" . }}
+            - --overrides=/etc/keelson/overrides
+            {{- end }}
             - --http-address=:10270
             {{- if .Values.kubeconfigSecret }}
             - --kubeconfig=/etc/keelson/cluster/kubeconfig
@@ -91,6 +94,11 @@ spec:
             - name: addons
               mountPath: /etc/keelson/addons
               readOnly: true
+            {{- if include "keelson.overrides" . }}
+            - name: overrides
+              mountPath: /etc/keelson/overrides
+              readOnly: true
+            {{- end }}
             - name: state
               mountPath: /var/lib/keelson
             - name: tmp
@@ -116,6 +124,11 @@ spec:
               {{- range $number := untilStep 2 9 1 }}
               - configMap: {name: {{ include "keelson.addons" $ }}-{{ $number }}, optional: true}
               {{- end }}
+        {{- with include "keelson.overrides" . }}
+        # Not optional: the kubelet would empty the volume if the ConfigMap were deleted, which removes every override.
+        - name: overrides
+          configMap: {name: {{ . | quote }}}
+        {{- end }}
         - name: state
           emptyDir: {}
         # Charts are rendered here, and their output may contain Secrets.

@@ -1,0 +1,13 @@
+{{- with .Values.overrides }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "keelson.overrides" $ }}
+  namespace: {{ $.Release.Namespace }}
+  labels:
+    {{- include "keelson.labels" $ | nindent 4 }}
+data:
+  {{- range $file, $text := . }}
+  {{ $file | quote }}: {{ kindIs "string" $text | ternary $text (toYaml $text) | quote }}
+  {{- end }}
+{{- end }}
