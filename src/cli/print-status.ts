@@ -65,7 +65,13 @@ export function printStatus(report: Shown, paint: Paint, view: PrintStatusOption
     printPauses(report.pauses ?? [], paint),
     printAddons(report, paint, { now, isWhole }),
     printCharts(report.addons ?? [], paint),
-    printPackageWarnings(report.addons ?? [], paint),
+    printPackageWarnings(
+      [
+        ...(report.addons ?? []),
+        ...(report.overrides?.warnings ?? []).map((each) => ({ name: formatPlace(each), warnings: [each.message] })),
+      ],
+      paint,
+    ),
     printLeftOut(report),
   ]
     .filter((part) => part !== "")

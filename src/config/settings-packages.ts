@@ -1,7 +1,17 @@
 import type { Setting } from "./setting.ts";
 import { OPTIONAL_PATH, PASS } from "./settings-kinds.ts";
 
-// The settings for rendering charts and kustomizations.
+// The settings for rendering and overriding add-ons.
+
+export const OVERRIDES: Setting<string | undefined> = {
+  flag: "--overrides",
+  value: "DIR",
+  environment: ["KEELSON_OVERRIDES"],
+  commands: [...PASS, "lint", "rbac"],
+  ...OPTIONAL_PATH,
+  default: "none",
+  help: "directory of partial objects that are merged into the add-ons",
+};
 
 export const HELM: Setting<string | undefined> = {
   flag: "--helm",

@@ -17,7 +17,7 @@ import {
   TRUTH,
 } from "./settings-kinds.ts";
 import { parseKubectlOptions } from "./settings-kubectl.ts";
-import { HELM, KUSTOMIZE, REGISTRY_CONFIG } from "./settings-packages.ts";
+import { HELM, KUSTOMIZE, OVERRIDES, REGISTRY_CONFIG } from "./settings-packages.ts";
 import { defaultPruneList, parsePruneList } from "./settings-prune-list.ts";
 import * as values from "./settings-values.ts";
 
@@ -49,6 +49,7 @@ export class SettingsTable {
     default: "/etc/kubernetes/addons",
     help: "directory of manifests, read recursively",
   };
+  readonly overrides: Setting<string | undefined> = OVERRIDES;
   /** Between full passes; a pass's own time is taken off the wait. At least 1000. */
   readonly intervalMs: Setting<number> = {
     flag: "--interval",

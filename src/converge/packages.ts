@@ -4,6 +4,8 @@ import type { Digest } from "../object/index.ts";
 export interface PackageFacts {
   /** The input digest of its files. */
   readonly input: Digest;
+  /** The digest of the overrides that are merged into rendered objects; absent if there are none. */
+  readonly overrides?: Digest | undefined;
   /** The input digest of the active render; undefined if there is none, so that its objects are unknown. */
   readonly rendered: Digest | undefined;
   /**

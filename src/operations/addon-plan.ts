@@ -1,5 +1,5 @@
 import type { Place } from "../controllers/addon/index.ts";
-import { addonAt } from "../controllers/addon/index.ts";
+import { addonAt, isAddonFile } from "../controllers/addon/index.ts";
 import { isKeelsonError } from "../errors/index.ts";
 import type { IndexEntry } from "../history/index.ts";
 import { addonOfEntry } from "../history/index.ts";
@@ -18,7 +18,8 @@ export async function planOfAddon(
   { text, signal }: { readonly text: string; readonly signal: AbortSignal },
 ): Promise<PlanReport> {
   const report = withLastAddons(whole, await newestMembers(store, signal));
-  const at = ({ file = "" }: Place): readonly string[] => (file === "" ? [] : [addonAt(file, directory.packages)]);
+  const at = ({ file = "" }: Place): readonly string[] =>
+    isAddonFile(file) ? [addonAt(file, directory.packages)] : [];
   const desired = [...engine.desired.objects.values()];
   const names = [
     ...desired.map(({ manifest }) => addonOf(manifest)),

@@ -31,7 +31,11 @@ export async function applyPlan(
   io: OperationIo,
 ): Promise<ApplyReport> {
   const plan = parseBoundPlan(await readPlan(how.plan), how.plan);
-  const placed = how.isDirectoryGiven ? settings : { ...settings, addonPath: plan.path };
+  const placed = {
+    ...settings,
+    addonPath: how.isDirectoryGiven ? settings.addonPath : plan.path,
+    overrides: settings.overrides ?? plan.overridesPath,
+  };
   return withPass(placed, { ...how, io }, (ports, options) =>
     applyPlannedPass(ports, { ...options, plan, planFrom: how.plan }, io.signal),
   );

@@ -1,11 +1,13 @@
 import type { DesiredSet, Step } from "../converge/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
-import { type Digest, describeRef, digestOf, isJsonObject, refKey } from "../object/index.ts";
+import { type Digest, describeRef, digestOf, fieldOf, isJsonObject, refKey } from "../object/index.ts";
 import { bareStep, plannedDigest } from "./pass-report.ts";
 import type { PlanReport, StepAction, StepReport } from "./reports.ts";
 
 /** What of a plan is held against the present: its own account of where it was made, and its steps. */
-export type BoundPlan = Pick<PlanReport, "set" | "path" | "cluster" | "desired" | "steps">;
+export type BoundPlan = Pick<PlanReport, "set" | "path" | "cluster" | "desired" | "steps"> & {
+  readonly overridesPath?: string;
+};
 
 /** Differences that are named one by one. */
 const SHOWN = 20;
@@ -45,7 +47,15 @@ export function parseBoundPlan(text: string, from: string): BoundPlan {
     if (isStep(step)) return step;
     throw noPlan(from, `step ${at + 1} has no action or no object`);
   });
-  return { set, path, desired, steps, ...(cluster === undefined ? {} : { cluster }) };
+  const overridesPath = fieldOf(value.overrides, "path");
+  return {
+    set,
+    path,
+    desired,
+    steps,
+    ...(typeof overridesPath === "string" && { overridesPath }),
+    ...(cluster === undefined ? {} : { cluster }),
+  };
 }
 
 function parsed(text: string, from: string): unknown {

@@ -24,6 +24,7 @@ import {
   type SetNames,
   type SetOptions,
   STATE_KEY,
+  STATUS_KEY,
   suspensionOf,
   withPins,
 } from "../controllers/addon/index.ts";
@@ -35,6 +36,7 @@ import type { KubeClient } from "../kube/index.ts";
 import type { LeaderElector } from "../leader-election/index.ts";
 import { ChangeLog, type Logger, silentLogger } from "../log/index.ts";
 import type { Source } from "../source/index.ts";
+import { requireOverrides, warnOfOverrides } from "./pass-overrides.ts";
 
 /** What a single pass is handed. */
 export interface PassPorts {
@@ -119,6 +121,7 @@ export async function look(
   const engineOptions = { listener, state, ...(admit === undefined ? {} : { admit }) };
   const directory = { snapshot, addons: desiredAddons({ ...snapshot, objects: [] }), packages: [] };
   const declare = async (next: AddonSnapshot): Promise<void> => {
+    requireOverrides(next);
     Object.assign(directory, next);
     const { input } = next.addons;
     await engine.declare(
@@ -140,6 +143,7 @@ export async function look(
   await pipeline.restore(stored, signal);
   await pipeline.take(snapshot, signal);
   await pipeline.preview({ client, signal }, options.isUnplanned !== true);
+  warnOfOverrides(directory.snapshot, stored?.data[STATUS_KEY], log);
   const inForce = pauses.filter(({ until }) => until > clock.now());
   const imported =
     former === undefined ? store : new RevisionStore({ client, set: options.set, namespace: KUBE_SYSTEM });

@@ -7,8 +7,9 @@ import { DESCRIPTOR_FILE } from "../source/index.ts";
 /** Helm's default timeout for a hook. The next pass continues with the same Job. */
 const STEP_WITHIN_MS = 5 * 60_000;
 
-/** Stores the previewed renders and takes over Helm releases. That precedes the first apply. */
+/** Stores the overrides and the previewed renders, and takes over Helm releases. That precedes the first apply. */
 export async function storePackages({ pipeline, engine }: AddonSet, term: Term): Promise<void> {
+  await pipeline.lead(term);
   await Promise.all(pipeline.packages.advance(term, ["render", "move"]));
   const migrations = await Promise.all(pipeline.packages.advance(term, ["migrate"]));
   await pipeline.update(term.signal);

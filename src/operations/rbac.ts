@@ -65,6 +65,7 @@ async function report(
     pruned,
     set: settings.set,
     isApplySet: settings.applySet,
+    hasOverrides: settings.overrides !== undefined,
     election: settings.leaderElect,
     isExposed: isExposed(settings.httpAddress),
     revisionNamespace: settings.revisions === 0 ? undefined : settings.revisionNamespace,

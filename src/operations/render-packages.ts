@@ -1,11 +1,12 @@
 import { readFile, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Settings } from "../config/index.ts";
+import { loadOverrides } from "../controllers/addon/index.ts";
 import { isAborted, messageOf } from "../errors/index.ts";
 import { inPackage, type ManifestObject, type ManifestSnapshot } from "../manifest/index.ts";
 import { type ChartVersion, Renderer, type RenderSettings } from "../render/index.ts";
 import type { OperationIo } from "../setup/index.ts";
-import { commandSource, renderSettings } from "../setup/index.ts";
+import { commandSource, isSingleFile, renderSettings } from "../setup/index.ts";
 import type { FoundPackage, PackageContent } from "../source/index.ts";
 import {
   DESCRIPTOR_FILE,
@@ -15,6 +16,7 @@ import {
   packageProblem,
   parseDescriptor,
   renderManifests,
+  withOverrides,
   withPackages,
 } from "../source/index.ts";
 
@@ -25,32 +27,56 @@ export interface OfflinePackage extends PackageContent {
   readonly chart?: ChartVersion | undefined;
 }
 
-/** Reads the directory and renders its packages without a cluster. The snapshot has their objects, but not their hooks. */
-export async function loadOffline(
-  settings: Settings,
-  io: OperationIo,
-): Promise<{ readonly snapshot: ManifestSnapshot; readonly packages: readonly OfflinePackage[] }> {
-  const files = await commandSource(settings).load(io.signal);
-  const packages = await renderOffline(files, renderSettings(settings, io), io.signal);
-  if (packages.some(({ chart }) => chart !== undefined))
-    io.log.warn("Charts were rendered without a cluster: lookup finds nothing, and .Capabilities has Helm's defaults");
-  return { snapshot: withPackages(files, packages), packages };
+/** A directory after rendering and overrides. The snapshot has the objects of its packages, but not their hooks. */
+interface OfflineDirectory {
+  readonly snapshot: ManifestSnapshot;
+  readonly packages: readonly OfflinePackage[];
 }
 
-/** Renders the packages of a snapshot. Errors and warnings are problems of their package. */
-function renderOffline(
-  snapshot: ManifestSnapshot,
-  settings: RenderSettings,
+interface OfflineOptions extends RenderSettings {
+  readonly isPartial: boolean;
+  readonly defaultNamespace?: string | undefined;
+}
+
+/** Reads the directory, renders its packages and merges its overrides, without a cluster. */
+export async function loadOffline(settings: Settings, io: OperationIo): Promise<OfflineDirectory> {
+  const files = await commandSource(settings).load(io.signal);
+  const options = {
+    ...renderSettings(settings, io),
+    isPartial: isSingleFile(settings),
+    defaultNamespace: settings.kubectl.namespace,
+  };
+  const loaded = await renderOffline(files, options, io.signal);
+  if (loaded.packages.some(({ chart }) => chart !== undefined))
+    io.log.warn("Charts were rendered without a cluster: lookup finds nothing, and .Capabilities has Helm's defaults");
+  return loaded;
+}
+
+/** The errors and warnings of a render are problems of its package. */
+async function renderOffline(
+  files: ManifestSnapshot,
+  options: OfflineOptions,
   signal: AbortSignal,
-): Promise<readonly OfflinePackage[]> {
-  const renderer = new Renderer(settings);
-  return Promise.all(findPackages(snapshot).map((found) => renderOne(found, renderer, signal)));
+): Promise<OfflineDirectory> {
+  const renderer = new Renderer(options);
+  const render = async (snapshot: ManifestSnapshot, found: readonly FoundPackage[]): Promise<OfflineDirectory> => {
+    const packages = await Promise.all(found.map((each) => renderOne(each, renderer, signal)));
+    return { snapshot: withPackages(snapshot, packages), packages };
+  };
+  if (files.overrides === undefined) return render(files, findPackages(files));
+  const { readOverrides, overrideAddons, overrideObjects } = await loadOverrides();
+  const { isPartial, defaultNamespace } = options;
+  const { overrides, problems } = readOverrides(files.overrides);
+  const addons = overrideAddons(files, overrides, { isPartial });
+  const { snapshot, packages } = await render(addons.files, addons.found);
+  const merged = overrideObjects(snapshot, overrides, { isPartial, defaultNamespace, hidden: addons.hidden });
+  return { snapshot: { ...merged, problems: [...merged.problems, ...problems] }, packages };
 }
 
 /** Renders the package that a folder or descriptor names. Undefined if the path is no package. */
 export async function renderPackage(
   path: string,
-  settings: RenderSettings,
+  { overrides, ...settings }: RenderSettings & { readonly overrides?: string | undefined },
   signal: AbortSignal,
 ): Promise<OfflinePackage | undefined> {
   const written = basename(path) === DESCRIPTOR_FILE ? dirname(path) : path;
@@ -61,8 +87,18 @@ export async function renderPackage(
   // Only sub-folders are packages, so the parent is read, without its other entries.
   const list: typeof nodeFileSystem.list = (directory) =>
     directory === root ? [{ name: basename(folder), kind: "directory" }] : nodeFileSystem.list(directory);
-  const source = new DirectorySource({ root, settleMs: 0, fileSystem: { ...nodeFileSystem, list } });
-  return (await renderOffline(await source.load(signal), settings, signal))[0];
+  const options = { root, settleMs: 0, fileSystem: { ...nodeFileSystem, list } };
+  const source =
+    overrides === undefined ? new DirectorySource(options) : withOverrides(options, { root: overrides, settleMs: 0 });
+  const {
+    snapshot,
+    packages: [rendered],
+  } = await renderOffline(await source.load(signal), { ...settings, isPartial: true }, signal);
+  // The snapshot also has the package's namespace, which is no part of the render.
+  const hasNamespace = (name: string): boolean =>
+    rendered?.objects.some((each) => each.kind === "Namespace" && each.name === name) === true;
+  const objects = snapshot.objects.filter(({ kind, name }) => kind !== "Namespace" || hasNamespace(name));
+  return { name: undefined, folder: basename(folder), hooks: [], ...rendered, objects, problems: snapshot.problems };
 }
 
 async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortSignal): Promise<OfflinePackage> {

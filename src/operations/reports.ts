@@ -3,6 +3,7 @@ import type {
   HeldObject,
   HeldReport,
   HoldReport,
+  OverridesReport,
   PackagePlan,
   PauseReport,
   Place,
@@ -76,6 +77,8 @@ export interface PlanReport {
   readonly set: string;
   /** The directory, absolute. */
   readonly path: string;
+  /** Absent without `--overrides`. */
+  readonly overrides?: OverridesReport;
   /** What tells this cluster from any other: the uid of its Namespace kube-system; absent where that cannot be read. */
   readonly cluster?: string;
   /** Digest of the desired set: every declared object with its mode and its content. */

@@ -1,5 +1,6 @@
 import { KUBE_SYSTEM, namesOf, SYSTEM_NAMESPACE } from "../controllers/addon/index.ts";
 import { type DesiredObject, type DesiredSet, isMounted, ROLLOUT_KINDS } from "../converge/index.ts";
+import { overridesName } from "../history/index.ts";
 import type { ApiResource, Discovery } from "../kube/index.ts";
 import {
   fieldOf,
@@ -38,6 +39,8 @@ export interface RightsInput {
   readonly set: string;
   /** Whether the set is kept as an ApplySet. */
   readonly isApplySet: boolean;
+  /** Whether a copy of the overrides is stored. */
+  readonly hasOverrides?: boolean;
   readonly election: "follow" | "lease" | "always";
   /** Whether HTTP is served to others than this machine: who asks is then looked up by the API server. */
   readonly isExposed: boolean;
@@ -64,7 +67,7 @@ export async function computeRights(input: RightsInput): Promise<readonly Right[
   const { desired, admission } = input;
   const declared = new Set(input.hasNamespaces ? [] : declaredNamespaces(desired));
   const place = (namespace: string): string => (declared.has(namespace) ? "" : namespace);
-  const rights: Right[] = [...ownRights(input)];
+  const rights: Right[] = [...ownRights(input), ...overrideRights(input)];
   // Renders of packages are stored as Secrets, also if no revisions are kept.
   if ([...desired.objects.values()].some(({ manifest }) => manifest.package !== undefined))
     rights.push(
@@ -126,6 +129,11 @@ function rightsTo(
   names: readonly string[] = [],
 ): readonly Right[] {
   return verbs.map((verb) => ({ namespace, group, resource, verb, names }));
+}
+
+function overrideRights({ set, hasOverrides }: RightsInput): readonly Right[] {
+  const verbs = hasOverrides === true ? ["get", "create", "patch"] : [];
+  return rightsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, verbs, [overridesName(set)]);
 }
 
 function eventRights(namespace: string): readonly Right[] {

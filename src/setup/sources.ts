@@ -1,10 +1,10 @@
 import { existsSync, statSync } from "node:fs";
-import { basename, dirname, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { type Clock, type Heart, systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import { MAX_FILE_BYTES } from "../manifest/index.ts";
-import type { FileSystem } from "../source/index.ts";
+import type { DirectorySourceOptions, FileSystem, Source } from "../source/index.ts";
 import {
   DESCRIPTOR_FILE,
   DirectorySource,
@@ -13,12 +13,33 @@ import {
   parseDescriptor,
   ruleFor,
   withBundles,
+  withOverrides,
 } from "../source/index.ts";
 
-/** The directory of add-ons. */
-export function addonSource(settings: Settings, clock: Clock = systemClock, heart?: Heart): DirectorySource {
+/** Removing an override waits like a prune, but a long `--prune-settle` must not delay every edit that shortens a file. */
+const MAX_SHRINK_SETTLE_MS = 5_000;
+
+/** The directory of add-ons, with its overrides. */
+export function addonSource(settings: Settings, clock: Clock = systemClock, heart?: Heart): Source {
   const fileSystem = withBundles(nodeFileSystem);
-  return new DirectorySource({ root: settings.addonPath, fileSystem, clock, settleMs: settings.settleMs, heart });
+  return sourceOf(settings, { root: settings.addonPath, fileSystem, clock, heart });
+}
+
+function sourceOf(
+  { addonPath, overrides, settleMs, pruneSettleMs }: Settings,
+  options: DirectorySourceOptions,
+): Source {
+  if (overrides === undefined) return new DirectorySource({ ...options, settleMs });
+  const [addons, local] = [join(resolve(addonPath), "/"), join(resolve(overrides), "/")];
+  if (addons.startsWith(local) || local.startsWith(addons)) {
+    const message = `--overrides ${overrides} and ${addonPath} overlap: use separate directories, because both are read recursively`;
+    throw new KeelsonError("InvalidFlag", message, { object: "--overrides" });
+  }
+  const shrinkSettleMs = Math.min(pruneSettleMs, MAX_SHRINK_SETTLE_MS);
+  return withOverrides(
+    { ...options, settleMs },
+    { root: overrides, clock: options.clock ?? systemClock, settleMs, shrinkSettleMs },
+  );
 }
 
 /** The directory of admission controls; read on demand, never watched. */
@@ -37,7 +58,7 @@ export function isSingleFile({ addonPath }: Settings): boolean {
 }
 
 /** As {@link addonSource}, but the path may also be one manifest, or the descriptor of one package. */
-export function commandSource(settings: Settings): DirectorySource {
+export function commandSource(settings: Settings): Source {
   if (!isSingleFile(settings)) return addonSource(settings);
   const file = fileAt(settings.addonPath);
   if (ruleFor(basename(file)).kind !== "manifest")
@@ -49,7 +70,7 @@ export function commandSource(settings: Settings): DirectorySource {
   const root = nodeFileSystem.realPath(dirname(path));
   const list: FileSystem["list"] = (directory) =>
     nodeFileSystem.list(directory).filter(({ name }) => directory !== root || name === basename(path));
-  return new DirectorySource({ root, fileSystem: { ...nodeFileSystem, list }, settleMs: settings.settleMs });
+  return sourceOf(settings, { root, fileSystem: { ...nodeFileSystem, list } });
 }
 
 /** The folder of a package stands for its descriptor: it is one add-on, not a whole set. */

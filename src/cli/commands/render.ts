@@ -21,6 +21,7 @@ export const renderCommand: Command = {
   operands: [{ name: "PATH", help: "package, folder of templates, or one template", required: true }],
   options: [
     { name: "values", short: "f", value: "FILE", help: "YAML or JSON file with the values" },
+    { name: "overrides", value: "DIR", help: "overrides to merge into a package (default: KEELSON_OVERRIDES)" },
     { name: "text", help: "print the rendered text of one template as it is" },
     {
       name: "functions",
@@ -79,7 +80,13 @@ async function printPackage(
   const [helm, kustomize, registryConfig] = ["HELM", "KUSTOMIZE", "REGISTRY_CONFIG"].map(
     (name) => environment[`KEELSON_${name}`] || undefined,
   );
-  const rendered = await renderPackage(path, { helm, kustomize, registryConfig, environment }, signal);
+  const overrides = options.get("overrides") ?? (environment.KEELSON_OVERRIDES || undefined);
+  const rendered = await renderPackage(path, { helm, kustomize, registryConfig, overrides, environment }, signal);
+  if (rendered === undefined && options.has("overrides"))
+    throw new KeelsonError(
+      "InvalidFlag",
+      `${path} is not a package: use keelson plan --offline to see overrides of plain manifests`,
+    );
   if (rendered === undefined) return undefined;
   if (options.has("values") || options.has("text"))
     throw new KeelsonError(

@@ -25,3 +25,8 @@ export function addonNamed(name: string, packages: Located): Addon {
 export function addonAt(file: string, packages: Located): string {
   return packages.find(({ folder }) => isInFolder(`${file}/`, folder))?.name ?? addonOfFile(file);
 }
+
+/** Whether a reported file belongs to an add-on: "" is the directory itself, and overrides have absolute paths. */
+export function isAddonFile(file: string): boolean {
+  return file !== "" && !file.startsWith("/");
+}

@@ -97,9 +97,9 @@ export function buildComponents(
     onWrite: (change) => note(changeEntry(change, recorded?.newest)),
     onHoldBack: (kept) => note(holdBackEntry(kept, clock.now())),
   });
-  const declare = ({ snapshot, addons }: AddonSnapshot): Promise<void> => {
+  const declare = async ({ snapshot, addons, isBlocked }: AddonSnapshot): Promise<void> => {
     reporter.source(snapshot, addons);
-    return declarations.onDirectory(addons);
+    return isBlocked === true ? onStatus() : declarations.onDirectory(addons);
   };
   const isFollowing = (name: string): boolean => declarations.isFollowing(name);
   const set = buildSet({ ...ports, changeLog, declare, isFollowing, onStatus }, options, {

@@ -11,7 +11,7 @@
  * It does not parse files, choose among credentials, or serve HTTP.
  */
 
-export { addonAt } from "./addon.ts";
+export { addonAt, isAddonFile } from "./addon.ts";
 export { applyAdmissionControls, treatedAdmission } from "./admission.ts";
 export {
   APPLYSET_ID_LABEL,
@@ -55,6 +55,7 @@ export {
 export type { Pinned } from "./desired/pinned.ts";
 export { describeRollback, heldInput, withPins } from "./desired/pinned.ts";
 export type { AddonSnapshot, Pipeline } from "./desired/pipeline.ts";
+export { loadOverrides } from "./desired/pipeline.ts";
 export type { FormerState } from "./former-home.ts";
 export { formerGuard, importFormer, readFormer } from "./former-home.ts";
 export { InstanceGuard } from "./guard.ts";
@@ -82,6 +83,7 @@ export { askForAnswer, type LivenessPorts, watchStatusText } from "./status/live
 export { decodeState, STATE_KEY, STATUS_KEY, savedState } from "./status/state.ts";
 export { describeAbsence, problemReports, statusReport } from "./status/status.ts";
 export { byUrgency } from "./status/status-files.ts";
+export { type OverridesReport, overridesReport } from "./status/status-overrides.ts";
 export type * from "./status/status-reports.ts";
 export { StatusWriter } from "./status/status-writer.ts";
 export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./status/workload-pods.ts";

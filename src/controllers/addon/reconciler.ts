@@ -331,6 +331,7 @@ export class AddonController {
     const { signal } = term;
     await this.#applyAdmissionControls(term);
     await this.#rememberLeaderBefore(parts, signal);
+    await parts.pipeline.lead(term);
     await parts.applySet?.begin(parts.engine, signal);
   }
 
@@ -393,6 +394,7 @@ export class AddonController {
     this.#writer?.changed();
     this.#parts?.revisions?.changed();
     this.#parts?.applySet?.changed();
-    if (this.#parts?.pipeline.packages.isEmpty === false) this.#parts.renders.changed();
+    if (this.#parts?.pipeline.packages.isEmpty === false || this.#parts?.pipeline.hasStoreError)
+      this.#parts.renders.changed();
   }
 }

@@ -8,7 +8,7 @@ import {
   resolveDesired,
   type SetIdentity,
 } from "../../converge/index.ts";
-import { type Journal, RenderStore, RevisionStore } from "../../history/index.ts";
+import { type Journal, OverrideStore, RenderStore, RevisionStore } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import type { RenderSettings } from "../../render/index.ts";
@@ -123,6 +123,7 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
   const evidencePorts = { clock, source, defaultNamespace, pruneSettleMs: prune.settleMs, look };
   const evidence = new DirectoryEvidence(evidencePorts, state?.source);
   const beforeDeclared: EngineOptions["beforeDeclared"] = async (desired) => {
+    await pipeline.storeOverrides();
     evidence.declaring(desired);
     await applySet?.declaring(desired);
   };
@@ -142,7 +143,13 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
     state,
   );
   const packages: Packages = buildPackages(ports, options, { engine, update: () => pipeline.update() });
-  const pipeline: Pipeline = new Pipeline({ packages, evidence, applySet: applySet?.id, declare });
+  const pipeline: Pipeline = new Pipeline({
+    ...overridePorts(ports, options),
+    packages,
+    evidence,
+    applySet: applySet?.id,
+    declare,
+  });
   const resolveInput: RevisionRecorderPorts["resolve"] = (input, signal) =>
     resolveDesired(input, { discovery, defaultNamespace, signal });
   const digests = new SetDigests();
@@ -173,6 +180,18 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
     });
   };
   return { identity, engine, pipeline, evidence, store, nodes, applySet, recorder };
+}
+
+function overridePorts(
+  { client, isFollowing }: SetPorts,
+  { set, prune }: SetOptions,
+): Pick<PipelinePorts, "overrides" | "isFollowing"> {
+  const store = new OverrideStore({ client, set, namespace: SYSTEM_NAMESPACE });
+  return {
+    overrides: { store, defaultNamespace: client.defaultNamespace, isPartial: prune.isPartial === true },
+    // No add-on has this name, so the pins of single add-ons do not count.
+    isFollowing: () => isFollowing(""),
+  };
 }
 
 function buildPackages(

@@ -46,6 +46,8 @@ export interface DaemonOptions {
   readonly admissionSource?: Pick<Source, "load">;
   /** `--source`. */
   readonly sourceName?: string;
+  /** The control-plane node whose directory it is. */
+  readonly node?: string;
   readonly render?: AddonOptions["render"];
   /** Default: none are made. */
   readonly revisions?: AddonOptions["revisions"];
@@ -93,6 +95,7 @@ export class Daemon {
       isUnelected,
       admissionWait: false,
       source: options.sourceName,
+      node: options.node,
       ...(options.render !== undefined && { render: options.render }),
       ...(options.revisions !== undefined && { revisions: options.revisions }),
       ...(options.lease !== undefined && { leader: { election: "lease", lease: options.lease } }),

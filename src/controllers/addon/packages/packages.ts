@@ -71,10 +71,15 @@ export class Packages {
     this.#isLoaded = false;
   }
 
-  /** Takes the directory's files. */
-  async take(snapshot: ManifestSnapshot, signal: AbortSignal): Promise<void> {
+  /** The names of the packages that have a stored render, by folder. */
+  get known(): ReadonlyMap<string, string> {
+    return new Map([...this.#folders].map(([name, folder]) => [folder, name]));
+  }
+
+  /** Takes the directory's files, and its packages if overrides have changed them. */
+  async take(snapshot: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void> {
     this.#unsettled = [...snapshot.unsettled];
-    this.#found = findPackages(snapshot, new Map([...this.#folders].map(([name, folder]) => [folder, name])));
+    this.#found = found ?? findPackages(snapshot, this.known);
     await this.load(signal);
   }
 

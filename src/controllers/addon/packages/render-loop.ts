@@ -6,13 +6,15 @@ import type { PackageState } from "./package-view.ts";
 const TOGETHER_MS = 20;
 /** How often the leader checks for retries that are due and for new APIs. That costs no request. */
 const CHECK_MS = 2_000;
+const STORE_RETRY_MS = 5_000;
 /** Often enough to warn of a certificate that expires. */
 const IDLE_MS = 3_600_000;
 
-/** Has the leader start the steps of packages as they become due. */
+/** Has the leader start the steps of packages as they become due, and retry storing the overrides. */
 export function renderLoop(pipeline: Pipeline, clock: Clock): Burst {
   const { packages } = pipeline;
   let checkAt = 0;
+  let retryAt = 0;
   const write = async (term: Term): Promise<ReconcileOutcome> => {
     if (clock.monotonic() >= checkAt && !packages.isEmpty) {
       checkAt = clock.monotonic() + CHECK_MS;
@@ -22,6 +24,17 @@ export function renderLoop(pipeline: Pipeline, clock: Clock): Burst {
     }
     packages.advance(term);
     void packages.collect(term);
+    if (pipeline.hasStoreError) {
+      if (clock.monotonic() >= retryAt) {
+        // One attempt at a time, however long it takes.
+        retryAt = Number.POSITIVE_INFINITY;
+        const later = (): void => {
+          retryAt = clock.monotonic() + STORE_RETRY_MS;
+        };
+        pipeline.retryOverrides(term.signal).then(later, later);
+      }
+      return { requeueAfterMs: CHECK_MS };
+    }
     if (packages.isEmpty) return undefined;
     return {
       requeueAfterMs:

@@ -13,13 +13,16 @@ export function objectsOf({ objects }: DesiredSet): readonly RevisionObject[] {
 }
 
 /**
- * What identifies a directory: its plain objects and the inputs of its packages, so that a follower need not render. A package
- * that fails stands for its active render. Without packages this is the digest of the set.
+ * What identifies a directory: its plain objects and the inputs and overrides of its packages, so that a follower need not
+ * render. A package that fails stands for its active render. Without packages this is the digest of the set.
  */
 export function sourceOf({ packages = NO_PACKAGES }: DesiredSet, objects: readonly RevisionObject[]): RevisionSource {
   if (packages.size === 0) return { digest: setDigest(objects), packages: {} };
   const inputs = Object.fromEntries(
-    [...packages].map(([name, { state, input, rendered }]) => [name, state === "failed" ? (rendered ?? input) : input]),
+    [...packages].map(([name, { state, input, rendered, overrides }]) => {
+      const files = state === "failed" ? (rendered ?? input) : input;
+      return [name, overrides === undefined ? files : digestOf([files, overrides])];
+    }),
   );
   const plain = objects.filter(({ manifest }) => manifest.package === undefined);
   return { digest: digestOf([setDigest(plain), inputs]), packages: inputs };

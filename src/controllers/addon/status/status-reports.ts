@@ -1,6 +1,7 @@
 import type { ObjectRef } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import type { Addon } from "../addon.ts";
+import type { OverridesReport } from "./status-overrides.ts";
 
 // What `keelson status` answers, and what the status ConfigMap holds.
 
@@ -237,6 +238,8 @@ export interface StatusReport {
   readonly objects: readonly StatusObject[];
   readonly held: HeldReport;
   readonly problems: readonly ProblemReport[];
+  /** Absent without `--overrides`. */
+  readonly overrides?: OverridesReport;
   /** What did not fit; the summary counts everything. */
   readonly leftOut?: LeftOutReport;
   /** The newest revision of the set; absent before the first. */

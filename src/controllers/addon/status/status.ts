@@ -11,7 +11,7 @@ import {
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { compareText, parseRefKey } from "../../../object/index.ts";
-import { addonAt } from "../addon.ts";
+import { addonAt, isAddonFile } from "../addon.ts";
 import { adviceOn } from "../desired/contested.ts";
 import type { RestlessFile } from "../desired/directory-evidence.ts";
 import type { DesiredAddons } from "../desired/labels.ts";
@@ -23,6 +23,7 @@ import { failureText } from "./failure-text.ts";
 import { heldReport } from "./held.ts";
 import { addonStatuses, isUnderWay } from "./status-addons.ts";
 import { byUrgency, fileStatuses, type KnownObjects } from "./status-files.ts";
+import { overridesReport } from "./status-overrides.ts";
 import type {
   HoldReport,
   LeaderReport,
@@ -89,7 +90,9 @@ export function statusReport(input: StatusInput): StatusReport {
   const problems = [...problemReports(snapshot, engine, input.applySet), ...restless]
     .map(shortened)
     .map((problem) =>
-      overview === undefined || problem.file === "" ? problem : { ...problem, addon: addonAt(problem.file, packages) },
+      overview === undefined || !isAddonFile(problem.file)
+        ? problem
+        : { ...problem, addon: addonAt(problem.file, packages) },
     );
   const held = heldReport(engine.kept, engine.failures);
   const files = overview === undefined || input.isUrgentOnly ? [] : fileStatuses({ ...overview, problems });
@@ -142,6 +145,7 @@ export function statusReport(input: StatusInput): StatusReport {
     problems: lists.problems,
     ...(leftOut === undefined ? {} : { leftOut }),
     ...historyOf(input),
+    ...overridesReport(snapshot),
   };
 }
 

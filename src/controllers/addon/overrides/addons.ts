@@ -1,0 +1,97 @@
+import type { FileWarning, ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
+import { addonOfFile, readValues } from "../../../manifest/index.ts";
+import { type JsonObject, stringifyJson } from "../../../object/index.ts";
+import { type DescriptorEditor, type FoundPackage, findPackages, parseDescriptor } from "../../../source/index.ts";
+import { addonAt } from "../addon.ts";
+import { culpritOf, mergeAll } from "./merge-all.ts";
+import { isForAddon, type Override, problemIn } from "./override.ts";
+
+/** The add-on directory after the overrides of kind `Addon`. */
+export interface OverriddenAddons {
+  /** Without the files of disabled add-ons. */
+  readonly files: ManifestSnapshot;
+  /** The enabled packages, with merged descriptors. */
+  readonly found: readonly FoundPackage[];
+  /** The objects in the files of disabled add-ons. */
+  readonly hidden: readonly ManifestObject[];
+  /** The names of those add-ons. */
+  readonly disabled: ReadonlySet<string>;
+}
+
+/** How the directory was read. */
+interface AddonsContext {
+  /** See `findPackages`. */
+  readonly known?: ReadonlyMap<string, string>;
+  /** Only a part of it is known, so a missing target is not reported. */
+  readonly isPartial: boolean;
+}
+
+/** Merges overrides into descriptors, and removes disabled add-ons as if their files were gone. Pure. */
+export function overrideAddons(
+  snapshot: ManifestSnapshot,
+  all: readonly Override[],
+  { known, isPartial }: AddonsContext,
+): OverriddenAddons {
+  const overrides = all.filter(isForAddon);
+  const warnings: FileWarning[] = [];
+  const disabled = new Set<string>();
+  const found = findPackages(snapshot, known, descriptorEditor(overrides, warnings));
+  if (overrides.length === 0) return { files: snapshot, found, hidden: [], disabled };
+  const packages = found.map(({ folder, name = `${folder}/` }) => ({ name, folder }));
+  const names = new Set([
+    ...packages.map(({ name }) => name),
+    ...pathsOf(snapshot).map((file) => addonAt(file, packages)),
+  ]);
+  for (const { name: written, origin, isDisabling } of overrides) {
+    const name = [written, `${written}/`].find((each) => names.has(each));
+    if (name === undefined) {
+      if (!isPartial) warnings.push({ ...origin, message: describeUnknown(written, packages) });
+    } else if (isDisabling) disabled.add(name);
+    else if (!packages.some((each) => each.name === name))
+      warnings.push({
+        ...origin,
+        message: `Addon ${name} is not a package, so the override has no effect: override its objects instead`,
+      });
+  }
+  const isEnabled = (file: string): boolean => !disabled.has(addonAt(file, packages));
+  const files = {
+    ...snapshot,
+    objects: snapshot.objects.filter(({ origin }) => isEnabled(origin.file)),
+    problems: snapshot.problems.filter(({ file }) => isEnabled(file)),
+    warnings: [...snapshot.warnings.filter(({ file }) => isEnabled(file)), ...warnings],
+    blank: new Set([...snapshot.blank].filter(isEnabled)),
+  };
+  const hidden = snapshot.objects.filter(({ origin }) => !isEnabled(origin.file));
+  return { files, found: found.filter(({ folder }) => isEnabled(folder)), hidden, disabled };
+}
+
+function pathsOf({ objects, problems, blank }: ManifestSnapshot): readonly string[] {
+  return [...new Set([...objects.map(({ origin }) => origin.file), ...problems.map(({ file }) => file), ...blank])];
+}
+
+function describeUnknown(
+  name: string,
+  packages: readonly { readonly name: string; readonly folder: string }[],
+): string {
+  const meant = packages.find(({ folder }) => `${folder}/` === addonOfFile(`${name}/`));
+  const advice =
+    meant === undefined
+      ? "name a package, a top-level folder (dns/) or a top-level file (web.yaml)"
+      : `did you mean ${meant.name}?`;
+  return `Addon ${name} does not exist, so the override has no effect: ${advice}`;
+}
+
+function descriptorEditor(overrides: readonly Override[], warnings: FileWarning[]): DescriptorEditor {
+  return (descriptor, bytes) => {
+    const own = overrides.filter(({ name, isDisabling }) => name === descriptor.metadata.name && !isDisabling);
+    const last = own.at(-1);
+    if (last === undefined) return descriptor;
+    const merged = mergeAll(readValues(bytes, last.name) as JsonObject, own);
+    if ("message" in merged) return { problems: [merged] };
+    warnings.push(...merged.warnings);
+    const parsed = parseDescriptor(stringifyJson(merged.tree));
+    if (parsed.kind === "valid") return parsed.descriptor;
+    const errors = parsed.kind === "invalid" ? parsed.errors : [{ message: "the whole descriptor cannot be replaced" }];
+    return { problems: errors.map(({ message }) => problemIn(culpritOf(merged, message) ?? last, message)) };
+  };
+}

@@ -1,0 +1,114 @@
+import type { FileWarning, ManifestObject, ManifestSnapshot, Problem } from "../../../manifest/index.ts";
+import { buildProblem, namespaceOf } from "../../../manifest/index.ts";
+import { type MergedObject, mergeObject } from "./merge-object.ts";
+import { describeTarget, isForAddon, type Override, problemAt, targetKey } from "./override.ts";
+
+/** Earlier merges. The engine recognises an unchanged object by identity. */
+export type MergeCache = WeakMap<
+  ManifestObject,
+  { readonly overrides: readonly Override[]; readonly result: MergedObject | Problem }
+>;
+
+/** How overrides find their targets. */
+interface ObjectsContext {
+  /** Undefined without a cluster: an object that names no namespace then matches any. */
+  readonly defaultNamespace: string | undefined;
+  /** Only a part of the objects is known, so a missing target is not reported. */
+  readonly isPartial: boolean;
+  /** The objects of disabled add-ons: an override of one is not an error. */
+  readonly hidden: readonly ManifestObject[];
+  readonly cache?: MergeCache;
+}
+
+/** Merges overrides into a snapshot's objects. An object whose merge fails is neither applied nor pruned. */
+export function overrideObjects(
+  snapshot: ManifestSnapshot,
+  all: readonly Override[],
+  context: ObjectsContext,
+): ManifestSnapshot {
+  const overrides = all.filter((each) => !isForAddon(each));
+  if (overrides.length === 0) return snapshot;
+  const { byTarget, ambiguous, warnings } = findTargets(snapshot.objects, overrides, context);
+  const problems = [...snapshot.problems];
+  const objects = snapshot.objects.flatMap((target) => {
+    const own = byTarget.get(target);
+    if (own === undefined) return target;
+    if (!ambiguous.has(target) && own.some(({ isDisabling }) => isDisabling)) return [];
+    const result = ambiguous.get(target) ?? cachedMerge(target, own, context.cache);
+    if ("message" in result) {
+      const { apiVersion, kind, name } = target;
+      const identity = { apiVersion, kind, name, namespace: namespaceOf(target) };
+      problems.push(buildProblem({ ...result, identity, named: undefined }));
+      return [];
+    }
+    warnings.push(...result.warnings);
+    return result.manifest;
+  });
+  return { ...snapshot, objects, problems, warnings: [...snapshot.warnings, ...warnings] };
+}
+
+interface Targets {
+  readonly byTarget: Map<ManifestObject, readonly Override[]>;
+  readonly ambiguous: Map<ManifestObject, Problem>;
+  readonly warnings: FileWarning[];
+}
+
+function findTargets(
+  objects: readonly ManifestObject[],
+  overrides: readonly Override[],
+  { defaultNamespace, isPartial, hidden }: ObjectsContext,
+): Targets {
+  const found: Targets = { byTarget: new Map(), ambiguous: new Map(), warnings: [] };
+  const byName = new Map<string, ManifestObject[]>(overrides.map(({ name }) => [name, []]));
+  for (const object of objects) byName.get(object.name)?.push(object);
+  const hiddenKeys = new Set(hidden.map(targetKey));
+  const placeOf = (object: ManifestObject): string | undefined => namespaceOf(object) ?? defaultNamespace;
+  for (const override of overrides) {
+    const { namespace, kind, name, origin } = override;
+    const similar = byName.get(name)?.filter((object) => object.kind.toLowerCase() === kind.toLowerCase()) ?? [];
+    const targets = similar.filter(
+      (object) =>
+        targetKey(object) === targetKey(override) &&
+        (namespace === undefined || (placeOf(object) ?? namespace) === namespace),
+    );
+    // Objects that name no namespace may be cluster-scoped, so only a written one proves that they differ.
+    const isAmbiguous =
+      namespace === undefined &&
+      new Set(targets.map(placeOf)).size > 1 &&
+      targets.some((each) => each.namespace !== undefined);
+    for (const target of targets) {
+      found.byTarget.set(target, [...(found.byTarget.get(target) ?? []), override]);
+      if (isAmbiguous)
+        found.ambiguous.set(
+          target,
+          problemAt(
+            override,
+            [],
+            `it exists in several namespaces: add metadata.namespace, such as ${placeOf(target) ?? "default"}`,
+          ),
+        );
+    }
+    if (targets.length === 0 && !isPartial && !hiddenKeys.has(targetKey(override)))
+      found.warnings.push({ ...origin, message: describeMissing(override, similar[0]) });
+  }
+  return found;
+}
+
+function describeMissing(override: Override, similar: ManifestObject | undefined): string {
+  const advice =
+    similar === undefined ? "correct or remove it" : `did you mean ${similar.apiVersion} ${describeTarget(similar)}?`;
+  return `${describeTarget(override)} is not in any add-on, so the override has no effect: ${advice}`;
+}
+
+function cachedMerge(
+  target: ManifestObject,
+  overrides: readonly Override[],
+  cache: MergeCache | undefined,
+): MergedObject | Problem {
+  const known = cache?.get(target);
+  if (known?.overrides.length === overrides.length && overrides.every((each, at) => each === known.overrides[at]))
+    return known.result;
+  const result = mergeObject(target, overrides);
+  cache?.set(target, { overrides, result });
+  return result;
+}

@@ -1,0 +1,77 @@
+import { isKeelsonError } from "../../../errors/index.ts";
+import type { ManifestIdentity, Origin, Problem } from "../../../manifest/index.ts";
+import { buildProblem, contentDigest } from "../../../manifest/index.ts";
+import { type FieldPath, formatPath, type JsonObject, parseApiVersion } from "../../../object/index.ts";
+import { DESCRIPTOR_API_VERSION } from "../../../source/index.ts";
+
+/** One document of the overrides directory. */
+export interface Override extends ManifestIdentity {
+  /** Its file is an absolute path, unlike the files of the add-on directory. */
+  readonly origin: Origin;
+  /** The document without the fields that identify its target. */
+  readonly patch: JsonObject;
+  readonly isDisabling: boolean;
+  /** The line of a field, or of its nearest parent. */
+  lineOf(path: FieldPath): number;
+}
+
+/** Whether the target is a whole add-on. */
+export function isForAddon({ apiVersion }: ManifestIdentity): boolean {
+  return apiVersion === DESCRIPTOR_API_VERSION;
+}
+
+/** Group, kind and name. The version is left out, so that an override survives the add-on's move to a new one. */
+export function targetKey({ apiVersion, kind, name }: ManifestIdentity): string {
+  return `${parseApiVersion(apiVersion).group} ${kind} ${name}`;
+}
+
+/** `Deployment kube-system/coredns` */
+export function describeTarget({ kind, namespace, name }: ManifestIdentity): string {
+  return `${kind} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
+}
+
+/** An error in the overrides directory. No object of an add-on can hide behind it, so it holds no prune. */
+export function overrideProblem(
+  place: { readonly file: string; readonly line?: number | undefined },
+  message: string,
+  code: Problem["code"] = "InvalidManifest",
+): Problem {
+  const digest = contentDigest(`${place.line} ${message}`);
+  return buildProblem({ ...place, code, message, digest, holds: false, named: { kind: undefined, name: "" } });
+}
+
+/** An error at a field of an override. */
+export function problemAt(override: Override, path: FieldPath, message: string): Problem {
+  const place = { file: override.origin.file, line: override.lineOf(path) };
+  return overrideProblem(place, `${describeTarget(override)}: ${message}`);
+}
+
+/** The problem for an error that merging an override has thrown. */
+export function mergeProblem(override: Override, error: unknown): Problem {
+  if (!isKeelsonError(error, "InvalidManifest")) throw error;
+  return problemIn(override, error.message);
+}
+
+/** As {@link problemAt}, for a message that starts with the path of its field. */
+export function problemIn(override: Override, message: string): Problem {
+  const named = [...fieldsOf(override.patch)].filter(({ path }) => startsWithPath(message, path));
+  return problemAt(override, named.at(-1)?.path ?? [], message);
+}
+
+function startsWithPath(message: string, path: FieldPath): boolean {
+  const text = formatPath(path);
+  return message.startsWith(text) && /[ :.[]/.test(message.charAt(text.length));
+}
+
+/** All fields and list items below a value, parents first. */
+export function* fieldsOf(
+  parent: unknown,
+  above: FieldPath = [],
+): Iterable<{ readonly path: FieldPath; readonly value: unknown }> {
+  if (typeof parent !== "object" || parent === null) return;
+  for (const [step, value] of Array.isArray(parent) ? parent.entries() : Object.entries(parent)) {
+    const path = [...above, step];
+    yield { path, value };
+    yield* fieldsOf(value, path);
+  }
+}
