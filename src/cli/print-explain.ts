@@ -7,7 +7,7 @@ import { formatPlace, formatTable, formatTitledTable } from "./table.ts";
 
 /** One object: where it is declared, what would be done, and who owns which field. */
 export function printExplain(report: ExplainReport, paint: Paint): string {
-  const { object, mode, decision, live, owners, shared, diff, ...place } = report;
+  const { object, mode, decision, live, owners, shared, diff, overridden = [], ...place } = report;
   const head = formatTable([
     ["Object:", describeRef(object)],
     ["Declared:", mode === "undeclared" ? "nowhere" : `${formatPlace(place)}, ${mode}`],
@@ -16,12 +16,16 @@ export function printExplain(report: ExplainReport, paint: Paint): string {
     ...(live === undefined ? [] : [["Ready:", live.readiness]]),
   ]);
   const changes = diff.map((change) => printFieldChange(change, paint)).join("");
+  const overrides = overridden.map((field) => {
+    const title = `Override ${formatPlace(field)} (+) changes ${formatPlace(place)} (-):`;
+    return `${paint.changed(escapeControls(title))}\n${printFieldChange(field, paint)}`;
+  });
   const table = formatTitledTable(
     paint.changed("Shared with other field managers (these stay if removed from the manifest):"),
     ["FIELD", "ALSO BY"],
     shared.map(({ field, managers }) => [field, managers.join(", ")]),
   );
-  return [head, changes, ...owners.map((owner) => printOwner(owner, paint)), table]
+  return [head, changes, ...overrides, ...owners.map((owner) => printOwner(owner, paint)), table]
     .filter((part) => part !== "")
     .join("\n");
 }

@@ -52,12 +52,14 @@ async function explainPass(
   const mode = desired !== undefined && desired.mode !== "Absent" ? desired.mode : omitted ? "omitted" : "undeclared";
   const { kind, message } = readinessOf(live);
   const { uid = "", resourceVersion = "" } = live?.metadata ?? {};
+  const overridden = desired?.manifest.overridden?.map(({ origin, ...change }) => ({ ...change, ...origin }));
   return {
     object: ref,
     mode,
     ...place,
     decision,
     diff,
+    ...(overridden && { overridden }),
     ...(live === undefined ? {} : { live: { uid, resourceVersion, readiness: `${kind}: ${message}` } }),
     owners,
     shared: sharedOf(owners),

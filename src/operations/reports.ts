@@ -113,6 +113,9 @@ export interface OwnerReport {
   readonly fields: readonly string[];
 }
 
+/** A field that an override changes. `file` and `line` name the override, and `before` is the add-on's own value. */
+export interface OverriddenReport extends FieldChange, Place {}
+
 /** One object, explained. */
 export interface ExplainReport extends Place {
   readonly object: ObjectRef;
@@ -121,6 +124,8 @@ export interface ExplainReport extends Place {
   /** What a pass would do about it, and why. */
   readonly decision: string;
   readonly diff: readonly FieldChange[];
+  /** Absent if no override changes the object. */
+  readonly overridden?: readonly OverriddenReport[];
   /** The live object; absent where there is none. */
   readonly live?: {
     readonly uid: string;

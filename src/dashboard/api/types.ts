@@ -272,6 +272,12 @@ export interface FieldView {
   readonly isOurs: boolean;
 }
 
+/** A field that an override changes. `file` and `line` name the override, and `before` is the add-on's own value. */
+export interface OverriddenView extends FieldChangeView {
+  readonly file: string;
+  readonly line: number;
+}
+
 /** One owner of a field. */
 export interface FieldOwnerView {
   readonly manager: string;
@@ -303,6 +309,8 @@ export interface ObjectDetail {
   /** Fields that were left out. */
   readonly moreFields: number;
   readonly manifest?: ManifestView;
+  /** The fields of the manifest that overrides change; absent if there are none. */
+  readonly overridden?: readonly OverriddenView[];
   /** Whether it is of a kind that runs Pods (`pods?key=`). */
   readonly hasPods: boolean;
   /** Newest first. */

@@ -31,6 +31,12 @@ export async function readDetail(
   const { fields, more } = object === undefined ? { fields: [], more: 0 } : fieldOwners(object);
   const { uid, creationTimestamp } = object?.metadata ?? {};
   const apiVersion = object?.apiVersion ?? desired?.apiVersion;
+  const overridden = desired?.manifest.overridden?.map(({ path, before, after, origin }) => ({
+    path: shortText(path),
+    ...(before !== undefined && { before: valueText(before, MAX_VALUE) }),
+    ...(after !== undefined && { after: valueText(after, MAX_VALUE) }),
+    ...origin,
+  }));
   return {
     row,
     ...(apiVersion === undefined ? {} : { apiVersion }),
@@ -41,6 +47,7 @@ export async function readDetail(
     fields: fields.map((field) => fieldView(field, from.identity)),
     moreFields: more,
     ...(desired === undefined ? {} : { manifest: manifestOf(desired) }),
+    ...(overridden && { overridden }),
     hasPods: workloadResource(row) !== undefined,
     timeline,
     ...(pause === undefined ? {} : { pause }),

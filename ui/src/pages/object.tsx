@@ -11,6 +11,7 @@ import { Ago } from "../parts/time.tsx";
 import { Timeline } from "../parts/timeline.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
+import { Overrides } from "./overrides.tsx";
 import { Pods } from "./pods.tsx";
 
 /** One object: what happened to it, who owns its fields, what the file says. */
@@ -61,6 +62,7 @@ function Detail({ detail }: { readonly detail: ObjectDetail }): JSX.Element {
       {detail.hasPods && detail.live === "present" && <Pods subject={row.key} />}
       <div class="columns columns-wide-left">
         <div class="column">
+          <Overrides detail={detail} />
           <Fields detail={detail} />
         </div>
         <div class="column">
