@@ -151,7 +151,7 @@ function OwnerChoice(props: {
   const { shown, lists } = props;
   return (
     <fieldset class="segments">
-      <legend class="hidden">Whose fields</legend>
+      <legend class="hidden">Field ownership</legend>
       {OWNERS.map(([owner, label]) => (
         <label key={owner}>
           <input

@@ -126,7 +126,7 @@ export function pauseEntry({ kind, pause }: PauseChange, at: number): Entry {
   const cause =
     kind === "began"
       ? `${name} paused until ${new Date(until).toISOString()} by ${by}${why}`
-      : `the pause of ${name} ${kind === "over" ? "is over" : "was ended"}`;
+      : `the pause of ${name} ${kind === "over" ? "expired" : "was ended"}`;
   return { at, action: kind === "began" ? "pause" : "unpause", ...object, cause, result: "accepted" };
 }
 

@@ -226,7 +226,7 @@ function* troubledObjects({ engine, now, overview }: StatusInput): Iterable<Stat
       yield {
         object: live.ref,
         state: "waiting",
-        message: `it left the set, and is deleted later: ${reason}`,
+        message: `it was removed from the set and will be deleted later: ${reason}`,
         ...placeOf(live.key),
       };
   for (const { step, until } of engine.paused) {
@@ -252,7 +252,7 @@ function* omittedObjects(addons: DesiredAddons | undefined): Iterable<StatusObje
 
 function restlessReport({ file, minutes }: RestlessFile): ProblemReport {
   const what = file === "" ? "the directory has" : "it has";
-  const message = `${what} been changing for ${minutes} minutes: nothing that left the directory is deleted until all of it is quiet`;
+  const message = `${what} been changing for ${minutes} minutes: nothing is pruned until all files stop changing`;
   return { file, line: 0, message };
 }
 
