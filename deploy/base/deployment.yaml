@@ -1,5 +1,5 @@
-# Two replicas with a Lease of their own: one acts, the other has everything watched and takes over within 15 s, at once
-# where the first one is stopped in good order. Add-ons come from the ConfigMaps keelson-addons and keelson-addons-2 to -8.
+# Two replicas with their own Lease. The standby keeps its watches open and takes over within 15 s, or immediately
+# if the leader stops gracefully. Add-ons come from the ConfigMaps keelson-addons and keelson-addons-2 to -8.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -64,7 +64,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          # The reason of a failed start stands in `kubectl describe`.
+          # `kubectl describe` shows why a start failed.
           terminationMessagePolicy: FallbackToLogsOnError
           livenessProbe:
             httpGet: { path: /livez, port: http, scheme: HTTPS }

@@ -1,4 +1,4 @@
-# Keelson in the cluster. But for the namespace, which Helm makes itself, the same objects as charts/keelson with its defaults.
+# Keelson in the cluster. Except for the namespace, which Helm creates itself, the same objects as charts/keelson with its defaults.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

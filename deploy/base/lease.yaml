@@ -1,5 +1,4 @@
-# Decides which replica acts. Keelson would make it by itself; here it goes with the rest, and whoever is installed next need not
-# wait until a holder that is no more has run out.
+# For leader election. It is declared here so that uninstalling deletes it, and a new installation need not wait for it to expire.
 apiVersion: coordination.k8s.io/v1
 kind: Lease
 metadata:

@@ -1,4 +1,4 @@
-# Whoever may write ConfigMaps or Secrets here decides what Keelson applies, with all of its rights.
+# Whoever may write ConfigMaps or Secrets here decides what Keelson applies, with all of its permissions.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,4 +1,4 @@
-# Metrics and dashboard, by a name: TLS, and only for whom the API server knows (docs/reference/serving.md).
+# Metrics and dashboard, with TLS, authentication and RBAC (docs/reference/serving.md).
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,8 +1,8 @@
-# Keelson in the place of kube-addon-manager: a static pod on each control-plane node. Put it where the kubelet looks
+# Keelson in the place of kube-addon-manager: a static pod on each control-plane node. Put it in the kubelet's staticPodPath
 # (usually /etc/kubernetes/manifests). The instance on the node of the leading controller manager acts, the others wait.
 #
-# A static pod cannot use a ServiceAccount: the kubeconfig of KUBECTL_OPTS says who it is. `keelson kubeconfig` makes one with
-# the least rights (docs/guides/operations.md). It has a folder of its own, so that a renewed one is seen in the container.
+# A static pod cannot use a ServiceAccount: the kubeconfig of KUBECTL_OPTS authenticates it. `keelson kubeconfig` creates one with
+# least privilege (docs/guides/operations.md). It has a folder of its own, so that a renewed one is seen in the container.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -29,7 +29,7 @@ spec:
         requests:
           cpu: 100m
           memory: 96Mi
-      # Root, as the original: it reads a kubeconfig of mode 0600 and writes to the host. Nothing else of root is left.
+      # Root, like kube-addon-manager: it reads a kubeconfig of mode 0600 and writes to the host. All capabilities are dropped.
       securityContext:
         runAsUser: 0
         runAsGroup: 0
@@ -37,7 +37,7 @@ spec:
         readOnlyRootFilesystem: true
         capabilities:
           drop: [ALL]
-      # The reason of a failed start stands in `kubectl describe`.
+      # `kubectl describe` shows why a start failed.
       terminationMessagePolicy: FallbackToLogsOnError
       livenessProbe:
         httpGet: { host: 127.0.0.1, port: 10270, path: /livez }
@@ -47,7 +47,7 @@ spec:
       readinessProbe:
         httpGet: { host: 127.0.0.1, port: 10270, path: /readyz }
         periodSeconds: 2
-      # What it reads and writes, and no more: beside them lie the cluster's keys.
+      # Only the folders that it needs: their parent contains the cluster's keys.
       volumeMounts:
         - name: kubeconfig
           mountPath: /etc/kubernetes/addon-manager
@@ -62,7 +62,7 @@ spec:
           mountPath: /var/lib/keelson
         - name: tmp
           mountPath: /tmp
-  # What comes later than the Pod is found within a second.
+  # Files created after the Pod starts are found within a second.
   volumes:
     - name: kubeconfig
       hostPath: { path: /etc/kubernetes/addon-manager, type: DirectoryOrCreate }

@@ -76,7 +76,7 @@ export const KUBECTL_FLAGS: readonly KubectlFlagSpec[] = [
   {
     name: "request-timeout",
     value: "DURATION",
-    help: "longest time of one request; 0 is none",
+    help: "timeout of one request; 0 disables it",
     set: (flags, value) => map(parseSeconds(value), () => ({ ...flags, requestTimeout: value })),
   },
   { name: "proxy-url", value: "URL", help: "proxy to the API server", set: text("proxyUrl") },
@@ -85,7 +85,7 @@ export const KUBECTL_FLAGS: readonly KubectlFlagSpec[] = [
     short: "v",
     value: "LEVEL",
     help: "ignored; accepted for compatibility with kubectl",
-    set: (flags, value) => (/^\d{1,2}$/.test(value) ? ok(flags) : malformed(`"${value}" is no level`)),
+    set: (flags, value) => (/^\d{1,2}$/.test(value) ? ok(flags) : malformed(`"${value}" is not a log level`)),
   },
 ];
 

@@ -229,7 +229,7 @@ export class SettingsTable {
     parse: values.parseRevisions,
     default: "20",
     accepts: "a number up to 1000",
-    help: "how many revisions of the set are kept; 0 makes none",
+    help: "how many revisions of the set are kept; 0 disables the history",
   };
   readonly revisionNamespace: Setting<string> = {
     flag: "--revision-namespace",
@@ -278,7 +278,7 @@ export class SettingsTable {
     commands: ["run"],
     ...OPTIONAL_PATH,
     default: "none on loopback, else self-signed",
-    help: "certificate for HTTPS (PEM), read again when it is renewed",
+    help: "certificate for HTTPS (PEM), reloaded when it is renewed",
   };
   readonly httpTlsKey: Setting<string | undefined> = {
     flag: "--http-tls-key",
@@ -299,7 +299,7 @@ export class SettingsTable {
     accepts: "a name",
     fallback: () => "",
     default: "the kubeconfig's context",
-    help: "what the dashboard calls this cluster, on every page",
+    help: "cluster name shown in the dashboard",
   };
   readonly logFormat: Setting<LogFormat> = {
     flag: "--log-format",
@@ -347,7 +347,7 @@ export class SettingsTable {
     environment: ["KEELSON_SRIOV_MANIFESTS"],
     commands: ["run", "sriov"],
     ...OPTIONAL_PATH,
-    default: "those of the program",
+    default: "the built-in templates",
     help: "folder of templates for the SR-IOV operator, with the operator's sub-folders and variables",
   };
   readonly sriovLeaderElect: Setting<"lease" | "always"> = {
@@ -359,7 +359,7 @@ export class SettingsTable {
     parse: values.parseSriovLeaderElect,
     default: "lease",
     accepts: "lease, true, false",
-    help: "lease: the SR-IOV operator holds a Lease in its namespace; false: it acts always",
+    help: "lease: the SR-IOV operator holds a Lease in its namespace; false: no election",
   };
   /** Whether a single pass prunes (`--no-prune`). */
   readonly prune: Setting<boolean> = {

@@ -126,7 +126,7 @@ export function parsePruneLimit(text: string): Parsed<PruneLimit | undefined> {
 
 /** How many revisions are kept. */
 export function parseRevisions(text: string): Parsed<number> {
-  if (!/^\d{1,4}$/.test(text)) return malformed("no number up to 1000");
+  if (!/^\d{1,4}$/.test(text)) return malformed("not a number up to 1000");
   return Number(text) > 1000 ? malformed("more than 1000") : ok(Number(text));
 }
 
@@ -137,7 +137,7 @@ export function parseNamespace(text: string): Parsed<string> {
 
 /** The name of a set; it becomes part of object names and of the field manager. */
 export function parseSetName(text: string): Parsed<string> {
-  return DNS_LABEL.test(text) ? ok(text) : malformed("no DNS label");
+  return DNS_LABEL.test(text) ? ok(text) : malformed("not a DNS label");
 }
 
 /** The original ran the value as a command, so that `true` and `false` were all it took. */

@@ -103,7 +103,7 @@ class Chain {
     this.sum.lines += 1;
     const checked = checkLine(text);
     if (checked === undefined) {
-      this.faults.push({ ...where, message: "this is no line of a journal" });
+      this.faults.push({ ...where, message: "this is not a journal entry" });
       return;
     }
     if (!checked.isWhole) this.faults.push({ ...where, message: "this line was changed" });
@@ -144,7 +144,7 @@ async function faultsOfHead(
     return [{ ...where, message: `lines ${last + 1} to ${head.sequence} are missing at the end` }];
   const hash = hashes.get(head.sequence);
   if (hash === undefined || hash === head.hash) return [];
-  return [{ ...where, message: `line ${head.sequence} is another one than was written` }];
+  return [{ ...where, message: `line ${head.sequence} differs from the one that was written` }];
 }
 
 async function readHead({ directories, set }: JournalPlace): Promise<JournalTail | undefined> {
@@ -241,7 +241,7 @@ async function filesOf({ directories, set }: JournalPlace): Promise<readonly { r
     if (paths.length > 0) return paths.map((path) => ({ path }));
   }
   const looked = directories.map((directory) => journalPath(directory, set)).join(", ");
-  const message = `there is no journal on this machine (looked for ${looked}): it is where the leader runs; --state-dir names another directory`;
+  const message = `there is no journal on this machine (looked for ${looked}): run this on the leader's machine, or set --state-dir`;
   throw new KeelsonError("NotFound", message, { disposition: "user" });
 }
 

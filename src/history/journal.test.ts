@@ -263,7 +263,7 @@ describe("verifyJournal", () => {
     {
       name: "a line that is none",
       change: (lines: string[]) => lines.with(1, "{}"),
-      fault: "no line of a journal",
+      fault: "not a journal entry",
       line: 2,
     },
     {

@@ -213,5 +213,5 @@ export class Journal {
 
 function lossCause({ since, until }: Lost, trouble: string | undefined): string {
   const [from, to] = [since, until].map((at) => new Date(at).toISOString());
-  return `lines from ${from} to ${to} could not be kept: ${trouble ?? "the disk took nothing"}`;
+  return `lines from ${from} to ${to} could not be kept: ${trouble ?? "the disk was not writable"}`;
 }

@@ -46,7 +46,8 @@ export async function unpackText(pack: Pack): Promise<string> {
       throw new KeelsonError("Unreadable", `${pack.name}: damaged: ${messageOf(cause)}`, { cause });
     },
   );
-  if (packName(text) !== pack.name) throw new KeelsonError("Unreadable", `${pack.name}: its content is another one`);
+  if (packName(text) !== pack.name)
+    throw new KeelsonError("Unreadable", `${pack.name}: its content does not match its digest`);
   return text;
 }
 

@@ -166,7 +166,10 @@ export function importedSecret({ metadata, data, type }: KubeObject, namespace: 
 export function packedValueOf(object: KubeObject): Buffer {
   const value = isJsonObject(object.data) ? object.data[VALUE] : undefined;
   if (typeof value === "string") return Buffer.from(value, "base64");
-  throw new KeelsonError("Unreadable", `Secret ${object.metadata.name ?? ""}: it has no "${VALUE}": not of a revision`);
+  throw new KeelsonError(
+    "Unreadable",
+    `Secret ${object.metadata.name ?? ""}: it has no "${VALUE}", so it is not part of a revision`,
+  );
 }
 
 /** The pack that a Secret is a piece of. */

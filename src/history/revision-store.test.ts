@@ -188,7 +188,7 @@ describe("a store of revisions", () => {
 
     await expect(storeOf().load(7, signal)).rejects.toMatchObject({
       code: "NotFound",
-      message: "revision 7 is not there: there are 1",
+      message: "revision 7 does not exist: the stored revisions are 1",
     });
     await expect(storeOf().load(1, signal)).rejects.toMatchObject({ code: "Unreadable" });
   });

@@ -251,8 +251,9 @@ export class RevisionStore {
 
   async #unknown(revision: number, signal: AbortSignal): Promise<KeelsonError> {
     const numbers = (await this.list(signal)).map((each) => each.revision);
-    const there = numbers.length === 0 ? "there is none yet" : `there are ${numbers.join(", ")}`;
-    return new KeelsonError("NotFound", `revision ${revision} is not there: ${there}`, { disposition: "user" });
+    const there =
+      numbers.length === 0 ? "no revisions are stored yet" : `the stored revisions are ${numbers.join(", ")}`;
+    return new KeelsonError("NotFound", `revision ${revision} does not exist: ${there}`, { disposition: "user" });
   }
 
   #objectOf(key: string, { mode, digest, file, line, package: of }: IndexEntry, bodies: Bodies): RevisionObject {

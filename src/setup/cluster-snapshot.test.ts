@@ -47,7 +47,7 @@ describe("a snapshot file", () => {
   });
 
   it.each([
-    ["no JSON", "{", "no JSON"],
+    ["not JSON", "{", "not JSON"],
     ["another document", '{"kind":"List"}', `"format" is not ${FORMAT}`],
     ["a list", "[]", `"format" is not ${FORMAT}`],
     ["no revision", JSON.stringify({ format: FORMAT, tables: {} }), '"revision"'],

@@ -29,23 +29,23 @@ export function parseSnapshot(path: string, text: string): StoreSnapshot {
   try {
     document = parseJson(text);
   } catch (cause) {
-    throw notSnapshot(path, `no JSON: ${messageOf(cause)}`, cause);
+    throw notSnapshot(path, `not JSON: ${messageOf(cause)}`, cause);
   }
   if (!isJsonObject(document) || document.format !== FORMAT) {
     throw notSnapshot(path, `"format" is not ${FORMAT}; keelson sandbox --save writes snapshots`);
   }
   const { revision, tables } = document;
   if (typeof revision !== "number" || !Number.isSafeInteger(revision) || revision < 1) {
-    throw notSnapshot(path, '"revision" is no positive integer');
+    throw notSnapshot(path, '"revision" is not a positive integer');
   }
-  if (!isJsonObject(tables)) throw notSnapshot(path, '"tables" is no object');
+  if (!isJsonObject(tables)) throw notSnapshot(path, '"tables" is not an object');
   const checked = Object.entries(tables).map(([name, objects]) => [name, checkTable(path, name, objects)] as const);
   return { revision, tables: Object.fromEntries(checked) };
 }
 
 function checkTable(path: string, name: string, objects: unknown): readonly JsonObject[] {
   if (!TABLE_NAME.test(name)) throw notSnapshot(path, `tables: ${JSON.stringify(name)} names no resource`);
-  if (!Array.isArray(objects)) throw notSnapshot(path, `tables.${name} is no list`);
+  if (!Array.isArray(objects)) throw notSnapshot(path, `tables.${name} is not a list`);
   const seen = new Set<string>();
   return objects.map((object: unknown, index) => {
     const place = `tables.${name}[${index}]`;
@@ -53,10 +53,10 @@ function checkTable(path: string, name: string, objects: unknown): readonly Json
     if (!isJsonObject(object) || key === undefined) {
       throw notSnapshot(
         path,
-        `${place} is no object with apiVersion, kind, metadata.name and metadata.resourceVersion`,
+        `${place} is not an object with apiVersion, kind, metadata.name and metadata.resourceVersion`,
       );
     }
-    if (seen.has(key)) throw notSnapshot(path, `${place} is there twice: ${key}`);
+    if (seen.has(key)) throw notSnapshot(path, `${place} appears twice: ${key}`);
     seen.add(key);
     return object;
   });
@@ -71,5 +71,5 @@ function objectKeyOf(object: unknown): string | undefined {
 }
 
 function notSnapshot(path: string, why: string, cause?: unknown): KeelsonError {
-  return new KeelsonError("InvalidManifest", `${path} is no snapshot of a cluster: ${why}`, { cause });
+  return new KeelsonError("InvalidManifest", `${path} is not a cluster snapshot: ${why}`, { cause });
 }

@@ -113,7 +113,7 @@ async function readAgain(
     }
     return config;
   } catch (error) {
-    const message = `The kubeconfig cannot be read again, what it held goes on: ${messageOf(error)}`;
+    const message = `The kubeconfig cannot be reloaded; the previous credentials stay in use: ${messageOf(error)}`;
     changeLog.report({ key, level: "warn", message });
     throw error;
   }

@@ -17,7 +17,7 @@ export function openJournal(settings: Settings, log: Logger, instance: string): 
         return;
       }
       const message =
-        "the audit journal cannot be written: {error}; its lines are kept in memory, and everything else goes on";
+        "the audit journal cannot be written: {error}; its entries are kept in memory, and reconciliation continues";
       changeLog.report({ key: "journal", level: "warn", message, fields: { error: trouble } });
     },
   });

@@ -17,6 +17,6 @@ export async function writeWhole(path: string, text: string): Promise<void> {
 export async function isOwnFile(path: string, flag: string, header: string): Promise<boolean> {
   const text = await readFile(path, "utf8").catch(() => undefined);
   if (text === undefined || text.startsWith(header)) return text !== undefined;
-  const message = `${flag}: ${path} is there and was not written by this command: name another file`;
+  const message = `${flag}: ${path} exists and was not written by this command: name another file`;
   throw new KeelsonError("Refused", message, { object: path });
 }

@@ -43,7 +43,7 @@ async function untilAnswered(client: KubeClient, settings: Settings, io: Operati
   const cancel = clock.after(SAY_AFTER_MS, () => io.log.warn("waiting for the API server at {server}", { server }));
   const deadline = clock.monotonic() + ANSWER_WITHIN_MS;
   const late = withTimeout(io.signal, ANSWER_WITHIN_MS);
-  let why = "no answer";
+  let why = "no response";
   try {
     while (clock.monotonic() < deadline) {
       try {
@@ -65,6 +65,6 @@ async function untilAnswered(client: KubeClient, settings: Settings, io: Operati
   }
   const { context } = settings.kubectl;
   const named = context === undefined ? "" : `, context ${context}`;
-  const message = `the API server at ${server}${named} does not answer: ${why} (tried for ${ANSWER_WITHIN_MS / 1000} s); is it running, and do KUBECONFIG, --kubeconfig, --context or --server name the right one?`;
+  const message = `the API server at ${server}${named} does not respond: ${why} (tried for ${ANSWER_WITHIN_MS / 1000} s); is it running, and do KUBECONFIG, --kubeconfig, --context or --server name the right one?`;
   throw new KeelsonError("Unreachable", message, { object: server });
 }

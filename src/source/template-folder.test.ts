@@ -41,7 +41,7 @@ describe("TemplateFolder", () => {
     const { objects, problems } = folderOf(files).render({});
 
     expect(objects.map(({ kind }) => kind)).toEqual(["Secret", "Pod", "Service", "ConfigMap"]);
-    expect(problems).toMatchObject([{ file: "b.json", message: expect.stringContaining("in what it renders to") }]);
+    expect(problems).toMatchObject([{ file: "b.json", message: expect.stringContaining("in the rendered output") }]);
   });
 
   it.each([
@@ -62,7 +62,7 @@ describe("TemplateFolder", () => {
   it.each([
     { text: "a\n{{ .none }}", line: 2, why: 'map has no entry for key "none"' },
     { text: "{{ nofunc }}", line: 1, why: 'function "nofunc" not defined' },
-    { text: "a: [", line: 2, why: "in what it renders to" },
+    { text: "a: [", line: 2, why: "in the rendered output" },
   ])("names file and line of $why", ({ text, line, why }) => {
     const { objects, problems } = folderOf({ "bad.yaml": text, "good.yaml": POD }).render({});
 

@@ -178,5 +178,5 @@ function templateProblem(file: string, error: unknown): Problem {
 
 /** A fault of the text that a template rendered to: its line counts there, and that has to be said. */
 function ofRenderedText(problem: Problem): Problem {
-  return { ...problem, message: `in what it renders to: ${problem.message}` };
+  return { ...problem, message: `in the rendered output: ${problem.message}` };
 }

@@ -1,21 +1,21 @@
-# With these values the chart makes the same objects as deploy/base.
+# With these values the chart renders the same objects as deploy/base.
 
-# -- Of the Deployment, the roles and the ServiceAccount.
+# -- Name of the Deployment, the roles and the ServiceAccount.
 name: keelson
 image:
-  # -- As the release's archive is imported on a node; from a registry, its place there.
+  # -- The default is the name of the release's archive when imported on a node. Set it to pull from a registry.
   repository: localhost/keelson
   # -- Default: the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 replicas: 2
-# -- lease: a Lease of its own; true: follow kube-controller-manager; false: act always (one replica only).
+# -- lease: a Lease of its own; true: follow kube-controller-manager; false: no election (one replica only).
 leaderElect: lease
 # -- Further flags of `keelson run`, and environment variables.
 args: []
 env: []
-# -- Add-ons: file name to manifest. They stand in the ConfigMap `addonsConfigMap`; where it is empty, keep that yourself.
+# -- Add-ons: file name to manifest. They are stored in the ConfigMap `addonsConfigMap`. If empty, create that ConfigMap yourself.
 addons: {}
 addonsConfigMap: keelson-addons
 # -- Overrides: file name to partial objects (docs/guides/overrides.md). The chart puts them in a ConfigMap.
@@ -31,7 +31,7 @@ kubeconfigSecretKey: value
 # -- The `cluster` label on metrics. Default: kubeconfigSecret without -kubeconfig or -admin-kubeconfig.
 clusterName: ""
 rbac:
-  # -- false: you give the rights, those of `keelson rbac DIR` say.
+  # -- false: grant the permissions yourself, for example with `keelson rbac DIR`.
   create: true
   rules:
     - apiGroups: ["*"]
@@ -42,7 +42,7 @@ serviceAccount:
 podDisruptionBudget: true
 # -- A Service for metrics and dashboard.
 service: true
-# -- A PodMonitor for the Prometheus operator, with an account that may read metrics; labels are for its selector.
+# -- A PodMonitor for the Prometheus operator, with a ServiceAccount that may read metrics; labels are for its selector.
 podMonitor: false
 podMonitorLabels: {}
 # -- With kubeconfigSecret: a Secret whose key `token` is a token of the workload cluster that may get /metrics.

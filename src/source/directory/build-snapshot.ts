@@ -59,7 +59,7 @@ function kustomizationsOf(files: readonly TrackedFile[]): readonly IgnoredFile[]
 
 /** A file that has not been quiet since the start may hold anything. */
 function beingWritten(file: string): Problem {
-  const message = "it is being written all the time: its objects are not known";
+  const message = "it keeps changing: its objects are not known";
   return buildProblem({ code: "Unreadable", message, file, holds: true, digest: "unsettled" });
 }
 

@@ -117,7 +117,7 @@ export class DirectorySource implements Source {
       onExhausted: (errno) => {
         const poll = `${this.#options.fastPollMs} ms`;
         listener.onWarning(
-          `${this.root}: no file notifications (${errno}): it is looked at every ${poll} instead; ` +
+          `${this.root}: no file notifications (${errno}): polling every ${poll} instead; ` +
             "raise fs.inotify.max_user_watches and max_user_instances",
         );
         this.#onNews();

@@ -29,7 +29,7 @@ export function ruleFor(name: string): NameRule {
   if (leaving !== undefined) return { kind: "ignored", reason: leaving[1] };
   const ending = MANIFEST.exec(name)?.[0];
   if (ending === undefined) return { kind: "ignored", reason: "its name does not end in .yaml, .yml or .json" };
-  const warning = `the Kubernetes addon manager skips it: its ending is ${ending}, not ${ending.toLowerCase()}`;
+  const warning = `kube-addon-manager skips it: its extension is ${ending}, not ${ending.toLowerCase()}`;
   return { kind: "manifest", warning: ending === ending.toLowerCase() ? undefined : warning };
 }
 

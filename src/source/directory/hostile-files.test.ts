@@ -58,7 +58,7 @@ describe("a hostile file", { timeout: 120_000 }, () => {
     expect(problems.at(-1)).toMatchObject({
       code: "LimitExceeded",
       holds: true,
-      message: "50 more of its objects cannot be used: mend the first ones",
+      message: "50 more of its objects cannot be used: fix the first ones",
     });
   });
 

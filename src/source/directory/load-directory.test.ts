@@ -46,7 +46,7 @@ describe("loadDirectoryOnce", () => {
     expect(snapshot.problems).toEqual([]);
     expect(snapshot.ignored).toHaveLength(6);
     expect(snapshot.warnings).toEqual([
-      { message: expect.stringContaining("addon manager skips it"), file: "LOUD.YAML", line: undefined },
+      { message: expect.stringContaining("kube-addon-manager skips it"), file: "LOUD.YAML", line: undefined },
     ]);
   });
 

@@ -102,7 +102,7 @@ class Scan {
     this.#watchEntry(this.#root);
     try {
       const stat = this.#fileSystem.stat(this.#root);
-      if (stat === undefined) return missing("ENOENT", "it is not there");
+      if (stat === undefined) return missing("ENOENT", "it does not exist");
       if (stat.kind !== "directory") return missing("ENOTDIR", `it is ${stat.what}, not a directory`);
       const real = this.#fileSystem.realPath(this.#root);
       this.#walk({ real, path: "", stat, entries: this.#fileSystem.list(real) });
@@ -260,7 +260,7 @@ class Scan {
     try {
       const stat = this.#fileSystem.stat(target);
       if (stat === undefined) {
-        this.#unreadable(path, "ENOENT", "it is a link to something that is not there");
+        this.#unreadable(path, "ENOENT", "it is a broken symbolic link");
         return;
       }
       const real = this.#fileSystem.realPath(target);

@@ -80,7 +80,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          # The reason of a failed start stands in `kubectl describe`.
+          # `kubectl describe` shows why a start failed.
           terminationMessagePolicy: FallbackToLogsOnError
           livenessProbe:
             httpGet: {path: /livez, port: http, scheme: HTTPS}

@@ -26,7 +26,7 @@ spec:
         credentials: {name: {{ $reader }}, key: token}
 {{- if not .Values.kubeconfigSecret }}
 ---
-# Who scrapes says who it is by this token, which may read metrics and nothing else.
+# Prometheus authenticates with this token, which may only read metrics.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

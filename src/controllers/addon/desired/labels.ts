@@ -108,5 +108,5 @@ function isOfOther({ labels }: ManifestObject, applySet: string | undefined): bo
 
 function otherMessage({ labels }: ManifestObject): string {
   const value = JSON.stringify(labels[APPLYSET_PART_OF_LABEL]);
-  return `label ${APPLYSET_PART_OF_LABEL}=${value} makes it a member of another ApplySet: it is left alone; take the label out of the manifest`;
+  return `label ${APPLYSET_PART_OF_LABEL}=${value} makes it a member of another ApplySet: it is skipped; remove the label from the manifest`;
 }

@@ -83,7 +83,7 @@ function lastingDoubts({ desired, facts, set, before, source }: Seen, note: Note
     {
       what: "other source",
       began: source === facts.source || source === SAME_SOURCE ? before.get("other source") : set,
-      reason: `it was applied from another source than ${facts.source}, which lacks it`,
+      reason: `it was applied from another source, and ${facts.source} does not declare it`,
     },
   ] as const;
   return doubts.flatMap(({ what, began, reason }) =>
@@ -118,12 +118,12 @@ function doubtsByPlace(
 }
 
 function blankDoubt(file: string, since: number): Doubt {
-  return { since, reason: `${file} is there and declares nothing: remove the file if that is meant` };
+  return { since, reason: `${file} exists but declares nothing: remove the file if that is intended` };
 }
 
 function unmountedDoubt(folder: string, since: number): Doubt {
   const what = folder === "" ? "the directory" : `the folder ${folder}`;
-  return { since, reason: `${what} was a mount of its own, which is gone: mount it again` };
+  return { since, reason: `${what} is no longer mounted: mount it again` };
 }
 
 function newest(doubts: readonly Doubt[]): Doubt | undefined {

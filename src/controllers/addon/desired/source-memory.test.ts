@@ -88,7 +88,7 @@ describe("an object that is missing", () => {
   });
 
   it.each([
-    ["its file is empty", { ...rest, "dns.yaml": "" }, "dns.yaml is there and declares nothing"],
+    ["its file is empty", { ...rest, "dns.yaml": "" }, "dns.yaml exists but declares nothing"],
     ["its file holds comments alone", { ...rest, "dns.yaml": "# soon\n" }, "declares nothing"],
     ["its file cannot be read", { ...rest, "dns.yaml": "a: [" }, "dns.yaml cannot be read"],
     [
@@ -158,10 +158,10 @@ describe("an object that is missing", () => {
     await story.declare({ ...rest, "site/dns.yaml": manifest("Deployment", "dns") }, { mounts });
 
     await story.declare(rest);
-    expect(story.memory.doubtOf(dns)).toContain("the folder site was a mount of its own");
+    expect(story.memory.doubtOf(dns)).toContain("the folder site is no longer mounted");
     story.restart(DNS);
     await story.declare(rest);
-    expect(story.memory.doubtOf(dns)).toContain("the folder site was a mount of its own");
+    expect(story.memory.doubtOf(dns)).toContain("the folder site is no longer mounted");
     await story.declare(rest, { mounts });
     expect(story.memory.doubtOf(dns)).toBeUndefined();
   });
@@ -175,10 +175,10 @@ describe("an object that is missing", () => {
       { ...rest, "dns2.yaml": "" },
     ]) {
       await story.declare(files);
-      expect(story.memory.doubtOf(dns)).toContain("is there and declares nothing");
+      expect(story.memory.doubtOf(dns)).toContain("exists but declares nothing");
       story.restart(DNS);
       await story.declare(files);
-      expect(story.memory.doubtOf(dns)).toContain("is there and declares nothing");
+      expect(story.memory.doubtOf(dns)).toContain("exists but declares nothing");
     }
     await story.declare(rest);
     expect(story.memory.doubtOf(dns)).toBeUndefined();
@@ -231,11 +231,11 @@ describe("a source that takes over", () => {
     story.restart();
 
     await story.declare({ ...rest, "new.yaml": manifest("Service", "new") }, {}, "there");
-    expect(story.memory.doubtOf(dns)).toContain("from another source than there");
+    expect(story.memory.doubtOf(dns)).toContain("from another source, and there does not declare it");
     story.restart(DNS);
     await story.declare(rest, {}, "there");
 
-    expect(story.memory.doubtOf(dns)).toContain("from another source than there");
+    expect(story.memory.doubtOf(dns)).toContain("from another source, and there does not declare it");
     expect(story.memory.wasElsewhere(dns)).toBe(true);
     expect(story.memory.doubtOf(ref("Service", "new"))).toBeUndefined();
     expect(story.memory.wasElsewhere(ref("Service", "new"))).toBe(false);
