@@ -1,9 +1,6 @@
 // Command floor is what a pass costs with nothing around it: no discovery, no comparison, no prune.
 //
 //	floor DIR         server-side apply of every object in DIR, 16 at a time
-//	floor -list DIR   one list for each kind that DIR holds, by label, from the API server's watch cache
-//
-// An applier cannot look at every object for less than the second costs, nor write every object for less than the first.
 package main
 
 import (
@@ -29,19 +26,17 @@ import (
 const (
 	workers      = 16
 	fieldManager = "floor"
-	selector     = "addonmanager.kubernetes.io/mode"
 )
 
 func main() {
-	onlyList := flag.Bool("list", false, "list each kind instead of applying each object")
 	flag.Parse()
-	if err := run(context.Background(), flag.Arg(0), *onlyList); err != nil {
+	if err := run(context.Background(), flag.Arg(0)); err != nil {
 		fmt.Fprintln(os.Stderr, "floor:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, directory string, onlyList bool) error {
+func run(ctx context.Context, directory string) error {
 	config, err := clientcmd.BuildConfigFromFlags("", os.Getenv("KUBECONFIG"))
 	if err != nil {
 		return err
@@ -54,9 +49,6 @@ func run(ctx context.Context, directory string, onlyList bool) error {
 	objects, err := readDirectory(directory)
 	if err != nil {
 		return err
-	}
-	if onlyList {
-		return listKinds(ctx, client, objects)
 	}
 	return applyAll(ctx, client, objects)
 }
@@ -126,20 +118,4 @@ func applyAll(ctx context.Context, client dynamic.Interface, objects []*unstruct
 	group.Wait()
 	close(failures)
 	return <-failures
-}
-
-func listKinds(ctx context.Context, client dynamic.Interface, objects []*unstructured.Unstructured) error {
-	listed := map[schema.GroupVersionResource]bool{}
-	for _, object := range objects {
-		resource := resourceOf(object)
-		if listed[resource] {
-			continue
-		}
-		listed[resource] = true
-		options := metav1.ListOptions{LabelSelector: selector, ResourceVersion: "0"}
-		if _, err := client.Resource(resource).Namespace(object.GetNamespace()).List(ctx, options); err != nil {
-			return err
-		}
-	}
-	return nil
 }
