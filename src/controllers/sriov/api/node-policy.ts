@@ -110,7 +110,9 @@ export function selectsNode(
   selector: Readonly<Record<string, string>>,
   labels: Readonly<Record<string, string>>,
 ): boolean {
-  return Object.entries(selector).every(([key, value]) => labels[key] === value);
+  // Runs for each policy and node in every pass, so it allocates nothing.
+  for (const key in selector) if (labels[key] !== selector[key]) return false;
+  return true;
 }
 
 const WORKERS: Readonly<Record<string, string>> = { "kubernetes.io/os": "linux", "node-role.kubernetes.io/worker": "" };

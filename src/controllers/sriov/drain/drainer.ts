@@ -94,7 +94,7 @@ export class Drainer {
         record.isCordoned || this.#holders.has(name)
           ? FREE
           : judgeSlot(name, view.groupOf(name), (other) =>
-              view.nodeOf(other)?.isCordoned ? DRAINING : view.recordOf(other)?.current,
+              view.nodeOf(other)?.isCordoned ? DRAINING : view.stateOf(other)?.current,
             );
       if (slot.kind !== "free") {
         // Its turn comes with a change of the others: until then it costs nothing.
@@ -178,7 +178,7 @@ export class Drainer {
       : judgeSlot(name, view.groupOf(name), (other) =>
           this.#holders.has(other) || view.nodeOf(other)?.isCordoned
             ? DRAINING
-            : this.#answers.currentOf(other, view.recordOf(other)),
+            : this.#answers.currentOf(other, view.stateOf(other)),
         );
     if (slot.kind !== "free") return { subject, slot };
     const state = await this.#reporting(subject, step, () => this.#answer(subject.state, DRAINING));

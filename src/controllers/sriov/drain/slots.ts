@@ -46,8 +46,13 @@ export function judgeSlot(name: string, group: SlotGroup, currentOf: (name: stri
   const { pool, members } = group;
   const limit = limitOf(pool, members.length);
   if (typeof limit === "string") return { kind: "refused", reason: `${titleOf(pool)}: ${limit}` };
-  const unavailable = members.filter((member) => member !== name && isUnavailable(currentOf(member)));
-  if (unavailable.length < limit) return { kind: "free" };
+  // Runs for every waiting node whenever a slot is freed, so it stops counting at the limit.
+  let unavailable = 0;
+  for (const member of members) {
+    if (member !== name && isUnavailable(currentOf(member))) unavailable += 1;
+    if (unavailable >= limit) break;
+  }
+  if (unavailable < limit) return { kind: "free" };
   return { kind: "taken", reason: `${titleOf(pool)}: others come first, ${limit} at a time` };
 }
 

@@ -82,6 +82,11 @@ export class DrainView {
       : { ...answer, request: known.request, isCordoned: known.isCordoned };
   }
 
+  /** Cheaper than {@link recordOf}, which copies. */
+  stateOf(name: string): DrainNodeState | undefined {
+    return this.#sources.state(name);
+  }
+
   nodeOf(name: string): DrainNode | undefined {
     return this.#sources.node(name);
   }
