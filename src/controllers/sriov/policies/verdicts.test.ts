@@ -59,6 +59,20 @@ describe("verdictsOf", () => {
     expect(remark).toMatchObject({ status: "True", reason: "NoCardSelected", message: expect.stringMatching(message) });
   });
 
+  it.each([
+    { range: "ens0#0-4", message: "includes VF 4, but numVfs is 4" },
+    { range: "ens0#6-9", message: "includes VF 9, but numVfs is 4" },
+    { range: "ens0#3-1", message: "ends before it begins" },
+  ])("accepts $range of 4 VFs with a warning", ({ range, message }) => {
+    const remark = remarks([policy("a", { ...pf("ens1", range), numVfs: 4 })], INTERFACES)[0]?.remark;
+
+    expect(remark).toEqual({ status: "True", reason: "InvalidVfRange", message: expect.stringContaining(`"${range}" ${message}`) });
+  });
+
+  it("does not warn of a range that ends at the last VF, or of a NIC without a range", () => {
+    expect(verdicts(policy("a", { ...pf("ens0#3-3", "ens1#"), numVfs: 4 }), policy("b", { numVfs: 0 }))).toEqual(["a", "b"]);
+  });
+
   it("says nothing of cards that are taken, or not known yet", () => {
     expect(remarks([policy("a")], INTERFACES)[0]?.remark).toBeUndefined();
     expect(remarks([policy("a", { nicSelector: { vendor: "15b4" } })])[0]?.remark).toBeUndefined();

@@ -3,6 +3,7 @@ import {
   isEmptySelector,
   type NodeInterface,
   type NodePolicy,
+  parsePfName,
   selectsInterface,
   selectsNode,
 } from "../api/index.ts";
@@ -29,6 +30,8 @@ export function verdictsOf(plan: PolicyPlan): readonly PolicyVerdict[] {
     const message = contradictions.get(policy);
     if (message !== undefined) return { status: "True", reason: "ContradictingPolicies", message };
     if (plan.unresolved.includes(policy)) return unresolved(policy);
+    const outOfRange = remarkOnRanges(policy);
+    if (outOfRange !== undefined) return outOfRange;
     const nodes = plan.nodes.filter(({ node }) => selectsNode(policy.nodeSelector, node.labels));
     if (nodes.length > 0) return remarkOnCards(policy, nodes);
     return { status: "True", reason: "NoNodeSelected", message: "its nodeSelector takes none of the operator's nodes" };
@@ -39,17 +42,25 @@ export function verdictsOf(plan: PolicyPlan): readonly PolicyVerdict[] {
   ];
 }
 
+/** The webhook rejects such a range. Without it, upstream applies the policy as written, so this only warns. */
+function remarkOnRanges({ pfNames, numVfs }: NodePolicy): ConditionText | undefined {
+  for (const text of pfNames) {
+    const { first = -1, last = -1 } = parsePfName(text) ?? {};
+    if (first <= last && last < numVfs) continue;
+    const problem = last < first ? "ends before it begins: correct the range" : `includes VF ${last}, but numVfs is ${numVfs} and VFs are numbered from 0: raise numVfs or shorten the range`;
+    return { status: "True", reason: "InvalidVfRange", message: `pfNames: "${text}" ${problem}` };
+  }
+  return undefined;
+}
+
 /** Names cards that are there: what a selector should have said is seen at once. */
 function remarkOnCards(policy: NodePolicy, nodes: readonly NodePlan[]): ConditionText | undefined {
-  const reported = nodes.flatMap(({ node, state }) =>
-    state?.cards === undefined ? [] : [{ node, cards: state.cards }],
-  );
-  const [first] = reported;
-  if (first === undefined) return undefined;
-  if (reported.some(({ cards }) => cards.some((card) => selectsInterface(policy, card)))) return undefined;
+  const first = nodes.find(({ state }) => state?.cards !== undefined);
+  if (first?.state?.cards === undefined) return undefined;
+  if (nodes.some(({ state }) => state?.cards?.some((card) => selectsInterface(policy, card)))) return undefined;
   const message = isEmptySelector(policy)
     ? "its nicSelector is empty, which takes no card"
-    : `its nicSelector takes no card that its nodes have reported: ${first.node.name} has ${describeCards(first.cards)}`;
+    : `its nicSelector takes no card that its nodes have reported: ${first.node.name} has ${describeCards(first.state.cards)}`;
   return { status: "True", reason: "NoCardSelected", message };
 }
 
