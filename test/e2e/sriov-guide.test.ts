@@ -143,6 +143,27 @@ describeWithControlPlane(
       ).rejects.toThrow("exists with other content");
     });
 
+    it("warns of an upstream older than 1.6, and of an affinity that is not carried over", async () => {
+      const upstream = `${DEPLOYMENTS}/sriov-network-operator`;
+      const { containers } = podOf(await admin.find(upstream));
+      const setPod = (spec: object): Promise<unknown> => admin.patch(upstream, { spec: { template: { spec } } });
+      const term = { topologyKey: "kubernetes.io/hostname" };
+      await setPod({
+        containers: [{ ...containers[0], image: "registry.example:5000/operator:v1.5.0" }],
+        affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } },
+      });
+
+      const printed = await reader.sh("keelson sriov migrate --out older");
+      const status = await reader.sh("keelson sriov status");
+      await setPod({ containers, affinity: null });
+
+      expect(printed).toMatch(
+        /Warning: .* older than 1\.6 .*v1\.5\.0.*\nWarning: the Pod's affinity is not carried over/,
+      );
+      expect(status).toContain("older than 1.6");
+      expect(await reader.sh("keelson sriov migrate --out current")).not.toContain("Warning");
+    });
+
     async function migrate(heading: string): Promise<void> {
       await reader.follow(heading);
       expect(await reader.variablesOf("keelson-sriov")).toEqual(await reader.variablesOf("sriov-network-operator"));
@@ -185,6 +206,24 @@ describeWithControlPlane(
       expect(await reader.sh(`helm list -q -n ${NAMESPACE}`)).toBe("keelson-sriov\n");
       expect((await admin.list(DEPLOYMENTS)).map(({ metadata }) => metadata.name)).toEqual(["keelson-sriov"]);
       expect((await admin.find(CONFIG)).metadata.deletionTimestamp).toBeUndefined();
+      expect(await generations()).toEqual([1, 1, 1, 1]);
+    });
+
+    it("plans the operands while Keelson is scaled to zero, and writes nothing", async () => {
+      const deployment = `${DEPLOYMENTS}/keelson-sriov`;
+      const { replicas } = (await admin.find(deployment)).spec;
+      const operand = pathTo("ConfigMap", "nri-control-switches", NAMESPACE);
+      await admin.patch(deployment, { spec: { replicas: 0 } });
+      await admin.delete(operand);
+
+      const result = await reader.sh("keelson sriov plan").catch((error: unknown) => error);
+      await admin.patch(deployment, { spec: { replicas } });
+
+      expect(result).toMatchObject({
+        code: 1,
+        stdout: expect.stringMatching(/nri-control-switches: create.*compared with Keelson's own templates/s),
+      });
+      expect(await admin.get(operand)).toBeUndefined();
       expect(await generations()).toEqual([1, 1, 1, 1]);
     });
 

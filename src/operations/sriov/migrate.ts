@@ -5,7 +5,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import { fieldOf, type JsonObject, type KubeObject, stringifyJson } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { containerOf, itemsOf, podOf, readInstallation, resolveVariables, withSriovCluster } from "./installation.ts";
-import { describeNewerUpstream } from "./newer-upstream.ts";
+import { describeNewerUpstream, describeOlderUpstream } from "./upstream-version.ts";
 
 /** What `keelson sriov migrate` is asked for. */
 export interface MigrateOptions {
@@ -65,7 +65,11 @@ export function sriovMigrate(
       namespace,
       deployment: upstream.metadata.name ?? "",
       release: upstream.metadata.annotations?.["meta.helm.sh/release-name"],
-      warnings: [newer ?? [], unsupportedInputs(cluster.config, text), warningsOf(upstream)].flat(),
+      warnings: [
+        newer ?? describeOlderUpstream(installation) ?? [],
+        unsupportedInputs(cluster.config, text),
+        warningsOf(upstream),
+      ].flat(),
       document: base === undefined ? helmValues(carried) : kustomization(carried, namespace, base),
     };
   });

@@ -35,7 +35,7 @@ import {
   type SriovCluster,
   withSriovCluster,
 } from "./installation.ts";
-import { describeNewerUpstream } from "./newer-upstream.ts";
+import { describeNewerUpstream, describeOlderUpstream } from "./upstream-version.ts";
 
 /** A write to an operand, a NetworkAttachmentDefinition or a MachineConfig. */
 export interface SriovObjectChange extends Omit<ObjectChange, "action"> {
@@ -168,8 +168,11 @@ async function comparedObjects(
     planOperands(cluster, inputs),
     previewOthers(cluster, inputs),
   ]);
-  const newer = ofUpstream === undefined ? undefined : describeNewerUpstream(installation, ofUpstream);
-  const messages = [newer ?? [], unsupportedInputs(cluster.config, (name) => variables[name] ?? ""), notes].flat();
+  const version =
+    ofUpstream === undefined
+      ? undefined
+      : (describeNewerUpstream(installation, ofUpstream) ?? describeOlderUpstream(installation));
+  const messages = [version ?? [], unsupportedInputs(cluster.config, (name) => variables[name] ?? ""), notes].flat();
   const problems = messages.map((message) => ({ object: `SriovOperatorConfig ${cluster.config.name}`, message }));
   return { operands, previews, problems: [...problems, ...previews.flatMap((preview) => preview.problems)] };
 }
