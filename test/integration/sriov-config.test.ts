@@ -73,7 +73,7 @@ describeWithControlPlane(
 
       expect(conditionOf(config, "Ready")).toMatchObject({
         status: "False",
-        message: expect.stringContaining("ServiceAccount sriov-network-config-daemon is not there"),
+        message: expect.stringContaining("ServiceAccount sriov-network-config-daemon does not exist"),
       });
       await ended(operator);
     });

@@ -99,7 +99,7 @@ export function readEnvironment(environment: Environment): OperatorEnvironment {
 /** What nothing works without, and what it is to be. */
 const REQUIRED: readonly (readonly [string, string])[] = [
   ["NAMESPACE", "the operator's own namespace, such as sriov-network-operator"],
-  ["RESOURCE_PREFIX", "what the names of the resources begin with that Pods ask for, such as openshift.io"],
+  ["RESOURCE_PREFIX", "the prefix of the resource names that Pods request, such as openshift.io"],
 ];
 const DNS_LABEL = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 const BASE64 = /^[A-Za-z0-9+/\s]*={0,2}\s*$/;
@@ -113,11 +113,11 @@ export function requireEnvironment(environment: Environment): OperatorEnvironmen
   const read = readEnvironment(environment);
   const { text } = read;
   for (const [name, value] of REQUIRED) {
-    if (text(name) === "") refuse(name, `it has to be set for the SR-IOV operator: to ${value}`);
+    if (text(name) === "") refuse(name, `required by the SR-IOV operator: set it to ${value}`);
   }
-  if (!DNS_LABEL.test(read.namespace)) refuse("NAMESPACE", `"${read.namespace}" is no name of a namespace`);
+  if (!DNS_LABEL.test(read.namespace)) refuse("NAMESPACE", `"${read.namespace}" is not a valid namespace name`);
   const port = text("METRICS_EXPORTER_PORT");
-  if (port !== "" && !isPort(port)) refuse("METRICS_EXPORTER_PORT", `"${port}" is no port from 1 to 65535`);
+  if (port !== "" && !isPort(port)) refuse("METRICS_EXPORTER_PORT", `"${port}" is not a port from 1 to 65535`);
   for (const name of [`${CERTIFICATES}_OPERATOR_CA_CRT`, `${CERTIFICATES}_INJECTOR_CA_CRT`]) {
     if (!BASE64.test(text(name))) refuse(name, "it is not base64");
   }

@@ -259,7 +259,7 @@ export class SriovOperatorConfigController implements Runnable {
     const { keys, hasKeptConfig } = await this.#operands.abandon(this.#renderContext(config));
     await deleteClusterObjects({ client, keys, signal });
     if (this.#platform.isOpenshift && hasKeptConfig) {
-      const note = `MachineConfig ${MACHINE_CONFIG_NAME} is left where it exists: removing it reboots nodes; delete it by hand when that suits`;
+      const note = `MachineConfig ${MACHINE_CONFIG_NAME} is not deleted, because that reboots nodes; if it exists, delete it in a maintenance window`;
       log.info(note);
       this.#reporter.event("Normal", "MachineConfigKept", note);
     }

@@ -58,7 +58,7 @@ export class OperandReporter implements EngineListener {
     if (error === undefined) {
       if (changeLog.clear(key)) log.info(`${kind} can be listed and watched again`);
     } else {
-      const message = `${kind} cannot be listed or watched: ${error.message}; drift of these objects is looked for at every resync only`;
+      const message = `${kind} cannot be listed or watched: ${error.message}; drift of these objects is detected only at each resync`;
       changeLog.report({ key, level: "warn", message });
     }
     onStatus();
@@ -66,7 +66,7 @@ export class OperandReporter implements EngineListener {
 
   onReachable(isReachable: boolean, error: KeelsonError | undefined): void {
     const { log, onStatus } = this.#options;
-    if (isReachable) log.info("The API server answers again");
+    if (isReachable) log.info("The API server is reachable again");
     else log.warn("The API server cannot be reached: waiting for it", { error: error?.message });
     onStatus();
   }
@@ -83,7 +83,7 @@ export class OperandReporter implements EngineListener {
 
   onSelfCheckMiss(key: string): void {
     const name = describeRef(parseRefKey(key));
-    this.#options.log.error(`${name}: the self-check found drift that no event told; please report this`);
+    this.#options.log.error(`${name}: the self-check found drift that no watch event reported; please report this`);
   }
 
   /** What keeps components from being rendered, and which objects wait for their kind. */

@@ -83,7 +83,7 @@ describe("configStatus", () => {
     const accounts = new Set(["default"]);
 
     expect(conditions({ accounts })).toMatchObject({ Ready: "False MissingServiceAccount" });
-    expect(configStatus(input({ accounts })).components[1]?.message).toMatch(/ServiceAccount daemon is not there/);
+    expect(configStatus(input({ accounts })).components[1]?.message).toMatch(/ServiceAccount daemon does not exist/);
     expect(conditions({ accounts: undefined })).toMatchObject({ Ready: "True AsDeclared" });
   });
 

@@ -142,7 +142,7 @@ function accountTroubles(component: RenderedComponent, known: ReadonlySet<string
   return missing.map((name) => ({
     kind: "failed",
     reason: "MissingServiceAccount",
-    message: `its Pods cannot start: ServiceAccount ${name} is not there; apply deploy/sriov/config-daemon.yaml`,
+    message: `its Pods cannot start: ServiceAccount ${name} does not exist; apply deploy/sriov/config-daemon.yaml`,
   }));
 }
 
@@ -159,7 +159,7 @@ function conditionsOf(troubles: readonly Trouble[], input: ConfigStatusInput): r
     ([kind, error]): Trouble => ({
       kind: "failed",
       reason: "MissingRights",
-      message: `${kind} cannot be listed and watched, its drift is looked for every 5 minutes only: ${error.message}`,
+      message: `${kind} cannot be listed and watched, so its drift is detected only every 5 minutes: ${error.message}`,
     }),
   );
   const first = failed[0] ?? waiting[0];
@@ -169,7 +169,7 @@ function conditionsOf(troubles: readonly Trouble[], input: ConfigStatusInput): r
       : { status: "False" as const, reason: first.reason, message: textOf(failed.length > 0 ? failed : waiting) };
   return [
     condition("Ready", ready, input),
-    condition("Progressing", troubleCondition(waiting, "Settled", "nothing is under way"), input),
+    condition("Progressing", troubleCondition(waiting, "Settled", "no change is in progress"), input),
     condition("Degraded", troubleCondition([...failed, ...blind], "AsDeclared", "nothing failed"), input),
   ];
 }

@@ -11,7 +11,7 @@ import {
 import { DRAIN_MANAGER } from "./annotate.ts";
 
 const TYPE = "Draining";
-const NOTHING: ConditionText = { status: "False", reason: "Idle", message: "nothing keeps a drain waiting" };
+const NOTHING: ConditionText = { status: "False", reason: "Idle", message: "no drain is pending" };
 
 /**
  * The condition `Draining` of node states: written only where a drain waits or is held up, and when that is over. What goes

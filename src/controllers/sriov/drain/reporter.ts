@@ -58,7 +58,7 @@ export class DrainReporter {
   }
 
   async waitsForMachineConfigs(state: ConditionedRef): Promise<void> {
-    const message = "the machine-config operator is at work in the node's MachineConfigPool";
+    const message = "the Machine Config Operator is updating the node's MachineConfigPool";
     await this.#tell(state, { status: "True", reason: "WaitingForMachineConfigs", message });
   }
 
@@ -80,7 +80,7 @@ export class DrainReporter {
     if (isAborted(error) || isKeelsonError(error, "Conflict", "NotLeader", "Unreachable", "Timeout")) return;
     const isUndo = step.kind === "undo";
     this.#record(NODE_STATES, state, isUndo ? NOT_RESTORED : FAILED);
-    const message = `${isUndo ? "the end of the drain" : "the drain"} failed: ${messageOf(error)}`;
+    const message = `${isUndo ? "the uncordon" : "the drain"} failed: ${messageOf(error)}`;
     this.#record(NODES, state, { type: "Warning", note: message });
     await this.#tell(state, { status: "True", reason: "DrainFailed", message });
   }

@@ -136,7 +136,7 @@ class NetworkKeeper {
     const networks = this.#networks.flatMap((informer) => [...informer.values()]);
     const held = networks.filter(({ resource }) => resource === SRIOV_NETWORKS);
     if (held.length === 0) return;
-    this.#options.log.info("Taking the finalizers of SriovNetworks away, as the operator stops");
+    this.#options.log.info("Removing the finalizers of SriovNetworks, because the operator is stopping");
     await Promise.allSettled(held.map((network) => releaseNetwork(network, writer)));
   }
 }

@@ -141,7 +141,7 @@ function planNetwork(network: Network, same: Namesakes, options: PlanOptions): N
   const definition = same.definitions.find(({ namespace }) => namespace === target);
   if (definition !== undefined) return { steps: correction({ network, definition, content }) };
   if (!options.isReady(target)) {
-    const note = `namespace ${target} is not there: the NetworkAttachmentDefinition is made as soon as it is`;
+    const note = `namespace ${target} does not exist: the NetworkAttachmentDefinition is created as soon as it does`;
     return { steps: [], complaint: { network, reason: "NamespaceMissing", note } };
   }
   const note = network.lastNamespace === target ? [] : [{ kind: "note", network } as const];

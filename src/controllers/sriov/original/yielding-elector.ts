@@ -30,11 +30,11 @@ export class YieldingElector implements LeaderElector {
     if (!pods.isSynced) {
       // Who has no right to see Pods has to see to it that the original is stopped.
       if (isKeelsonError(pods.error, "Forbidden")) return state;
-      return { kind: "unknown", reason: "whether the original operator runs is not known yet" };
+      return { kind: "unknown", reason: "still checking whether the upstream operator is running" };
     }
     const rival = [...pods.values()].find((pod) => pod.isRunning && isRival(pod));
     if (rival === undefined) return state;
-    const reason = `Pod ${rival.name} of the original operator runs: scale its Deployment to 0`;
+    const reason = `Pod ${rival.name} of the upstream operator is running: scale its Deployment to 0`;
     return { kind: "following", holder: rival.name, reason };
   }
 
@@ -60,7 +60,7 @@ export class YieldingElector implements LeaderElector {
     const { pods, clock, log } = this.#options;
     while (!pods.isSynced) {
       if (isKeelsonError(pods.error, "Forbidden")) {
-        log.warn("Whether the original operator runs cannot be told, make sure that it does not: {problem}", {
+        log.warn("Cannot check whether the upstream operator is running; make sure that it is stopped: {problem}", {
           problem: pods.error.message,
         });
         return;

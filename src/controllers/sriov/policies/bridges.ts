@@ -43,6 +43,6 @@ export function faultOfBridge(policy: NodePolicy): string | undefined {
   if (bridge === undefined) return undefined;
   if (eSwitchMode !== "switchdev") return "bridge needs eSwitchMode switchdev";
   if (linkType !== "" && linkType.toLowerCase() !== "eth") return "bridge needs linkType eth";
-  if (externallyManaged) return "bridge does not go together with externallyManaged";
+  if (externallyManaged) return "bridge cannot be combined with externallyManaged";
   return undefined;
 }

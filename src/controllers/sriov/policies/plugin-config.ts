@@ -136,7 +136,7 @@ export function contradictionsOf(
     return [
       {
         policy,
-        text: `${field} differs from that of policy ${other.name}, which counts for resource ${policy.resourceName}`,
+        text: `${field} differs from that of policy ${other.name}, which takes precedence for resource ${policy.resourceName}`,
       },
     ];
   });

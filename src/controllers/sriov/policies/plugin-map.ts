@@ -85,7 +85,7 @@ function compactAll(wanted: ReadonlyMap<string, string>): ReadonlyMap<string, st
   const texts = new Map([...wanted].map(([node, text]) => [node, compactPluginText(text)]));
   const size = sizeOf(texts);
   if (size <= MOST_BYTES) return texts;
-  const message = `ConfigMap ${PLUGIN_MAP}: the resources of ${texts.size} nodes take ${size} bytes, and ${MOST_BYTES} are the most that fits; device plugins keep what they have: join policies of one resource, or select fewer nodes by each`;
+  const message = `ConfigMap ${PLUGIN_MAP}: the resources of ${texts.size} nodes take ${size} bytes, but the limit is ${MOST_BYTES}; device plugins keep their configuration: merge the policies of one resource, or select fewer nodes`;
   throw new KeelsonError("Refused", message, { object: `ConfigMap ${PLUGIN_MAP}` });
 }
 

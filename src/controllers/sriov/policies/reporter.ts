@@ -112,9 +112,17 @@ export class PolicyReporter {
   }
 }
 
-const APPLIED: ConditionText = { status: "True", reason: "AsAsked", message: "the node is told what its policies ask" };
+const APPLIED: ConditionText = {
+  status: "True",
+  reason: "AsAsked",
+  message: "the node state is in sync with its policies",
+};
 
-const COUNTS: ConditionText = { status: "True", reason: ACCEPTED, message: "it counts for the nodes that it selects" };
+const COUNTS: ConditionText = {
+  status: "True",
+  reason: ACCEPTED,
+  message: "the policy applies to the nodes that it selects",
+};
 
 function unapplied(reason: string, message: string | undefined): ConditionText | undefined {
   return message === undefined ? undefined : { status: "False", reason, message };
@@ -127,7 +135,7 @@ function confirmationNote(node: NodePlan): string {
     ...(isPluginDifferent(node) ? ["device plugin configuration"] : []),
     ...(losesPlugin(node) ? ["device plugin label"] : []),
   ];
-  return `${parts.join(", ")} would change, and another program wrote them: "keelson sriov plan" shows how, "keelson sriov confirm ${name}" lets it happen`;
+  return `${parts.join(", ")} would change, and another program wrote them: "keelson sriov plan" shows the difference, "keelson sriov confirm ${name}" applies it`;
 }
 
 function aboutPolicy({ name, uid }: NodePolicy): Regarding {

@@ -40,7 +40,7 @@ const HELD = { type: "Draining", status: "True", reason: "EvictionRefused", mess
 
 it.each([
   { request: "Idle", current: "Idle", conditions: [], note: "" },
-  { request: "Drain_Required", current: "Idle", conditions: [], note: "waits to be drained: for its turn in its pool" },
+  { request: "Drain_Required", current: "Idle", conditions: [], note: "waits to be drained: queued in its pool" },
   { request: "Drain_Required", current: "Draining", conditions: [], note: "is being drained" },
   {
     request: "Drain_Required",
@@ -52,7 +52,7 @@ it.each([
     request: "Reboot_Required",
     current: "DrainComplete",
     conditions: [],
-    note: "is drained, its config daemon is at work",
+    note: "is drained, its config daemon is configuring it",
   },
 ])("tells what a node waits for: $request, $current", ({ request, current, conditions, note }) => {
   const { nodes, policies } = statusReport(survey(request, current, conditions));
@@ -72,8 +72,8 @@ it("lists policies that ask nothing of anybody, and cards that are asked for mor
   const { problems } = statusReport({ cluster, nodes, states: state === undefined ? [] : [{ ...state, status }] });
 
   expect(problems).toEqual([
-    { object: "SriovNetworkNodePolicy b", message: "its nodeSelector takes none of the operator's nodes" },
-    { object: "Node n1", message: "ens0 is asked for 4 virtual functions, and can make 3" },
+    { object: "SriovNetworkNodePolicy b", message: "its nodeSelector matches none of the operator's nodes" },
+    { object: "Node n1", message: "ens0 supports 3 VFs, but policies request 4" },
   ]);
 });
 

@@ -140,7 +140,7 @@ function excessOf({ node, spec }: NodePlan, state: KubeObject | undefined): read
     const [wanted, most] = [numberOf(asked, "numVfs"), numberOf(card, "totalvfs")];
     // A card that says nothing of it is not judged.
     if (most === 0 || wanted <= most) return [];
-    const message = `${textOf(asked, "name")} is asked for ${wanted} virtual functions, and can make ${most}`;
+    const message = `${textOf(asked, "name")} supports ${most} VFs, but policies request ${wanted}`;
     return [{ object: `Node ${node.name}`, message }];
   });
 }
@@ -173,8 +173,8 @@ function drainNote(state: KubeObject | undefined, request: string): string {
   const told = Array.isArray(conditions) ? conditions.find((each) => textOf(each, "type") === "Draining") : undefined;
   const why = textOf(told, "reason") === IDLE ? "" : textOf(told, "message");
   if (current === DRAINING) return why === "" ? "is being drained" : `is being drained: ${why}`;
-  if (current === DRAIN_COMPLETE) return "is drained, its config daemon is at work";
+  if (current === DRAIN_COMPLETE) return "is drained, its config daemon is configuring it";
   if (request === IDLE) return "";
   if (state?.metadata.annotations?.[EXTERNAL_DRAINER_ANNOTATION] === "true") return "waits for an external drainer";
-  return `waits to be drained: ${why === "" ? "for its turn in its pool" : why}`;
+  return `waits to be drained: ${why === "" ? "queued in its pool" : why}`;
 }

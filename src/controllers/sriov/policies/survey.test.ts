@@ -14,6 +14,6 @@ it("says of a cluster without the operator that it has none", async () => {
 
   await expect(surveyPolicies(client, "sriov", {})).rejects.toMatchObject({
     disposition: "user",
-    message: expect.stringContaining("definitions are not installed (deploy/crds)"),
+    message: expect.stringContaining("CRDs are not installed (deploy/crds)"),
   });
 });

@@ -39,7 +39,7 @@ export async function surveyPolicies(
     client.get(resource, { namespace, name }, options).catch((error: unknown) => {
       if (isKeelsonError(error, "NotFound")) return undefined;
       if (!isKeelsonError(error, "NoMatch")) throw error;
-      const message = `the cluster has no ${resource.kind}: the SR-IOV operator's definitions are not installed (deploy/crds), or this is another cluster`;
+      const message = `the cluster has no ${resource.kind}: the SR-IOV operator's CRDs are not installed (deploy/crds), or this is another cluster`;
       throw new KeelsonError("NoMatch", message, { disposition: "user", cause: error });
     });
   const [config, nics, map] = await Promise.all([
@@ -49,7 +49,7 @@ export async function surveyPolicies(
   ]);
   if (config === undefined) {
     const object = `SriovOperatorConfig ${namespace}/${CONFIG_NAME}`;
-    const message = `${object}: there is none: name the operator's namespace by -n or NAMESPACE`;
+    const message = `${object} does not exist: pass the operator's namespace with -n or NAMESPACE`;
     throw new KeelsonError("NotFound", message, { object, disposition: "user" });
   }
   const [nodes, states, policies, pools] = await Promise.all([NODES, NODE_STATES, POLICIES, POOLS].map(list));

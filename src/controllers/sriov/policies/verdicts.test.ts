@@ -50,7 +50,7 @@ describe("verdictsOf", () => {
     {
       selector: { vendor: "15b4" },
       cards: INTERFACES.slice(0, 1),
-      message: /takes no card .* n1 has ens0 \(vendor 8086/,
+      message: /matches no NIC .* n1 has ens0 \(vendor 8086/,
     },
     { selector: {}, cards: INTERFACES, message: /is empty/ },
   ])("says where a policy takes no card, and which there are: $message", ({ selector, cards, message }) => {
@@ -66,11 +66,18 @@ describe("verdictsOf", () => {
   ])("accepts $range of 4 VFs with a warning", ({ range, message }) => {
     const remark = remarks([policy("a", { ...pf("ens1", range), numVfs: 4 })], INTERFACES)[0]?.remark;
 
-    expect(remark).toEqual({ status: "True", reason: "InvalidVfRange", message: expect.stringContaining(`"${range}" ${message}`) });
+    expect(remark).toEqual({
+      status: "True",
+      reason: "InvalidVfRange",
+      message: expect.stringContaining(`"${range}" ${message}`),
+    });
   });
 
   it("does not warn of a range that ends at the last VF, or of a NIC without a range", () => {
-    expect(verdicts(policy("a", { ...pf("ens0#3-3", "ens1#"), numVfs: 4 }), policy("b", { numVfs: 0 }))).toEqual(["a", "b"]);
+    expect(verdicts(policy("a", { ...pf("ens0#3-3", "ens1#"), numVfs: 4 }), policy("b", { numVfs: 0 }))).toEqual([
+      "a",
+      "b",
+    ]);
   });
 
   it("says nothing of cards that are taken, or not known yet", () => {

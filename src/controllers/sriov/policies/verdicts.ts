@@ -34,7 +34,11 @@ export function verdictsOf(plan: PolicyPlan): readonly PolicyVerdict[] {
     if (outOfRange !== undefined) return outOfRange;
     const nodes = plan.nodes.filter(({ node }) => selectsNode(policy.nodeSelector, node.labels));
     if (nodes.length > 0) return remarkOnCards(policy, nodes);
-    return { status: "True", reason: "NoNodeSelected", message: "its nodeSelector takes none of the operator's nodes" };
+    return {
+      status: "True",
+      reason: "NoNodeSelected",
+      message: "its nodeSelector matches none of the operator's nodes",
+    };
   };
   return [
     ...plan.faults.map(({ policy, fault }) => ({ policy, remark: malformed(fault) })),
@@ -47,7 +51,10 @@ function remarkOnRanges({ pfNames, numVfs }: NodePolicy): ConditionText | undefi
   for (const text of pfNames) {
     const { first = -1, last = -1 } = parsePfName(text) ?? {};
     if (first <= last && last < numVfs) continue;
-    const problem = last < first ? "ends before it begins: correct the range" : `includes VF ${last}, but numVfs is ${numVfs} and VFs are numbered from 0: raise numVfs or shorten the range`;
+    const problem =
+      last < first
+        ? "ends before it begins: correct the range"
+        : `includes VF ${last}, but numVfs is ${numVfs} and VFs are numbered from 0: raise numVfs or shorten the range`;
     return { status: "True", reason: "InvalidVfRange", message: `pfNames: "${text}" ${problem}` };
   }
   return undefined;
@@ -59,8 +66,8 @@ function remarkOnCards(policy: NodePolicy, nodes: readonly NodePlan[]): Conditio
   if (first?.state?.cards === undefined) return undefined;
   if (nodes.some(({ state }) => state?.cards?.some((card) => selectsInterface(policy, card)))) return undefined;
   const message = isEmptySelector(policy)
-    ? "its nicSelector is empty, which takes no card"
-    : `its nicSelector takes no card that its nodes have reported: ${first.node.name} has ${describeCards(first.state.cards)}`;
+    ? "its nicSelector is empty, so it matches no NIC"
+    : `its nicSelector matches no NIC that its nodes have reported: ${first.node.name} has ${describeCards(first.state.cards)}`;
   return { status: "True", reason: "NoCardSelected", message };
 }
 

@@ -48,7 +48,7 @@ export async function supportedNicsReader(
   const read = async (): Promise<SupportedNics> =>
     parseSupportedNics((await client.get(CONFIG_MAPS, { namespace, name: SUPPORTED_NICS })).data);
   let last = await read().catch((error: unknown) => {
-    const message = `the supported network cards cannot be read: ${messageOf(error)}`;
+    const message = `the list of supported NICs cannot be read: ${messageOf(error)}`;
     throw new KeelsonError("NotFound", message, { cause: error, object: `ConfigMap ${namespace}/${SUPPORTED_NICS}` });
   });
   return async () => {

@@ -53,7 +53,7 @@ export async function faultOnNodes(
     }
   }
   if (isMatched) return undefined;
-  return `nicSelector matches no supported network card on any selected node: ${explainMismatch(policy, reported)}`;
+  return `nicSelector matches no supported NIC on any selected node: ${explainMismatch(policy, reported)}`;
 }
 
 interface Place {
@@ -74,7 +74,7 @@ function faultOnCard(policy: NodePolicy, card: JsonObject): string | undefined {
   const { numVfs, vdpaType } = policy;
   const name = textOf(card, "name") || textOf(card, "pciAddress");
   const vendor = textOf(card, "vendor");
-  if (numVfs === 0) return "numVfs is 0: a policy has to make at least one virtual function";
+  if (numVfs === 0) return "numVfs is 0: a policy must create at least one VF";
   const total = numberOf(card, "totalvfs");
   if (vendor === INTEL && numVfs > total) return `numVfs ${numVfs} is more than the ${total} that ${name} can have`;
   if (vendor === MELLANOX && numVfs > MELLANOX_MAX_VFS) {

@@ -78,6 +78,6 @@ function faultOfMode(policy: NodePolicy): string | undefined {
     if (!isSwitchdev) return `vdpaType ${vdpaType} needs eSwitchMode switchdev`;
   }
   if (bridge !== undefined && !isSwitchdev) return "bridge needs eSwitchMode switchdev";
-  if (bridge !== undefined && externallyManaged) return "bridge does not go together with externallyManaged";
+  if (bridge !== undefined && externallyManaged) return "bridge cannot be combined with externallyManaged";
   return undefined;
 }

@@ -10,7 +10,7 @@ export function reviewPool({ spec }: KubeObject): AdmissionVerdict {
   if (isPool && offload !== undefined && offload !== "") {
     return {
       kind: "denied",
-      reason: "ovsHardwareOffloadConfig does not go together with maxUnavailable or nodeSelector: make two pools",
+      reason: "ovsHardwareOffloadConfig cannot be combined with maxUnavailable or nodeSelector: make two pools",
     };
   }
   const limit = parseMaxUnavailable(maxUnavailable);

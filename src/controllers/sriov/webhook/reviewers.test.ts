@@ -202,7 +202,7 @@ describe("SriovNetworkNodePolicy", () => {
     {
       name: "a bridge on another's card",
       spec: { bridge: { ovs: {} }, eSwitchMode: "switchdev", externallyManaged: true },
-      says: "does not go together",
+      says: "cannot be combined",
     },
     { name: "no node", spec: { nodeSelector: { role: "none" } }, says: "selects no node" },
     {
@@ -210,7 +210,7 @@ describe("SriovNetworkNodePolicy", () => {
       spec: { nicSelector: { pfNames: ["ens1f0"], rootDevices: ["0000:99:00.0"] } },
       says: 'ens1f0 on n1: rootDevices does not match "0000:86:00.0"',
     },
-    { name: "no card", spec: pf("ens9f0"), says: "matches no supported network card" },
+    { name: "no card", spec: pf("ens9f0"), says: "matches no supported NIC" },
     { name: "another's card", spec: { externallyManaged: true } },
     { name: "more than another made", spec: { externallyManaged: true, numVfs: 5 }, says: "more than the 4" },
     { name: "another's MTU", spec: { externallyManaged: true, mtu: 9000 }, says: "mtu 9000" },

@@ -127,7 +127,12 @@ async function answer(
     return send(response, 200, "");
   }
   const body = request.method === "POST" ? await readBody(request) : undefined;
-  if (body === undefined) return send(response, request.method === "POST" ? 413 : 405, "a review is a POST\n");
+  if (body === undefined)
+    return send(
+      response,
+      request.method === "POST" ? 413 : 405,
+      "send an AdmissionReview by POST, within the size limit\n",
+    );
   const review = await answerReview(body, reviewer);
   if (review === undefined) return send(response, 400, "no AdmissionReview of admission.k8s.io/v1\n");
   response.setHeader("Content-Type", "application/json");
