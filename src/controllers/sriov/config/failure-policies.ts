@@ -18,7 +18,7 @@ export async function ignoreFailures(client: KubeClient, log: Logger, signal: Ab
         if (patch === undefined) return;
         const body = stringifyJson(patch);
         await client.patch(resource, target, { type: "json", body }, { fieldManager: `${MANAGER}-stop`, signal });
-        log.info("{object}: its webhooks may fail while Keelson is stopped", { object: `${resource.kind} ${name}` });
+        log.info("{object}: failurePolicy is Ignore while Keelson is stopped", { object: `${resource.kind} ${name}` });
       } catch (error) {
         if (isKeelsonError(error, "NotFound")) return;
         const fields = { object: `${resource.kind} ${name}`, error: messageOf(error) };

@@ -73,7 +73,7 @@ export class OperandReporter implements EngineListener {
 
   onFight(key: string, fight: Fight): void {
     const name = describeRef(parseRefKey(key));
-    const note = `${name}: ${describeFight(fight)}; repairs back off, up to a minute`;
+    const note = `${name}: ${describeFight(fight)}; reverts back off, up to a minute`;
     this.#options.log.warn(note);
     this.event("Warning", "Fight", note);
   }

@@ -35,7 +35,9 @@ describe("renderDefinition", () => {
   });
 
   it.each(["ipam", "capabilities", "metaPlugins"])("names %s where it is no JSON", (field) => {
-    expect(configOf("SriovNetwork", { [field]: '{"a": }' })).toMatch(new RegExp(`^spec\\.${field} is no JSON: `));
+    expect(configOf("SriovNetwork", { [field]: '{"a": }' })).toMatch(
+      new RegExp(`^spec\\.${field} is not valid JSON: `),
+    );
   });
 
   it("names the device plugin's resource", () => {

@@ -106,7 +106,7 @@ function faultOf(spec: JsonObject, field: string): string | undefined {
   const value = textOf(spec, field);
   if (value === "") return undefined;
   const fault = jsonFault(field === "metaPlugins" ? `[${value}]` : value);
-  if (fault !== undefined) return `spec.${field} is no JSON: ${fault}`;
+  if (fault !== undefined) return `spec.${field} is not valid JSON: ${fault}`;
   const items: readonly unknown[] = JSON.parse(`[${value}]`);
   return items.length > 0 && items.every((item) => item === null || isJsonObject(item))
     ? undefined

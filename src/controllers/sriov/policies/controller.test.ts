@@ -165,7 +165,7 @@ describe("the policy controller", () => {
     expect(planReport(survey).nodes).toMatchObject([{ node: "n1", action: "confirm" }]);
     await expect(confirmNodes(bed.frame.client, survey, { nodes: ["n2"] })).rejects.toMatchObject({
       disposition: "user",
-      message: expect.stringContaining("those that do: n1"),
+      message: expect.stringContaining("nodes with held changes: n1"),
     });
 
     const condition = async () => fieldOf((await bed.find(NODE_STATES, "n1"))?.status, "conditions");

@@ -71,7 +71,7 @@ export async function confirmNodes(
   const names = held.map(({ node }) => node.name);
   const unknown = nodes.find((name) => !names.includes(name));
   if (unknown !== undefined) {
-    const message = `Node ${unknown} waits for no confirmation; those that do: ${names.join(", ") || "none does"}`;
+    const message = `Node ${unknown} has no held change; nodes with held changes: ${names.join(", ") || "none"}`;
     throw new KeelsonError("NotFound", message, { object: `Node ${unknown}`, disposition: "user" });
   }
   const confirmed = held.filter(({ node }) => nodes.length === 0 || nodes.includes(node.name));

@@ -134,7 +134,7 @@ async function answer(
       "send an AdmissionReview by POST, within the size limit\n",
     );
   const review = await answerReview(body, reviewer);
-  if (review === undefined) return send(response, 400, "no AdmissionReview of admission.k8s.io/v1\n");
+  if (review === undefined) return send(response, 400, "not an AdmissionReview of admission.k8s.io/v1\n");
   response.setHeader("Content-Type", "application/json");
   send(response, 200, JSON.stringify(review));
 }

@@ -21,7 +21,7 @@ export async function runAdmissionWebhook(options: WebhookOptions, signal: Abort
   const { client, environment } = options;
   const namespace = environment.NAMESPACE ?? "";
   if (namespace === "") {
-    throw new KeelsonError("InvalidFlag", "NAMESPACE: it has to name the operator's namespace", {
+    throw new KeelsonError("InvalidFlag", "NAMESPACE: set it to the operator's namespace", {
       object: "NAMESPACE",
     });
   }
