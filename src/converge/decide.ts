@@ -102,9 +102,10 @@ function isConverged(desired: DesiredObject, live: LiveRecord, baseline: Baselin
 
 function applyReason(desired: DesiredObject, live: LiveRecord, baseline: Baseline | undefined): Reason {
   const { file, line } = desired.origin;
-  if (baseline !== undefined && baseline.digest !== desired.digest) return { kind: "changed", file, line };
+  const changed: Reason = { kind: "changed", file, line, ...(desired.manifest.overridden && { isOverridden: true }) };
+  if (baseline !== undefined && baseline.digest !== desired.digest) return changed;
   if (baseline === undefined && !live.hasApplyEntry) return { kind: "adopted" };
-  if (baseline === undefined && live.applied !== desired.digest) return { kind: "changed", file, line };
+  if (baseline === undefined && live.applied !== desired.digest) return changed;
   if (baseline === undefined && live.drift.length === 0) return { kind: "unverified" };
   return {
     kind: "drifted",

@@ -44,6 +44,7 @@ export { desiredTree, initialTree, resolveDesired } from "./desired.ts";
 export { type Declaration, describeDuplicates } from "./duplicates.ts";
 export { Engine } from "./engine.ts";
 export type { EngineListener, EngineOptions, EngineState, EngineStatus, PrunePolicy } from "./engine-types.ts";
+export { failureOrigin } from "./failure-origin.ts";
 export type { Failure } from "./failures.ts";
 export { describeFight, type Fight } from "./fights.ts";
 export type { EngineFigures } from "./figures.ts";

@@ -6,7 +6,7 @@ import type { LiveRecord } from "./live/record.ts";
 export type Reason =
   | { readonly kind: "missing" }
   | { readonly kind: "deleted" }
-  | { readonly kind: "changed"; readonly file: string; readonly line: number }
+  | { readonly kind: "changed"; readonly file: string; readonly line: number; readonly isOverridden?: true }
   | { readonly kind: "adopted" }
   | { readonly kind: "unverified" }
   | { readonly kind: "drifted"; readonly fields: readonly DriftedField[] }
@@ -180,7 +180,7 @@ export function describeReason(reason: Reason): string {
     case "deleted":
       return "was deleted";
     case "changed":
-      return `file ${reason.file}:${reason.line} changed`;
+      return `file ${reason.file}:${reason.line}${reason.isOverridden ? " or an override" : ""} changed`;
     case "adopted":
       return "in the cluster, not yet managed by this set";
     case "unverified":

@@ -11,6 +11,7 @@ import { changedFields } from "./changed-fields.ts";
 import { type Cluster, targetOf } from "./cluster.ts";
 import { ignoresFields } from "./desired.ts";
 import type { EngineOptions } from "./engine-types.ts";
+import { failureOrigin } from "./failure-origin.ts";
 import { LONGEST_WAIT_MS, mustWait, noteFailure, quickDelayOf } from "./failures.ts";
 import { type Contest, fightOf, noteRepair, type Repaired } from "./fights.ts";
 import type { Reachability } from "./live/reachability.ts";
@@ -266,7 +267,7 @@ export class Worker {
       outcome,
       reason: this.#reasonOf(step, outcome),
       fields: changedFields(step, this.#ports.objects.get(step.key)?.former),
-      origin: "desired" in step ? step.desired.origin : undefined,
+      origin: "desired" in step ? failureOrigin(step.desired.manifest, error) : undefined,
       uid: live?.uid ?? ("live" in step ? step.live.uid : undefined),
       remarks,
       error,

@@ -1,5 +1,5 @@
 import { readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { isAbsolute, join } from "node:path";
 import type { KeelsonError } from "../errors/index.ts";
 import { lineOf, type Origin } from "../manifest/index.ts";
 
@@ -12,7 +12,7 @@ const MAX_BYTES = 1 << 20;
  */
 export function placeOfFault(root: string, origin: Origin, error: Pick<KeelsonError, "causes">): Origin {
   const fields = error.causes.flatMap(({ field }) => (field === undefined || field === "" ? [] : [field]));
-  if (fields.length === 0) return origin;
+  if (fields.length === 0 || isAbsolute(origin.file)) return origin;
   try {
     const path = join(root, origin.file);
     if (statSync(path).size > MAX_BYTES) return origin;

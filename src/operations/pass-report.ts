@@ -12,6 +12,7 @@ import {
   type DesiredSet,
   describeReason,
   type EngineStatus,
+  failureOrigin,
   heldChangeOf,
   isHeld,
   type Plan,
@@ -108,7 +109,7 @@ async function judge(step: Step, input: PlanReportInput): Promise<Judged> {
   } catch (error) {
     if (isAborted(error)) throw error;
     if (isKeelsonError(error) && isRefusal(error) && "desired" in step) {
-      const place = placeOfFault(input.root, step.desired.origin, error);
+      const place = placeOfFault(input.root, failureOrigin(step.desired.manifest, error), error);
       return { kind: "refused", problem: { ...place, message: `the API server rejects it: ${error.message}` } };
     }
     const reason = `${bare.reason}; the server-side dry run failed: ${messageOf(error)}`;

@@ -13,7 +13,7 @@ apiVersion: keelson.dev/v1alpha1
 kind: Addon
 metadata: {name: flannel}
 spec:
-  images: [{name: ghcr.io/flannel-io/flannel, newName: mirror.example/flannel}]
+  images: [{name: FLANNEL_IMAGE, newName: mirror.example/flannel}]
 ---
 apiVersion: apps/v1
 kind: DaemonSet
@@ -71,7 +71,9 @@ export function releaseCases(admin: () => Admin, fixture: Fixture): void {
     "survives the upgrade of real releases",
     { timeout: 300_000 },
     async () => {
-      const { addons, apply } = fixture("releases", {}, { "all.yaml": OVERRIDES });
+      const [, image = ""] =
+        /image: (\S+\/flannel):/.exec(readFileSync(join(RELEASES, "old/flannel.yaml"), "utf8")) ?? [];
+      const { addons, apply } = fixture("releases", {}, { "all.yaml": OVERRIDES.replace("FLANNEL_IMAGE", image) });
       const install = async (version: string): Promise<readonly string[]> => {
         for (const [name, namespace] of Object.entries(NAMESPACES))
           writeFiles(join(addons, name), {

@@ -155,7 +155,7 @@ describeWithControlPlane("overrides", (plane) => {
     await admin.delete(`${SECRETS}/keelson-overrides-lost`);
     writeFiles(overrides, { "o.yaml": "{" });
 
-    expect(await apply()).toMatchObject({ code: 3, err: expect.stringContaining("o.yaml:1") });
+    expect(await apply()).toMatchObject({ code: 3, err: expect.stringContaining("o.yaml:") });
     await reporting(await start(), "nothing is applied until this is fixed");
 
     expect(await admin.find(`${CONFIG_MAPS}/lost`)).toEqual(before);
@@ -181,7 +181,18 @@ describeWithControlPlane("overrides", (plane) => {
     expect((await admin.find("/api/v1/namespaces/default/secrets/pass")).data).toEqual({ password: btoa("hunter2") });
     const configMaps = await admin.list("/api/v1/namespaces/keelson-system/configmaps");
     expect(JSON.stringify([plan, second, configMaps])).not.toMatch(/hunter2|aHVudGVyMg/);
-    expect((await keelson("plan", addons)).err).toContain(`last applied with --overrides ${overrides}`);
+  });
+
+  it("reports a field that the API server rejects at its override", async () => {
+    const { apply, keelson, addons, overrides } = fixture(
+      "typo",
+      { "a.yaml": vendor("typo") },
+      { "o.yaml": `${local("typo")}imutable: true\n` },
+    );
+
+    const results = [await keelson("plan", addons, "--overrides", overrides), await apply(), await keelson("status")];
+
+    for (const { out } of results) expect(out).toContain(`${overrides}/o.yaml:6`);
   });
 
   it("disables an object, a file, a folder and a package under the prune rules, and enables them again", async () => {

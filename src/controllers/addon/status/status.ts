@@ -4,10 +4,12 @@ import {
   describePause,
   describeReason,
   type EngineStatus,
+  failureOrigin,
   isHeld,
   NO_PACKAGES,
   refOfStep,
 } from "../../../converge/index.ts";
+import type { KeelsonError } from "../../../errors/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { compareText, parseRefKey } from "../../../object/index.ts";
@@ -208,16 +210,17 @@ function shortened<T extends { readonly message: string }>(item: T): T {
 }
 
 function* troubledObjects({ engine, now, overview }: StatusInput): Iterable<StatusObject> {
-  const placeOf = (key: string): Partial<StatusObject> => {
+  const placeOf = (key: string, error?: KeelsonError): Partial<StatusObject> => {
     const addon = overview?.known.addonOf(key);
-    return { ...overview?.known.object(key)?.desired?.origin, ...(addon === undefined ? {} : { addon }) };
+    const manifest = overview?.known.object(key)?.desired?.manifest;
+    return { ...(manifest && failureOrigin(manifest, error)), ...(addon === undefined ? {} : { addon }) };
   };
   for (const [key, { error, since, notBefore }] of engine.failures) {
     const message = `${error.code}: ${failureText(parseRefKey(key), error)}`;
     const wait = overview === undefined ? Number.POSITIVE_INFINITY : notBefore - overview.monotonic;
     const retry = Number.isFinite(wait) ? { retry: new Date(now + Math.max(0, wait)).toISOString() } : {};
     const times = { since: new Date(since).toISOString(), ...retry };
-    yield { object: parseRefKey(key), state: "failed", message, ...times, ...placeOf(key) };
+    yield { object: parseRefKey(key), state: "failed", message, ...times, ...placeOf(key, error) };
   }
   for (const [key, detail] of engine.blocked)
     yield { object: parseRefKey(key), state: "waiting", message: detail, ...placeOf(key) };

@@ -1,0 +1,17 @@
+import type { KeelsonError } from "../errors/index.ts";
+import type { ManifestObject, Origin } from "../manifest/index.ts";
+
+/** Where to fix an error of the API server: the override that sets a field which it names, else the object's own file. */
+export function failureOrigin(
+  { origin, overridden = [] }: Pick<ManifestObject, "origin" | "overridden">,
+  error: Pick<KeelsonError, "causes"> | undefined,
+): Origin {
+  const named = error?.causes.flatMap(({ field }) => (field ? comparable(field) : [])) ?? [];
+  const isNamed = (path: string): boolean => named.some((field) => field.startsWith(path) || path.startsWith(field));
+  return overridden.findLast(({ path }) => isNamed(comparable(path)))?.origin ?? origin;
+}
+
+/** The API server names list items by index or by key, so they are left out. */
+function comparable(path: string): string {
+  return `${path.replace(/^\.|\[[^\]]*\]/g, "")}.`;
+}
