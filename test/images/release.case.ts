@@ -59,7 +59,9 @@ export function describeRelease(under: () => ReleaseUnderTest): void {
       expect(readFileSync(file("SHA256SUMS"), "utf8").trim().split("\n")).toHaveLength(
         readdirSync(under().folder).length - 1,
       );
-      expect(readFileSync(file("RELEASE-NOTES.md"), "utf8")).toMatch(new RegExp(`^# Keelson ${number}\n\n### \\w`));
+      expect(readFileSync(file("RELEASE-NOTES.md"), "utf8")).toBe(
+        await mustRun("node", ["tools/release-notes.mjs", number]),
+      );
     });
 
     it("has an executable that needs no Node.js, and keeps a cluster", async () => {
