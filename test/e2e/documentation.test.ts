@@ -2,8 +2,8 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { eventually, findBinaries, repositoryRoot } from "../control-plane/index.ts";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { eventually, findBinaries, repositoryRoot, startControlPlane } from "../control-plane/index.ts";
 
 /**
  * Every block of commands (fence `sh`) of README, guides and examples is executed: those of one page one after the
@@ -14,6 +14,7 @@ import { eventually, findBinaries, repositoryRoot } from "../control-plane/index
  *   <!-- setup: COMMANDS -->   run before the block: what the reader has already
  *   <!-- exit: N -->           its last command ends with N
  *   <!-- host -->              on the first block: the page writes to the host's folders, and gets some of its own (host/enter)
+ *   <!-- real cluster -->      on the first block: KUBECONFIG is a real control plane; the sandbox is in sandbox.kubeconfig
  *   <!-- prints -->            before a block of text that follows: the commands print these lines, in this order;
  *                              … stands for anything
  */
@@ -35,6 +36,7 @@ interface Block {
   readonly exit: number;
   readonly setup: string;
   readonly isOnHost: boolean;
+  readonly needsCluster: boolean;
   /** What it prints, line by line. */
   readonly prints: readonly string[];
 }
@@ -46,7 +48,7 @@ function blocksOf(page: string): readonly Block[] {
   let marks: string[] = [];
   for (let index = 0; index < lines.length; index += 1) {
     const line = lines[index] ?? "";
-    const [, mark] = /^\s*<!-- (not run: .+|setup: .+|exit: \d+|host|prints) -->$/.exec(line) ?? [];
+    const [, mark] = /^\s*<!-- (not run: .+|setup: .+|exit: \d+|host|real cluster|prints) -->$/.exec(line) ?? [];
     const [, indent = "", language] = /^(\s*)```(\S*)/.exec(line) ?? [];
     if (mark !== undefined) marks.push(mark);
     else if (language !== undefined) {
@@ -59,7 +61,17 @@ function blocksOf(page: string): readonly Block[] {
         const exit = Number(marks.find((each) => each.startsWith("exit: "))?.slice("exit: ".length) ?? 0);
         const setup = marks.find((each) => each.startsWith("setup: "))?.slice("setup: ".length) ?? "";
         const isOnHost = marks.includes("host");
-        blocks.push({ line: index + 1, text: body.join("\n"), notRun, exit, setup, isOnHost, prints: [] });
+        const needsCluster = marks.includes("real cluster");
+        blocks.push({
+          line: index + 1,
+          text: body.join("\n"),
+          notRun,
+          exit,
+          setup,
+          isOnHost,
+          needsCluster,
+          prints: [],
+        });
       }
       marks = [];
       index = end;
@@ -91,6 +103,7 @@ beforeAll(() => {
   mkdirSync(bin);
   symlinkSync(program, join(bin, "keelson"));
   symlinkSync(program, join(bin, "kubectl-keelson"));
+  symlinkSync(join(import.meta.dirname, "documentation-daemon"), join(bin, "documentation-daemon"));
   const found = findBinaries();
   if (found.kind === "ready") symlinkSync(found.binaries.kubectl, join(bin, "kubectl"));
 });
@@ -128,6 +141,23 @@ async function startSandbox(home: string): Promise<string> {
   children.push(child);
   await eventually("the sandbox is ready", () => readFileSync(kubeconfig, "utf8") !== "");
   return kubeconfig;
+}
+
+/** Starts the API servers of a page and returns its KUBECONFIG. */
+async function startServers(home: string, blocks: readonly Block[]): Promise<string> {
+  const sandbox = await startSandbox(home);
+  if (!blocks.some(({ needsCluster }) => needsCluster)) return sandbox;
+  const plane = await startControlPlane();
+  onTestFinished(() => plane.stop());
+  return plane.kubeconfigPath;
+}
+
+/** A program that the blocks need and this machine lacks. */
+function missingProgram(blocks: readonly Block[]): string | undefined {
+  const uses = (pattern: RegExp): boolean => blocks.some(({ text }) => pattern.test(text));
+  if (blocks.some(({ needsCluster }) => needsCluster) && findBinaries().kind !== "ready") return "kube-apiserver";
+  if (uses(/^helm /m) && spawnSync("helm", ["version"]).status !== 0) return "helm";
+  return uses(/\bkubectl\b/) && !hasKubectl() ? "kubectl" : undefined;
 }
 
 interface Ran {
@@ -192,11 +222,11 @@ describe("documentation", () => {
       }
       const runnable = blocks.filter(({ notRun }) => notRun === undefined);
       if (runnable.length === 0) skip("no block of this page can run here");
-      const needsKubectl = runnable.some(({ text }) => /\bkubectl\b/.test(text));
-      if (needsKubectl && !hasKubectl()) {
-        process.stderr.write(`\n*** ${name} is not executed: kubectl is not installed ***\n`);
+      const lacking = missingProgram(runnable);
+      if (lacking !== undefined) {
+        process.stderr.write(`\n*** ${name} is not executed: ${lacking} is not installed ***\n`);
         expect(process.env.CI).not.toBe("true");
-        skip("kubectl is not installed");
+        skip(`${lacking} is not installed`);
       }
 
       const host = runnable.some(({ isOnHost }) => isOnHost);
@@ -206,7 +236,8 @@ describe("documentation", () => {
       }
 
       const home = copyOfCheckout(name.replaceAll("/", "-"));
-      const { code, output } = await run(home, scriptOf(runnable), { kubeconfig: await startSandbox(home), host });
+      const kubeconfig = await startServers(home, runnable);
+      const { code, output } = await run(home, scriptOf(runnable), { kubeconfig, host });
 
       const last = [...output.matchAll(/^@@ (\d+|end)$/gm)].at(-1)?.[1];
       expect({ name, last, code, output: last === "end" ? "" : output.slice(-3000) }).toEqual({
