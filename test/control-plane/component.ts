@@ -10,7 +10,7 @@ export interface ComponentOptions {
   readonly args: readonly string[];
   readonly logFile: string;
   readonly watchdog: Watchdog;
-  /** Whether it serves; asked every 20 ms after a start. */
+  /** Whether it serves; asked every 100 ms after a start, as each probe costs a TLS handshake. */
   readonly isReady: () => Promise<boolean>;
 }
 
@@ -49,7 +49,7 @@ export class Component {
     while (!(await this.#options.isReady())) {
       if (running.hasExited) throw this.#startError("ended at once", logStart);
       if (performance.now() > deadline) throw this.#startError(`is not ready after ${readyTimeoutMs} ms`, logStart);
-      await pause(20);
+      await pause(100);
     }
   }
 

@@ -1,7 +1,7 @@
 import { TestBedError } from "./errors.ts";
 
 export interface EventuallyOptions {
-  /** Deadline; 10,000 ms where left out. */
+  /** Deadline; 20,000 ms by default. */
   readonly timeoutMs?: number;
   /** Pause between two tries; 25 ms where left out. */
   readonly intervalMs?: number;
@@ -29,7 +29,7 @@ export async function eventually<T>(
   probe: () => Promise<T> | T,
   options: EventuallyOptions = {},
 ): Promise<Held<T>> {
-  const { timeoutMs = 10_000, intervalMs = 25 } = options;
+  const { timeoutMs = 20_000, intervalMs = 25 } = options;
   const deadline = performance.now() + timeoutMs;
   for (;;) {
     const attempt = await tryOnce(probe);

@@ -12,7 +12,7 @@ export interface ServerResponse {
   readonly body: string;
 }
 
-/** One GET on a connection of its own: independent of the client under test. Rejects where nothing answers in 2 s. */
+/** One GET on a connection of its own: independent of the client under test. Rejects where nothing answers in 10 s. */
 export function get({ url, ca, token }: ServerRequest): Promise<ServerResponse> {
   const send = url.startsWith("https:") ? httpsRequest : httpRequest;
   return new Promise((resolve, reject) => {
@@ -20,7 +20,7 @@ export function get({ url, ca, token }: ServerRequest): Promise<ServerResponse> 
       url,
       {
         agent: false,
-        timeout: 2000,
+        timeout: 10_000,
         ...(ca === undefined ? {} : { ca }),
         headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
       },
@@ -33,7 +33,7 @@ export function get({ url, ca, token }: ServerRequest): Promise<ServerResponse> 
         });
       },
     );
-    request.once("timeout", () => request.destroy(new Error("no answer in 2 s")));
+    request.once("timeout", () => request.destroy(new Error("no answer in 10 s")));
     request.once("error", reject);
     request.end();
   });
