@@ -40,7 +40,7 @@ print-version: ## the version of the images
 image-tools-where-possible:
 	@tools/image-tools || [ $$? -eq 3 ]
 
-help: ## what can be made
+help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "make %-20s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 demo: dist/keelson.js ## a tour of the daemon on the built-in API server: drift, a broken file, prune
@@ -51,7 +51,7 @@ demo-real: build-program control-plane-build ## the tour on a real control plane
 
 test: build-program check-format check-types check-layers check-dead-code tests ## lint, types, unit tests, and end-to-end tests on the embedded API server; needs only Node.js
 
-test-all: test-cluster test-faults test-node24 test-conformance test-crashes test-model test-skew test-images test-monitoring test-browser test-node ## the slow suites, on real control planes; needs Go
+test-all: test-cluster test-faults test-node24 test-model test-skew test-images-and-others test-browser test-node ## the slow suites, on real control planes; needs Go
 
 .PHONY: test-cluster test-programs
 test-cluster: build-program control-plane-where-possible test-programs ## integration and end-to-end tests on a real control plane
@@ -64,8 +64,8 @@ test-programs:
 	@tools/programs kustomize >/dev/null || [ $$? -eq 3 ] || [ "$$CI" != true ]
 	@tools/debian-packages "shell completion" zsh=zsh fish=fish || [ $$? -eq 3 ] || [ "$$CI" != true ]
 
-bench: build-program control-plane-build ## the measurements of bench/RESULTS.md
-	npm run bench --if-present
+bench: build-program control-plane-build ## regenerate bench/RESULTS.md on Node.js 24, about 20 minutes
+	tools/node24 bench/bench.mjs
 
 fuzz: build-program ## a million mutated manifests, or INPUTS of them: none may throw or take longer than a second
 	node tools/fuzz-reader.mjs $(or $(INPUTS),1000000) $(SEED)
@@ -93,13 +93,13 @@ test-faults: build-program control-plane-where-possible ## daemons beside broken
 
 test-crashes: build-program control-plane-where-possible ## SIGKILL between apply, journal and revision, eight times at each point
 	@mkdir -p $(RESULTS)
-	KEELSON_CRASH_RUNS=8 npx vitest run --project faults test/faults/history.test.ts $(call REPORTERS,crashes)
+	npx vitest run --project crashes $(call REPORTERS,crashes)
 
-test-model: test-programs build-program control-plane-where-possible ## random sequences of what happens to files, cluster and daemon, COUNT of them from SEED, against what users are promised
+test-model: test-programs build-program control-plane-where-possible ## COUNT random sequences of changes to files, cluster and daemon, from SEED, checked against a model
 	@mkdir -p $(RESULTS)
 	KEELSON_MODEL_SEQUENCES=$(or $(COUNT),120) KEELSON_SEED=$(SEED) npm run test:model -- $(call REPORTERS,model)
 
-test-soak: build-program control-plane-where-possible ## half an hour of churn and trouble, or MINUTES of it: ends as declared, with flat memory; writes bench/RESULTS.md
+test-soak: build-program control-plane-where-possible ## 30 minutes (or MINUTES) of churn and faults: must end in sync, with flat memory
 	KEELSON_SOAK_MINUTES=$(or $(MINUTES),30) npm run test:soak
 
 # Without Go or micromamba (exit code 3) the suite is skipped.
@@ -120,6 +120,12 @@ test-images: build-program control-plane-where-possible image-tools-where-possib
 	@mkdir -p $(RESULTS)
 	npm run test:images -- $(call REPORTERS,images)
 
+# The image suite is one long file. Three light suites use the second worker meanwhile.
+.PHONY: test-images-and-others
+test-images-and-others: build-program control-plane-where-possible test-programs image-tools-where-possible monitoring-tools-where-possible
+	@mkdir -p $(RESULTS)
+	npx vitest run --project images --project crashes --project conformance --project monitoring $(call REPORTERS,images-and-others)
+
 test-monitoring: control-plane-where-possible monitoring-tools-where-possible ## promtool on the alert rules, a real Prometheus on a daemon
 	@mkdir -p $(RESULTS)
 	npm run test:monitoring -- $(call REPORTERS,monitoring)
@@ -139,7 +145,7 @@ test-node: control-plane-where-possible node-where-possible ## Keelson and its a
 	npm run test:node -- $(call REPORTERS,node)
 
 .PHONY: test-nodes
-test-nodes: control-plane-where-possible node-where-possible ## three control-plane nodes whose lead moves: four minutes, not in test-all
+test-nodes: control-plane-where-possible node-where-possible ## failover between three control-plane nodes: four minutes, not in test-all
 	npm run test:nodes
 
 test-browser: build-program control-plane-where-possible chromium-where-possible ## the dashboard in Chromium, on a real control plane

@@ -1,22 +1,42 @@
 import { defineConfig, type ViteUserConfig } from "vitest/config";
+import { LongFilesFirst } from "./test/sequencer.ts";
 
 const project = (name: string, include: string[], options: Record<string, unknown> = {}) => ({
-  test: { name, include, testTimeout: 30_000, setupFiles: ["test/fast-check.setup.ts"], ...options },
+  test: {
+    name,
+    include,
+    testTimeout: 30_000,
+    setupFiles: ["test/fast-check.setup.ts"],
+    // Less garbage collection in Go programs: a control plane starts with a fifth less CPU time.
+    env: { GOGC: "400" },
+    ...options,
+  },
 });
 
 // Suites with processes of their own (servers, daemons) share the machine with each other: a test whose deadline was eaten
 // by a busy machine gets a second try. One that fails twice has failed.
 const withProcesses = { retry: 1, hookTimeout: 120_000 };
 
+const CRASHES = ["test/faults/history.test.ts"];
+
 const config: ViteUserConfig = defineConfig({
   test: {
     // Most of their time the suites wait for servers and for time to pass: two fill two cores better than one.
     maxWorkers: 2,
+    sequence: { sequencer: LongFilesFirst },
     projects: [
-      project("unit", ["src/**/*.test.ts", "ui/**/*.test.ts", "tools/**/*.test.ts"]),
-      project("integration", ["test/integration/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
+      // Modules keep no state and tests mock none, so the files of a worker can share them.
+      project("unit", ["src/**/*.test.ts", "ui/**/*.test.ts", "tools/**/*.test.ts"], { isolate: false }),
+      project("integration", ["test/integration/**/*.test.ts"], {
+        ...withProcesses,
+        testTimeout: 120_000,
+        // Each file has one control plane and runs one test at a time. Another worker count needs its own group.
+        maxWorkers: 3,
+        sequence: { groupOrder: 1 },
+      }),
       project("conformance", ["test/conformance/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
-      project("faults", ["test/faults/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000 }),
+      project("faults", ["test/faults/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000, exclude: CRASHES }),
+      project("crashes", CRASHES, { ...withProcesses, testTimeout: 180_000 }),
       project("images", ["test/images/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000 }),
       project("monitoring", ["test/monitoring/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
       project("model", ["test/model/**/*.test.ts"], { hookTimeout: 120_000 }),

@@ -13,12 +13,9 @@ const reports = {
     "cluster.json",
     "faults.json",
     "node24.json",
-    "conformance.json",
-    "crashes.json",
     "model.json",
     "skew.json",
-    "images.json",
-    "monitoring.json",
+    "images-and-others.json",
     "browser.json",
     "node.json",
   ],
@@ -78,7 +75,7 @@ function countLines(file) {
 
 function countStep(name, code) {
   const counts = (reports[name] ?? []).map((report) => countReport(join(folder, report)));
-  if (name === "acceptance" || name === "sriov-operator") counts.push(countLines(join(folder, `${name}.log`)));
+  if (name === "acceptance" || name.startsWith("sriov-operator")) counts.push(countLines(join(folder, `${name}.log`)));
   // Checks (format, types, layers, dead code) and crashes count nothing themselves.
   if (code !== 0 && counts.every(({ failed }) => failed === 0)) {
     counts.push({ passed: 0, failed: 1, skipped: 0, why: [`${name}: exit code ${code}`] });

@@ -12,8 +12,8 @@ import {
 } from "../control-plane/index.ts";
 import { type Admin, adminOf, configMap, file, fresh, PATIENT, startKeelson } from "./bed/index.ts";
 
-/** `make test-all` kills at each point eight times. */
-const RUNS = Number(process.env.KEELSON_CRASH_RUNS ?? "1");
+/** Kills at each point. */
+const RUNS = Number(process.env.KEELSON_CRASH_RUNS ?? "8");
 const POST_SECRET = { method: "POST", path: /\/namespaces\/keelson-system\/secrets$/ };
 
 /** A point between apply, journal line and revision, and how the program is ended there. */
@@ -80,20 +80,18 @@ describeWithControlPlane(
       const again = startKeelson(context, { kubeconfig, set, directory: killed.directory, env });
       await again.converged(admin, 3);
       const cli = (...args: readonly string[]): Promise<Ran> => runCli(args, { set, stateDir, kubeconfig });
-      const revisions = await eventually(
-        "there is a revision",
-        async () => {
-          const found = JSON.parse((await cli("history", "-o", "json")).out).revisions;
-          return found.length > 0 && found;
-        },
-        PATIENT,
+      const secrets = `/api/v1/namespaces/keelson-system/secrets?labelSelector=app.kubernetes.io/part-of=keelson,keelson.dev/set=${set}`;
+      const polling = { ...PATIENT, intervalMs: 250 };
+      await eventually(
+        "a revision and its objects are stored",
+        async () => (await admin.list(secrets)).length >= 2,
+        polling,
       );
+      const { revisions } = JSON.parse((await cli("history", "-o", "json")).out);
       expect(revisions).toMatchObject([{ revision: 1, objects: 3, result: "applied" }]);
       const { contents } = JSON.parse((await cli("show", "1", "-o", "json")).out);
       expect(contents.map((each: Content) => each.object.name)).toEqual([`${set}-a`, `${set}-b`, `${set}-c`]);
-      const selector = `labelSelector=app.kubernetes.io/part-of=keelson,keelson.dev/set=${set}`;
-      const stored = await admin.list(`/api/v1/namespaces/keelson-system/secrets?${selector}`);
-      expect(stored).toHaveLength(2);
+      expect(await admin.list(secrets)).toHaveLength(2);
       const check = await cli("audit", "verify");
       // Where all was applied and nothing put down yet, there is nothing left to write, and no journal.
       if (check.code !== 3) expect(check).toMatchObject({ code: 0 });
