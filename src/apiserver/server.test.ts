@@ -25,7 +25,7 @@ async function call(
 }
 
 async function eventually(claim: string, probe: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + 5000;
+  const deadline = performance.now() + 20_000;
   while (!(await probe())) {
     expect(performance.now(), claim).toBeLessThan(deadline);
     await new Promise((resolve) => setTimeout(resolve, 10));

@@ -227,17 +227,16 @@ describe("HttpServer", () => {
     await ended;
   });
 
-  it("closes idle and half-open connections at once when stopped", async () => {
-    const { port, stop } = await serve();
+  it("closes idle and half-open connections when stopped, without waiting for their timeout", async () => {
+    const { port, stop } = await serve(undefined, { clientTimeoutMs: 3_600_000 });
     const idle = await bed.open(port);
     const half = await bed.open(port);
     half.write("GET /livez HT");
     const gone = Promise.all([closed(idle), closed(half)]);
 
-    const before = performance.now();
     await stop();
     await gone;
 
-    expect(performance.now() - before).toBeLessThan(1000);
+    expect([idle.destroyed, half.destroyed]).toEqual([true, true]);
   });
 });

@@ -1,5 +1,5 @@
 import * as fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { LineSplitter } from "./line-splitter.ts";
 
 function split(chunks: readonly Buffer[]): readonly string[] {
@@ -44,18 +44,12 @@ describe("LineSplitter", () => {
     expect(() => splitter.push(Buffer.from("9012"))).toThrow("longer than 10 bytes");
   });
 
-  test("takes a line of many chunks in time that grows with its length, not with its square", () => {
-    const chunk = Buffer.alloc(1_000, "x");
-    const time = (count: number): number => {
-      const splitter = new LineSplitter(() => {}, 1 << 30);
-      const start = performance.now();
-      for (let i = 0; i < count; i += 1) splitter.push(chunk);
-      splitter.push(Buffer.from("\n"));
-      return performance.now() - start;
-    };
-    time(1_000);
+  test("copies each byte of a line of many chunks once", () => {
+    const chunks = [...Array.from({ length: 100 }, () => Buffer.alloc(100, "x")), Buffer.from("\n")];
+    const concat = vi.spyOn(Buffer, "concat");
+    onTestFinished(() => concat.mockRestore());
 
-    // 64 MB: quadratic concatenation would copy two terabytes.
-    expect(time(64_000)).toBeLessThan(5_000);
+    expect(split(chunks)).toEqual(["x".repeat(10_000)]);
+    expect(concat.mock.results.map(({ value }) => value.length)).toEqual([10_000]);
   });
 });

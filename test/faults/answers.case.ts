@@ -169,13 +169,17 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedBed): void {
     // No retry waits longer than the interval.
     const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "60" };
     const keelson = start(context, through, { set, env, files: { "a.yaml": file(configMap(set)) } });
-    await eventually("it was refused once", () => slow.hits === 1, PATIENT);
-    const refused = performance.now();
-    await eventually("it asks again", () => slow.hits === 2, PATIENT);
+    // The last moment before the rejection, so that a late poll cannot shorten the measured wait.
+    let refused = performance.now();
+    const isRefused = (): boolean => {
+      if (slow.hits === 0) refused = performance.now();
+      return slow.hits > 0;
+    };
+    await eventually("it was refused once", isRefused, PATIENT);
+    await eventually("it asks again", () => slow.hits >= 2, PATIENT);
     const waited = performance.now() - refused;
     slow.remove();
 
-    // The first answer was on its way when its hit was seen.
     expect(waited).toBeGreaterThan(3_900);
     await keelson.converged(admin(), 1);
   });

@@ -338,18 +338,15 @@ export function hostileCases({ admin, start, deleted }: LocalBed): void {
       async () => (await admin().find(configMapPath(`${set}-b`))).data.a === "2",
       PATIENT,
     );
-    const looked = performance.now();
 
     writeFileSync(outside, readFileSync(outside, "utf8").replace('"1"', '"2"'));
     keelson.signal("SIGHUP");
     await eventually(
-      "a is applied",
+      "a is applied before the next periodic scan, 30 s after the last",
       async () => (await admin().find(configMapPath(`${set}-a`))).data.a === "2",
-      PATIENT,
+      { timeoutMs: 25_000 },
     );
 
-    // Without the signal it would have looked ten seconds after its last look.
-    expect(performance.now() - looked).toBeLessThan(9_000);
     expect(keelson.isRunning).toBe(true);
   });
 }

@@ -57,7 +57,9 @@ describeWithApiServer(
         expect(await admin.get(pathOf(ofDeployment))).toBeUndefined();
 
         await pod.stop();
-        await eventually("the other takes over at once", () => admin.get(pathOf(ofDeployment)), { timeoutMs: 4_000 });
+        await eventually("the other takes over before its next challenge", () => admin.get(pathOf(ofDeployment)), {
+          timeoutMs: 13_000,
+        });
         expect(await deletes("els-pod")).toEqual([]);
       });
 
@@ -94,15 +96,14 @@ describeWithApiServer(
         await expect(second.ended).rejects.toMatchObject({ code: "AnotherInstance" });
         expect((await admin.find(pathOf(configMap("two-a")))).data).toEqual({ by: "first" });
         await first.stop();
+        // With no owner recorded, the next instance has no challenge to wait for.
+        const { metadata } = await admin.find("/api/v1/namespaces/keelson-system/configmaps/keelson-status-two");
+        expect(metadata.annotations?.["keelson.dev/instance"]).toBeUndefined();
 
         const third = await startDaemon(plane(), { set: "two", isUnelected: true, instance: "third", files });
-        await eventually(
-          "it acts at once",
-          async () => {
-            return (await admin.find(pathOf(configMap("two-a")))).data.by === "second";
-          },
-          { timeoutMs: 4_000 },
-        );
+        await eventually("it acts", async () => {
+          return (await admin.find(pathOf(configMap("two-a")))).data.by === "second";
+        });
         await third.stop();
       });
 

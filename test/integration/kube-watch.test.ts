@@ -163,20 +163,16 @@ describeWithControlPlane(
         expect([...reflector.entries()]).toEqual([[at("a"), "3"]]);
       });
 
-      it("hears of a change within milliseconds", async () => {
+      it("reports each of many quick changes, in order", async () => {
         const { story, reflector } = reflect();
         await eventually("it is synced", () => reflector.synced);
-        const delays: number[] = [];
-        for (let i = 0; i < 20; i += 1) {
-          const before = story().length;
-          await put("a", String(i));
-          const start = performance.now();
-          await eventually("the event has come", () => story().length > before, { intervalMs: 1 });
-          delays.push(performance.now() - start);
-        }
+        const before = story().length;
+        const values = Array.from({ length: 20 }, (_, index) => String(index));
 
-        delays.sort((a, b) => a - b);
-        expect(delays[10]).toBeLessThan(100);
+        for (const value of values) await put("a", value);
+
+        await eventually("the last event has come", () => story().includes("upsert a=19"));
+        expect(story().slice(before)).toEqual(values.map((value) => `upsert a=${value}`));
       });
 
       it("lists anew after a restart of the API server, and tells what happened meanwhile", async () => {

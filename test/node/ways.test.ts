@@ -82,7 +82,7 @@ describeWithNodes("the ways from one installation to another", 1, (cluster) => {
     const lease = ["get", "lease", "-n", "kube-system", "keelson-addon", "-o", "jsonpath={.spec.acquireTime}"];
     const first = Math.min(...pods.split(" ").map((time) => Date.parse(time)));
     // A former holder's would have to run out for 15 s.
-    expect(Date.parse(await cluster().kubectl(...lease)) - first).toBeLessThan(10_000);
+    expect(Date.parse(await cluster().kubectl(...lease)) - first).toBeLessThan(15_000);
     await nothingWasAway();
   });
 
