@@ -27,7 +27,7 @@ push: build ## build the image for ARCH and push it to REGISTRY
 push-all: build-program image-tools-where-possible ## all five, and REGISTRY/keelson:VERSION for all of them
 	image/all "$(REGISTRY)"
 
-release: build-program image-tools-where-possible ## all that a release page needs, in build/release: images, executables, packages, checksums
+release: build-program image-tools-where-possible ## the release files, in build/release: images, executables, packages, checksums
 	tools/release
 
 publish: ## set VERSION, try everything on a real control plane, commit, tag, make the release and push the images to REGISTRY
@@ -73,7 +73,7 @@ fuzz: build-program ## a million mutated manifests, or INPUTS of them: none may 
 check: node_modules/.package-lock.json ## format, lint, types, layers, dead code, unit tests
 	npm run check
 
-control-plane: node_modules/.package-lock.json control-plane-build ## a control plane for trying things, until ctrl-C
+control-plane: node_modules/.package-lock.json control-plane-build ## a control plane for trying things, until Ctrl-C
 	@tools/control-plane/start
 
 control-plane-build: ## build the control plane of the tests (6 to 8 minutes, once for a machine)
@@ -82,7 +82,7 @@ control-plane-build: ## build the control plane of the tests (6 to 8 minutes, on
 build-program: node_modules/.package-lock.json ## the bundle that bin/keelson runs
 	npm run build
 
-test-node24: test-programs build-program control-plane-where-possible ## unit tests on Node 24, and what talks to the API server
+test-node24: test-programs build-program control-plane-where-possible ## unit tests on Node 24, and the API client tests
 	@mkdir -p $(RESULTS)
 	tools/node24 node_modules/vitest/vitest.mjs run --project unit --project integration \
 	  src/ ui/ tools/ test/integration/engine test/integration/kube- test/integration/addon-daemon $(call REPORTERS,node24)
