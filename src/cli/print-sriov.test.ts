@@ -16,8 +16,8 @@ it("shows policies and nodes as tables", () => {
   a     10        nics      1
 
 Nodes:
-  NAME  SYNC  VFS ASKED  VFS THERE  NOTE
-  n1    -     4          0          is being drained
+  NAME  SYNC  VFS DESIRED  VFS PRESENT  NOTE
+  n1    -     4            0            is being drained
 
 Problems:
   OBJECT                    WHY

@@ -42,7 +42,7 @@ export function printSriovStatus({ policies, nodes, problems }: SriovStatusRepor
     ),
     formatTitledTable(
       "Nodes:",
-      ["NAME", "SYNC", "VFS ASKED", "VFS THERE", "NOTE"],
+      ["NAME", "SYNC", "VFS DESIRED", "VFS PRESENT", "NOTE"],
       nodes.map(({ name, sync, vfsAsked, vfsThere, note }) => [
         name,
         sync === "" ? "-" : sync,

@@ -243,7 +243,7 @@ export const MOCK_SRIOV: SriovStatus = {
       sync: "InProgress",
       vfsAsked: 8,
       vfsThere: 0,
-      note: "waits to be drained: for its turn in its pool",
+      note: "waits to be drained: queued in its pool",
     },
     { name: "worker-2", sync: "Succeeded", vfsAsked: 8, vfsThere: 8, note: "" },
   ],
