@@ -1,3 +1,4 @@
+import { readBlockStyle } from "./block-reader.ts";
 import { composeDocument } from "./compose.ts";
 import { decodeText } from "./decode.ts";
 import { countLines, type Document, type FaultDocument, type ValueDocument } from "./document.ts";
@@ -125,7 +126,8 @@ function readChunk(chunk: Chunk & { readonly firstLine: number }, options: ReadO
     const control = FORBIDDEN.exec(text);
     if (control !== null)
       throw new YamlFault(`a control character (${codeName(control[0])}) is not allowed`, control.index);
-    const { value, start, positions } = composeDocument(text, options);
+    const simple = options.withParts === true ? undefined : readBlockStyle(text);
+    const { value, start, positions } = simple ?? composeDocument(text, options);
     return value === undefined || value === null
       ? undefined
       : { kind: "value", value, text, firstLine, start, positions };
