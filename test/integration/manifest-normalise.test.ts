@@ -6,6 +6,7 @@ import { loadText } from "../../src/manifest/index.ts";
 import table from "../../src/manifest/keyed-lists.json" with { type: "json" };
 import { keyedLists } from "../../tools/keyed-lists/table.mjs";
 import { type ApiObject, describeWithControlPlane } from "../control-plane/index.ts";
+import { storedFormCases } from "./stored-form.case.ts";
 
 const APPLY = ["apply", "--server-side", "--force-conflicts", "--field-manager=keelson", "-f"] as const;
 
@@ -34,6 +35,8 @@ describeWithControlPlane(
     const apply = (text: string) => plane().kubectl(...APPLY, file(text), { check: false });
     const get = (...reference: readonly string[]): Promise<ApiObject> =>
       plane().kubectlJson("get", ...reference, "-o", "json", "--show-managed-fields");
+
+    storedFormCases(plane);
 
     it("follow a table of keyed lists that is this server's own", async () => {
       const { stdout } = await plane().kubectl("get", "--raw", "/openapi/v3");

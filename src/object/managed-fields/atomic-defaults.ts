@@ -17,11 +17,20 @@ const DEFAULTS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ["expirationSeconds", 3600],
 ]);
 
+/** The same for the rules of webhooks, and the match criteria of admission policies and their bindings. */
+const ADMISSION_DEFAULTS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
+  ["scope", "*"],
+  ["matchPolicy", "Equivalent"],
+  ["namespaceSelector", {}],
+  ["objectSelector", {}],
+]);
+
 const NONE: ReadonlyMap<string, unknown> = new Map();
 
 /** The defaults that may stand in atomic values of this object; none for custom resources, whose schemas are not known. */
 export function atomicDefaultsOf(object: Pick<KubeObject, "apiVersion">): ReadonlyMap<string, unknown> {
   const { group } = parseApiVersion(object.apiVersion);
+  if (group === "admissionregistration.k8s.io") return ADMISSION_DEFAULTS;
   return !group.includes(".") || group.endsWith(".k8s.io") ? DEFAULTS : NONE;
 }
 
@@ -38,10 +47,12 @@ export function equalsAtomic(live: unknown, desired: unknown, defaults: Readonly
   if (!isJsonObject(desired) || !isJsonObject(live)) return equalJson(live, desired);
   // Hot: the schemas of a CRD are one atomic value.
   for (const name in desired) {
-    if (desired[name] !== undefined && !equalsAtomic(fieldOf(live, name), desired[name], defaults)) return false;
+    const value = desired[name];
+    if (value === undefined || value === live[name]) continue;
+    if (!equalsAtomic(fieldOf(live, name), value, name === "matchLabels" ? NONE : defaults)) return false;
   }
   for (const name in live) {
-    if (fieldOf(desired, name) === undefined && live[name] !== undefined && live[name] !== defaults.get(name))
+    if (fieldOf(desired, name) === undefined && live[name] !== undefined && !equalJson(live[name], defaults.get(name)))
       return false;
   }
   return true;

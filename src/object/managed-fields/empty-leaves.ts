@@ -33,8 +33,6 @@ export function emptyLeavesOf(
   desired: KubeObject,
   baseline?: { readonly live: KubeObject; readonly fieldsV1: FieldSet | undefined },
 ): EmptyLeaves | undefined {
-  // Hot: mostly there is none, and then nothing need be compared.
-  if (!holdsEmpty(desired)) return undefined;
   const names = appliedNames(desired, "root");
   return ofObject(desired, names, {
     live: baseline?.live,
@@ -83,7 +81,9 @@ function ofValue(desired: unknown, baseline: Baseline): EmptyLeaves | undefined 
 function ofObject(desired: object, names: readonly string[], baseline: Baseline): EmptyLeaves | undefined {
   const fields = new Map<string, EmptyLeaves>();
   for (const name of names) {
-    const leaves = ofValue(fieldOf(desired, name), {
+    const child = fieldOf(desired, name);
+    if (typeof child !== "object") continue;
+    const leaves = ofValue(child, {
       ...baseline,
       live: fieldOf(baseline.live, name),
       fields: subtree(baseline.fields, `f:${name}`),
@@ -96,6 +96,8 @@ function ofObject(desired: object, names: readonly string[], baseline: Baseline)
 function ofList(desired: readonly unknown[], baseline: Baseline): EmptyLeaves | undefined {
   const items: EmptyLeavesOfItem[] = [];
   for (const item of desired) {
+    // Finding the live item is the expensive part, and few items need it.
+    if (!holdsEmpty(item)) continue;
     const scalars = scalarsOf(item);
     const leaves = ofValue(item, baselineOfItem(baseline, scalars));
     if (leaves !== undefined) items.push({ scalars, leaves });

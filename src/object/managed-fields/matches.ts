@@ -1,31 +1,22 @@
 import { canonicalJson, isJsonObject } from "../json.ts";
 import { equalJson, fieldOf, isEmptyContainer } from "../json-value.ts";
-import type { KubeObject } from "../types.ts";
+import type { JsonObject, KubeObject } from "../types.ts";
 import { appliedNames, type Level, levelBelow } from "./applied-fields.ts";
 import { assignItems, type KeyedList } from "./assign-items.ts";
 import { atomicDefaultsOf, equalsAtomic } from "./atomic-defaults.ts";
-import {
-  childFields,
-  type FieldSet,
-  isLeaf,
-  type KeyedItem,
-  keyText,
-  listFieldsOf,
-  type SetItem,
-  shapeOf,
-  subtree,
-} from "./fields.ts";
+import { type FieldSet, isLeaf, keyText, listFieldsOf, type SetItem, shapeOf, subtree } from "./fields.ts";
+import { omittedZerosOf } from "./omitted-zeros.ts";
 
 /**
  * Whether the live values and the relative order of our list items equal the desired ones, leaf by leaf, as text.
  * `fieldsV1` is our Apply entry's and tells keyed lists, sets and atomic values apart. "Yes" means that an apply
  * changes nothing, provided {@link coversDesired}; "no" may only mean that the server writes the same differently (a
- * quantity, a dropped zero value) and costs one apply without effect.
+ * quantity, for example) and costs one apply without effect.
  */
 export function matchesDesired(live: KubeObject, desired: KubeObject, fieldsV1: FieldSet | undefined): boolean {
   if (fieldsV1 === undefined) return false;
   const place = { live, desired, fields: fieldsV1, shape: shapeOf(live), defaults: atomicDefaultsOf(desired) };
-  return matchesObject(place, "root");
+  return matchesObject({ ...place, zeros: omittedZerosOf(desired) }, "root");
 }
 
 interface Place<Desired> {
@@ -37,10 +28,13 @@ interface Place<Desired> {
   readonly shape: FieldSet | undefined;
   /** What the server may have added inside an atomic value. */
   readonly defaults: ReadonlyMap<string, unknown>;
+  /** The part of {@link omittedZerosOf} for this place. */
+  readonly zeros: unknown;
 }
 
 function matches(place: Place<unknown>, level: Level): boolean {
-  const { live, desired, fields, shape, defaults } = place;
+  const { live, desired, fields, shape, defaults, zeros } = place;
+  if (live === undefined && desired === zeros) return true;
   if (isEmptyContainer(desired)) return level !== "content" || matchesEmpty(place);
   const isAtomic = fields === undefined || isLeaf(fields);
   // Where others own something inside, our leaf is no atomic value but the presence of an empty one: not what we want.
@@ -57,7 +51,7 @@ function matchesEmpty({ live, desired, shape }: Place<unknown>): boolean {
   return isSameSort && shape !== undefined && !isLeaf(shape);
 }
 
-function matchesObject({ live, desired, fields, shape, defaults }: Place<object>, level: Level): boolean {
+function matchesObject({ live, desired, fields, shape, defaults, zeros }: Place<object>, level: Level): boolean {
   if (!isJsonObject(live)) return false;
   return appliedNames(desired, level).every((name) =>
     matches(
@@ -67,6 +61,7 @@ function matchesObject({ live, desired, fields, shape, defaults }: Place<object>
         fields: subtree(fields, `f:${name}`),
         shape: subtree(shape, `f:${name}`),
         defaults,
+        zeros: fieldOf(zeros, name),
       },
       levelBelow(level, name),
     ),
@@ -89,7 +84,7 @@ function matchesList(place: Place<readonly unknown[]>): boolean {
 }
 
 function matchesKeyedList(
-  { desired, shape, defaults }: Place<readonly unknown[]>,
+  { desired, shape, defaults, zeros }: Place<readonly unknown[]>,
   live: readonly unknown[],
   owned: KeyedList,
 ): boolean {
@@ -98,21 +93,33 @@ function matchesKeyedList(
   const ours = new Set(assigned.map((item) => item.text));
   // Ours in live order. A key that occurs twice makes it longer than the desired list: an apply would merge the two.
   const liveItems = live.filter((item) => ours.has(keyText(owned.names, item)));
+  const shapeOfItem = itemShapes(shape);
   return (
     liveItems.length === desired.length &&
     assigned.every(
       (item, at) =>
         keyText(owned.names, liveItems[at]) === item.text &&
         matches(
-          { live: liveItems[at], desired: desired[at], fields: item.fields, shape: itemShape(shape, item), defaults },
+          {
+            live: liveItems[at],
+            desired: desired[at],
+            fields: item.fields,
+            shape: shapeOfItem(item.key),
+            defaults,
+            zeros,
+          },
           "content",
         ),
     )
   );
 }
 
-function itemShape(shape: FieldSet | undefined, item: KeyedItem): FieldSet | undefined {
-  return shape === undefined ? undefined : childFields(shape, { key: item.key });
+/** Finds the shape of a list's items by key. The keys are parsed once: a container can have hundreds of variables. */
+function itemShapes(shape: FieldSet | undefined): (key: JsonObject) => FieldSet | undefined {
+  const list = listFieldsOf(shape ?? {});
+  if (list.kind !== "keyed") return () => undefined;
+  const byText = new Map(list.items.toReversed().map(({ text, fields }) => [text, fields]));
+  return (key) => byText.get(keyText(list.names, key));
 }
 
 function ownedMembers(live: readonly unknown[], owned: readonly SetItem[]): readonly unknown[] {
