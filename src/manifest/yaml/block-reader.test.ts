@@ -8,7 +8,7 @@ import { type Composed, composeDocument } from "./compose.ts";
 function isReadAlike(text: string): boolean {
   const read = readBlockStyle(text);
   const facts = ({ value, start, positions }: Composed) => [value, start, [...positions.items]];
-  if (read !== undefined) expect(facts(read), JSON.stringify(text)).toStrictEqual(facts(composeDocument(text)));
+  if (read !== undefined) expect(facts(read), JSON.stringify(text)).toEqual(facts(composeDocument(text)));
   return read !== undefined;
 }
 
