@@ -17,6 +17,7 @@ import { measureCharts, measureChartsDaemon } from "./parts/charts.ts";
 import { measureDaemonParts } from "./parts/daemon.ts";
 import { measureFleet } from "./parts/fleet.ts";
 import { measureHistory } from "./parts/history.ts";
+import { measureLargeCrds } from "./parts/large-crds.ts";
 import { measureMemory } from "./parts/memory.ts";
 import { measureNode } from "./parts/node.ts";
 import { measureOverrides } from "./parts/overrides.ts";
@@ -36,6 +37,7 @@ const GROUPS: readonly {
 }[] = [
   { parts: ["version"], measure: measureProgram },
   { parts: ["apply"], measure: measurePasses },
+  { parts: ["large-crds"], measure: measureLargeCrds },
   { parts: ["steady", "drift", "file", "restart"], measure: measureDaemonParts },
   { parts: ["rss"], measure: measureMemory },
   { parts: ["serving"], measure: measureServing },
