@@ -28,6 +28,7 @@ import { readinessOf } from "../../readiness/index.ts";
 import { staysHeadless } from "../actions/headless.ts";
 import { hasInstaller, needsTakeover } from "../actions/takeover.ts";
 import { type DesiredObject, placeMark, treeOnto, withBareDigest } from "../desired.ts";
+import { driftPatch } from "../drift-patch.ts";
 import type { ObjectIdentity, SetIdentity } from "../set.ts";
 import { identityFor, packageOf } from "../set.ts";
 import { expiryOf, isFailedJob } from "./finished-jobs.ts";
@@ -78,6 +79,7 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   }
   // Working out what has drifted takes as long as all the rest: the repair does not wait for it.
   fillSoon(record, "drift", () => explainDrift(object, expected(), identity.manager));
+  fillSoon(record, "driftPatch", () => driftPatch(object, record.drift, { manifest: desired.manifest, identity }));
   return record;
 }
 
@@ -123,7 +125,9 @@ function compareWithText(
     coversDesired(fieldsV1, tree) &&
     matchesDesired(object, tree, fieldsV1);
   const drift = holdsDesired ? NO_DRIFT : explainDrift(object, tree, identity.manager);
-  return { ...hashes, emptyLeaves, holdsDesired, drift };
+  const compared = { ...hashes, emptyLeaves, holdsDesired, drift };
+  if (drift.length === 0 || record.applied !== desired.digest) return compared;
+  return { ...compared, driftPatch: driftPatch(object, drift, { manifest: desired.manifest, identity }) };
 }
 
 /**

@@ -75,6 +75,8 @@ export interface LiveRecord {
   readonly holdsDesired: boolean;
   /** Which desired fields are not as desired and who wrote them; only where the record differs from its baseline. */
   readonly drift: readonly DriftedField[];
+  /** The override that would keep the drift, as JSON; see `driftPatch`. */
+  readonly driftPatch?: string | undefined;
   /** Why it is not `Current`, in words; undefined where it is, or where nobody knows. */
   readonly unready: string | undefined;
 }
