@@ -236,7 +236,7 @@ echo "{\\"apiVersion\\":\\"${apiVersion}\\",\\"kind\\":\\"ExecCredential\\",\\"s
   test.each([
     ["fails", "echo 'no session' >&2; exit 3", {}, "failed with exit code 3: no session"],
     ["prints no JSON", "echo secret-token", {}, "did not print an ExecCredential in JSON"],
-    ["prints another kind", `echo '{"kind":"X"}'`, {}, "answered with undefined X"],
+    ["prints another kind", `echo '{"kind":"X"}'`, {}, "returned undefined X"],
     [
       "prints another version",
       credential({ token: "t" }),
@@ -273,7 +273,7 @@ echo "{\\"apiVersion\\":\\"${apiVersion}\\",\\"kind\\":\\"ExecCredential\\",\\"s
     const clock = new ManualClock();
     const result = createCredentialSource({ kind: "exec", plugin }, clock).current();
     const outcome = expect(result).rejects.toMatchObject({
-      message: expect.stringContaining("gave no answer in 60 s"),
+      message: expect.stringContaining("timed out after 60 s"),
     });
     await until("it has started", () => runs() === 1);
 

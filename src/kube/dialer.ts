@@ -139,7 +139,9 @@ export class Dialer {
         request.destroy();
         reject(new KeelsonError("Unreachable", `proxy ${proxy.host}: ${why}`, { disposition, cause }));
       };
-      const cancelTimeout = this.#options.clock.after(CONNECT_TIMEOUT_MS, () => fail("no tunnel in time", "transient"));
+      const cancelTimeout = this.#options.clock.after(CONNECT_TIMEOUT_MS, () =>
+        fail("the tunnel timed out", "transient"),
+      );
       request.on("error", (error) => fail(messageOf(error), "transient", error));
       request.once("response", ({ statusCode = 0 }) =>
         fail(`refuses the tunnel: HTTP ${statusCode}`, dispositionOf(statusCode)),

@@ -70,10 +70,10 @@ function run(plugin: ExecPlugin, clock: Clock, login: LoginOptions): Promise<str
       child.stdout?.destroy();
       child.stderr?.destroy();
     };
-    const cancelTimeout = clock.after(timeoutMs, () => kill(`gave no answer in ${timeoutMs / 1000} s`));
+    const cancelTimeout = clock.after(timeoutMs, () => kill(`timed out after ${timeoutMs / 1000} s`));
     child.stdout?.setEncoding("utf8").on("data", (text: string) => {
       stdout += text;
-      if (stdout.length > MAX_OUTPUT) kill("writes without end");
+      if (stdout.length > MAX_OUTPUT) kill("printed too much output");
     });
     child.stderr?.setEncoding("utf8").on("data", (text: string) => {
       stderr = (stderr + text).slice(-MAX_STDERR);
@@ -111,7 +111,7 @@ function parseCredential(output: string, plugin: ExecPlugin): PluginCredential {
   if (answer.kind !== "ExecCredential" || answer.apiVersion !== plugin.apiVersion) {
     throw failure(
       plugin,
-      `answered with ${String(answer.apiVersion)} ${String(answer.kind)}, not with ${plugin.apiVersion} ExecCredential`,
+      `returned ${String(answer.apiVersion)} ${String(answer.kind)}, not ${plugin.apiVersion} ExecCredential`,
     );
   }
   const status = isJsonObject(answer.status) ? answer.status : {};

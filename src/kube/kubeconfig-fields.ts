@@ -52,7 +52,7 @@ export class Fields {
   decoded(name: string): string | undefined {
     const text = this.text(name).replace(/[\r\n]/g, "");
     if (text === "") return undefined;
-    if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) throw this.invalid(name, "is no base64");
+    if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) throw this.invalid(name, "is not base64");
     return Buffer.from(text, "base64").toString("utf8");
   }
 
@@ -66,7 +66,7 @@ export class Fields {
 
   texts(name: string): readonly string[] {
     return this.list(name).map((item) => {
-      if (typeof item !== "string") throw this.invalid(name, "must be a list of texts: quote them");
+      if (typeof item !== "string") throw this.invalid(name, "must be a list of strings: quote them");
       return item;
     });
   }

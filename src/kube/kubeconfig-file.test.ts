@@ -214,9 +214,9 @@ describe("a kubeconfig that cannot be used says why", () => {
     ],
     ["a token without quotes", { user: "token: 12345" }, "token must be text: quote it"],
     ["a flag in quotes", { cluster: "insecure-skip-tls-verify: 'true'" }, "must be true or false"],
-    ["no base64", { cluster: "certificate-authority-data: '%%'" }, "is no base64"],
+    ["no base64", { cluster: "certificate-authority-data: '%%'" }, "is not base64"],
     ["groups that are no list", { user: "as: x, as-groups: a" }, "must be a list"],
-    ["groups that are numbers", { user: "as: x, as-groups: [1]" }, "must be a list of texts"],
+    ["groups that are numbers", { user: "as: x, as-groups: [1]" }, "must be a list of strings"],
   ])("%s", async (_, parts, message) => {
     home.write(".kube/config", kubeconfig(parts));
 
@@ -233,10 +233,10 @@ describe("a kubeconfig that cannot be used says why", () => {
   test.each([
     ["a current context that does not exist", "current-context: x", 'context "x" does not exist'],
     ["no current context", "apiVersion: v1", "no current-context"],
-    ["another kind", "apiVersion: v1\nkind: Pod", "is v1 Pod, and no v1 Config"],
+    ["another kind", "apiVersion: v1\nkind: Pod", "is v1 Pod, not a v1 Config"],
     ["no mapping", "- a", "must be a mapping"],
-    ["no YAML", "a: [", "is no YAML"],
-    ["a cluster twice", "clusters: [{name: a}, {name: a}]", 'hold the name "a" twice'],
+    ["no YAML", "a: [", "is not valid YAML"],
+    ["a cluster twice", "clusters: [{name: a}, {name: a}]", 'contain the name "a" twice'],
     [
       "a dangling cluster",
       "current-context: c\ncontexts: [{name: c, context: {cluster: x}}]",
@@ -245,7 +245,7 @@ describe("a kubeconfig that cannot be used says why", () => {
     [
       "a server that is no URL",
       "current-context: c\ncontexts: [{name: c, context: {cluster: x}}]\nclusters: [{name: x, cluster: {server: 'ftp://x'}}]",
-      "is no http or https URL",
+      "is not an http or https URL",
     ],
   ])("%s", async (_, text, message) => {
     home.write(".kube/config", text);

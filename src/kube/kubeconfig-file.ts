@@ -137,7 +137,7 @@ function parseYaml(text: string, path: string): unknown {
   try {
     return parseClientYaml(text);
   } catch (error) {
-    throw new KeelsonError("InvalidKubeconfig", `${path}${placeOf(error)}: is no YAML: ${reasonOf(error)}`);
+    throw new KeelsonError("InvalidKubeconfig", `${path}${placeOf(error)}: is not valid YAML: ${reasonOf(error)}`);
   }
 }
 
@@ -159,7 +159,7 @@ function requireOwnKind(config: Fields): void {
   const kind = config.text("kind");
   const apiVersion = config.text("apiVersion");
   if ((kind === "" || kind === "Config") && (apiVersion === "" || apiVersion === "v1")) return;
-  throw new KeelsonError("InvalidKubeconfig", `${config.place}: is ${apiVersion} ${kind}, and no v1 Config`);
+  throw new KeelsonError("InvalidKubeconfig", `${config.place}: is ${apiVersion} ${kind}, not a v1 Config`);
 }
 
 function named<V>(config: Fields, what: string, read: (fields: Fields, name: string) => V): Map<string, V> {
@@ -167,7 +167,7 @@ function named<V>(config: Fields, what: string, read: (fields: Fields, name: str
   for (const item of config.list(`${what}s`)) {
     const entry = new Fields(item, `${config.place}: ${what}s[${entries.size}]`);
     const name = entry.text("name");
-    if (entries.has(name)) throw config.invalid(`${what}s`, `hold the name ${JSON.stringify(name)} twice`);
+    if (entries.has(name)) throw config.invalid(`${what}s`, `contain the name ${JSON.stringify(name)} twice`);
     entries.set(name, read(new Fields(entry.value(what), `${config.place}: ${what} ${name}`), name));
   }
   return entries;

@@ -37,7 +37,7 @@ function* clusterProblems({ cluster, clusterName, contextName }: ChosenEntries):
 function* proxyProblems(proxyUrl: string, clusterName: string): Iterable<string> {
   const where = `cluster ${clusterName}: proxy-url ${JSON.stringify(proxyUrl.replace(/\/\/[^@/]*@/, "//***@"))}`;
   if (!URL.canParse(proxyUrl)) {
-    yield `${where} is no URL`;
+    yield `${where} is not a URL`;
     return;
   }
   if (!isProxyUrl(proxyUrl)) yield `${where}: scheme must be http, https or socks5`;

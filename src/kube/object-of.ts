@@ -8,7 +8,7 @@ import type { ApiResource } from "./resource.ts";
  */
 export function toKubeObject(value: unknown, resource: ApiResource): KubeObject {
   if (!isJsonObject(value) || !isJsonObject(value.metadata)) {
-    throw new KeelsonError("ServerError", `${resource.kind}: the API server sent something that is no object`);
+    throw new KeelsonError("ServerError", `${resource.kind}: the API server sent something that is not an object`);
   }
   const isWhole = typeof value.apiVersion === "string" && typeof value.kind === "string";
   if (isWhole && value.kind !== "PartialObjectMetadata") return value as KubeObject;
@@ -23,5 +23,5 @@ export function parseAnswer(text: string, object: string): { readonly [field: st
   } catch {
     // A proxy's page, or an answer cut short; told below.
   }
-  throw new KeelsonError("ServerError", `${object}: the answer is no JSON object`);
+  throw new KeelsonError("ServerError", `${object}: the response is not a JSON object`);
 }

@@ -25,7 +25,7 @@ export async function inOwnNamespace<T>(
     await client.create(NAMESPACES, { namespace: "", name: namespace }, body, { fieldManager: "keelson", signal });
   } catch (error) {
     if (isKeelsonError(error, "Forbidden")) {
-      const message = `there is no namespace ${namespace}, and it may not be made: kubectl create namespace ${namespace}`;
+      const message = `there is no namespace ${namespace}, and no permission to create it: kubectl create namespace ${namespace}`;
       throw new KeelsonError("Forbidden", message, { cause: error, object: `Namespace ${namespace}` });
     }
     if (!isKeelsonError(error, "AlreadyExists")) throw error;

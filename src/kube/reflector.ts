@@ -185,7 +185,7 @@ export class Reflector<R> {
   /** What it throws says why the kind cannot be listed, where a watch is only told to come back later. */
   async #askServer(signal: AbortSignal): Promise<void> {
     const { client, resource, namespace, fieldSelector } = this.#options;
-    this.#options.heart?.expect("asking how far the server is", LIST_WITHIN_MS);
+    this.#options.heart?.expect("reading the current resourceVersion", LIST_WITHIN_MS);
     const smallest = { namespace, fieldSelector, limit: 1, metadataOnly: true, once: true, signal };
     try {
       for await (const { resourceVersion } of client.list(resource, smallest)) {

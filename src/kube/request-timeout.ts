@@ -23,6 +23,6 @@ export function requestTimeoutOf(text: string | undefined): number {
   }
   throw new KeelsonError(
     "InvalidFlag",
-    `--request-timeout: ${JSON.stringify(text)} is no timeout: give whole seconds or a duration such as 30s or 1m30s`,
+    `--request-timeout: ${JSON.stringify(text)} is not a timeout: give whole seconds or a duration such as 30s or 1m30s`,
   );
 }

@@ -124,7 +124,10 @@ function serverUrl(server: string, place: string): URL {
   const text = /^[a-z][a-z0-9+.-]*:\/\//i.test(server) ? server : `http://${server}`;
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || (url.protocol !== "https:" && url.protocol !== "http:")) {
-    throw new KeelsonError("InvalidKubeconfig", `${place}: server ${JSON.stringify(server)} is no http or https URL`);
+    throw new KeelsonError(
+      "InvalidKubeconfig",
+      `${place}: server ${JSON.stringify(server)} is not an http or https URL`,
+    );
   }
   url.search = "";
   url.hash = "";
@@ -197,6 +200,6 @@ function headerText(token: string): string {
   const text = token.trim();
   if (/^[\x20-\x7e]+$/.test(text)) return text;
   const message =
-    "the token holds line breaks or other characters that cannot be sent: check its quotes and indentation";
+    "the token contains line breaks or other characters that cannot be sent: check its quotes and indentation";
   throw new KeelsonError("InvalidKubeconfig", message);
 }

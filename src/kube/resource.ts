@@ -72,7 +72,7 @@ export function collectionPath(resource: ApiResource, namespace: string): string
 export function objectPath(resource: ApiResource, target: Target, subresource?: string): string {
   requireNamespace(resource, target);
   if (!isSegment(target.name)) {
-    throw new KeelsonError("BadRequest", `${resource.kind}: ${JSON.stringify(target.name)} is no object name`);
+    throw new KeelsonError("BadRequest", `${resource.kind}: ${JSON.stringify(target.name)} is not a valid object name`);
   }
   const suffix = subresource === undefined ? "" : `/${subresource}`;
   return `${collectionPath(resource, target.namespace)}/${pathSegment(target.name)}${suffix}`;
@@ -83,7 +83,7 @@ export function requireNamespace(resource: ApiResource, target: Target): void {
   if (!resource.namespaced || isSegment(target.namespace)) return;
   throw new KeelsonError(
     "BadRequest",
-    `${describeTarget(resource, target)}: ${resource.kind} is namespaced, and ${JSON.stringify(target.namespace)} is no namespace`,
+    `${describeTarget(resource, target)}: ${resource.kind} is namespaced, and ${JSON.stringify(target.namespace)} is not a valid namespace`,
   );
 }
 

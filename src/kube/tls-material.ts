@@ -101,7 +101,7 @@ async function readAuthority(settings: TlsSettings): Promise<string | undefined>
   const pem = await readPem(source, "certificate-authority");
   // OpenSSL takes text without any certificate for an empty set of roots, and would then trust nobody.
   if (pem?.includes("-----BEGIN CERTIFICATE-----")) return pem;
-  throw new KeelsonError("InvalidKubeconfig", `certificate-authority${placeOf(source)}: holds no PEM certificate`);
+  throw new KeelsonError("InvalidKubeconfig", `certificate-authority${placeOf(source)}: contains no PEM certificate`);
 }
 
 async function readSystemRoots({ rootsFile, rootsDirectories = "" }: TlsSettings): Promise<string | undefined> {

@@ -229,7 +229,7 @@ class Exchange {
     });
     if (wire.deadline !== Number.POSITIVE_INFINITY) {
       this.#cancelTimeout = clock.after(wire.deadline - clock.monotonic(), () =>
-        this.stop(new ConnectionFailure("Timeout", `${this.#server}: no answer in time`, { point: this.#point() })),
+        this.stop(new ConnectionFailure("Timeout", `${this.#server}: the request timed out`, { point: this.#point() })),
       );
     }
     this.#unlink = onAbort(wire.signal, () => this.stop(abortError(wire.signal)));
@@ -283,7 +283,7 @@ export function readText(response: IncomingMessage): Promise<string> {
     response.on("error", reject);
     response.once("close", () => {
       // As above: it also comes after the end.
-      if (!response.complete) reject(new KeelsonError("Unreachable", "the answer was cut off"));
+      if (!response.complete) reject(new KeelsonError("Unreachable", "the response was cut off"));
     });
   });
 }

@@ -41,7 +41,7 @@ export function readWatch({ stream, resource, options, clock, asked }: WatchedSt
       cancelSilence();
       const ms = options.silenceMs();
       if (ms === Number.POSITIVE_INFINITY) return;
-      const stalled = `${asked.object}: watch: not a byte in ${Math.round(ms / 1000)} s`;
+      const stalled = `${asked.object}: watch: no data for ${Math.round(ms / 1000)} s`;
       cancelSilence = clock.after(ms, () => finish(new KeelsonError("Timeout", stalled)));
     };
     const splitter = new LineSplitter((line) => {
@@ -101,7 +101,7 @@ function parseLine(line: string, asked: Asked): { readonly type?: unknown; reado
   } catch {
     // Told below, without the content: it may be a Secret's.
   }
-  throw malformed(asked, "an event is no JSON object");
+  throw malformed(asked, "an event is not a JSON object");
 }
 
 function malformed(asked: Asked, what: string): KeelsonError {

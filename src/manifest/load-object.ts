@@ -71,7 +71,7 @@ class ObjectLoader {
   load(): ManifestObject | (() => Problem) {
     const { value } = this.#item;
     if (!isJsonObject(value)) {
-      const message = `${nameOf(value)} stands where an object with apiVersion and kind is expected`;
+      const message = `found ${nameOf(value)} instead of an object with apiVersion and kind`;
       return () => this.#problem({ message });
     }
     const { object, findings } = withCanonicalKeys(value);
@@ -203,7 +203,7 @@ function faultOfMetadata(object: JsonObject, identity: ManifestIdentity): Fault 
   const fault = faultOfTexts(object.data, ["data"]) ?? faultOfTexts(object.stringData, ["stringData"]);
   if (fault === undefined) return undefined;
   const { path = [] } = fault;
-  return { message: `${formatPath(path)} is no text: quote it`, path, identity };
+  return { message: `${formatPath(path)} is not a string: quote it`, path, identity };
 }
 
 function faultOfPlaceholder(placeholder: Placeholder | undefined): Fault | undefined {
@@ -212,7 +212,7 @@ function faultOfPlaceholder(placeholder: Placeholder | undefined): Fault | undef
 }
 
 function placeholderMessage({ text, path }: Placeholder): string {
-  return `looks like an unrendered template: ${formatPath(path)} holds ${text}`;
+  return `looks like an unrendered template: ${formatPath(path)} contains ${text}`;
 }
 
 /** A placeholder here hides which object is meant. */

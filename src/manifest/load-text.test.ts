@@ -75,7 +75,7 @@ describe("loadText", () => {
   });
 
   it.each([
-    ["no mapping", "just text\n", 1, "a string stands where an object"],
+    ["no mapping", "just text\n", 1, "found a string instead of an object"],
     ["no kind", "replicas: 3\n", 1, "apiVersion is missing"],
     ["a kind that is no text", "apiVersion: v1\nkind: yes\n", 2, "kind is the boolean true: quote it"],
     ["no metadata", "apiVersion: v1\nkind: ConfigMap\n", 1, "metadata is missing"],
@@ -155,7 +155,7 @@ describe("loadText", () => {
 
     expect(load(text).objects[0]?.warnings).toEqual([
       { message: expect.stringContaining("exported from a cluster: metadata.uid"), line: 3 },
-      { message: expect.stringContaining("env: name=A stands more than once"), line: 13 },
+      { message: expect.stringContaining("env: name=A appears more than once"), line: 13 },
     ]);
   });
 });

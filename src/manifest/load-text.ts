@@ -49,11 +49,11 @@ export function loadText(source: string | Uint8Array, file: string, interner: In
       content += loaded.body.length;
     }
     if (content <= MAX_CONTENT) continue;
-    problems.push(tooMuch(`its objects hold more than ${MAX_CONTENT} characters: split it, or use fewer aliases`));
+    problems.push(tooMuch(`its objects contain more than ${MAX_CONTENT} characters: split it, or use fewer aliases`));
     break;
   }
   if (faults > MAX_PROBLEMS)
-    problems.push(tooMuch(`${faults - MAX_PROBLEMS} more of its objects cannot be used: mend the first ones`));
+    problems.push(tooMuch(`${faults - MAX_PROBLEMS} more of its objects cannot be used: fix the first ones`));
   return { objects, problems, isKustomization };
 }
 

@@ -131,8 +131,8 @@ describe("keyed lists", () => {
 
   it("are named with the keys that were dropped", () => {
     expect(messages(object("Pod", { spec: podSpec }))).toEqual([
-      "spec.containers[0].env: name=A stands more than once: the last is used, remove the others",
-      "spec.containers[0].ports: containerPort=53,protocol=TCP stands more than once: the last is used, remove the others",
+      "spec.containers[0].env: name=A appears more than once: the last is used, remove the others",
+      "spec.containers[0].ports: containerPort=53,protocol=TCP appears more than once: the last is used, remove the others",
     ]);
   });
 

@@ -53,12 +53,12 @@ export function normalise(input: JsonObject): Normalised {
   object = withoutPlaceholders(withoutAggregatedRules(object));
   const { object: unique, duplicates } = withoutDuplicateKeys(object);
   for (const { path, keys } of duplicates) {
-    const message = `${formatPath(path)}: ${keys.join(" and ")} stands more than once: the last is used, remove the others`;
+    const message = `${formatPath(path)}: ${keys.join(" and ")} appears more than once: the last is used, remove the others`;
     findings.push({ message, path });
   }
   const { paths, invalid } = ignoredFieldsOf(unique);
   for (const text of invalid) {
-    const message = `${IGNORE_FIELDS_ANNOTATION}: "${text}" is no field that can be left to others`;
+    const message = `${IGNORE_FIELDS_ANNOTATION}: "${text}" is not a field that can be ignored`;
     findings.push({ message, path: ["metadata", "annotations", IGNORE_FIELDS_ANNOTATION] });
   }
   object = withoutIgnoredFields(unique, paths);

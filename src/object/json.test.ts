@@ -90,7 +90,7 @@ describe("canonicalJson", () => {
   });
 
   test("refuses a number that JSON cannot hold", () => {
-    expect(() => canonicalJson({ a: Number.NaN })).toThrow("JSON cannot hold");
+    expect(() => canonicalJson({ a: Number.NaN })).toThrow("JSON cannot represent");
   });
 });
 

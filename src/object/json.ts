@@ -108,7 +108,7 @@ function writeObject(value: object, keysOf: KeysOf): string {
 }
 
 function writeNumber(value: number): string {
-  if (!Number.isFinite(value)) throw new KeelsonError("Internal", `JSON cannot hold the number ${value}`);
+  if (!Number.isFinite(value)) throw new KeelsonError("Internal", `JSON cannot represent the number ${value}`);
   return JSON.stringify(value);
 }
 

@@ -275,7 +275,7 @@ const nameOf = (index: number): string => `t${String(index).padStart(5, "0")}`;
  * The two things in which we are stricter on purpose. The third message belongs to the first: the value of a key that
  * stands twice may be one that JSON cannot hold, and kubectl never comes to see it.
  */
-const STRICTER = /stands twice|behind the end of the document|has no form in JSON/;
+const STRICTER = /appears twice|after the end of the document|cannot be represented in JSON/;
 
 /** As both sides can write it: what normalising drops is dropped, and integers beyond int64 are floats to kubectl. */
 function comparable(value: unknown): unknown {

@@ -208,7 +208,7 @@ export class Watches {
     const watch: Watch = { id, scoped, stop: new AbortController(), key, refresh, state: "listing" };
     this.#watches.set(id, watch);
     const run = async (): Promise<void> => {
-      heart?.expect("asking for versions", VERSIONS_WITHIN_MS);
+      heart?.expect("discovering API versions", VERSIONS_WITHIN_MS);
       servedVersions = await client.discovery.versions(resource, signal);
       await reflector.run(AbortSignal.any([signal, watch.stop.signal]));
     };

@@ -71,7 +71,7 @@ export class Budget {
     this.#deepest = Math.max(this.#deepest, depth);
     this.#refuseDepth(depth, offset);
     if (this.#characters > MAX_EXPANDED) {
-      throw new YamlFault(`aliases stand for more than ${MAX_EXPANDED} characters`, offset, "LimitExceeded");
+      throw new YamlFault(`aliases expand to more than ${MAX_EXPANDED} characters`, offset, "LimitExceeded");
     }
     const share = this.#aliasedNodes / this.#nodes;
     if (this.#aliasedNodes > 100 && this.#nodes > 1000 && share > allowedShare(this.#nodes)) {

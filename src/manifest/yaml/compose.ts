@@ -155,8 +155,7 @@ class Composer {
   #content(isBlock: boolean, mayBeIndentless: boolean, areItems: boolean): unknown {
     const kind = this.#peek();
     if (kind === TOKEN.plain || kind === TOKEN.quoted) return this.#scalar(undefined);
-    if (!this.#isCollectionStart(isBlock, mayBeIndentless))
-      throw this.#fault("a value is missing or stands in a wrong place");
+    if (!this.#isCollectionStart(isBlock, mayBeIndentless)) throw this.#fault("a value is missing or misplaced");
     this.#budget.enter(this.#tokens.offset(this.#at));
     const value = this.#collection(kind, areItems);
     this.#budget.leave();
@@ -343,7 +342,7 @@ class Composer {
       return;
     }
     if (!mapping.set(key, this.#finite(value, index)))
-      throw this.#fault(`the key "${key}" stands twice in this mapping`, index);
+      throw this.#fault(`the key "${key}" appears twice in this mapping`, index);
     this.#mark(mapping.value, key, index);
   }
 
@@ -351,7 +350,7 @@ class Composer {
   #finite(value: unknown, index: number): unknown {
     if (value === 0) return 0;
     if (typeof value !== "number" || Number.isFinite(value)) return value;
-    throw this.#fault(`${value} has no form in JSON: quote it`, index);
+    throw this.#fault(`${value} cannot be represented in JSON: quote it`, index);
   }
 
   /** `<<`: in this dialect a merge overrides the keys before it; of several sources the first wins. */

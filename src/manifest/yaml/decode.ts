@@ -17,7 +17,9 @@ export function decodeText(source: string | Uint8Array): readonly (TextPart | Fa
   const encoding = encodingOf(source);
   const text = decode(source, encoding);
   if (text !== undefined) return [{ kind: "text", text: withLineFeeds(text), firstLine: 1 }];
-  return encoding === "utf-8" ? decodeApart(source) : [badBytes("", `the file is no ${encoding.toUpperCase()}`, 1)];
+  return encoding === "utf-8"
+    ? decodeApart(source)
+    : [badBytes("", `the file is not valid ${encoding.toUpperCase()}`, 1)];
 }
 
 function encodingOf(bytes: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
@@ -57,7 +59,7 @@ function decodeApart(bytes: Uint8Array): readonly (TextPart | FaultDocument)[] {
 function badChunk(bytes: Buffer, firstLine: number): FaultDocument {
   const text = bytes.toString("utf8");
   const offset = text.indexOf("\ufffd");
-  const fault = badBytes(text, "bytes that are no UTF-8: save the file as UTF-8", firstLine);
+  const fault = badBytes(text, "invalid UTF-8: save the file as UTF-8", firstLine);
   return { ...fault, start: Math.max(offset, 0) };
 }
 

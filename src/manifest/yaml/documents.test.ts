@@ -206,7 +206,7 @@ describe("documents", () => {
     ["a tab as indentation", "a:\n\tb: 1\n", 2],
     ["a control character", "a: 1\nb: \u0001\n", 2],
     ["a missing colon", "a: 1\nb\nc: 2\n", 2],
-    ["content behind the end", "a: 1\n...\nb: 2\n", 3],
+    ["content after the end", "a: 1\n...\nb: 2\n", 3],
     ["content behind a closed mapping", "{a: 1}\nb: 2\n", 2],
     ["a directive", "# x\n%YAML 1.1\n", 2],
     ["CRLF before the fault", "a: 1\r\nb: [\r\nc: 1\r\n", 4],

@@ -68,7 +68,7 @@ type Place = Pick<ValueDocument, "text" | "firstLine" | "start">;
 
 function jsonDocument(read: ReturnType<typeof readJson>, place: Place, base: number): Document {
   if (read.duplicate !== undefined) {
-    const message = `the key "${read.duplicate.key}" stands twice in this object`;
+    const message = `the key "${read.duplicate.key}" appears twice in this object`;
     return { ...place, kind: "fault", code: "InvalidYaml", message, start: read.duplicate.offset - base };
   }
   return { ...place, kind: "value", value: read.value, positions: shift(read.positions, base) };
@@ -121,7 +121,7 @@ function readChunk(chunk: Chunk & { readonly firstLine: number }, options: ReadO
   if (chunk.text === "") return undefined;
   try {
     if (chunk.hasBadSeparator) {
-      throw new YamlFault('a line that starts with "---" ends a document: nothing else may stand on it', 0);
+      throw new YamlFault('a line that starts with "---" ends a document: nothing else is allowed on it', 0);
     }
     const control = FORBIDDEN.exec(text);
     if (control !== null)

@@ -69,7 +69,7 @@ function scanTagEscape(cursor: Cursor): string {
     cursor.pos += match[0].length;
     return decoded;
   } catch {
-    throw cursor.fault("a tag has a % that is no escape");
+    throw cursor.fault("a tag has an invalid % escape");
   }
 }
 

@@ -225,7 +225,7 @@ function scanEscape(cursor: Cursor): string {
   const simple = ESCAPES.get(letter);
   const digits = HEX_ESCAPES.get(letter);
   if (simple === undefined && digits === undefined) {
-    throw cursor.fault(`"\\${letter}" is no escape of a double-quoted string`, cursor.pos - 1);
+    throw cursor.fault(`"\\${letter}" is not a valid escape in a double-quoted string`, cursor.pos - 1);
   }
   cursor.pos += 1;
   if (simple !== undefined) return simple;
@@ -233,7 +233,7 @@ function scanEscape(cursor: Cursor): string {
   const value = /^[0-9a-fA-F]+$/.test(hex) && hex.length === digits ? Number.parseInt(hex, 16) : Number.NaN;
   // Surrogate pairs are JSON's way; here they are no characters.
   if (!(value <= 0x10ffff) || (value >= 0xd800 && value <= 0xdfff)) {
-    throw cursor.fault(`"\\${letter}${hex}" is no character`, cursor.pos - 2);
+    throw cursor.fault(`"\\${letter}${hex}" is not a valid character`, cursor.pos - 2);
   }
   cursor.pos += hex.length;
   return String.fromCodePoint(value);
@@ -287,7 +287,7 @@ function scanBlockHeader(cursor: Cursor): BlockHeader {
   }
   cursor.skipBlanks();
   if (cursor.code() === HASH) cursor.skipToBreak();
-  if (!isBreakOrEnd(cursor.code())) throw cursor.fault("text behind a block scalar's indicator");
+  if (!isBreakOrEnd(cursor.code())) throw cursor.fault("text after a block scalar's indicator");
   if (!cursor.isAtEnd()) cursor.takeBreak();
   return { chomping, increment };
 }

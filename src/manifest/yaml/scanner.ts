@@ -21,7 +21,7 @@ import { YamlFault } from "./yaml-fault.ts";
 export const MAX_DEPTH = 1000;
 
 /** What is said of a document that goes on behind its end. */
-export const CONTENT_BEHIND = 'content behind the end of the document: separate it by "---"';
+export const CONTENT_BEHIND = 'content after the end of the document: separate it by "---"';
 
 const BYTE_ORDER_MARK = 0xfeff;
 
@@ -261,7 +261,7 @@ export class Scanner {
 
   #scanEntry(): void {
     if (this.#flowDepth === 0) {
-      if (!this.#isKeyAllowed) throw this.#cursor.fault('a list entry ("- ") cannot stand here');
+      if (!this.#isKeyAllowed) throw this.#cursor.fault('a list entry ("- ") is not allowed here');
       this.#rollIndent(this.#cursor.column, this.tokens.length, TOKEN.blockSequenceStart);
     }
     this.#dropSimpleKey();
@@ -271,7 +271,7 @@ export class Scanner {
 
   #scanExplicitKey(): void {
     if (this.#flowDepth === 0) {
-      if (!this.#isKeyAllowed) throw this.#cursor.fault('a key ("? ") cannot stand here');
+      if (!this.#isKeyAllowed) throw this.#cursor.fault('a key ("? ") is not allowed here');
       this.#rollIndent(this.#cursor.column, this.tokens.length, TOKEN.blockMappingStart);
     }
     this.#dropSimpleKey();
@@ -288,7 +288,8 @@ export class Scanner {
       this.#isKeyAllowed = false;
     } else {
       if (this.#flowDepth === 0) {
-        if (!this.#isKeyAllowed) throw this.#cursor.fault('a value (": ") cannot stand here: quote the text before it');
+        if (!this.#isKeyAllowed)
+          throw this.#cursor.fault('a value (": ") is not allowed here: quote the text before it');
         this.#rollIndent(this.#cursor.column, this.tokens.length, TOKEN.blockMappingStart);
       }
       this.#isKeyAllowed = this.#flowDepth === 0;
@@ -338,7 +339,7 @@ export class Scanner {
   }
 
   #missingColon(key: SimpleKey): YamlFault {
-    return this.#cursor.fault('a ":" is missing behind this key, or the line is indented wrongly', key.offset);
+    return this.#cursor.fault('a ":" is missing after this key, or the line is indented wrongly', key.offset);
   }
 
   /** Opens a block collection where `column` is deeper than the block around it. */
