@@ -6,7 +6,6 @@ import { versionLine } from "./version.ts";
 /** Runs the command line of this process; `locate` returns the path of a bundle, and is called only if one is needed. */
 export async function launch(locate: (bundle: string) => string): Promise<void> {
   const [command, ...rest] = process.argv.slice(2);
-  tuneEngine(command, process.versions);
   // Until the daemon listens, a SIGHUP asks for what it is about to do anyway.
   if (command === "run") process.on("SIGHUP", () => {});
   // Loading the command line takes longer than Node.js itself; what only asks for the version need not wait for it.
@@ -14,8 +13,10 @@ export async function launch(locate: (bundle: string) => string): Promise<void> 
     process.stdout.write(versionLine());
     return;
   }
-  // Who only asks for help compiles next to nothing.
-  const isCached = !isLongLived(command) && !rest.some((flag) => flag === "--help" || flag === "-h");
+  // Printing help compiles next to nothing.
+  const isHelp = rest.some((flag) => flag === "--help" || flag === "-h");
+  if (!isHelp && !/^(?:-|help$)/.test(command ?? "help")) tuneEngine(command, process.versions);
+  const isCached = !isLongLived(command) && !isHelp;
   const program = loadProgram(locate(bundleFor(process.argv.slice(2), process.env)), { command, isCached });
   await (program as typeof import("./start.ts")).start();
 }

@@ -13,8 +13,13 @@ const COMPILE_LATE = [
   "--invocation-count-for-osr=50000",
 ];
 
+/** After a flag has changed, V8 rejects the compiled code that Node.js has for its own modules. For these, that costs 40 ms. */
+const LOAD_FIRST = ["assert", "child_process", "fs/promises", "https", "perf_hooks", "worker_threads", "zlib"];
+
 /** Sets V8's flags for a command. Call it before anything else is loaded. */
 export function tuneEngine(command: string | undefined, versions: Readonly<Record<string, string | undefined>>): void {
+  // Node.js has this function since 20.16.
+  for (const name of LOAD_FIRST) process.getBuiltinModule?.(name);
   const major = Number.parseInt(versions.v8 ?? "", 10);
   for (const flag of isLongLived(command) ? daemonFlags(major) : commandFlags(major)) setFlagsFromString(flag);
 }
