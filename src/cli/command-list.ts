@@ -13,6 +13,7 @@ import { historyCommand } from "./commands/history.ts";
 import { kubeconfigCommand } from "./commands/kubeconfig.ts";
 import { lintCommand } from "./commands/lint.ts";
 import { namesCommand } from "./commands/names.ts";
+import { overrideCommand } from "./commands/override.ts";
 import { pauseCommand } from "./commands/pause.ts";
 import { planCommand } from "./commands/plan.ts";
 import { pruneCommand } from "./commands/prune.ts";
@@ -37,6 +38,7 @@ export const COMMANDS: readonly Command[] = [
   planCommand,
   applyCommand,
   addCommand,
+  overrideCommand,
   lintCommand,
   renderCommand,
   rbacCommand,

@@ -18,6 +18,7 @@ export {
   history,
   kubeconfig,
   lint,
+  override,
   pause,
   plan,
   planOffline,

@@ -25,7 +25,7 @@ export function heldOfAddon({ digest, objects }: HeldReport, addon: string): Hel
 /** A status as if the set had only this add-on. Throws `NotFound` if it has no such add-on. Pure. */
 export function statusOfAddon(report: StatusReport, text: string): StatusReport {
   const name = requireAddon(text, addonsIn(report), "the status");
-  const { lastChange: _, lastDrift: __, ...rest } = report;
+  const { lastChange: _, lastDrift: __, reverted: _reverted, ...rest } = report;
   const isOwn = (item: Parameters<typeof addonOfItem>[0]): boolean => addonOfItem(item) === name;
   const files = (report.files ?? []).filter(isOwn);
   const objects = report.objects.filter(isOwn);

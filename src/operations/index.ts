@@ -4,8 +4,8 @@
  * One file per command, named after it. `pass.ts` is the single pass that `plan`, `apply`, `explain` and `fsck` share. If the
  * dashboard offers a command too, its file also exports a function that takes an open client.
  *
- * Invariants: an operation returns plain data (`reports.ts`) without the values of Secrets; the engine makes every decision
- * about an object, as it does for the daemon.
+ * Invariants: an operation returns plain data (`reports.ts`) without the values of Secrets, unless the user asks for them; the
+ * engine makes every decision about an object, as it does for the daemon.
  *
  * It does not parse arguments or print.
  */
@@ -29,6 +29,7 @@ export { type IssuedKubeconfig, requestToken } from "./issue-kubeconfig.ts";
 export type { KubeconfigReport } from "./kubeconfig.ts";
 export { kubeconfig } from "./kubeconfig.ts";
 export { lint } from "./lint.ts";
+export { override } from "./override.ts";
 export { adoptRelease, refresh } from "./package-requests.ts";
 export type { PassOptions, PassPorts } from "./pass-look.ts";
 export { pause } from "./pause.ts";

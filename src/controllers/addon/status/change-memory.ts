@@ -1,6 +1,7 @@
 import type { Change } from "../../../converge/index.ts";
 import { isJsonObject, type JsonObject } from "../../../object/index.ts";
-import type { ChangeNote } from "./status-reports.ts";
+import { latestReverted, revertedBy } from "./reverted-drift.ts";
+import type { ChangeNote, RevertedDrift, StatusReport } from "./status-reports.ts";
 
 /** What was last done for the objects of one file. */
 export interface Noted {
@@ -17,12 +18,14 @@ const MAX_TEXT = 300;
 export class ChangeMemory {
   readonly #files: Map<string, Noted> = new Map();
   #all: Noted = NOTHING;
+  #reverted: readonly RevertedDrift[] = [];
 
   /** Takes in what a status (JSON) remembers, as far as nothing newer is known; a damaged one says nothing. */
   restore(text: string | undefined): void {
     const before = parsed(text);
     this.#all = merged(noted(before), this.#all);
-    const { files } = before;
+    const { files, reverted } = before;
+    if (Array.isArray(reverted)) this.#reverted = latestReverted([...this.#reverted, ...reverted]);
     for (const file of Array.isArray(files) ? files : []) {
       if (!isJsonObject(file) || typeof file.file !== "string") continue;
       this.#files.set(file.file, merged(noted(file), this.of(file.file)));
@@ -42,12 +45,14 @@ export class ChangeMemory {
     const isDrift = step.reason.kind === "drifted" || step.reason.kind === "deleted";
     const noted: Noted = isDrift ? { lastChange: note, lastDrift: note } : { lastChange: note };
     this.#all = { ...this.#all, ...noted };
+    const reverted = revertedBy(change);
+    if (reverted !== undefined) this.#reverted = latestReverted([reverted, ...this.#reverted]);
     if (origin !== undefined) this.#files.set(origin.file, { ...this.#files.get(origin.file), ...noted });
   }
 
   /** Of the whole set. */
-  get all(): Noted {
-    return this.#all;
+  get all(): Noted & Pick<StatusReport, "reverted"> {
+    return this.#reverted.length === 0 ? this.#all : { ...this.#all, reverted: this.#reverted };
   }
 
   of(file: string): Noted {

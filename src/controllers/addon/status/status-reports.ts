@@ -125,6 +125,18 @@ export interface ChangeNote {
   readonly text: string;
 }
 
+/** A manual change that Keelson reverted, for `keelson override`. */
+export interface RevertedDrift {
+  /** RFC 3339. */
+  readonly at: string;
+  readonly object: ObjectRef;
+  readonly apiVersion: string;
+  /** The digest of the manifest that the object was reverted to. */
+  readonly digest: string;
+  /** The change as a patch of that manifest, in JSON. Absent for a Secret and above 16 KiB. */
+  readonly patch?: string;
+}
+
 /**
  * - `broken`: a document of it cannot be used.
  * - `failed`: an object cannot be applied, is fought over, or has failed in the cluster.
@@ -230,6 +242,8 @@ export interface StatusReport {
   /** Of any object, also of those that left. */
   readonly lastChange?: ChangeNote;
   readonly lastDrift?: ChangeNote;
+  /** The last reverted drift of up to 20 objects, newest first. */
+  readonly reverted?: readonly RevertedDrift[];
   /** By name. Removed add-ons are listed while their prune is held or waiting. */
   readonly addons?: readonly AddonStatus[];
   /** By path. */

@@ -297,7 +297,7 @@ export function statusContent(report: StatusReport): string {
 
 /** The part of {@link statusContent} that is worth a write at once: what else moves (readiness, last changes) may wait. */
 export function urgentContent(report: StatusReport): string {
-  const { lastChange: _, lastDrift: __, summary, leftOut, ...rest } = report;
+  const { lastChange: _, lastDrift: __, reverted: _reverted, summary, leftOut, ...rest } = report;
   const { ready: ___, ...counts } = summary;
   const { files: ____, addons: _____, ...left } = leftOut ?? {};
   const objects = report.objects.map(({ object, state, message }) => ({ object, state, message }));

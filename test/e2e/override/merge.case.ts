@@ -1,0 +1,66 @@
+import { expect, it } from "vitest";
+import { createPatch, strategicMerge } from "../../../src/manifest/index.ts";
+import { isJsonObject, type JsonObject } from "../../../src/object/index.ts";
+import type { GetControlPlane } from "../../control-plane/index.ts";
+import type { Admin } from "../../faults/bed/index.ts";
+import { Random } from "../../random.ts";
+import { TEST_SEED } from "../../seed.ts";
+import { KINDS } from "./random-patches.ts";
+
+const ROUNDS = 25;
+const BOOKKEEPING = ["managedFields", "resourceVersion", "generation", "deprecated.daemonset.template.generation"];
+
+/** Without the API server's bookkeeping, and without the empty mappings that it adds and drops. */
+export function contentOf(object: JsonObject): JsonObject {
+  const clean = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(clean);
+    return isJsonObject(value) ? contentOf(value) : value;
+  };
+  const entries = Object.entries(object).map(([name, value]) => [name, clean(value)] as const);
+  return Object.fromEntries(
+    entries.filter(([name, value]) => !BOOKKEEPING.includes(name) && JSON.stringify(value) !== "{}"),
+  );
+}
+
+/** Compares the merge with the API server's. The first patch of a kind goes through kubectl; the others are the same request. */
+export function mergeCases(plane: GetControlPlane, admin: () => Admin): void {
+  it.each(KINDS)(
+    `merges a $kind as kubectl patch does (seed ${TEST_SEED})`,
+    async ({ apiVersion, kind, collection, patch: generate }) => {
+      const random = new Random(TEST_SEED + collection.length);
+      const [type, contentType] = kind === "Widget" ? ["merge", "merge"] : ["strategic", "strategic-merge"];
+      const path = `${collection}/patched`;
+      await admin().create(collection, {
+        ...generate(random, undefined),
+        apiVersion,
+        kind,
+        metadata: { name: "patched" },
+      });
+      let before = contentOf(await admin().find(path));
+
+      for (let round = 0; round < ROUNDS; round += 1) {
+        const patch = generate(random, before);
+        const text = JSON.stringify(patch);
+        const after = contentOf(
+          round === 0
+            ? JSON.parse(
+                (await plane().kubectl("patch", kind, "patched", "--type", type, "-p", text, "-o", "json")).stdout,
+              )
+            : await admin().patch(path, patch, `application/${contentType}-patch+json`),
+        );
+
+        expect(contentOf(strategicMerge(before, patch)), text).toEqual(after);
+        expect(withoutEmptyLists(strategicMerge(before, createPatch(before, after))), text).toEqual(
+          withoutEmptyLists(after),
+        );
+        before = after;
+      }
+    },
+  );
+}
+
+function withoutEmptyLists(object: JsonObject): unknown {
+  return JSON.parse(
+    JSON.stringify(object, (_, value) => (Array.isArray(value) && value.length === 0 ? undefined : value)),
+  );
+}
