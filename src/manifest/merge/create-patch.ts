@@ -39,12 +39,13 @@ function fieldPatch(name: string, { from, to }: Pair<unknown>, strategy: Strateg
 
 function keyedPatch(name: string, { from, to }: Pair<readonly unknown[]>, list: KeyedList): Entries {
   const keyOf = (item: unknown): JsonObject => keyOfItem(item, list);
-  const find = (items: readonly unknown[], item: unknown): unknown =>
-    items.find((other) => equalJson(keyOf(other), keyOf(item)));
+  const idOf = (item: unknown): string => canonicalJson(keyOf(item));
+  const before = new Map(from.map((item) => [idOf(item), item]));
+  const remaining = new Set(to.map(idOf));
   const changed = to
-    .filter((item) => !equalJson(find(from, item), item))
-    .map((item) => ({ ...keyOf(item), ...mappingPatch({ from: find(from, item), to: item }, list.type) }));
-  const deleted = from.filter((item) => find(to, item) === undefined);
+    .filter((item) => !equalJson(before.get(idOf(item)), item))
+    .map((item) => ({ ...keyOf(item), ...mappingPatch({ from: before.get(idOf(item)), to: item }, list.type) }));
+  const deleted = from.filter((item) => !remaining.has(idOf(item)));
   return [
     ...listEntry(name, [...changed, ...deleted.map((item) => ({ ...keyOf(item), [PATCH]: "delete" }))]),
     ...orderEntry(name, { from: from.map(keyOf), to: to.map(keyOf) }, changed.map(keyOf)),
@@ -63,7 +64,8 @@ function setPatch(name: string, { from, to }: Pair<readonly unknown[]>): Entries
 
 /** The order directive, if the merge would produce another order without it. The lists contain keys. */
 function orderEntry(name: string, { from, to }: Pair<readonly unknown[]>, named: readonly unknown[]): Entries {
-  const original = from.filter((key) => to.some((other) => equalJson(key, other)));
+  const remaining = new Set(to.map(canonicalJson));
+  const original = from.filter((key) => remaining.has(canonicalJson(key)));
   const merged = inPatchOrder([...original, ...named], { named, original }, canonicalJson);
   return equalJson(merged, to) ? [] : [[`${SET_ORDER}${name}`, to]];
 }

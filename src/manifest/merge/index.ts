@@ -11,4 +11,4 @@
 
 export { createPatch } from "./create-patch.ts";
 export { manualPatch } from "./manual-change.ts";
-export { mergePatch, type PatchedField, patchedFields, strategicMerge } from "./merge.ts";
+export { type PatchedField, patchedFields, strategicMerge } from "./merge.ts";

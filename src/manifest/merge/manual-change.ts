@@ -5,13 +5,11 @@ import {
   fieldOf,
   isJsonObject,
   isLeaf,
-  itemFields,
   type JsonObject,
   type KubeObject,
   type ManagedFieldsEntry,
   shapeOf,
   subtree,
-  unionFields,
 } from "../../object/index.ts";
 import { normalise } from "../normalise.ts";
 import { createPatch } from "./create-patch.ts";
@@ -52,16 +50,16 @@ export function manualPatch(manifest: KubeObject, live: KubeObject, { manager, e
   const edited = editedMapping({
     declared: manifest,
     live: { ...live, metadata: { ...live.metadata, namespace: manifest.metadata.namespace } },
-    ours: fieldsOf(ours),
-    manual: fieldsOf(manual),
+    ours: fieldsOf(live, ours),
+    manual: fieldsOf(live, manual),
     shape: shapeOf(live),
     isCreated: !ours.some(({ operation }) => operation === "Apply"),
   });
   return createPatch(manifest, normalise(edited).object);
 }
 
-function fieldsOf(entries: readonly ManagedFieldsEntry[]): FieldSet {
-  return entries.reduce<FieldSet>((all, { fieldsV1 = {} }) => unionFields(all, fieldsV1), {});
+function fieldsOf(live: KubeObject, managedFields: readonly ManagedFieldsEntry[]): FieldSet {
+  return shapeOf({ ...live, metadata: { managedFields } });
 }
 
 /** The value that the manifest would have with the manual change. Undefined if it would lack the field. */
@@ -104,18 +102,21 @@ function editedMapping(field: Field): JsonObject {
 
 function editedList(field: Field, items: readonly unknown[], shape: FieldSet): readonly unknown[] {
   const unmatched: unknown[] = Array.isArray(field.declared) ? [...field.declared] : [];
-  const step = Object.keys(shape).find((each) => each.startsWith("k:"));
-  if (step === undefined)
+  const steps = Object.keys(shape).filter((each) => each.startsWith("k:"));
+  if (steps[0] === undefined)
     return items.filter(
       (item) =>
         unmatched.some((other) => equalJson(other, item)) ||
         subtree(field.manual, `v:${canonicalJson(item)}`) !== undefined,
     );
-  const keys = Object.keys(JSON.parse(step.slice(2)));
+  const keys = Object.keys(JSON.parse(steps[0].slice(2)));
+  const idOf = (item: unknown): string => canonicalJson(keys.map((name) => fieldOf(item, name)));
+  const stepsById = new Map(steps.map((step) => [idOf(JSON.parse(step.slice(2))), step]));
   return items.flatMap((live) => {
     const index = unmatched.findIndex((item) => keys.every((key) => hasSameKey(item, live, key)));
     const [declared] = index < 0 ? [] : unmatched.splice(index, 1);
-    const edited = editedValue(below(field, { declared, live }, (fields) => itemFields(fields, live)));
+    const step = stepsById.get(idOf(live)) ?? "";
+    const edited = editedValue(below(field, { declared, live }, (fields) => subtree(fields, step)));
     if (!isJsonObject(edited)) return [];
     // The key of an item that a controller added belongs to that controller.
     const key = declared === undefined ? keys.map((name) => [name, fieldOf(live, name)]) : [];

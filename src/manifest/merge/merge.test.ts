@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { formatPath, type JsonObject } from "../../object/index.ts";
 import { typeOfObject } from "../keyed-lists.ts";
-import { mergePatch, patchedFields, strategicMerge } from "./merge.ts";
+import { patchedFields, strategicMerge } from "./merge.ts";
 import { strategyOf } from "./strategy.ts";
 
 const object = (kind: string, spec: JsonObject): JsonObject => ({
@@ -83,13 +83,11 @@ describe("strategicMerge", () => {
 
     expect([...merged]).toEqual(expect.arrayContaining(["env", "webhooks", "finalizers"]));
   });
-});
 
-describe("mergePatch", () => {
   it("treats the names of JavaScript's own properties as data", () => {
     const text = '{"__proto__":{"a":1},"constructor":{"b":2}}';
 
-    expect(JSON.stringify(mergePatch({}, JSON.parse(text)))).toBe(text);
+    expect(JSON.stringify(strategicMerge({}, JSON.parse(text)))).toBe(text);
   });
 });
 

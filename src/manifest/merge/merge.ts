@@ -38,14 +38,11 @@ interface Place extends Omit<PatchedField, "value"> {
   readonly fields: PatchedField[] | undefined;
 }
 
-/** Applies a JSON merge patch (RFC 7396). As in kustomize, a mapping may also have `$patch: delete` or `replace`. */
-export function mergePatch(target: JsonObject, patch: JsonObject): JsonObject {
-  return mergeObject(target, patch, rootOf(undefined));
-}
-
 /**
- * Applies a strategic merge patch to an object of a built-in kind, and {@link mergePatch} to any other. Throws
- * `InvalidManifest`, with the place in the patch as `causes[0].field`.
+ * Applies a strategic merge patch to an object of a built-in kind, and a JSON merge patch (RFC 7396) to any other. As in
+ * kustomize, a mapping of either may have `$patch: delete` or `replace`.
+ *
+ * Throws `InvalidManifest`, with the place in the patch as `causes[0].field`.
  */
 export function strategicMerge(target: JsonObject, patch: JsonObject): JsonObject {
   return mergeObject(target, patch, rootOf(typeOfObject(target)));
