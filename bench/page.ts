@@ -14,7 +14,7 @@ export interface Run {
 export type PageSection = Omit<Section, "tables" | "notes"> & Run;
 
 const METHOD = `etcd, kube-apiserver 1.37, kube-controller-manager and the measured program share these cores. Requests are counted in
-the API server's audit log, without Keelson's own Lease, ConfigMaps, revisions and Events. The default workload is 500 small objects:
+the API server's audit log, without those for Keelson's own Lease, ConfigMaps, revisions and Events. The default workload is 500 small objects:
 ConfigMaps, ServiceAccounts, Services, ClusterRoles and Deployments without replicas. Repeated measurements are given as medians.`;
 
 const COMMANDS = `\`make bench\` regenerates this page in about 20 minutes; it needs Linux and Go. \`tools/node24 bench/bench.mjs --only PART\` repeats one

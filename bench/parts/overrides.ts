@@ -1,7 +1,6 @@
 // "overrides": the cost of overriding every tenth object, in the first convergence and when idle.
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Live } from "../api-client.ts";
 import { type Bed, untilQuiet, withBed } from "../bed.ts";
 import { BenchError } from "../errors.ts";
 import { Daemon } from "../keelson.ts";
@@ -102,15 +101,7 @@ async function converge({ bed, load, view, overrides }: Fixture, isOverridden: b
 async function emptyCluster(bed: Bed): Promise<void> {
   const remove = (path: string): Promise<unknown> => bed.client.send({ method: "DELETE", path });
   await Promise.all(Object.values(collections).map((path) => remove(`${path}?labelSelector=${MODE_LABEL}`)));
-  const others = [
-    `/api/v1/namespaces/${NAMESPACE}/secrets`,
-    `/apis/coordination.k8s.io/v1/namespaces/${NAMESPACE}/leases`,
-  ];
-  for (const path of [collections.ConfigMap, ...others]) {
-    const { body } = await bed.client.send({ method: "GET", path });
-    for (const { metadata } of (JSON.parse(body) as { readonly items: readonly Live[] }).items)
-      if (metadata.name.startsWith("keelson")) await remove(`${path}/${metadata.name}`);
-  }
+  for (const kind of ["configmaps", "secrets"]) await remove(`/api/v1/namespaces/keelson-system/${kind}`);
   rmSync(join(bed.home, "state"), { recursive: true });
   await untilQuiet(bed);
 }
