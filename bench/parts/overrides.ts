@@ -13,6 +13,7 @@ import type { Session } from "./session.ts";
 import { measureSteady, type SteadySample } from "./steady.ts";
 
 const IMAGE = "mirror.example/server:overridden";
+const PAIRS = 10;
 const IDLE_PASSES = 10;
 
 interface Fixture extends Omit<Session, "daemon"> {
@@ -35,7 +36,7 @@ export function measureOverrides(settings: Settings): Promise<readonly Section[]
     // First, because it also warms up the API server.
     const idle = await measureIdle(fixture);
     const samples: Samples = { with: [], without: [] };
-    for (let pair = 0; pair < (settings.isQuick ? 1 : 2 * settings.rounds); pair += 1) {
+    for (let pair = 0; pair < (settings.isQuick ? 1 : PAIRS); pair += 1) {
       settings.progress(`overrides, pair ${pair + 1}`);
       for (const isOverridden of pair % 2 === 0 ? [true, false] : [false, true]) {
         await emptyCluster(bed);
@@ -109,11 +110,13 @@ async function emptyCluster(bed: Bed): Promise<void> {
 function sectionOf(samples: Samples, { size, requests, listing }: SteadySample, count: number): Section {
   const wall = (of: readonly Sample[]): readonly number[] => of.map(({ wallSeconds }) => wallSeconds);
   const [overridden, plain] = [median(wall(samples.with)), median(wall(samples.without))];
-  const percent = (overridden / plain - 1) * 100;
+  // Pair by pair, so that a change in the machine's speed cancels out.
+  const ratios = wall(samples.with).map((seconds, at) => seconds / (samples.without[at]?.wallSeconds ?? Number.NaN));
+  const percent = (median(ratios) - 1) * 100;
   return {
     part: "overrides",
     title: "Overrides",
-    method: `A daemon creates ${size} objects with and without ${count} overrides, alternately, ${samples.with.length} times each on one control plane.`,
+    method: `A daemon creates ${size} objects with and without ${count} overrides, in ${ratios.length} alternating pairs on one control plane. The percentage is the median over the pairs.`,
     figures: [
       {
         ...atMost("extra time with overrides", percent, { limit: 5, unit: "%" }),
