@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, syml
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { eventually, findBinaries, repositoryRoot, startControlPlane } from "../control-plane/index.ts";
 
 /**
@@ -104,6 +105,7 @@ beforeAll(() => {
   symlinkSync(program, join(bin, "keelson"));
   symlinkSync(program, join(bin, "kubectl-keelson"));
   symlinkSync(join(import.meta.dirname, "documentation-daemon"), join(bin, "documentation-daemon"));
+  if (!LACKS_PROGRAMS) for (const name of ["helm", "kustomize"] as const) symlinkSync(PROGRAMS[name], join(bin, name));
   const found = findBinaries();
   if (found.kind === "ready") symlinkSync(found.binaries.kubectl, join(bin, "kubectl"));
 });
@@ -156,7 +158,7 @@ async function startServers(home: string, blocks: readonly Block[]): Promise<str
 function missingProgram(blocks: readonly Block[]): string | undefined {
   const uses = (pattern: RegExp): boolean => blocks.some(({ text }) => pattern.test(text));
   if (blocks.some(({ needsCluster }) => needsCluster) && findBinaries().kind !== "ready") return "kube-apiserver";
-  if (uses(/^helm /m) && spawnSync("helm", ["version"]).status !== 0) return "helm";
+  if (uses(/^helm |\boverrides?\b/m) && LACKS_PROGRAMS) return "Helm or kustomize";
   return uses(/\bkubectl\b/) && !hasKubectl() ? "kubectl" : undefined;
 }
 
