@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it, type TestContext } from "vitest";
 import {
   describeWithControlPlane,
@@ -123,7 +123,7 @@ function runCli(
   const { set, stateDir, kubeconfig } = on;
   const env = {
     PATH: process.env.PATH,
-    HOME: stateDir,
+    HOME: dirname(kubeconfig), // One code cache for all runs halves the CPU time of a command.
     KUBECONFIG: kubeconfig,
     KEELSON_SET: set,
     KEELSON_STATE_DIR: stateDir,
