@@ -336,7 +336,8 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
         await admin.patch(path.replace("/v1/", "/v2/"), { metadata: { labels: { at: String(Date.now()) } } });
         await eventually("seen", async () => {
           const { resourceVersion } = (await admin.find(path)).metadata;
-          return [...daemon.engine.objects].some(({ live }) => live?.resourceVersion === resourceVersion);
+          expect([...daemon.engine.objects].map(({ live }) => live?.resourceVersion)).toContain(resourceVersion);
+          return true;
         });
         await daemon.engine.whenIdle();
         return daemon.changes.length === before;
