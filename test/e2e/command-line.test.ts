@@ -142,7 +142,7 @@ describe("bin/keelson", () => {
     chmodSync(node, 0o755);
 
     expect(run(program, ["run"], { KEELSON_NODE: node }).stdout).toBe(
-      `1 131072: --max-semi-space-size=1 ${bundle} run\n`,
+      `1 32768: --max-semi-space-size=1 ${bundle} run\n`,
     );
     expect(run(program, ["plan", "run"], { KEELSON_NODE: node }).stdout).toBe(
       ` : --min-semi-space-size=4 --max-semi-space-size=4 ${bundle} plan run\n`,
