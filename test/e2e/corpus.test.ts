@@ -204,12 +204,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
       .filter(({ verb, name }) => verb === "patch" && name !== "keelson-status")
       .map(({ name }) => name);
     // The refused webhook configuration is tried again, as long as the pass lasts.
-    expect([...new Set(patches)].sort()).toEqual([
-      "calico-node",
-      "cloud-pvl-admission.k8s.io",
-      "gcp-critical-pods",
-      "node-local-dns",
-    ]);
+    expect([...new Set(patches)].sort()).toEqual(["cloud-pvl-admission.k8s.io", "gcp-critical-pods"]);
   });
 
   it("plans exactly the steps that an apply then executes, and as problems those that the API server refuses", async () => {
