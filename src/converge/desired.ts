@@ -82,6 +82,8 @@ export interface DesiredSet {
   readonly packages?: PackagesFacts | undefined;
   /** Add-ons that are pinned to a revision: {@link isHeld} applies to their objects. */
   readonly pinned?: ReadonlySet<string> | undefined;
+  /** Objects that wait for a dependency, by key. {@link objects} has the version of each that is applied, if that is known. */
+  readonly delayed?: ReadonlyMap<string, DesiredObject> | undefined;
   readonly remarks: readonly SetRemark[];
 }
 

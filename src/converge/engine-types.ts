@@ -10,6 +10,7 @@ import type { PruneScope } from "./live/scope.ts";
 import type { PackageHold } from "./packages.ts";
 import type { ChangesState } from "./prune/changes.ts";
 import type { MissingState } from "./prune/missing.ts";
+import type { RemovalOrder } from "./prune/removal-order.ts";
 import type { RemovalSource } from "./prune/removal-source.ts";
 import type { PruneLimit } from "./prune/removals.ts";
 import type { Kept, Paused, Step, Waiting } from "./step.ts";
@@ -28,6 +29,8 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds"> {
   readonly isPartial?: boolean;
   /** Looks up the hold of a package, also of one that was removed. Default: there is none. */
   readonly packageHold?: (name: string) => PackageHold | undefined;
+  /** Default: add-ons have no dependencies. */
+  readonly order?: RemovalOrder;
   readonly limit: PruneLimit | undefined;
   /** Milliseconds that a file must have been gone before anything of it is deleted. */
   readonly settleMs: number;
@@ -96,6 +99,8 @@ export interface EngineOptions {
    * it was planned for. `leave`: nothing happens; `refuse`: it counts as failed. Default: every step, on any version.
    */
   readonly admit?: (step: Step) => "execute" | "leave" | "refuse";
+  /** Takes what has to wait out of a desired set: see `DesiredSet.delayed`. Default: nothing waits. */
+  readonly gate?: (desired: DesiredSet, signal: AbortSignal) => Promise<DesiredSet>;
   /** Awaited before a desired set comes into force, for what has to be written before its objects. Must not reject. */
   readonly beforeDeclared?: (desired: DesiredSet) => Promise<void>;
 }

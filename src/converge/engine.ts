@@ -17,7 +17,7 @@ import { Reachability } from "./live/reachability.ts";
 import type { LiveRecord } from "./live/record.ts";
 import type { Scope } from "./live/scope.ts";
 import { searchElsewhere } from "./live/search.ts";
-import { checkOne } from "./live/self-check.ts";
+import { checkForever } from "./live/self-check.ts";
 import { UnservedKinds } from "./live/unserved-kinds.ts";
 import { Watches } from "./live/watches.ts";
 import { type ObjectRow, Objects } from "./objects.ts";
@@ -129,7 +129,7 @@ export class Engine {
       objects,
       signal: () => this.#signal,
       onRefresh: () => watches.refresh(),
-      onServed: () => (this.#input === undefined ? Promise.resolve() : this.declare(this.#input)),
+      onServed: () => this.redeclare(),
     });
   }
 
@@ -144,7 +144,11 @@ export class Engine {
     const onUnavailable = (resource: ApiResource, error: KeelsonError): void =>
       this.#options.listener.onDefinitionsUnwatched?.(resource, error);
     watchDefinitions(this.#cluster, { onChange: () => this.#onDefinitionChange(), onListed, onUnavailable }, signal);
-    this.#selfCheck(signal).catch(() => {});
+    checkForever(
+      this.#cluster,
+      { ...this.#options, objects: this.#objects, isLeading: () => this.#worker.isLeading },
+      signal,
+    ).catch(() => {});
   }
 
   /** Executes steps until `term` fires: in-flight requests are aborted then, and none are sent after it. `check` throws where it is over already. */
@@ -155,9 +159,15 @@ export class Engine {
 
   /** Takes a new desired set. Resolves when it is in force; calls are taken in order. */
   declare(input: DesiredInput): Promise<void> {
+    this.#input = input;
     const turn = this.#turn.then(() => this.#adopt(input));
     this.#turn = turn.catch(() => {});
     return turn;
+  }
+
+  /** Declares the newest set again: the served kinds, or the verdict of the gate, have changed. */
+  async redeclare(): Promise<void> {
+    if (this.#input !== undefined) await this.declare(this.#input);
   }
 
   /** Confirms the prune of these objects, by uid, or a {@link HeldChange}, by digest: holds do not apply to them any more. */
@@ -300,7 +310,10 @@ export class Engine {
   state(): EngineState {
     const isUnavailable = (key: string): boolean => this.#watches.unavailable.has(groupKindKey(parseRefKey(key)));
     const { missing, ...judged } = this.#judge.state(this.#isSynced, isUnavailable);
-    if (this.#isDeclared) this.#jobs.retain((key) => this.desired.objects.has(key) || !this.#judge.hasLeft(key));
+    if (this.#isDeclared)
+      this.#jobs.retain(
+        (key) => this.desired.objects.has(key) || this.desired.delayed?.has(key) || !this.#judge.hasLeft(key),
+      );
     const kinds = new Set(this.#kinds.all);
     for (const { key } of missing.missing) kinds.add(groupKindKey(parseRefKey(key)));
     const isSearched = this.#options.isSearching === true && !this.#judge.isFirstLook;
@@ -330,10 +343,11 @@ export class Engine {
   async #adopt(input: DesiredInput): Promise<void> {
     const { client } = this.#cluster;
     const signal = this.#signal;
-    this.#input = input;
+
     const context = { discovery: client.discovery, defaultNamespace: client.defaultNamespace };
     const previous = this.desired;
-    const desired = await resolveDesired(input, signal === undefined ? context : { ...context, signal }, previous);
+    const resolved = await resolveDesired(input, signal === undefined ? context : { ...context, signal }, previous);
+    const desired = (signal && (await this.#options.gate?.(resolved, signal))) ?? resolved;
     const changed = [...desired.objects.values()].filter((object) => previous.objects.get(object.key) !== object);
     this.#kinds.add(changed.map(({ ref }) => groupKindKey(ref)));
     const isComplete = this.#mode === "list" && this.#options.isSearching === true && !this.#judge.isFirstLook;
@@ -358,7 +372,7 @@ export class Engine {
   async #search(signal: AbortSignal): Promise<readonly string[]> {
     const { kinds, keys } = await searchElsewhere(this.#cluster, this.#scope.kinds, signal);
     this.#kinds.add(kinds);
-    if (kinds.length > 0 && this.#input !== undefined) await this.declare(this.#input);
+    if (kinds.length > 0) await this.redeclare();
     return keys;
   }
 
@@ -392,17 +406,6 @@ export class Engine {
 
   get #isSynced(): boolean {
     return this.#isDeclared && this.#watches.isSynced;
-  }
-
-  /** A miss is told, and repaired. */
-  async #selfCheck(signal: AbortSignal): Promise<void> {
-    const { selfCheckMs = 0, listener } = this.#options;
-    while (selfCheckMs > 0 && !signal.aborted) {
-      await this.#cluster.clock.sleep(selfCheckMs, signal);
-      if (!this.#worker.isLeading) continue;
-      const key = await checkOne(this.#cluster, this.#objects, signal);
-      if (key !== undefined) listener.onSelfCheckMiss(key);
-    }
   }
 
   #onReachable(isReachable: boolean, error: KeelsonError | undefined): void {

@@ -54,6 +54,7 @@ export type { ObjectRow } from "./objects.ts";
 export type { PackageFacts, PackageHold, PackagesFacts } from "./packages.ts";
 export { NO_PACKAGES } from "./packages.ts";
 export type { Plan } from "./plan.ts";
+export type { RemovalOrder } from "./prune/removal-order.ts";
 export type { LastingDoubt, RemovalEvidence, RemovalSource } from "./prune/removal-source.ts";
 export type { PausedUntil, PruneLimit } from "./prune/removals.ts";
 export { isMounted, ROLLOUT_KINDS } from "./prune/rollouts.ts";

@@ -4,12 +4,14 @@ import { isJsonObject } from "./json.ts";
 import { fieldOf } from "./json-value.ts";
 import {
   ADOPTED_ANNOTATION,
+  AFTER_ANNOTATION,
   APPLIED_ANNOTATION,
   IGNORE_FIELDS_ANNOTATION,
   KEELSON_PREFIX,
   PACKAGE_LABEL,
   PRUNE_ANNOTATION,
   RECREATE_ANNOTATION,
+  ROLLBACK_AFTER_ANNOTATION,
 } from "./well-known.ts";
 
 /** Helm's equivalent of `keelson.dev/prune: disabled`, with the value `keep`. */
@@ -20,6 +22,8 @@ const USER_ANNOTATIONS: ReadonlyMap<string, string | undefined> = new Map([
   [PRUNE_ANNOTATION, "disabled"],
   [RECREATE_ANNOTATION, "allowed"],
   [IGNORE_FIELDS_ANNOTATION, undefined],
+  [AFTER_ANNOTATION, undefined],
+  [ROLLBACK_AFTER_ANNOTATION, undefined],
   [RESOURCE_POLICY, "keep"],
 ]);
 

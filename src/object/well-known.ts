@@ -27,3 +27,7 @@ export const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set([
   "kube-node-lease",
   "default",
 ]);
+/** The add-ons that have to be in sync and ready before this object or package is installed or upgraded. */
+export const AFTER_ANNOTATION = "keelson.dev/after";
+/** How long an upgrade of this add-on may stay unhealthy before it is rolled back. */
+export const ROLLBACK_AFTER_ANNOTATION = "keelson.dev/rollback-after";

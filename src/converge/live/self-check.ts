@@ -1,6 +1,7 @@
 import { sendDroppingNulls } from "../actions/rejected-nulls.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
 import { bodyOf, type DesiredObject, desiredTree, ignoresFields, withBareDigest } from "../desired.ts";
+import type { EngineOptions } from "../engine-types.ts";
 import type { Objects } from "../objects.ts";
 import { identityFor } from "../set.ts";
 import { observe } from "./observe.ts";
@@ -10,7 +11,7 @@ import { type Baseline, equalsBaseline, type LiveRecord } from "./record.ts";
  * The watch on the watches: one converged object, picked at random, is compared with what an apply would make of it (a dry
  * run). Returns its key where they differ although no event told; its baseline is spoilt then, so that it is applied.
  */
-export async function checkOne(cluster: Cluster, objects: Objects, signal: AbortSignal): Promise<string | undefined> {
+async function checkOne(cluster: Cluster, objects: Objects, signal: AbortSignal): Promise<string | undefined> {
   const all = [...objects.desired.objects.keys()];
   const row = objects.get(all[Math.floor(cluster.clock.random() * all.length)] ?? "");
   if (
@@ -53,4 +54,22 @@ async function dryRunRecord(
   );
   const servedVersions = await client.discovery.versions(ref, signal);
   return observe(object, { identity, desired, baseline, servedVersions, isSelected: true });
+}
+
+/** Has the leader check one object at each interval, until `signal` fires. A miss is reported and repaired. */
+export async function checkForever(
+  cluster: Cluster,
+  {
+    selfCheckMs = 0,
+    listener,
+    objects,
+    isLeading,
+  }: Pick<EngineOptions, "selfCheckMs" | "listener"> & { readonly objects: Objects; readonly isLeading: () => boolean },
+  signal: AbortSignal,
+): Promise<void> {
+  while (selfCheckMs > 0 && !signal.aborted) {
+    await cluster.clock.sleep(selfCheckMs, signal);
+    const key = isLeading() ? await checkOne(cluster, objects, signal) : undefined;
+    if (key !== undefined) listener.onSelfCheckMiss(key);
+  }
 }

@@ -12,11 +12,12 @@ import { isContainer } from "./contents.ts";
 import { isNeeded } from "./dependents.ts";
 import { asGoing, goingOf } from "./going.ts";
 import { MissingTracker } from "./missing.ts";
-import type { findNeeds, Need, SetObject } from "./needs.ts";
+import type { findNeeds, Need } from "./needs.ts";
 import { NeedsCache } from "./needs-cache.ts";
 import type { RemovalSource } from "./removal-source.ts";
 import { judgeRemovals, type PausedUntil, type RemovalContext } from "./removals.ts";
 import { isMounted } from "./rollouts.ts";
+import { setObjects } from "./set-objects.ts";
 import type { Unapplied } from "./unapplied.ts";
 import { unappliedOf } from "./unapplied.ts";
 import type { Verdict } from "./verdict.ts";
@@ -117,7 +118,9 @@ export class RemovalJudge {
     for (const removal of removals.values()) until = Math.min(until, lookAgainAt(removal) ?? until);
     const kept = [...removals.values()].filter((removal) => removal.kind === "kept");
     for (const each of kept) if (each.isHidden !== true) this.#missing.markRemoved(each.live.key);
-    this.#awaitsSteps = kept.some((each) => each.filter === "change-incomplete" || isNeeded(each));
+    this.#awaitsSteps = kept.some(
+      (each) => each.filter === "change-incomplete" || each.filter === "dependency" || isNeeded(each),
+    );
     this.#judgement = { removals, generation, until };
     return removals;
   }
@@ -374,6 +377,7 @@ export class RemovalJudge {
       legacyPrune: prune.ignoresLegacy === true ? "ignore" : prune.legacy,
       isListExplicit: prune.isListExplicit,
       packageHold: prune.packageHold,
+      order: prune.order,
       isExecuting,
       unappliedSince: this.#unappliedSince(isExecuting),
       changeOf: (key) => this.#changes.thatRemoved(key),
@@ -393,14 +397,4 @@ export class RemovalJudge {
       countOurs: () => [...objects.all].filter(({ live }) => live?.isProven).length,
     };
   }
-}
-
-/** The live objects that the set declares or has applied. */
-function setObjects({ all }: Objects): readonly SetObject[] {
-  return [...all].flatMap(({ live, desired, decision, failure }) => {
-    if (live === undefined || live.terminating !== undefined || (desired === undefined && !live.hasApplyEntry))
-      return [];
-    const isAsDeclared = desired?.mode === "Reconcile" && failure === undefined && decision.kind !== "paused";
-    return [{ live, isDesired: desired !== undefined, body: isAsDeclared ? desired.manifest.body : undefined }];
-  });
 }

@@ -4,7 +4,6 @@ import type { LiveRecord } from "../live/record.ts";
 import type { Kept, Reason, Removal, Waiting } from "../step.ts";
 import { describePause } from "../step.ts";
 import { isContainer } from "./contents.ts";
-import type { DependentsContext } from "./dependents.ts";
 import {
   holdAdoptedPackages,
   holdBackends,
@@ -16,16 +15,17 @@ import {
 import { goingOf } from "./going.ts";
 import { isCustomResource } from "./needs.ts";
 import { judgePrune } from "./prune-filters.ts";
+import type { OrderContext } from "./removal-order.ts";
+import { awaitDependents, isDeletedBefore } from "./removal-order.ts";
 import { lastAddonOf, lastFileOf } from "./verdict.ts";
 
 /** What the removal of a whole batch depends on. */
-export interface RemovalContext extends DependentsContext {
+export interface RemovalContext extends OrderContext {
   /** See {@link PausedUntil}. */
   readonly pausedUntil?: PausedUntil | undefined;
   /** `--prune-limit`: how many deletes there may be at once; undefined: any number. */
   readonly pruneLimit: PruneLimit | undefined;
-  /** Objects of ours that left and hang in their deletion. */
-  readonly leaving?: Iterable<LiveRecord>;
+
   /** How many objects of the cluster are ours; asked for only where the limit is a share of them. */
   readonly countOurs: () => number;
 }
@@ -57,6 +57,7 @@ export function judgeRemovals(candidates: Iterable<LiveRecord>, context: Removal
   holdOperators(removals, context);
   pruneWithBackends(removals, context);
   limit(removals, context);
+  awaitDependents(removals, context);
   awaitCustomResources(removals, context);
   holdBackends(removals, context);
   holdConfiguration(removals, context);
@@ -145,7 +146,9 @@ function awaitCustomResources(removals: Map<string, Removal>, context: RemovalCo
   };
   for (const { live, isDelete } of going) {
     if (!isDelete || isCustomResource(live.ref)) continue;
-    const resource = awaited.find((each) => isDefinitionOf(live, each) || isTogether(live, each));
+    const resource = awaited.find(
+      (each) => isDefinitionOf(live, each) || (isTogether(live, each) && !isDeletedBefore(live, each, context)),
+    );
     if (resource === undefined) continue;
     const reason = `${describeRef(resource.ref)} is deleted first, and may need it`;
     removals.set(live.key, { kind: "waiting", live, untilMs: now + LOOK_AGAIN_MS, reason });

@@ -37,7 +37,7 @@ const URGENCY: readonly Unapplied["state"][] = ["failed", "waiting", "soon"];
 /** What is not applied yet, failures first. Drift does not count: it is no part of a change. Pure. */
 export function unappliedOf(open: Iterable<OpenObject>, set: DesiredSet, changes: Changes): readonly Unapplied[] {
   const unserved = new Set(set.remarks.filter(({ code }) => code === "NoMatch").map(({ key }) => key));
-  const found: Unapplied[] = [];
+  const found = delayedOf(set, changes);
   for (const row of open) {
     const { desired, live, wasThere } = row;
     if (desired === undefined || (live === undefined ? wasThere : live.applied === desired.digest)) continue;
@@ -88,4 +88,17 @@ function progressOf(
   if (decision.kind === "paused") return ["failed", "is paused"];
   if (decision.kind === "blocked") return [isUnserved ? "failed" : "waiting", `is not applied: ${decision.detail}`];
   return ["soon", "is being applied"];
+}
+
+function delayedOf({ delayed, objects }: DesiredSet, changes: Changes): Unapplied[] {
+  return [...(delayed?.values() ?? [])].map(({ key, ref, digest, origin, manifest }) => ({
+    key,
+    digest,
+    change: changes.thatBrought(key, digest),
+    isNew: !objects.has(key),
+    file: origin.file,
+    package: manifest.package?.name,
+    state: "waiting",
+    reason: `${describeRef(ref)} (${origin.file}:${origin.line}) waits for a dependency`,
+  }));
 }

@@ -26,6 +26,11 @@ function confirmable(name: string, judge: PruneFilter["judge"]): PruneFilter {
 /** A document still names the object. */
 export const STILL_NAMED: readonly PruneFilter[] = [
   {
+    name: "delayed",
+    judge: ({ key }, { desired }) =>
+      desired.delayed?.has(key) ? hide("its new version waits for a dependency (keelson.dev/after)", false) : undefined,
+  },
+  {
     name: "mentioned",
     judge: (live, context) =>
       context.desired.mentioned.has(live.key) && !isPinned(live, context)
