@@ -59,6 +59,7 @@ export function printStatus(report: Shown, paint: Paint, view: PrintStatusOption
         .filter(({ state }) => state !== "omitted")
         .map((object) => ({ cells: objectRow(object, now, paint), reason: object.message })),
     ),
+    printDependencies(report, paint, now),
     printOmitted(objects.filter(({ state }) => state === "omitted").map(withHint), paint, report.summary.omitted),
     printHeld(held, paint, set),
     ...[report.hold ?? [], report.pins ?? []].flat().map((pin) => printWaiting(pin, paint)),
@@ -85,7 +86,9 @@ function printAddons(report: StatusReport, paint: Paint, { now, isWhole }: Requi
   const rows = shown.map((addon) => fileRow(addon, now, paint));
   const headings = ["ADD-ON", "STATE", "IN SYNC", "READY", "LAST CHANGE", "LAST DRIFT"];
   const notes = (report.addons ?? []).flatMap(({ name, state, message }) =>
-    message === undefined || state === "broken" ? [] : [[`${name}: ${message}`]],
+    message === undefined || state === "broken" || report.dependencies?.some(({ addon }) => addon === name)
+      ? []
+      : [[`${name}: ${message}`]],
   );
   const well = addons.length - shown.length;
   const rest = well === 0 ? "" : `${countOf(well, "add-on")} in sync and ready\n`;
@@ -112,6 +115,24 @@ function addonsOf({ files = [], addons = [] }: StatusReport): readonly FileStatu
         ...reported.get(name),
       };
     }),
+  );
+}
+
+function printDependencies({ dependencies = [] }: StatusReport, paint: Paint, now: number): string {
+  const rows = dependencies.map(({ addon, object, after, since, reason, ...place }) => ({
+    cells: [
+      addon,
+      object === undefined ? "all" : describeRef(object),
+      after.join(", "),
+      formatAge(since, now),
+      formatPlace(place),
+    ],
+    reason,
+  }));
+  return formatReasonTable(
+    paint.changed("Waiting for dependencies:"),
+    ["ADD-ON", "OBJECT", "WAITS FOR", "SINCE", "FILE"],
+    rows,
   );
 }
 

@@ -1,3 +1,4 @@
+import { millisecondsOf } from "../async/index.ts";
 /** What a parser makes of a text. */
 export type Parsed<T> =
   | { readonly kind: "ok"; readonly value: T }
@@ -24,14 +25,6 @@ export type PruneLimit =
   | { readonly kind: "count"; readonly count: number }
   | { readonly kind: "percent"; readonly percent: number };
 
-const UNIT_MS: ReadonlyMap<string, number> = new Map([
-  ["ms", 1],
-  ["s", 1000],
-  ["m", 60_000],
-  ["h", 3_600_000],
-]);
-const DURATION = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h))+$/;
-const DURATION_PART = /(\d+(?:\.\d+)?)(ms|s|m|h)/g;
 const SECONDS = /^\d+(?:\.\d+)?$/;
 /** A timer holds 31 bits of milliseconds: 24.8 days. */
 const MAX_DURATION_MS = 24 * 24 * 3_600_000;
@@ -86,11 +79,10 @@ export function parseSwitch(text: string): Parsed<boolean> {
 
 /** A duration with units (`250ms`, `2s`, `1m30s`), or 0; in milliseconds. */
 export function parseDuration(text: string): Parsed<number> {
-  if (text === "0") return ok(0);
-  if (!DURATION.test(text)) return malformed(SECONDS.test(text) ? "a number without a unit" : "not a duration");
-  let ms = 0;
-  for (const [, amount, unit] of text.matchAll(DURATION_PART)) ms += Number(amount) * (UNIT_MS.get(unit ?? "") ?? 0);
-  return ms > MAX_DURATION_MS ? malformed("longer than 24 days") : ok(Math.round(ms));
+  const ms = millisecondsOf(text);
+  if (ms === undefined) return malformed(SECONDS.test(text) ? "a number without a unit" : "not a duration");
+
+  return ms > MAX_DURATION_MS ? malformed("longer than 24 days") : ok(ms);
 }
 
 /** A plain number of seconds, or a duration with units; in milliseconds. */

@@ -1,3 +1,4 @@
+import { matchingAddons } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { Revision } from "../history/index.ts";
 import { addonOf } from "../manifest/index.ts";
@@ -11,14 +12,9 @@ const LISTED = 20;
  * @throws KeelsonError `InvalidFlag` if several match
  */
 export function findAddon(text: string, names: Iterable<string>): string | undefined {
-  const known = new Set(names);
-  const wanted = text.replace(/^\.\//, "");
-  if (known.has(wanted)) return wanted;
-  const found = [...known].filter(
-    (name) => name.replace(/\/$|\.(?:ya?ml|json)$/i, "") === wanted || `${name}/` === wanted,
-  );
+  const found = matchingAddons(text, new Set(names));
   if (found.length <= 1) return found[0];
-  throw new KeelsonError("InvalidFlag", `ADDON="${text}" is ambiguous: use ${found.sort().join(" or ")}`, {
+  throw new KeelsonError("InvalidFlag", `ADDON="${text}" is ambiguous: use ${found.join(" or ")}`, {
     object: "ADDON",
   });
 }

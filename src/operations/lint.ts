@@ -1,19 +1,28 @@
 import type { Settings } from "../config/index.ts";
-import { contestedFields, describeAbsence, type ProblemReport, treatmentOfObject } from "../controllers/addon/index.ts";
+import {
+  contestedFields,
+  describeAbsence,
+  type ProblemReport,
+  treatmentOfObject,
+  withRuleProblems,
+} from "../controllers/addon/index.ts";
 import { type Declaration, describeDuplicates } from "../converge/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../manifest/index.ts";
 import { namespaceOf } from "../manifest/index.ts";
 import { compareRefs, type ObjectRef, parseApiVersion, refKey } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { comparePlaces } from "./compare-places.ts";
-import { loadOffline } from "./render-packages.ts";
+import { loadOffline, offlineRules } from "./render-packages.ts";
 import type { LintObject, LintReport } from "./reports.ts";
 
 /** Reads the directory; needs no cluster. */
 export async function lint(settings: Settings, io: OperationIo): Promise<LintReport> {
   const { snapshot, packages } = await loadOffline(settings, io);
   const charts = packages.flatMap(({ name = "", chart }) => (chart === undefined ? [] : [{ name, chart }]));
-  return { ...lintReport(snapshot), ...(charts.length > 0 && { charts }) };
+  return {
+    ...lintReport(withRuleProblems(snapshot, offlineRules({ snapshot, packages }))),
+    ...(charts.length > 0 && { charts }),
+  };
 }
 
 /** What the files say, without a cluster: every object with its treatment, every problem and warning with its place. Pure. */

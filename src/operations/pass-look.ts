@@ -14,6 +14,7 @@ import {
   heldInput,
   KUBE_SYSTEM,
   loadPins,
+  NO_RULES,
   namesOf,
   type Pause,
   parseControl,
@@ -119,7 +120,7 @@ export async function look(
   };
   const state = former?.state ?? decodeState(stored?.data[STATE_KEY]);
   const engineOptions = { listener, state, ...(admit === undefined ? {} : { admit }) };
-  const directory = { snapshot, addons: desiredAddons({ ...snapshot, objects: [] }), packages: [] };
+  const directory = { snapshot, addons: desiredAddons({ ...snapshot, objects: [] }), packages: [], rules: NO_RULES };
   const declare = async (next: AddonSnapshot): Promise<void> => {
     requireOverrides(next);
     Object.assign(directory, next);
@@ -137,6 +138,7 @@ export async function look(
   const { engine, pipeline, store, applySet } = set;
   const held = hold === undefined ? undefined : await heldRevision(store, hold, signal);
   const pins = await loadPins(control.pins ?? [], (revision) => store.load(revision, signal));
+  set.dependencies.isIgnored = options.isUnplanned !== true;
   await applySet?.open(signal);
   engine.start(signal, "list");
   pipeline.packages.onControl(control);

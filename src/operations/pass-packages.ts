@@ -57,7 +57,7 @@ export async function finishPackages(
   }
   await packages.collect(term);
   const progressing = packages.views
-    .filter(({ state }) => state === "progressing")
+    .filter(({ state, isWaiting }) => state === "progressing" && isWaiting !== true)
     .map(({ folder, message }) => ({
       file: `${folder}/${DESCRIPTOR_FILE}`,
       line: 0,

@@ -1,9 +1,11 @@
 import { resolve } from "node:path";
 import type { Clock } from "../async/index.ts";
+import type { Term } from "../controller/index.ts";
 import {
   applyAdmissionControls,
   ChangeMemory,
   CONFIG_MAPS,
+  delayedAddons,
   type Entry,
   formerGuard,
   heldReport,
@@ -28,6 +30,7 @@ import type { ManifestSnapshot } from "../manifest/index.ts";
 import { refKey } from "../object/index.ts";
 import { planOfAddon } from "./addon-plan.ts";
 import { admitPlanned, type BoundPlan, desiredDigest, stalePlan, whatMoved } from "./bound-plan.ts";
+import { finishDependencies, respectDependencies } from "./pass-dependencies.ts";
 import type { Looked, PassOptions, PassPorts } from "./pass-look.ts";
 import { followConfirmation, look } from "./pass-look.ts";
 import { finishPackages, storePackages } from "./pass-packages.ts";
@@ -163,17 +166,12 @@ async function execute(
     await importFormer(importing, looked.former, signal);
   }
   const term = { client: ports.client, signal };
+  await respectDependencies(looked, signal);
   await storePackages(looked, term);
   const planned: Plan = engine.plan();
   await applySet?.begin(engine, signal);
   engine.lead(signal);
-  await settle(engine, ports.clock, signal);
-  // Some holds show only after the applies were tried.
-  if (followConfirmation(engine, looked.control, ports.clock)) await settle(engine, ports.clock, signal);
-  const unfinished = await finishPackages(looked.pipeline, term, {
-    settle: () => settle(engine, ports.clock, signal),
-    isBound: "plan" in options,
-  });
+  const unfinished = await applyAll(looked, term, { clock: ports.clock, isBound: "plan" in options });
   if (options.prune.isPartial !== true) await applySet?.settled();
   const revision = await saveRevision(ports.log, looked, signal);
   const left = engine.plan();
@@ -186,6 +184,26 @@ async function execute(
   const report = applyReport({ planned, changes, status, problems, held, omitted, root });
   const pins = looked.control.pins?.map(holdReport);
   return { ...report, ...(hold && { hold: holdReport(hold) }), ...(pins && { pins }) };
+}
+
+/** Applies objects, package steps and what waits for dependencies. Returns what is still in progress. */
+async function applyAll(
+  looked: Looked,
+  term: Term,
+  { clock, isBound }: { readonly clock: Clock; readonly isBound: boolean },
+): Promise<readonly ProblemReport[]> {
+  const { engine, pipeline, control } = looked;
+  const settled = (): Promise<void> => settle(engine, clock, term.signal);
+  let unfinished: readonly ProblemReport[] = [];
+  const apply = async (): Promise<void> => {
+    await settled();
+    // Some holds show only after the applies were tried.
+    if (followConfirmation(engine, control, clock)) await settled();
+    unfinished = await finishPackages(pipeline, term, { settle: settled, isBound });
+  };
+  await apply();
+  const waiting = await finishDependencies(looked, term, { clock, apply });
+  return [...unfinished, ...waiting];
 }
 
 /** The number of the newest revision, after the set that was applied has become one where it is new. */
@@ -263,6 +281,8 @@ async function saveStatus(
           engine: engine.status(pass.left),
           ...directory,
           declared: engine.desired.packages,
+          delayed: delayedAddons(engine.desired),
+          dependencies: pass.looked.dependencies.reports,
           pins: pinReports(declarations.pins, directory.addons.input),
           suspended: control.suspended && holdReport(control.suspended),
           now: clock.now(),

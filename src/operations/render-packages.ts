@@ -1,7 +1,8 @@
 import { readFile, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Settings } from "../config/index.ts";
-import { loadOverrides } from "../controllers/addon/index.ts";
+import type { UpgradeRules } from "../controllers/addon/index.ts";
+import { loadOverrides, upgradeRules } from "../controllers/addon/index.ts";
 import { isAborted, messageOf } from "../errors/index.ts";
 import { inPackage, type ManifestObject, type ManifestSnapshot } from "../manifest/index.ts";
 import { type ChartVersion, Renderer, type RenderSettings } from "../render/index.ts";
@@ -103,16 +104,25 @@ export async function renderPackage(
 
 async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortSignal): Promise<OfflinePackage> {
   const { name, folder } = found;
-  const nothing = { name, folder, objects: [], hooks: [], problems: [] };
+  const annotations = found.kind === "valid" ? found.annotations : undefined;
+  const nothing = { name, folder, annotations, objects: [], hooks: [], problems: [] };
   if (found.kind === "invalid") return { ...nothing, problems: found.problems };
   if (found.tree === undefined) return { ...nothing, objects: renderManifests(found) };
   try {
     const { objects, hooks, warnings, chart } = await renderer.render(found, {}, signal);
     const ref = { ...found.descriptor.metadata, mode: "Reconcile" } as const;
     const problems = warnings.map((message) => packageProblem(folder, { message }));
-    return { name, folder, objects, hooks: hooks.map((hook) => inPackage(hook, ref)), problems, chart };
+    return { ...nothing, objects, hooks: hooks.map((hook) => inPackage(hook, ref)), problems, chart };
   } catch (error) {
     if (isAborted(error)) throw error;
     return { ...nothing, problems: [packageProblem(folder, { message: messageOf(error) })] };
   }
+}
+
+/** The dependencies and rollback times of a directory. */
+export function offlineRules({ snapshot, packages }: OfflineDirectory): UpgradeRules {
+  return upgradeRules(
+    snapshot,
+    packages.map((each) => ({ ...each, name: each.name ?? `${each.folder}/` })),
+  );
 }

@@ -30,3 +30,15 @@ export function addonAt(file: string, packages: Located): string {
 export function isAddonFile(file: string): boolean {
   return file !== "" && !file.startsWith("/");
 }
+
+/** `dns` for `dns/` and `dns.yaml`. */
+export function shortAddonName(name: string): string {
+  return name.replace(/\/$|\.(?:ya?ml|json)$/i, "");
+}
+
+/** The add-ons that a user may mean, sorted: the one with exactly this name, or else those with this short name. */
+export function matchingAddons(text: string, names: ReadonlySet<string>): readonly string[] {
+  const wanted = text.replace(/^\.\//, "");
+  if (names.has(wanted)) return [wanted];
+  return [...names].filter((name) => shortAddonName(name) === wanted || `${name}/` === wanted).sort();
+}

@@ -28,6 +28,9 @@ import { buildSet, type SetOptions } from "./set.ts";
 import type { ChangeMemory } from "./status/change-memory.ts";
 import { AddonReporter } from "./status/reporter.ts";
 import type { SavedState } from "./status/state.ts";
+import type { Dependencies } from "./upgrades/dependencies.ts";
+import type { UpgradeLoop } from "./upgrades/upgrade-loop.ts";
+import { upgradeLoop } from "./upgrades/upgrade-loop.ts";
 import type { Spectator } from "./view.ts";
 
 /** What the controller is made of, once the cluster answers. */
@@ -36,6 +39,8 @@ export interface AddonComponents {
   readonly pipeline: Pipeline;
   /** Renders and stores packages during a term. */
   readonly renders: Burst;
+  readonly dependencies: Dependencies;
+  readonly upgradeLoops: readonly UpgradeLoop[];
   readonly suspension: Suspension;
   readonly evidence: DirectoryEvidence;
   readonly reporter: AddonReporter;
@@ -148,6 +153,8 @@ export function buildComponents(
     engine,
     pipeline,
     renders,
+    dependencies: set.dependencies,
+    upgradeLoops: [upgradeLoop(set.dependencies, { name: "The check of dependencies", clock, changeLog })],
     suspension: new Suspension({ pauses, store, engine, onChange: onStatus, signal }),
     evidence,
     reporter,

@@ -11,7 +11,7 @@
  * It does not parse files, choose among credentials, or serve HTTP.
  */
 
-export { addonAt, isAddonFile } from "./addon.ts";
+export { addonAt, isAddonFile, matchingAddons } from "./addon.ts";
 export { applyAdmissionControls, treatedAdmission } from "./admission.ts";
 export {
   APPLYSET_ID_LABEL,
@@ -87,4 +87,7 @@ export { type OverridesReport, overridesReport } from "./status/status-overrides
 export type * from "./status/status-reports.ts";
 export { StatusWriter } from "./status/status-writer.ts";
 export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./status/workload-pods.ts";
+export { delayedAddons } from "./upgrades/addon-rows.ts";
+export type { UpgradeRules } from "./upgrades/rules.ts";
+export { NO_RULES, upgradeRules, withRuleProblems } from "./upgrades/rules.ts";
 export type { AddonView, Spectator } from "./view.ts";

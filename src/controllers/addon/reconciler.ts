@@ -18,8 +18,8 @@ import type { ControllerFigures, EngineMeter } from "../../metrics/index.ts";
 import type { Source } from "../../source/index.ts";
 import { type AdmissionOptions, applyAdmissionControls } from "./admission.ts";
 import { type AddonComponents, buildComponents } from "./components.ts";
-import { type Control, NOTHING_SAID, parseControl, pauseReport, watchControl } from "./control/control.ts";
-import { pinReports } from "./control/pins.ts";
+import { type Control, NOTHING_SAID, parseControl, watchControl } from "./control/control.ts";
+import { daemonStatus } from "./daemon-status.ts";
 import { namesOf, type SetNames, SYSTEM_NAMESPACE } from "./identity.ts";
 import { CONFIG_MAPS, type OwnConfigMap, readOwn } from "./own-config-map.ts";
 import { passForever } from "./passes.ts";
@@ -29,7 +29,7 @@ import { ChangeMemory } from "./status/change-memory.ts";
 import { controllerFigures } from "./status/figures.ts";
 import { healthComponents } from "./status/health.ts";
 import { decodeState, type SavedState, STATE_KEY, STATUS_KEY, savedState } from "./status/state.ts";
-import { type StatusInput, statusReport } from "./status/status.ts";
+import type { StatusInput } from "./status/status.ts";
 import type { LeaderReport, StatusReport } from "./status/status-reports.ts";
 import { StatusWriter } from "./status/status-writer.ts";
 import { TermClients } from "./term-clients.ts";
@@ -232,39 +232,7 @@ export class AddonController {
   }
 
   #report(parts: AddonComponents, options?: Pick<StatusInput, "isUrgentOnly">): StatusReport {
-    const { engine, pipeline, evidence, reporter, confirmations, declarations, pauses, revisions, applySet } = parts;
-    const { set, instance, path } = this.#options;
-    confirmations.follow();
-    const status = engine.status();
-    reporter.holds(status.kept);
-    reporter.paused(status.paused);
-    const { clock } = this.#ports;
-    return statusReport({
-      ...options,
-      set,
-      instance,
-      path,
-      engine: status,
-      overview: {
-        known: engine,
-        memory: this.#memory,
-        leader: this.#options.leader,
-        monotonic: clock.monotonic(),
-      },
-      addons: pipeline.current?.addons,
-      snapshot: pipeline.current?.snapshot,
-      packages: pipeline.current?.packages,
-      declared: engine.desired.packages,
-      pins: pinReports(declarations.pins, pipeline.current?.addons.input),
-      suspended: parts.suspension.report,
-      now: clock.now(),
-      revision: revisions?.newest,
-      hold: declarations.report(),
-      pauses: pauses.current.map(pauseReport),
-      restless: evidence.restless(),
-      applySet: applySet?.problem,
-      lag: declarations.lag,
-    });
+    return daemonStatus(parts, { settings: this.#options, memory: this.#memory, clock: this.#ports.clock }, options);
   }
 
   /** One term of leadership: guard, admission controls, then the loop. */
@@ -336,11 +304,15 @@ export class AddonController {
   }
 
   /** Keeps the set true until the term ends. */
-  async #keep({ engine, renders, revisions, applySet }: AddonComponents, term: ManagedTerm): Promise<void> {
+  async #keep(
+    { engine, renders, revisions, applySet, upgradeLoops }: AddonComponents,
+    term: ManagedTerm,
+  ): Promise<void> {
     const kept = keepTrue(engine, term);
     this.#writer?.begin(term);
     revisions?.begin(term);
     renders.begin(term);
+    for (const loop of upgradeLoops) loop.begin(term);
     applySet?.follow(term);
     const passes = { ...this.#ports, intervalMs: this.#options.intervalMs };
     await passForever(engine, passes, term.stopping).finally(() => kept);
@@ -356,6 +328,11 @@ export class AddonController {
     await this.#onControl(parts, await this.#readControl(signal));
     await parts.pipeline.restore(stored, signal);
     await parts.declarations.onLead();
+    await untilAnswered(() => parts.dependencies.lead(state?.dependencies), {
+      ...this.#ports,
+      failing: "Error reading the objects that have dependencies",
+      signal,
+    });
   }
 
   async #applyAdmissionControls({ client, signal }: Term): Promise<void> {
@@ -394,6 +371,7 @@ export class AddonController {
     this.#writer?.changed();
     this.#parts?.revisions?.changed();
     this.#parts?.applySet?.changed();
+    for (const loop of this.#parts?.upgradeLoops ?? []) loop.changed();
     if (this.#parts?.pipeline.packages.isEmpty === false || this.#parts?.pipeline.hasStoreError)
       this.#parts.renders.changed();
   }

@@ -25,6 +25,8 @@ import { NodeSets } from "./revisions/node-sets.ts";
 import { RevisionRecorder, type RevisionRecorderPorts } from "./revisions/revision-recorder.ts";
 import { SetDigests } from "./revisions/set-digests.ts";
 import type { SavedState } from "./status/state.ts";
+import { Dependencies } from "./upgrades/dependencies.ts";
+import { DependencyMemory } from "./upgrades/dependency-memory.ts";
 
 /** How a set is kept, by a daemon and by a single pass alike. */
 export interface SetOptions {
@@ -78,6 +80,7 @@ export interface AddonSet {
   readonly identity: SetIdentity;
   readonly engine: Engine;
   readonly pipeline: Pipeline;
+  readonly dependencies: Dependencies;
   /** What the directory says about objects that left it. */
   readonly evidence: DirectoryEvidence;
   readonly store: RevisionStore;
@@ -98,7 +101,7 @@ export interface SetEngineOptions extends Omit<EngineOptions, "prune" | "listene
 
 /** Builds a set: the one wiring of daemon and single pass. Nothing is asked of the cluster yet. */
 export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: SetEngineOptions): AddonSet {
-  const { client, noteClient = client, clock, changeLog, watchdog, declare, onStatus = () => {} } = ports;
+  const { client, clock, changeLog, watchdog, declare, onStatus = () => {} } = ports;
   const { set, prune, revisions, tooling } = options;
   const names = namesOf(set);
 
@@ -117,7 +120,7 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
         });
   const identity = addonIdentity(names, applySet);
   const { state, ...rest } = engineOptions;
-  const { discovery, defaultNamespace } = client;
+  const { defaultNamespace } = client;
   const source = `${options.source ?? resolve(options.path)} (${defaultNamespace})`;
   const look = async (signal: AbortSignal): Promise<void> => pipeline.take(await ports.source.look(signal), signal);
   const evidencePorts = { clock, source, defaultNamespace, pruneSettleMs: prune.settleMs, look };
@@ -128,8 +131,9 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
     await applySet?.declaring(desired);
   };
   const cluster = { client, clock, identity, watchdog };
+  const memory = new DependencyMemory();
   // How long the directory has to be quiet is for its evidence to say.
-  const policy = { ...prune, settleMs: 0, packageHold: (name: string) => packages.holdOf(name) };
+  const policy = { ...prune, settleMs: 0, order: memory, packageHold: (name: string) => packages.holdOf(name) };
   const engine = new Engine(
     cluster,
     {
@@ -137,12 +141,17 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
       prune: policy,
       source: evidence,
       beforeDeclared,
+      gate: (desired, signal) => dependencies.filter(desired, signal),
       isSearching: true,
       ...(options.intervalMs === undefined ? {} : { maxRetryMs: options.intervalMs }),
     },
     state,
   );
-  const packages: Packages = buildPackages(ports, options, { engine, update: () => pipeline.update() });
+  const packages: Packages = buildPackages(ports, options, {
+    engine,
+    update: () => pipeline.update(),
+    awaitedBy: (found) => dependencies.awaitedBy(found),
+  });
   const pipeline: Pipeline = new Pipeline({
     ...overridePorts(ports, options),
     packages,
@@ -150,17 +159,40 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
     applySet: applySet?.id,
     declare,
   });
+  const dependencies: Dependencies = new Dependencies(
+    { ...ports, engine, pipeline, evidence, memory, store: revisions?.limit ? store : undefined, onChange: onStatus },
+    state?.dependencies,
+  );
+  return {
+    identity,
+    engine,
+    pipeline,
+    dependencies,
+    evidence,
+    store,
+    applySet,
+    ...buildRevisions(ports, options, { engine, evidence, store }),
+  };
+}
+
+function buildRevisions(
+  ports: SetPorts,
+  options: SetOptions,
+  { engine, evidence, store }: Pick<AddonSet, "engine" | "evidence" | "store">,
+): Pick<AddonSet, "nodes" | "recorder"> {
+  const { client, noteClient = client, clock, changeLog, onStatus = () => {} } = ports;
+  const { discovery, defaultNamespace } = client;
   const resolveInput: RevisionRecorderPorts["resolve"] = (input, signal) =>
     resolveDesired(input, { discovery, defaultNamespace, signal });
   const digests = new SetDigests();
-  const { node } = options;
+  const { node, revisions } = options;
   const hasNodes = node !== undefined && revisions !== undefined && revisions.limit > 0;
   const nodes = hasNodes
     ? new NodeSets({
         client: noteClient,
         resolve: resolveInput,
         store,
-        names,
+        names: namesOf(options.set),
         node,
         desired: () => engine.desired,
         digests,
@@ -179,7 +211,7 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
       intervalMs: options.intervalMs,
     });
   };
-  return { identity, engine, pipeline, evidence, store, nodes, applySet, recorder };
+  return { nodes, recorder };
 }
 
 function overridePorts(
@@ -197,7 +229,11 @@ function overridePorts(
 function buildPackages(
   { client, clock, log, isFollowing, onStatus }: SetPorts,
   { set, intervalMs, render = { environment: {} } }: SetOptions,
-  { engine, update }: { readonly engine: Engine; readonly update: () => Promise<void> },
+  {
+    engine,
+    update,
+    awaitedBy,
+  }: Pick<PackagesPorts, "awaitedBy"> & { readonly engine: Engine; readonly update: () => Promise<void> },
 ): Packages {
   const store = new RenderStore({ client, set, namespace: SYSTEM_NAMESPACE });
   const onChange = (): void => {
@@ -217,5 +253,6 @@ function buildPackages(
     intervalMs,
     isFollowing,
     onChange,
+    awaitedBy,
   });
 }

@@ -1,14 +1,26 @@
 import * as v from "valibot";
 import type { Document } from "../../manifest/index.ts";
 import { DocumentLines, lineAt, readDocuments } from "../../manifest/index.ts";
-import { editDistance, fieldOf, formatPath, isJsonObject, type JsonObject } from "../../object/index.ts";
+import {
+  AFTER_ANNOTATION,
+  editDistance,
+  fieldOf,
+  formatPath,
+  isJsonObject,
+  type JsonObject,
+  ROLLBACK_AFTER_ANNOTATION,
+} from "../../object/index.ts";
 
 /** The `apiVersion` of a descriptor. */
 export const DESCRIPTOR_API_VERSION = "keelson.dev/v1alpha1";
 
 /** A package's `keelson.yaml`, with its defaults. `deploy/schemas/addon.json` describes the same format for editors. */
 export interface Descriptor {
-  readonly metadata: { readonly name: string; readonly namespace: string };
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace: string;
+    readonly annotations?: Readonly<Record<string, string>> | undefined;
+  };
   readonly spec: {
     /** Exactly one of these three is present. Paths are relative to the package's folder. */
     readonly manifests?: readonly string[];
@@ -76,15 +88,18 @@ function mapping<E extends v.ObjectEntries>(entries: E): v.StrictObjectSchema<E,
 
 /** Helm's limit for release names. */
 const NAME = label(53);
-/** An ordering or protection that is silently ignored would be worse than an error. */
-const KEY = v.pipe(
-  v.string(),
-  v.check(
-    (key) => !key.startsWith("keelson.dev/"),
-    "has no effect on a descriptor: remove it, or add it to objects with spec.patches",
-  ),
-);
-const TEXTS = v.optional(v.record(KEY, v.string("must be text: quote it"), "must be a mapping"));
+/** The annotations of Keelson that apply to a whole package. */
+export const DESCRIPTOR_ANNOTATIONS: readonly string[] = [AFTER_ANNOTATION, ROLLBACK_AFTER_ANNOTATION];
+
+/** Labels or annotations. An ordering or protection that is silently ignored would be worse than an error. */
+function texts(allowed: readonly string[]): v.OptionalSchema<v.GenericSchema<Record<string, string>>, undefined> {
+  const message = `has no effect on a descriptor, which takes the annotations ${DESCRIPTOR_ANNOTATIONS.join(" and ")}: remove it, or add it to objects with spec.patches`;
+  const key = v.pipe(
+    v.string(),
+    v.check((each) => !each.startsWith("keelson.dev/") || allowed.includes(each), message),
+  );
+  return v.optional(v.record(key, v.string("must be text: quote it"), "must be a mapping"));
+}
 
 const TEXT = v.string("must be text: quote it");
 const OPTIONAL_TEXT = v.exactOptional(TEXT);
@@ -154,7 +169,12 @@ const SPEC = v.pipe(
 const SCHEMA = mapping({
   apiVersion: v.literal(DESCRIPTOR_API_VERSION, `must be ${DESCRIPTOR_API_VERSION}`),
   kind: v.literal("Addon", "must be Addon"),
-  metadata: mapping({ name: NAME, namespace: v.optional(label(63), "kube-system"), labels: TEXTS, annotations: TEXTS }),
+  metadata: mapping({
+    name: NAME,
+    namespace: v.optional(label(63), "kube-system"),
+    labels: texts([]),
+    annotations: texts(DESCRIPTOR_ANNOTATIONS),
+  }),
   spec: SPEC,
 });
 

@@ -1,12 +1,12 @@
 import { posix } from "node:path";
-import type { ManifestSnapshot, Problem, SourceFile } from "../../manifest/index.ts";
+import type { ManifestSnapshot, Origin, Problem, SourceFile } from "../../manifest/index.ts";
 import { buildProblem, contentDigest } from "../../manifest/index.ts";
 import type { Digest } from "../../object/index.ts";
 import { digestOf } from "../../object/index.ts";
 import { DESCRIPTOR_FILE, isDescriptorPath } from "../directory/file-rules.ts";
 import { isTree, type PackageFiles } from "../directory/package-tree.ts";
 import type { Descriptor } from "./descriptor.ts";
-import { needsPrograms, type ParsedDescriptor, parseDescriptor } from "./descriptor.ts";
+import { DESCRIPTOR_ANNOTATIONS, needsPrograms, type ParsedDescriptor, parseDescriptor } from "./descriptor.ts";
 import { unusablePaths } from "./named-paths.ts";
 
 /** A folder of the directory that is a package, with what its files say. */
@@ -21,11 +21,15 @@ export interface ValidPackage {
   /** The input digest: it covers the descriptor and the files that the package is rendered from. */
   readonly input: Digest;
   readonly descriptor: Descriptor;
+  readonly annotations?: DescriptorAnnotations;
   /** The files that the descriptor names, in its order. */
   readonly files: readonly SourceFile[];
   /** All of its files, if Helm or kustomize renders it. {@link files} is empty then. */
   readonly tree?: PackageFiles;
 }
+
+/** The `keelson.dev/` annotations of a descriptor, by key. */
+export type DescriptorAnnotations = Readonly<Record<string, { readonly value: string; readonly origin: Origin }>>;
 
 /** A package with an error in its descriptor or files. */
 export interface InvalidPackage {
@@ -95,9 +99,18 @@ function packageIn(
   if ("problems" in descriptor) return invalid(folder, parsed.descriptor.metadata.name, descriptor.problems);
   // If the descriptor on disk needs a program, the scan has not parsed the manifests.
   const isTreeNeeded = [parsed.descriptor, descriptor].some(needsPrograms) && descriptor.spec.mode !== "Unmanaged";
-  return isTreeNeeded
+  const found = isTreeNeeded
     ? packageOfTree(snapshot, folder, { ...parsed, descriptor })
     : packageOfManifests(snapshot, folder, { ...parsed, descriptor, file });
+  return withAnnotations(found, (key) => parsed.lineOf(["metadata", "annotations", key]));
+}
+
+function withAnnotations(found: FoundPackage, lineOf: (key: string) => number): FoundPackage {
+  if (found.kind === "invalid") return found;
+  const entries = Object.entries(found.descriptor.metadata.annotations ?? {})
+    .filter(([key]) => DESCRIPTOR_ANNOTATIONS.includes(key))
+    .map(([key, value]) => [key, { value, origin: { file: `${found.folder}/${DESCRIPTOR_FILE}`, line: lineOf(key) } }]);
+  return entries.length === 0 ? found : { ...found, annotations: Object.fromEntries(entries) };
 }
 
 function packageOfManifests(

@@ -2,7 +2,7 @@ import type { ManifestObject, ManifestSnapshot, PackageRef, Problem } from "../.
 import { inPackage, loadText } from "../../manifest/index.ts";
 import { CLUSTER_SERVICE_LABEL, MODE_LABEL, SYSTEM_NAMESPACES } from "../../object/index.ts";
 import { DESCRIPTOR_FILE } from "../directory/file-rules.ts";
-import type { ValidPackage } from "./find-packages.ts";
+import type { DescriptorAnnotations, ValidPackage } from "./find-packages.ts";
 import { isInFolder } from "./find-packages.ts";
 
 /** What a package contributes to a snapshot in place of its files. */
@@ -11,6 +11,7 @@ export interface PackageContent {
   readonly objects: readonly ManifestObject[];
   readonly problems: readonly Problem[];
   readonly warnings?: readonly string[] | undefined;
+  readonly annotations?: DescriptorAnnotations | undefined;
   /** Its zero-length templates. The objects that they had are held. */
   readonly blank?: readonly string[] | undefined;
 }

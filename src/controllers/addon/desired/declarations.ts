@@ -339,11 +339,10 @@ export class Declarations {
   #input(): DesiredInput | undefined {
     const pins = new Map(pinnedRevisions(this.#pins));
     const lastPinned = new Map<string, Revision>();
-    for (const [name, { state }] of this.#addons?.input.packages ?? []) {
+    for (const [name, { state, input, rendered }] of this.#addons?.input.packages ?? []) {
       const pinned = pins.get(name) ?? this.#held?.revision;
       // The active render is the one that the user rolled back from: it must not return while a newer one is on its way.
-      const revision =
-        pinned ?? (state === "current" || state === "unmanaged" ? undefined : this.#lastPinned.get(name));
+      const revision = pinned ?? (rendered === input || state === "unmanaged" ? undefined : this.#lastPinned.get(name));
       if (revision === undefined) continue;
       lastPinned.set(name, revision);
       if (pinned === undefined) pins.set(name, revision);

@@ -7,6 +7,8 @@ import type { OwnConfigMap } from "../own-config-map.ts";
 import { packageFoldersOf } from "../packages/package-folders.ts";
 import type { PackageView } from "../packages/package-view.ts";
 import type { Packages } from "../packages/packages.ts";
+import type { UpgradeRules } from "../upgrades/rules.ts";
+import { upgradeRules, withRuleProblems } from "../upgrades/rules.ts";
 import type { DirectoryEvidence } from "./directory-evidence.ts";
 import type { DesiredAddons } from "./labels.ts";
 import { desiredAddons } from "./labels.ts";
@@ -30,6 +32,7 @@ export interface AddonSnapshot {
   readonly snapshot: ManifestSnapshot;
   readonly addons: DesiredAddons;
   readonly packages: readonly PackageView[];
+  readonly rules: UpgradeRules;
   /** The overrides have an error and no last good version, so this must not be declared. */
   readonly isBlocked?: boolean;
 }
@@ -160,7 +163,15 @@ export class Pipeline {
     };
     const addons = { ...labelled, input };
     evidence.seen(snapshot, addons);
-    this.#current = { snapshot, addons, packages, isBlocked: this.#overrides?.isBlocked === true };
+    // An error in a rule hides no object, so the evidence for prunes does not include it.
+    const rules = upgradeRules(snapshot, packages);
+    this.#current = {
+      snapshot: withRuleProblems(snapshot, rules),
+      rules,
+      addons,
+      packages,
+      isBlocked: this.#overrides?.isBlocked === true,
+    };
     this.#declared = declare(this.#current);
     // Whoever waits for it gets the error.
     this.#declared.catch(() => {});

@@ -8,7 +8,15 @@ import { renderManifests, type ValidPackage } from "../../../source/index.ts";
 import { takeRelease } from "./helm-release.ts";
 import { deleteHooks, runHook } from "./hook-objects.ts";
 import type { LiveObjects } from "./live-objects.ts";
-import { isSuperseded, isUnmanaged, needsRender, nextStep, type PackageStep, type Situation } from "./next-step.ts";
+import {
+  isSuperseded,
+  isUnmanaged,
+  isWaiting,
+  needsRender,
+  nextStep,
+  type PackageStep,
+  type Situation,
+} from "./next-step.ts";
 import { describeHook, type PackageState } from "./package-view.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { afterFailure, afterHooks, hooksOf, isRemoval, latestOf, movedTo, newRun, withRender } from "./records.ts";
@@ -92,6 +100,7 @@ export class Installer {
       isUnmanaged(found) ||
       !isFollowing ||
       isBeingWritten ||
+      isWaiting(this.#record, situation) ||
       !needsRender(this.#record, situation)
     )
       return;

@@ -1,4 +1,4 @@
-import type { Engine, ObjectRow, Standing } from "../../../converge/index.ts";
+import type { DesiredSet, Engine, ObjectRow, Standing } from "../../../converge/index.ts";
 import type { HookRun } from "../../../history/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 
@@ -33,6 +33,7 @@ export function liveObjects(engine: Engine): LiveObjects {
     isPaused: (name) => engine.isAddonPaused(name),
     isReadyFor: (name, run) =>
       engine.desired.packages?.get(name)?.stage === stageOf(run) &&
+      (run.event.startsWith("pre-") || isActive(name, engine.desired)) &&
       [...engine.objects].every((row) => row.desired?.manifest.package?.name !== name || isDone(row, run, engine)),
     isRemovalConfirmed(name) {
       const all = standings(name);
@@ -67,4 +68,12 @@ function isDone({ key, desired, live, decision, failure }: ObjectRow, { event }:
 function staysForGood(standing: Standing): boolean {
   if (standing.kind !== "kept") return standing.kind === "ignored";
   return standing.isLeftOver === true || standing.filter === "prune-disabled";
+}
+
+/** Whether the engine has all objects of the package's active render. */
+function isActive(name: string, { pinned, delayed }: DesiredSet): boolean {
+  return (
+    pinned?.has(name) !== true &&
+    ![...(delayed?.values() ?? [])].some(({ manifest }) => manifest.package?.name === name)
+  );
 }

@@ -10,6 +10,8 @@ export interface Situation {
   /** Undefined if the package was removed. */
   readonly found: FoundPackage | undefined;
   readonly isBeingWritten: boolean;
+  /** The dependencies that have to be ready before new files are rendered. */
+  readonly awaited?: string | undefined;
   /** It is not pinned, and this node does not lag behind the cluster. */
   readonly isFollowing: boolean;
   /** The status ConfigMap names its folder. */
@@ -40,7 +42,7 @@ export function nextStep(record: PackageRecord, situation: Situation, live: Live
   // A run that is superseded ends in its own step, which waits for a hook that is running.
   if (run !== undefined && (isSuperseded(record, situation) || isDue(record, situation, live)))
     return { kind: "hook", run };
-  if (found.kind === "invalid" || isBeingWritten) return undefined;
+  if (found.kind === "invalid" || isBeingWritten || isWaiting(record, situation)) return undefined;
   if (needsRender(record, situation)) return { kind: "render", found };
   if (!isListed || latestOf(record)?.folder !== found.folder) return { kind: "move", found };
   return run === undefined && isOutdated(active?.capabilities, capabilities) ? { kind: "rerender", found } : undefined;
@@ -53,6 +55,11 @@ export function needsRender(record: PackageRecord, { found, requests: { refresh 
   return (
     isAbandoned || latestOf(record)?.input !== found.input || (refresh !== undefined && refresh !== record.refreshed)
   );
+}
+
+/** Whether an installation or upgrade waits for a dependency. One that has begun does not. */
+export function isWaiting({ active, next }: PackageRecord, { found, awaited, isFollowing }: Situation): boolean {
+  return awaited !== undefined && isFollowing && found?.input !== active?.input && found?.input !== next?.input;
 }
 
 /** Whether the remaining hooks of the record's run are no longer wanted. */

@@ -4,7 +4,7 @@ import { type ManifestObject, namespaceOf, type Problem } from "../../../manifes
 import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, isFromCrds, type PackageContent, packageProblem } from "../../../source/index.ts";
 import { AWAITING_HOOKS, stageOf } from "./live-objects.ts";
-import { hasDeleteHooks, isUnmanaged, needsRender, type Situation } from "./next-step.ts";
+import { hasDeleteHooks, isUnmanaged, isWaiting, needsRender, type Situation } from "./next-step.ts";
 import { hooksOf, latestOf } from "./records.ts";
 
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
@@ -14,6 +14,8 @@ export interface PackageView extends PackageContent, PackageFacts {
   /** Its folder with a trailing slash, if its name cannot be read. */
   readonly name: string;
   readonly chart?: ChartVersion | undefined;
+  /** Its new files wait for a dependency. */
+  readonly isWaiting?: boolean;
   /** When the first of its certificates expires, in milliseconds since the epoch. */
   readonly expiresAt?: number | undefined;
 }
@@ -39,6 +41,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     ...base,
     ...(record.isMigrating === true ? { objects: [] } : { objects: objectsOf(record), stage: run && stageOf(run) }),
     chart: (active ?? record.next)?.chart,
+    annotations: found.kind === "valid" ? found.annotations : undefined,
     isGrowing: isGrowing(record),
     blank: active?.blank,
     expiresAt: active?.expiry?.at,
@@ -50,9 +53,24 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     const place = first.line === undefined ? first.file : `${first.file}:${first.line}`;
     return { ...view, state: "failed", problems, message: `${place}: ${first.message}` };
   }
-  if (run !== undefined) return { ...view, state: "progressing", message: `waiting for ${describeHook(record, run)}` };
-  const isCurrent = found.kind === "valid" && active?.folder === folder && !needsRender(record, situation);
-  return { ...view, state: isCurrent ? "current" : "rendering" };
+  return { ...view, ...progressOf(found, state) };
+}
+
+function progressOf(
+  found: FoundPackage,
+  { record, situation }: PackageState,
+): Pick<PackageView, "state" | "message" | "isWaiting" | "isGrowing"> {
+  const { active, run, isMigrating } = record;
+  // Until it is rendered, any object may have moved into it.
+  if (isWaiting(record, situation))
+    return { state: "progressing", message: `waiting for ${situation.awaited}`, isWaiting: true, isGrowing: true };
+  if (run !== undefined) return { state: "progressing", message: `waiting for ${describeHook(record, run)}` };
+  const isCurrent =
+    found.kind === "valid" &&
+    isMigrating !== true &&
+    active?.folder === found.folder &&
+    !needsRender(record, situation);
+  return { state: isCurrent ? "current" : "rendering" };
 }
 
 /** What keeps the objects that a package no longer has from being pruned. Pure. */

@@ -8,6 +8,7 @@ import type { Logger } from "../../../log/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
 import { equalJson } from "../../../object/index.ts";
 import type { RenderSettings } from "../../../render/index.ts";
+import type { ValidPackage } from "../../../source/index.ts";
 import { type FoundPackage, findPackages, isInFolder, renderManifests } from "../../../source/index.ts";
 import type { Control } from "../control/control.ts";
 import { addonIdentity, type SetNames } from "../identity.ts";
@@ -35,6 +36,8 @@ export interface PackagesPorts {
   readonly intervalMs: number | undefined;
   /** Whether a package follows the directory: it is not pinned, and this node does not lag behind the cluster. */
   readonly isFollowing: (name: string) => boolean;
+  /** See `Dependencies.awaitedBy`. */
+  readonly awaitedBy: (found: ValidPackage) => string | undefined;
   /** A step of a package has ended, or was requested. */
   readonly onChange: () => void;
 }
@@ -284,6 +287,7 @@ export class Packages {
       found,
       isBeingWritten: found !== undefined && this.#unsettled.some((path) => isInFolder(path, found.folder)),
       isFollowing: this.#ports.isFollowing(name),
+      awaited: found?.kind === "valid" ? this.#ports.awaitedBy(found) : undefined,
       isListed: found !== undefined && this.#folders.get(name) === found.folder,
       requests: this.#requests?.get(name) ?? {},
       capabilities: this.capabilities.settled,

@@ -149,7 +149,8 @@ export class RevisionRecorder {
     const isWhole = isFirst && objects.length === desired.objects.size;
     if (!isWhole) digests.standsFor(desired, objects);
     const own = digests.of(desired);
-    const digest = (desired.packages?.size ?? 0) === 0 ? own.digest : setDigest(objects);
+    const digest =
+      (desired.packages?.size ?? 0) === 0 && desired.delayed === undefined ? own.digest : setDigest(objects);
     const source = await this.#sourceOf(own, signal);
     const recorded = `${digest} ${source?.digest ?? digest}`;
     if (recorded !== this.#recorded)

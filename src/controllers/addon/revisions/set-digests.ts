@@ -5,7 +5,7 @@ import { setDigest } from "../../../history/index.ts";
 import { digestOf } from "../../../object/index.ts";
 
 /** The objects of a desired set, as a revision stores them. */
-export function objectsOf({ objects }: DesiredSet): readonly RevisionObject[] {
+export function objectsOf({ objects }: Pick<DesiredSet, "objects">): readonly RevisionObject[] {
   const kept: RevisionObject[] = [];
   for (const { key, ref, mode, manifest } of objects.values())
     if (mode !== "Absent") kept.push({ key, ref, mode, manifest });
@@ -16,7 +16,14 @@ export function objectsOf({ objects }: DesiredSet): readonly RevisionObject[] {
  * What identifies a directory: its plain objects and the inputs and overrides of its packages, so that a follower need not
  * render. A package that fails stands for its active render. Without packages this is the digest of the set.
  */
-export function sourceOf({ packages = NO_PACKAGES }: DesiredSet, objects: readonly RevisionObject[]): RevisionSource {
+export function sourceOf(
+  { packages = NO_PACKAGES, delayed }: DesiredSet,
+  applied: readonly RevisionObject[],
+): RevisionSource {
+  const objects =
+    delayed === undefined
+      ? applied
+      : [...applied.filter(({ key }) => !delayed.has(key)), ...objectsOf({ objects: delayed })];
   if (packages.size === 0) return { digest: setDigest(objects), packages: {} };
   const inputs = Object.fromEntries(
     [...packages].map(([name, { state, input, rendered, overrides }]) => {

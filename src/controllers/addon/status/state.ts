@@ -3,6 +3,7 @@ import * as v from "valibot";
 import type { Engine, EngineState } from "../../../converge/index.ts";
 import type { DirectoryEvidence } from "../desired/directory-evidence.ts";
 import type { SourceState } from "../desired/source-memory.ts";
+import type { Dependencies, DependenciesState } from "../upgrades/dependencies.ts";
 
 /** Keys of the status ConfigMap. */
 export const STATUS_KEY = "status.json";
@@ -16,18 +17,20 @@ const MAX_STATE = 300_000;
 export interface SavedState extends EngineState {
   /** Left out by versions that did not know it. */
   readonly source?: SourceState;
+  readonly dependencies?: DependenciesState | undefined;
 }
 
 /** What of a set has to survive a restart. */
 export function savedState(of: {
   readonly engine: Pick<Engine, "state" | "desired">;
   readonly evidence: Pick<DirectoryEvidence, "state">;
+  readonly dependencies: Pick<Dependencies, "state">;
 }): SavedState {
   const { engine, evidence } = of;
   const state = engine.state();
   const { missing, finished = [] } = state;
   const left = [...missing.missing, ...finished].filter(({ key }) => !engine.desired.objects.has(key));
-  return { ...state, source: evidence.state(left.map(({ key }) => key)) };
+  return { ...state, source: evidence.state(left.map(({ key }) => key)), dependencies: of.dependencies.state };
 }
 
 /**
@@ -44,6 +47,10 @@ export function encodeState(state: SavedState): string {
     missing,
     changes: { removed: [], unapplied: [] },
     isSearched: false,
+    dependencies: state.dependencies && {
+      order: state.dependencies.order.map((each) => ({ ...each, keys: [] })),
+      since: [],
+    },
     source: { ...source, known: -1, left: [] },
   });
 }
@@ -74,6 +81,12 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
   kinds: TEXTS,
   confirmed: TEXTS,
   isSearched: FLAG,
+  dependencies: v.optional(
+    v.object({
+      order: v.array(v.object({ addon: v.string(), after: TEXTS, keys: TEXTS })),
+      since: v.array(v.tuple([v.string(), v.number()])),
+    }),
+  ),
   missing: v.object({
     broken: TEXTS,
     wasEmpty: v.boolean(),

@@ -5,7 +5,7 @@ import { addonNamed } from "../addon.ts";
 import type { PackageView } from "../packages/package-view.ts";
 import type { KnownObjects } from "./status-files.ts";
 import { byUrgency } from "./status-files.ts";
-import type { AddonStatus, FileState, FileStatus } from "./status-reports.ts";
+import type { AddonStatus, DependencyReport, FileState, FileStatus } from "./status-reports.ts";
 
 /** What the status of each add-on is computed from. */
 export interface AddonsInput {
@@ -16,12 +16,16 @@ export interface AddonsInput {
   readonly packages: readonly PackageView[];
   /** The packages as the engine has them: a pinned one is not waiting to be rendered. */
   readonly declared: PackagesFacts;
+  /** The add-ons that have an object which waits for a dependency. */
+  readonly delayed?: ReadonlySet<string>;
+  readonly dependencies?: readonly DependencyReport[];
 }
 
 type Part = Pick<FileStatus, "state" | "objects" | "converged" | "ready"> & { readonly isOutOfSync?: boolean };
 
 /** One status for each add-on, by name. Pure. */
-export function addonStatuses({ files, engine, known, packages, declared }: AddonsInput): readonly AddonStatus[] {
+export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
+  const { files, engine, known, packages, declared, delayed = [] } = input;
   const parts = new Map<string, Part[]>();
   const add = (addon: string | undefined, part: Part): void => {
     if (addon === undefined) return;
@@ -36,6 +40,7 @@ export function addonStatuses({ files, engine, known, packages, declared }: Addo
     if (reason !== undefined) add(known.addonOf(live.key), outOfSync("progressing"));
   for (const { step } of engine.paused) add(known.addonOf(step.key), outOfSync("progressing"));
   for (const [name, facts] of declared) if (isUnderWay(facts)) add(name, outOfSync("progressing"));
+  for (const name of delayed) add(name, outOfSync("progressing"));
   return [...parts]
     .sort(([a], [b]) => compareText(a, b))
     .map(([name, own]): AddonStatus => {
@@ -45,7 +50,8 @@ export function addonStatuses({ files, engine, known, packages, declared }: Addo
       const state = byUrgency(own)[0]?.state ?? "ready";
       const asDeclared =
         engine.isSynced && converged === objects && state !== "broken" && !own.some(({ isOutOfSync }) => isOutOfSync);
-      const { message, chart, warnings = [] } = packages.find((each) => each.name === name) ?? {};
+      const { message: ofPackage, chart, warnings = [] } = packages.find((each) => each.name === name) ?? {};
+      const message = describeWait(name, input) ?? ofPackage;
       return {
         ...addonNamed(name, packages),
         state,
@@ -64,4 +70,9 @@ export function addonStatuses({ files, engine, known, packages, declared }: Addo
 /** Whether a package's new render is not active yet, and has not failed. */
 export function isUnderWay({ state }: PackageFacts): boolean {
   return state === "rendering" || state === "progressing";
+}
+
+function describeWait(name: string, { dependencies = [] }: AddonsInput): string | undefined {
+  const wait = dependencies.find(({ addon }) => addon === name);
+  return wait && `waiting for ${wait.after.join(", ")} since ${wait.since}: ${wait.reason}`;
 }

@@ -146,6 +146,18 @@ export interface RevertedDrift {
  */
 export type FileState = "broken" | "failed" | "progressing" | "waiting" | "ready";
 
+/** An installation or upgrade that waits for other add-ons. Its place is that of the `keelson.dev/after`. */
+export interface DependencyReport extends Place {
+  readonly addon: string;
+  /** Absent if a whole package waits. */
+  readonly object?: ObjectRef;
+  readonly after: readonly string[];
+  /** Why they do not count as in sync and ready. */
+  readonly reason: string;
+  /** RFC 3339. */
+  readonly since: string;
+}
+
 /** One object that is not ready, by the rules of kstatus. */
 export interface UnreadyReport {
   readonly object: ObjectRef;
@@ -254,6 +266,8 @@ export interface StatusReport {
   readonly problems: readonly ProblemReport[];
   /** Absent without `--overrides`. */
   readonly overrides?: OverridesReport;
+  /** The first of those that wait. */
+  readonly dependencies?: readonly DependencyReport[];
   /** What did not fit; the summary counts everything. */
   readonly leftOut?: LeftOutReport;
   /** The newest revision of the set; absent before the first. */

@@ -27,6 +27,7 @@ import { addonStatuses, isUnderWay } from "./status-addons.ts";
 import { byUrgency, fileStatuses, type KnownObjects } from "./status-files.ts";
 import { overridesReport } from "./status-overrides.ts";
 import type {
+  DependencyReport,
   HoldReport,
   LeaderReport,
   LeftOutReport,
@@ -40,7 +41,14 @@ import type {
  * Bytes of each list, as JSON: together with the state that survives restarts a status stays below the limit of a
  * ConfigMap, 1 MiB, whatever the number of objects and the length of messages. What does not fit is counted.
  */
-const BUDGET = { objects: 130_000, held: 150_000, problems: 120_000, files: 230_000, addons: 70_000 } as const;
+const BUDGET = {
+  objects: 130_000,
+  held: 150_000,
+  problems: 120_000,
+  files: 230_000,
+  addons: 70_000,
+  waits: 12_000,
+} as const;
 /** Longest message; answers of webhooks may be as long as they like. */
 const MAX_MESSAGE = 1_000;
 
@@ -63,6 +71,9 @@ export interface StatusInput {
   /** See `AddonsInput.declared`. */
   readonly declared?: PackagesFacts | undefined;
   readonly pauses?: readonly PauseReport[];
+  /** See `AddonsInput`. */
+  readonly delayed?: ReadonlySet<string>;
+  readonly dependencies?: readonly DependencyReport[];
   /** For what is said of each file. */
   readonly overview?: StatusOverview;
   /** Only what {@link urgentContent} tells: costs what there is to say, where the rest walks over all objects. Default false. */
@@ -101,7 +112,7 @@ export function statusReport(input: StatusInput): StatusReport {
   const byAddon =
     overview === undefined || input.isUrgentOnly
       ? []
-      : addonStatuses({ files, engine, known: overview.known, packages, declared });
+      : addonStatuses({ ...input, files, engine, known: overview.known, packages, declared });
   const lists = {
     addons: within(byUrgency(byAddon), BUDGET.addons),
     objects: within(objects, BUDGET.objects),
@@ -113,7 +124,7 @@ export function statusReport(input: StatusInput): StatusReport {
   const ready = files.reduce((sum, file) => sum + file.ready, 0);
   const facts = factsOf(engine, {
     problems,
-    isRendering: [...declared.values()].some(isUnderWay),
+    isRendering: [...declared.values()].some(isUnderWay) || (input.delayed?.size ?? 0) > 0,
     isReady: files.every((file) => file.ready === file.objects),
   });
   return {
@@ -151,8 +162,16 @@ export function statusReport(input: StatusInput): StatusReport {
   };
 }
 
-function historyOf({ revision, hold, pins = [], suspended, pauses = [] }: StatusInput): Partial<StatusReport> {
+function historyOf({
+  revision,
+  hold,
+  pins = [],
+  suspended,
+  pauses = [],
+  dependencies = [],
+}: StatusInput): Partial<StatusReport> {
   return {
+    ...(dependencies.length === 0 ? {} : { dependencies: within(dependencies, BUDGET.waits) }),
     ...(revision === undefined ? {} : { revision }),
     ...(hold === undefined ? {} : { hold }),
     ...(pins.length === 0 ? {} : { pins }),

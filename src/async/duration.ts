@@ -1,0 +1,16 @@
+const UNIT_MS: ReadonlyMap<string, number> = new Map([
+  ["h", 3_600_000],
+  ["m", 60_000],
+  ["s", 1000],
+  ["ms", 1],
+]);
+const DURATION = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h))+$/;
+const DURATION_PART = /(\d+(?:\.\d+)?)(ms|s|m|h)/g;
+
+/** A duration with units (`250ms`, `2s`, `1m30s`), or 0, in milliseconds. Undefined for any other text. */
+export function millisecondsOf(text: string): number | undefined {
+  if (text !== "0" && !DURATION.test(text)) return undefined;
+  let ms = 0;
+  for (const [, amount, unit] of text.matchAll(DURATION_PART)) ms += Number(amount) * (UNIT_MS.get(unit ?? "") ?? 0);
+  return Math.round(ms);
+}

@@ -1,0 +1,49 @@
+import type { Clock } from "../async/index.ts";
+import type { Term } from "../controller/index.ts";
+import type { AddonSet, ProblemReport } from "../controllers/addon/index.ts";
+import { describeRef } from "../object/index.ts";
+import { storePackages } from "./pass-packages.ts";
+
+/** How long a pass waits for the next dependency, as for a hook. */
+const READY_WITHIN_MS = 5 * 60_000;
+const CHECK_EVERY_MS = 2_000;
+
+/** A saved plan is compared with the result after all waits. Executing it has to wait all the same. */
+export async function respectDependencies({ dependencies, engine }: AddonSet, signal: AbortSignal): Promise<void> {
+  if (!dependencies.isIgnored || !dependencies.isUsed) return;
+  dependencies.isIgnored = false;
+  await dependencies.lead(dependencies.state);
+  await engine.sync(signal);
+}
+
+/**
+ * Applies what waits for other add-ons as they become ready.
+ *
+ * @param pass `apply` applies what was released
+ * @returns what still waits, as problems
+ */
+export async function finishDependencies(
+  set: AddonSet,
+  term: Term,
+  pass: { readonly clock: Clock; readonly apply: () => Promise<void> },
+): Promise<readonly ProblemReport[]> {
+  const { dependencies, engine, pipeline } = set;
+  const { clock, apply } = pass;
+  for (let deadline = clock.monotonic() + READY_WITHIN_MS; ; await apply()) {
+    if (await dependencies.update()) {
+      await storePackages(set, term);
+      deadline = clock.monotonic() + READY_WITHIN_MS;
+    } else if (dependencies.isWorthWaiting && clock.monotonic() < deadline) {
+      await clock.sleep(CHECK_EVERY_MS, term.signal);
+      await engine.sync(term.signal);
+    } else break;
+  }
+  const errors = new Set(pipeline.current?.rules.dependencies.map(({ error }) => error));
+  return dependencies.reports
+    .filter(({ reason }) => !errors.has(reason))
+    .map(({ addon, object, after, reason, file = "", line = 0 }) => ({
+      file,
+      line,
+      message: `${object === undefined ? `package ${addon}` : describeRef(object)} still waits for ${after.join(", ")}: ${reason}; run keelson apply again when that is resolved`,
+    }));
+}
