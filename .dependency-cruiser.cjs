@@ -86,6 +86,7 @@ const ENGINE = [
   ["worker"],
   ["live/lookups", "live/unserved-kinds", "live/self-check", "status", "standing", "figures"],
   ["live/watches", "prune/removal-judge"],
+  ["prune/set-objects"],
   ["objects"],
 ];
 

@@ -82,6 +82,8 @@ export interface DesiredSet {
   readonly packages?: PackagesFacts | undefined;
   /** Add-ons that are pinned to a revision: {@link isHeld} applies to their objects. */
   readonly pinned?: ReadonlySet<string> | undefined;
+  /** Those of them that were pinned automatically: no user has seen what the rollback deletes. */
+  readonly rolledBack?: ReadonlySet<string> | undefined;
   /** Objects that wait for a dependency, by key. {@link objects} has the version of each that is applied, if that is known. */
   readonly delayed?: ReadonlyMap<string, DesiredObject> | undefined;
   readonly remarks: readonly SetRemark[];
@@ -107,6 +109,8 @@ export interface DesiredInput {
   readonly cause?: string | undefined;
   /** Default: none. */
   readonly packages?: PackagesFacts | undefined;
+  /** See {@link DesiredSet.rolledBack}. */
+  readonly rolledBack?: ReadonlySet<string> | undefined;
   /** See {@link DesiredSet.pinned}. */
   readonly pinned?: ReadonlySet<string> | undefined;
 }
@@ -168,8 +172,21 @@ export async function resolveDesired(
   }
   const isEmpty = input.isMissing || (input.declared.length === 0 && input.isEmptyMeant !== true);
   const told = remarks.filter(({ code, key }) => code !== "NoMatch" || !isDefinedIn(objects, key));
-  const { snapshot, broken, reduced, isHeld = false, cause, packages, pinned } = input;
-  return { snapshot, objects, mentioned, broken, isEmpty, reduced, isHeld, cause, packages, pinned, remarks: told };
+  const { snapshot, broken, reduced, isHeld = false, cause, packages, pinned, rolledBack } = input;
+  return {
+    snapshot,
+    objects,
+    mentioned,
+    broken,
+    isEmpty,
+    reduced,
+    isHeld,
+    cause,
+    packages,
+    pinned,
+    rolledBack,
+    remarks: told,
+  };
 }
 
 /** What the declared objects are in the cluster, by key; what is wrong with them goes to `remarks`. */

@@ -7,7 +7,7 @@ import type { Failure } from "./failures.ts";
 import type { Fight } from "./fights.ts";
 import type { FinishedJob } from "./live/finished-jobs.ts";
 import type { PruneScope } from "./live/scope.ts";
-import type { PackageHold } from "./packages.ts";
+import type { PackageHold, UpgradeHold } from "./packages.ts";
 import type { ChangesState } from "./prune/changes.ts";
 import type { MissingState } from "./prune/missing.ts";
 import type { RemovalOrder } from "./prune/removal-order.ts";
@@ -29,6 +29,8 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds"> {
   readonly isPartial?: boolean;
   /** Looks up the hold of a package, also of one that was removed. Default: there is none. */
   readonly packageHold?: (name: string) => PackageHold | undefined;
+  /** Looks up the hold of an add-on; `undefined` stands for any that is no package. Default: there is none. */
+  readonly upgradeHold?: (addon: string | undefined) => UpgradeHold | undefined;
   /** Default: add-ons have no dependencies. */
   readonly order?: RemovalOrder;
   readonly limit: PruneLimit | undefined;

@@ -51,7 +51,7 @@ export type { EngineFigures } from "./figures.ts";
 export type { LiveRecord } from "./live/record.ts";
 export { meteredListener } from "./metered-listener.ts";
 export type { ObjectRow } from "./objects.ts";
-export type { PackageFacts, PackageHold, PackagesFacts } from "./packages.ts";
+export type { PackageFacts, PackageHold, PackagesFacts, UpgradeHold } from "./packages.ts";
 export { NO_PACKAGES } from "./packages.ts";
 export type { Plan } from "./plan.ts";
 export type { RemovalOrder } from "./prune/removal-order.ts";

@@ -20,6 +20,8 @@ export interface PackageFacts {
   readonly message?: string | undefined;
   /** The render that waits for its pre hooks has new objects. They may have moved here from another add-on. */
   readonly isGrowing?: boolean;
+  /** Its new files wait for a dependency. */
+  readonly isWaiting?: boolean;
   /** Names the hooks that start once these objects are applied. */
   readonly stage?: string | undefined;
 }
@@ -29,6 +31,13 @@ export interface PackageHold {
   readonly reason: string;
   /** What confirmed deletions still wait for. */
   readonly waitsFor?: string;
+}
+
+/** Keeps the objects that an upgrade has removed until that upgrade is healthy. */
+export interface UpgradeHold {
+  readonly reason: string;
+  /** No rollback is coming, so a user has to decide. */
+  readonly isConfirmable: boolean;
 }
 
 /** The packages of a source, by name. One whose name cannot be read is listed as its folder, with a trailing slash. */

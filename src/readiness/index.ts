@@ -11,7 +11,10 @@
  *
  * It does not wait, watch, or judge whether the object is the desired one.
  */
+
+export { conditionOf } from "./fields.ts";
 export { type PodTrouble, podTrouble } from "./pod-trouble.ts";
+export { rolloutProgress } from "./progress.ts";
 export { readinessOf } from "./readiness.ts";
 export type { Readiness, ReadinessKind } from "./verdict.ts";
 export { type NextEvidence, nextEvidence, whyUnready } from "./why-unready.ts";

@@ -24,7 +24,7 @@ import {
   refOf,
   trackingReliable,
 } from "../../object/index.ts";
-import { readinessOf } from "../../readiness/index.ts";
+import { readinessOf, rolloutProgress } from "../../readiness/index.ts";
 import { staysHeadless } from "../actions/headless.ts";
 import { hasInstaller, needsTakeover } from "../actions/takeover.ts";
 import { type DesiredObject, placeMark, treeOnto, withBareDigest } from "../desired.ts";
@@ -181,6 +181,7 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
     holdsDesired: false,
     drift: NO_DRIFT,
     unready,
+    progress: unready === undefined ? undefined : rolloutProgress(object),
   };
 }
 

@@ -79,6 +79,8 @@ export interface LiveRecord {
   readonly driftPatch?: string | undefined;
   /** Why it is not `Current`, in words; undefined where it is, or where nobody knows. */
   readonly unready: string | undefined;
+  /** See `rolloutProgress`; only while it is not `Current`. */
+  readonly progress?: number | undefined;
 }
 
 /** What the API server answered to our last apply of an object: the state that counts as converged. */

@@ -78,6 +78,12 @@ const rows: readonly Row[] = [
     live: { hasApplyEntry: false, hasLastApplied: false },
   },
   {
+    row: "it waits for a dependency",
+    filter: "delayed",
+    verdict: "keep",
+    context: { desired: desiredSet([other], { delayed: new Map([["ConfigMap/default/a", desired({ name: "a" })]]) }) },
+  },
+  {
     row: "its document is there, unlabelled",
     filter: "mentioned",
     verdict: "keep",
@@ -206,6 +212,20 @@ const rows: readonly Row[] = [
     verdict: "keep",
     isConfirmable: true,
     context: { unappliedSince: () => [REJECTED] },
+  },
+  {
+    row: "a claim that an automatic rollback lacks",
+    filter: "rollback-data",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { package: undefined, ref: { group: "", kind: "PersistentVolumeClaim", namespace: "default", name: "a" } },
+    context: { desired: desiredSet([other], { rolledBack: new Set(["dns/"]) }) },
+  },
+  {
+    row: "its upgrade is not healthy",
+    filter: "upgrade-not-healthy",
+    verdict: "wait",
+    context: { upgradeHold: () => ({ reason: "not healthy", isConfirmable: false }) },
   },
   {
     row: "a rollout needs it",

@@ -3,11 +3,12 @@ import type { LiveRecord } from "../live/record.ts";
 import { declaredWithin, isContainer } from "./contents.ts";
 import type { Unapplied } from "./unapplied.ts";
 import type { PruneContext, PruneFilter, Verdict } from "./verdict.ts";
-import { awaiting, keep, lastFileOf } from "./verdict.ts";
-import { FIRST_DOUBTS, LAST_DOUBTS, STILL_NAMED } from "./was-removed.ts";
+import { awaiting, keep, lastAddonOf, lastFileOf } from "./verdict.ts";
+import { FIRST_DOUBTS, isPinned, LAST_DOUBTS, STILL_NAMED } from "./was-removed.ts";
 
 /** Another set of files is judged at once; else it is looked again so often. */
 const INTERVAL_MS = 60_000;
+const UPGRADE_MS = 1_000;
 
 /** Kinds that hold users' data: a package never deletes them without a confirmation. */
 const DATA_KINDS: ReadonlySet<string> = new Set([
@@ -151,6 +152,31 @@ export const PRUNE_FILTERS: readonly PruneFilter[] = [
     },
   },
   {
+    name: "rollback-data",
+    judge: (live, context) => {
+      const {
+        desired: { rolledBack },
+        confirmed,
+      } = context;
+      if (rolledBack === undefined || !DATA_KINDS.has(groupKindKey(live.ref)) || confirmed.has(live.uid))
+        return undefined;
+      const addon = lastAddonOf(live, context);
+      return addon === undefined || rolledBack.has(addon)
+        ? leaveOver(`an automatic rollback deletes no ${live.ref.kind}`)
+        : undefined;
+    },
+  },
+  {
+    name: "upgrade-not-healthy",
+    judge: (live, context) => {
+      const hold = context.confirmed.has(live.uid) ? undefined : context.upgradeHold?.(lastAddonOf(live, context));
+      if (hold === undefined || context.unappliedSince?.(live.key).some((each) => needsAddress(each, live)))
+        return undefined;
+      const untilMs = context.now + UPGRADE_MS;
+      return hold.isConfirmable ? { kind: "keep", ...hold, untilMs } : { kind: "wait", reason: hold.reason, untilMs };
+    },
+  },
+  {
     name: "still-needed",
     judge: ({ uid }, { obstacles, confirmed }) => (confirmed.has(uid) ? undefined : obstacles?.get(uid)),
   },
@@ -188,11 +214,17 @@ function isProtected(live: LiveRecord): boolean {
 
 /** A new object anywhere, or an update in the same package or file. If the file is not known, it may have been any. */
 function mayReplace(unapplied: Unapplied, live: LiveRecord, context: PruneContext): boolean {
-  // A successor that needs the address of this Service can only be applied after the prune.
-  if (unapplied.takenAddress !== undefined && live.addresses?.includes(unapplied.takenAddress)) return false;
+  if (needsAddress(unapplied, live)) return false;
+  // What waits may wait for the very upgrade that was rolled back.
+  if (unapplied.isDelayed && isPinned(live, context)) return false;
   if (unapplied.isNew) return true;
   if (live.package !== undefined || unapplied.package !== undefined) return live.package === unapplied.package;
   return (lastFileOf(live, context) ?? unapplied.file) === unapplied.file;
+}
+
+/** A successor that needs the address of this Service can only be applied after the prune. */
+function needsAddress({ takenAddress }: Unapplied, { addresses = [] }: LiveRecord): boolean {
+  return takenAddress !== undefined && addresses.includes(takenAddress);
 }
 
 /** The first verdict on an object, with the name of the filter that gave it; undefined: it is to be deleted. */

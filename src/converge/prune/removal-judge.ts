@@ -378,6 +378,7 @@ export class RemovalJudge {
       isListExplicit: prune.isListExplicit,
       packageHold: prune.packageHold,
       order: prune.order,
+      upgradeHold: prune.upgradeHold,
       isExecuting,
       unappliedSince: this.#unappliedSince(isExecuting),
       changeOf: (key) => this.#changes.thatRemoved(key),

@@ -15,6 +15,8 @@ export interface Unapplied {
   readonly change: number;
   /** It has no live predecessor, so it may replace anything. */
   readonly isNew: boolean;
+  /** It waits for a dependency. */
+  readonly isDelayed?: boolean;
   /** Undefined for a package as a whole. */
   readonly file: string | undefined;
   readonly package: string | undefined;
@@ -57,7 +59,10 @@ export function unappliedOf(open: Iterable<OpenObject>, set: DesiredSet, changes
       takenAddress: takenAddress(why),
     });
   }
-  for (const [name, { input: digest, rendered, state, message, isGrowing = false }] of set.packages ?? []) {
+  for (const [
+    name,
+    { input: digest, rendered, state, message, isGrowing = false, isWaiting = false },
+  ] of set.packages ?? []) {
     if (state === "current" || state === "unmanaged") continue;
     const key = `package ${name}`;
     found.push({
@@ -66,6 +71,7 @@ export function unappliedOf(open: Iterable<OpenObject>, set: DesiredSet, changes
       change: changes.thatBrought(key, digest),
       // Until it is rendered, any object may have moved into it.
       isNew: rendered === undefined || state === "rendering" || isGrowing,
+      isDelayed: isWaiting,
       file: undefined,
       package: name,
       state: PACKAGE_PROGRESS[state],
@@ -96,6 +102,7 @@ function delayedOf({ delayed, objects }: DesiredSet, changes: Changes): Unapplie
     digest,
     change: changes.thatBrought(key, digest),
     isNew: !objects.has(key),
+    isDelayed: true,
     file: origin.file,
     package: manifest.package?.name,
     state: "waiting",

@@ -2,7 +2,7 @@ import { addonOfFile } from "../../manifest/index.ts";
 import type { ObjectRef } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { LiveRecord } from "../live/record.ts";
-import type { PackageHold } from "../packages.ts";
+import type { PackageHold, UpgradeHold } from "../packages.ts";
 import type { MissingTracker } from "./missing.ts";
 import type { RemovalEvidence } from "./removal-source.ts";
 import type { Unapplied } from "./unapplied.ts";
@@ -32,6 +32,8 @@ export interface PruneContext {
   readonly unappliedSince?: (key: string) => readonly Unapplied[];
   /** See `PrunePolicy.packageHold`. */
   readonly packageHold?: ((name: string) => PackageHold | undefined) | undefined;
+  /** See `PrunePolicy.upgradeHold`. */
+  readonly upgradeHold?: ((addon: string | undefined) => UpgradeHold | undefined) | undefined;
   /** uids that a person confirmed. */
   readonly confirmed: ReadonlySet<string>;
   /** Prune is switched off (`--no-prune`). */

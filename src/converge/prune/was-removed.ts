@@ -10,7 +10,7 @@ const hide = (reason: string | undefined, isConfirmable = true): Verdict | undef
   reason === undefined ? undefined : { kind: "keep", reason, isConfirmable, isHidden: true };
 
 /** If a revision is pinned, the state of the files does not matter: the user saw the rollback's deletions. */
-function isPinned(live: LiveRecord, context: PruneContext): boolean {
+export function isPinned(live: LiveRecord, context: PruneContext): boolean {
   const { isHeld, pinned } = context.desired;
   return isHeld || pinned?.has(lastAddonOf(live, context) ?? "") === true;
 }
