@@ -140,6 +140,21 @@ spec:
           annotations:
             summary: Keelson found drift that no watch event reported ({{ $labels.controller }})
             description: The drift was reverted. Please report this bug with the log line.
+        - alert: KeelsonAddonRolledBack
+          expr: keelson_addon_rolled_back == 1
+          labels:
+            severity: warning
+          annotations:
+            summary: Keelson rolled back an unhealthy upgrade of {{ $labels.addon }}
+            description: Run `keelson status` for the cause, then fix the add-on's files.
+        - alert: KeelsonAddonWaiting
+          expr: keelson_addon_waiting == 1
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: Add-on {{ $labels.addon }} has waited for a dependency for 30 minutes
+            description: Run `keelson status` to see which dependency is not ready.
         - alert: KeelsonRevisionHeld
           expr: keelson_revision_held > 0 or keelson_pauses > 0
           for: 24h

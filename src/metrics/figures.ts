@@ -69,6 +69,9 @@ export interface ControllerFigures extends SetFigures {
   readonly isLeading: boolean;
   readonly problems: number;
   readonly packages?: readonly PackageFigures[] | undefined;
+  /** Names of the add-ons that were rolled back automatically, and of those that wait for a dependency. */
+  readonly rolledBack?: Iterable<string> | undefined;
+  readonly waiting?: Iterable<string> | undefined;
   /** Undefined where none is kept. */
   readonly history?: HistoryFigures | undefined;
   /** Undefined but for the SR-IOV operator. */

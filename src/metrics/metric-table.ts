@@ -34,6 +34,8 @@ export type MetricName =
   | "keelson_synced"
   | "keelson_unavailable_kinds"
   | "keelson_problems"
+  | "keelson_addon_rolled_back"
+  | "keelson_addon_waiting"
   | "keelson_package_state"
   | "keelson_package_chart_info"
   | "keelson_package_certificate_expiry_timestamp_seconds"
@@ -167,6 +169,16 @@ export const METRICS: Readonly<Record<MetricName, MetricSpec>> = {
     type: "gauge",
     labels: ["controller"],
     help: "Problems in the source: unreadable files, invalid documents, duplicates.",
+  },
+  keelson_addon_rolled_back: {
+    type: "gauge",
+    labels: ["controller", "addon"],
+    help: "1 for each add-on whose upgrade was rolled back automatically.",
+  },
+  keelson_addon_waiting: {
+    type: "gauge",
+    labels: ["controller", "addon"],
+    help: "1 for each add-on that waits for a dependency.",
   },
   keelson_package_state: {
     type: "gauge",

@@ -112,6 +112,9 @@ export class Metrics {
     set("keelson_objects_contested", figures.fights);
     set("keelson_unavailable_kinds", figures.unavailableKinds);
     set("keelson_problems", figures.problems);
+    for (const addon of figures.rolledBack ?? [])
+      this.#store.set("keelson_addon_rolled_back", { controller, addon }, 1);
+    for (const addon of figures.waiting ?? []) this.#store.set("keelson_addon_waiting", { controller, addon }, 1);
     for (const each of figures.packages ?? []) this.#setPackage(controller, each);
     if (figures.history !== undefined) this.#setHistory(controller, figures.history);
     if (figures.sriov === undefined) return;
@@ -162,6 +165,8 @@ const ANEW: readonly MetricName[] = [
   "keelson_objects_failed",
   "keelson_plan_steps",
   "keelson_package_state",
+  "keelson_addon_rolled_back",
+  "keelson_addon_waiting",
   "keelson_package_chart_info",
   "keelson_package_certificate_expiry_timestamp_seconds",
   "keelson_prunes_held",

@@ -204,3 +204,25 @@ tests:
             exp_annotations:
               summary: Nodes have fewer virtual functions than the 16 that policies ask for
               description: "`keelson sriov status` names the nodes. A NIC may support fewer, or a config daemon failed: see the SriovNetworkNodeState."
+
+  - name: an upgrade is rolled back, and its dependent waits
+    interval: 1m
+    input_series:
+      - { series: 'keelson_addon_rolled_back{addon="cni"}', values: "1x40" }
+      - { series: 'keelson_addon_waiting{addon="dns"}', values: "1x40" }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: KeelsonAddonRolledBack
+        exp_alerts:
+          - exp_labels: { severity: warning, addon: cni }
+            exp_annotations:
+              summary: Keelson rolled back an unhealthy upgrade of cni
+              description: Run `keelson status` for the cause, then fix the add-on's files.
+      - { eval_time: 29m, alertname: KeelsonAddonWaiting, exp_alerts: [] }
+      - eval_time: 31m
+        alertname: KeelsonAddonWaiting
+        exp_alerts:
+          - exp_labels: { severity: warning, addon: dns }
+            exp_annotations:
+              summary: Add-on dns has waited for a dependency for 30 minutes
+              description: Run `keelson status` to see which dependency is not ready.

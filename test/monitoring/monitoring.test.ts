@@ -100,7 +100,7 @@ function declare(): void {
 
       const answers = await eventually("most have something to show", async () => {
         const found = await Promise.all(queries.map(async (text) => ({ text, series: (await query(text)).length })));
-        const empty = found.filter(({ text, series }) => series === 0 && !text.includes("keelson_package_"));
+        const empty = found.filter(({ text, series }) => series === 0 && !/keelson_(package|addon)_/.test(text));
         // Some count what has not happened here: failures, fights, rollbacks.
         if (empty.length > queries.length / 2) throw new TypeError(empty.map(({ text }) => text).join("\n"));
         return found;
