@@ -14,3 +14,9 @@ export function millisecondsOf(text: string): number | undefined {
   for (const [, amount, unit] of text.matchAll(DURATION_PART)) ms += Number(amount) * (UNIT_MS.get(unit ?? "") ?? 0);
   return Math.round(ms);
 }
+
+/** A positive duration in the largest unit that divides it: `5m`, `90s`. */
+export function formatDuration(ms: number): string {
+  const [unit, size] = [...UNIT_MS].find(([, each]) => ms % each === 0) ?? ["ms", 1];
+  return `${ms / size}${unit}`;
+}

@@ -9,7 +9,7 @@
 export { abortError, fired, linkedController, throwIfAborted, waitFor, withTimeout } from "./abort.ts";
 export { Backoff, type BackoffOptions } from "./backoff.ts";
 export { type Clock, systemClock } from "./clock.ts";
-export { millisecondsOf } from "./duration.ts";
+export { formatDuration, millisecondsOf } from "./duration.ts";
 export { Limiter } from "./limiter.ts";
 export { ManualClock } from "./manual-clock.ts";
 export { Signal } from "./signal.ts";

@@ -6,8 +6,17 @@ import type { Paint } from "./print-report.ts";
 import { formatPlace, formatTitledTable } from "./table.ts";
 
 /** A rollback as one line: `dns/ is pinned to revision 7: rollback by alice@cp-1 at …: the new DNS is broken`. */
-export function describeHold({ addon = "The set", revision, by, since, reason, refused }: HoldReport): string {
-  const cause = `rollback by ${by}${since === undefined ? "" : ` at ${since}`}${reason === undefined ? "" : `: ${reason}`}`;
+export function describeHold({
+  addon = "The set",
+  revision,
+  by,
+  since,
+  reason,
+  refused,
+  automatic,
+}: HoldReport): string {
+  const kind = automatic ? "automatic rollback" : `rollback by ${by}`;
+  const cause = `${kind}${since === undefined ? "" : ` at ${since}`}${reason === undefined ? "" : `: ${reason}`}`;
   return refused === undefined
     ? `${addon} is pinned to revision ${revision}: ${cause}`
     : `${addon} cannot be pinned to revision ${revision}: ${refused}; ${cause}`;

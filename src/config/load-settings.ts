@@ -25,6 +25,10 @@ export interface SettingsSource {
 export function loadSettings(source: SettingsSource): Settings {
   const rows: readonly (readonly [string, Setting<unknown>])[] = Object.entries(SETTINGS);
   const settings = Object.fromEntries(rows.map(([key, setting]) => [key, readSetting(setting, source)])) as Settings;
+  if (settings.rollbackAfterMs > 0 && settings.revisions === 0)
+    throw new KeelsonError("InvalidFlag", "--rollback-after needs revisions to go back to: remove --revisions 0", {
+      object: "--rollback-after",
+    });
   return { ...settings, kubectl: { ...settings.kubectl, ...parseKubectlFlags(source.kubectlFlags ?? []) } };
 }
 

@@ -1,7 +1,7 @@
 import type { Setting } from "./setting.ts";
-import { OPTIONAL_PATH, PASS } from "./settings-kinds.ts";
+import { DURATION, OPTIONAL_PATH, PASS } from "./settings-kinds.ts";
 
-// The settings for rendering and overriding add-ons.
+// The settings for rendering, overriding and rolling back add-ons.
 
 export const OVERRIDES: Setting<string | undefined> = {
   flag: "--overrides",
@@ -41,4 +41,14 @@ export const REGISTRY_CONFIG: Setting<string | undefined> = {
   ...OPTIONAL_PATH,
   default: "none",
   help: "credentials for OCI charts, in the format of Docker's config.json",
+};
+
+export const ROLLBACK_AFTER: Setting<number> = {
+  flag: "--rollback-after",
+  value: "DURATION",
+  environment: ["KEELSON_ROLLBACK_AFTER"],
+  commands: ["run", "rbac"],
+  ...DURATION,
+  default: "0",
+  help: "roll back an add-on whose upgrade is unhealthy and makes no progress for this long; 0 for never",
 };

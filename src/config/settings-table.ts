@@ -17,7 +17,7 @@ import {
   TRUTH,
 } from "./settings-kinds.ts";
 import { parseKubectlOptions } from "./settings-kubectl.ts";
-import { HELM, KUSTOMIZE, OVERRIDES, REGISTRY_CONFIG } from "./settings-packages.ts";
+import { HELM, KUSTOMIZE, OVERRIDES, REGISTRY_CONFIG, ROLLBACK_AFTER } from "./settings-packages.ts";
 import { defaultPruneList, parsePruneList } from "./settings-prune-list.ts";
 import * as values from "./settings-values.ts";
 
@@ -231,6 +231,7 @@ export class SettingsTable {
     accepts: "a number up to 1000",
     help: "how many revisions of the set are kept; 0 disables the history",
   };
+  readonly rollbackAfterMs: Setting<number> = ROLLBACK_AFTER;
   readonly revisionNamespace: Setting<string> = {
     flag: "--revision-namespace",
     value: "NAME",

@@ -40,6 +40,7 @@ export function statusOfAddon(report: StatusReport, text: string): StatusReport 
     held: { ...heldOfAddon(report.held, name), ...(changes && { changes }) },
     problems: report.problems.filter((problem) => isOwn(problem) || addonOfItem(problem) === undefined),
     pins: (report.pins ?? []).filter(isOwn),
+    ...(report.upgrades && { upgrades: report.upgrades.filter(isOwn) }),
     ...(report.dependencies && { dependencies: report.dependencies.filter(isOwn) }),
     pauses: (report.pauses ?? []).filter((pause) =>
       pause.object === undefined

@@ -12,6 +12,8 @@ import {
   frozenBy,
   type Hold,
   heldInput,
+  isManualPin,
+  isSupersededPin,
   KUBE_SYSTEM,
   loadPins,
   NO_RULES,
@@ -124,6 +126,8 @@ export async function look(
   const declare = async (next: AddonSnapshot): Promise<void> => {
     requireOverrides(next);
     Object.assign(directory, next);
+    if (hold === undefined && options.prune.isPartial !== true)
+      for (const [addon, pin] of pins) if (isSupersededPin(pin, next)) pins.delete(addon);
     const { input } = next.addons;
     await engine.declare(
       withPins(
@@ -133,11 +137,11 @@ export async function look(
     );
   };
   const isFollowing = (name: string): boolean =>
-    hold === undefined && !pins.has(name) && options.prune.isPartial !== true;
+    hold === undefined && !isManualPin(pins.get(name)) && options.prune.isPartial !== true;
   const set: AddonSet = buildSet({ ...ports, changeLog, declare, isFollowing }, options, engineOptions);
   const { engine, pipeline, store, applySet } = set;
   const held = hold === undefined ? undefined : await heldRevision(store, hold, signal);
-  const pins = await loadPins(control.pins ?? [], (revision) => store.load(revision, signal));
+  const pins = new Map(await loadPins(control.pins ?? [], (revision) => store.load(revision, signal)));
   set.dependencies.isIgnored = options.isUnplanned !== true;
   await applySet?.open(signal);
   engine.start(signal, "list");

@@ -7,6 +7,7 @@ import {
   CONFIG_MAPS,
   delayedAddons,
   type Entry,
+  endAutomaticPin,
   formerGuard,
   heldReport,
   holdReport,
@@ -30,6 +31,7 @@ import type { ManifestSnapshot } from "../manifest/index.ts";
 import { refKey } from "../object/index.ts";
 import { planOfAddon } from "./addon-plan.ts";
 import { admitPlanned, type BoundPlan, desiredDigest, stalePlan, whatMoved } from "./bound-plan.ts";
+import { isoOf } from "./history-ports.ts";
 import { finishDependencies, respectDependencies } from "./pass-dependencies.ts";
 import type { Looked, PassOptions, PassPorts } from "./pass-look.ts";
 import { followConfirmation, look } from "./pass-look.ts";
@@ -55,7 +57,7 @@ export async function planPass(
 }
 
 async function reportPlan(
-  { engine, directory, identity, hold, control, applySet, pipeline }: Looked,
+  { engine, directory, identity, hold, declarations, applySet, pipeline }: Looked,
   {
     client,
     options,
@@ -87,10 +89,15 @@ async function reportPlan(
       const addon = engine.addonOf(refKey(step.object));
       return addon === undefined ? step : { ...step, addon };
     }),
-    ...(control.pins && { pins: control.pins.map(holdReport) }),
+    ...activePins(declarations),
     ...(packages.length === 0 ? {} : { packages }),
     ...(hold === undefined ? {} : { hold: holdReport(hold) }),
   };
+}
+
+/** Without the automatic pins that new files have ended. */
+function activePins({ pins }: Looked["declarations"]): Pick<PlanReport, "pins"> {
+  return pins.size === 0 ? {} : { pins: [...pins.values()].map(({ hold }) => holdReport(hold)) };
 }
 
 /** What tells one cluster from another: the uid of the Namespace that each has from its first start. */
@@ -173,6 +180,9 @@ async function execute(
   engine.lead(signal);
   const unfinished = await applyAll(looked, term, { clock: ports.clock, isBound: "plan" in options });
   if (options.prune.isPartial !== true) await applySet?.settled();
+  for (const pin of looked.control.pins ?? [])
+    if (!looked.declarations.pins.has(pin.addon ?? ""))
+      await endAutomaticPin(term, looked.names, { hold: pin, at: isoOf(ports.clock.now()) });
   const revision = await saveRevision(ports.log, looked, signal);
   const left = engine.plan();
   if (options.prune.isPartial !== true) await saveStatus(ports, options, { looked, revision, left, signal });
@@ -182,8 +192,8 @@ async function execute(
   const { root } = directory.snapshot;
   const omitted = omittedReport(directory.addons);
   const report = applyReport({ planned, changes, status, problems, held, omitted, root });
-  const pins = looked.control.pins?.map(holdReport);
-  return { ...report, ...(hold && { hold: holdReport(hold) }), ...(pins && { pins }) };
+
+  return { ...report, ...(hold && { hold: holdReport(hold) }), ...activePins(looked.declarations) };
 }
 
 /** Applies objects, package steps and what waits for dependencies. Returns what is still in progress. */

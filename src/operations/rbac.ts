@@ -11,7 +11,7 @@ import type { OperationIo } from "../setup/index.ts";
 import { admissionSource, clientOfServer, connect, startServer } from "../setup/index.ts";
 import { rbacObjects } from "./rbac-objects.ts";
 import type { OfflinePackage } from "./render-packages.ts";
-import { loadOffline } from "./render-packages.ts";
+import { loadOffline, offlineRules } from "./render-packages.ts";
 import type { RbacReport } from "./reports.ts";
 import { computeRights, declaredNamespaces, prunedKindsOf } from "./rights.ts";
 
@@ -65,6 +65,7 @@ async function report(
     pruned,
     set: settings.set,
     isApplySet: settings.applySet,
+    rollsBack: settings.rollbackAfterMs > 0 || offlineRules({ snapshot, packages }).rollbackAfter.size > 0,
     hasOverrides: settings.overrides !== undefined,
     election: settings.leaderElect,
     isExposed: isExposed(settings.httpAddress),

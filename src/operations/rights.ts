@@ -1,4 +1,4 @@
-import { KUBE_SYSTEM, namesOf, SYSTEM_NAMESPACE } from "../controllers/addon/index.ts";
+import { KUBE_SYSTEM, namesOf, SYSTEM_NAMESPACE, workloadResource } from "../controllers/addon/index.ts";
 import { type DesiredObject, type DesiredSet, isMounted, ROLLOUT_KINDS } from "../converge/index.ts";
 import { overridesName } from "../history/index.ts";
 import type { ApiResource, Discovery } from "../kube/index.ts";
@@ -39,6 +39,8 @@ export interface RightsInput {
   readonly set: string;
   /** Whether the set is kept as an ApplySet. */
   readonly isApplySet: boolean;
+  /** Whether any add-on is rolled back automatically. */
+  readonly rollsBack?: boolean;
   /** Whether a copy of the overrides is stored. */
   readonly hasOverrides?: boolean;
   readonly election: "follow" | "lease" | "always";
@@ -86,7 +88,7 @@ export async function computeRights(input: RightsInput): Promise<readonly Right[
     rights.push(...(await consequentRights(object, at, input.discovery)));
     rights.push(...eventRights(place(object.ref.namespace === "" ? EVENTS_NAMESPACE : object.ref.namespace)));
   }
-  rights.push(...(await chartRights(input, place)));
+  rights.push(...(await chartRights(input, place)), ...rollbackRights(input, place));
   for (const object of admission.objects.values()) {
     const { resource, ref } = object;
     if (resource === undefined) continue;
@@ -95,6 +97,20 @@ export async function computeRights(input: RightsInput): Promise<readonly Right[
   }
   for (const resource of input.pruned) rights.push(...rightsTo(resource, "", ["list", "watch"]));
   return withoutImplied(rights);
+}
+
+/** Automatic rollback checks that a node is ready, reads why Pods do not start, and writes the pin. */
+function rollbackRights(
+  { rollsBack, desired, set }: RightsInput,
+  place: (namespace: string) => string,
+): readonly Right[] {
+  if (rollsBack !== true) return [];
+  const workloads = [...desired.objects.values()].filter(({ ref }) => workloadResource(ref) !== undefined);
+  return [
+    ...rightsTo({ group: "", resource: "nodes" }, "", ["list"]),
+    ...workloads.flatMap(({ ref }) => rightsTo({ group: "", resource: "pods" }, place(ref.namespace), ["list"])),
+    ...rightsTo({ group: "", resource: "configmaps" }, SYSTEM_NAMESPACE, ["patch"], [namesOf(set).controlConfigMap]),
+  ];
 }
 
 async function chartRights(

@@ -21,6 +21,7 @@ export function setOptions(
     isUnelected: settings.leaderElect === "always",
     admissionWait: settings.admissionWait,
     revisions: { namespace: settings.revisionNamespace, limit: settings.revisions },
+    rollbackAfterMs: settings.rollbackAfterMs,
     tooling: settings.applySet ? toolingOf(io) : undefined,
   };
 }

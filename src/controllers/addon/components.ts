@@ -1,5 +1,6 @@
 import type { Clock, Watchdog } from "../../async/index.ts";
 import type { Burst } from "../../controller/index.ts";
+import type { PrunePolicy } from "../../converge/index.ts";
 import { type Engine, meteredListener } from "../../converge/index.ts";
 import type { Journal } from "../../history/index.ts";
 import type { EventRecorder } from "../../kube/index.ts";
@@ -23,11 +24,12 @@ import {
   pauseEntry,
 } from "./revisions/journal-entries.ts";
 import type { RevisionRecorder } from "./revisions/revision-recorder.ts";
-import type { SetPorts } from "./set.ts";
+import type { AddonSet, SetPorts } from "./set.ts";
 import { buildSet, type SetOptions } from "./set.ts";
 import type { ChangeMemory } from "./status/change-memory.ts";
 import { AddonReporter } from "./status/reporter.ts";
 import type { SavedState } from "./status/state.ts";
+import { AutomaticRollback } from "./upgrades/automatic-rollback.ts";
 import type { Dependencies } from "./upgrades/dependencies.ts";
 import type { UpgradeLoop } from "./upgrades/upgrade-loop.ts";
 import { upgradeLoop } from "./upgrades/upgrade-loop.ts";
@@ -40,6 +42,8 @@ export interface AddonComponents {
   /** Renders and stores packages during a term. */
   readonly renders: Burst;
   readonly dependencies: Dependencies;
+  readonly rollback: AutomaticRollback;
+  readonly healthy: AddonSet["healthy"];
   readonly upgradeLoops: readonly UpgradeLoop[];
   readonly suspension: Suspension;
   readonly evidence: DirectoryEvidence;
@@ -59,6 +63,8 @@ export interface AddonComponentsPorts extends Pick<SetPorts, "client" | "noteCli
   readonly log: Logger;
   readonly recorder: EventRecorder;
   readonly journal?: Pick<Journal, "append" | "flush" | "state">;
+  /** Whether the API server responded to the last request. */
+  readonly health?: { readonly isAnswering: boolean };
   readonly meter?: EngineMeter | undefined;
   readonly watchdog?: Watchdog | undefined;
   readonly spectator?: Spectator | undefined;
@@ -85,20 +91,15 @@ export function buildComponents(
   options: SetOptions,
   context: AddonComponentsContext,
 ): AddonComponents {
-  const { clock, log, recorder, journal, meter, spectator } = ports;
-  const { names, changeLog, memory, state, isActing, onStatus, signal } = context;
+  const { clock, log, journal, meter } = ports;
+  const { names, changeLog, state, isActing, onStatus, signal } = context;
   // The journal is the leader's: what others see of the same decisions is not theirs to put down.
   const note = (entry: Entry): void => {
     if (isActing()) journal?.append(entry);
   };
   const reporter = new AddonReporter({
-    log,
-    changeLog,
-    recorder,
-    names,
-    memory,
-    onStatus,
-    spectator,
+    ...ports,
+    ...context,
     onWrite: (change) => note(changeEntry(change, recorded?.newest)),
     onHoldBack: (kept) => note(holdBackEntry(kept, clock.now())),
   });
@@ -107,31 +108,26 @@ export function buildComponents(
     return isBlocked === true ? onStatus() : declarations.onDirectory(addons);
   };
   const isFollowing = (name: string): boolean => declarations.isFollowing(name);
-  const set = buildSet({ ...ports, changeLog, declare, isFollowing, onStatus }, options, {
-    listener: meteredListener(reporter, meter),
-    selfCheckMs: SELF_CHECK_MS,
-    state,
-  });
-  const { engine, pipeline, evidence, store, nodes, applySet } = set;
+  const prune: PrunePolicy = { ...options.prune, upgradeHold: (addon) => rollback.holdOf(addon) };
+  const set = buildSet(
+    { ...ports, changeLog, declare, isFollowing, onStatus },
+    { ...options, prune },
+    {
+      listener: meteredListener(reporter, meter),
+      selfCheckMs: SELF_CHECK_MS,
+      state,
+    },
+  );
+  const { engine, evidence, store, nodes } = set;
   const onDeclared = (): void => {
     reporter.remarks(engine.desired.remarks);
     onStatus();
   };
   const onHold: DeclarationsPorts["onHold"] = (change) => note(holdEntry(change, clock.now()));
   const onLag = (reason: string | undefined): void => evidence.suspend(reason);
+  const onFrozen: DeclarationsPorts["onFrozen"] = (frozen) => pauses.suspend("pins", frozen);
   const declarations = new Declarations(
-    {
-      engine,
-      store,
-      nodes,
-      clock,
-      log,
-      changeLog,
-      onDeclared,
-      onHold,
-      onLag,
-      onFrozen: (frozen) => pauses.suspend("pins", frozen),
-    },
+    { engine, store, nodes, clock, log, changeLog, onDeclared, onHold, onLag, onFrozen },
     signal,
   );
   const onPause = (change: PauseChange): void => {
@@ -148,20 +144,39 @@ export function buildComponents(
     onConfirmed: (confirmation, objects) => note(confirmationEntry(confirmation, objects, clock.now())),
   });
   const recorded = set.recorder(declarations);
-  const renders = renderLoop(pipeline, clock);
+  const rollback: AutomaticRollback = new AutomaticRollback({
+    ...set,
+    clock,
+    names,
+    declarations,
+    revisions: recorded,
+    defaultMs: options.rollbackAfterMs ?? 0,
+    isAnswering: () => ports.health?.isAnswering !== false,
+    onRollback: (addon, cause) => reporter.rolledBack(addon, cause),
+    onChange: () => reporter.onStatus(),
+  });
   return {
-    engine,
-    pipeline,
-    renders,
-    dependencies: set.dependencies,
-    upgradeLoops: [upgradeLoop(set.dependencies, { name: "The check of dependencies", clock, changeLog })],
+    ...set,
+    ...buildLoops({ ...set, rollback }, { clock, changeLog }),
+    rollback,
     suspension: new Suspension({ pauses, store, engine, onChange: onStatus, signal }),
-    evidence,
     reporter,
     declarations,
     pauses,
     confirmations,
     revisions: recorded,
-    applySet,
+  };
+}
+
+function buildLoops(
+  { pipeline, dependencies, rollback }: Pick<AddonComponents, "pipeline" | "dependencies" | "rollback">,
+  ports: { readonly clock: Clock; readonly changeLog: ChangeLog },
+): Pick<AddonComponents, "renders" | "upgradeLoops"> {
+  return {
+    renders: renderLoop(pipeline, ports.clock),
+    upgradeLoops: [
+      upgradeLoop(dependencies, { ...ports, name: "The check of dependencies" }),
+      upgradeLoop(rollback, { ...ports, name: "Automatic rollback" }),
+    ],
   };
 }

@@ -47,6 +47,7 @@ export function daemonStatus(
     declared: engine.desired.packages,
     delayed: delayedAddons(engine.desired),
     dependencies: parts.dependencies.reports,
+    upgrades: parts.rollback.reports,
     pins: pinReports(declarations.pins, pipeline.current?.addons.input),
     suspended: parts.suspension.report,
     now: clock.now(),

@@ -43,7 +43,7 @@ export {
   writeResume,
 } from "./control/control.ts";
 export { pausedUntil } from "./control/pauses.ts";
-export { frozenBy, loadPins, pinnedRevisions, pinReports } from "./control/pins.ts";
+export { frozenBy, isManualPin, loadPins, pinnedRevisions, pinReports } from "./control/pins.ts";
 export { suspensionOf } from "./control/suspension.ts";
 export { adviceOn, contestedFields } from "./desired/contested.ts";
 export {
@@ -88,6 +88,8 @@ export type * from "./status/status-reports.ts";
 export { StatusWriter } from "./status/status-writer.ts";
 export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./status/workload-pods.ts";
 export { delayedAddons } from "./upgrades/addon-rows.ts";
+export { endAutomaticPin } from "./upgrades/rollback-requests.ts";
 export type { UpgradeRules } from "./upgrades/rules.ts";
 export { NO_RULES, upgradeRules, withRuleProblems } from "./upgrades/rules.ts";
+export { isSupersededPin } from "./upgrades/versions.ts";
 export type { AddonView, Spectator } from "./view.ts";

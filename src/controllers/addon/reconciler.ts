@@ -324,6 +324,7 @@ export class AddonController {
     this.#memory.restore(stored?.data[STATUS_KEY]);
     const state = decodeState(stored?.data[STATE_KEY]);
     if (state !== undefined) parts.engine.remember(state);
+    parts.rollback.restore(state?.healthy);
     if (state?.source !== undefined) parts.evidence.remember(state.source);
     await this.#onControl(parts, await this.#readControl(signal));
     await parts.pipeline.restore(stored, signal);
@@ -345,7 +346,7 @@ export class AddonController {
   }
 
   async #onControl(
-    { declarations, pauses, confirmations, suspension, pipeline }: AddonComponents,
+    { declarations, pauses, confirmations, suspension, pipeline, rollback }: AddonComponents,
     control: Control,
   ): Promise<void> {
     if (control.faults.length === 0) this.#changeLog.clear("control");
@@ -356,6 +357,7 @@ export class AddonController {
     pauses.set(control.pauses);
     pipeline.packages.onControl(control);
     confirmations.onControl(control);
+    rollback.onControl(control);
     await suspension.follow(control.suspended, () => declarations.onControl(control));
   }
 

@@ -27,6 +27,7 @@ import { SetDigests } from "./revisions/set-digests.ts";
 import type { SavedState } from "./status/state.ts";
 import { Dependencies } from "./upgrades/dependencies.ts";
 import { DependencyMemory } from "./upgrades/dependency-memory.ts";
+import type { HealthyVersion } from "./upgrades/versions.ts";
 
 /** How a set is kept, by a daemon and by a single pass alike. */
 export interface SetOptions {
@@ -51,6 +52,8 @@ export interface SetOptions {
   readonly admissionWait: boolean;
   /** Where revisions are, and how many are kept; none are made where it is left out or 0. */
   readonly revisions?: { readonly namespace: string; readonly limit: number };
+  /** `--rollback-after`. Default 0: only for add-ons that ask for it. */
+  readonly rollbackAfterMs?: number;
   /** Name and version of this program, where the set is to be an ApplySet, too. */
   readonly tooling?: string | undefined;
 }
@@ -81,6 +84,8 @@ export interface AddonSet {
   readonly engine: Engine;
   readonly pipeline: Pipeline;
   readonly dependencies: Dependencies;
+  /** See `AutomaticRollbackPorts.healthy`. A single pass only preserves it. */
+  readonly healthy: Map<string, HealthyVersion>;
   /** What the directory says about objects that left it. */
   readonly evidence: DirectoryEvidence;
   readonly store: RevisionStore;
@@ -157,28 +162,31 @@ export function buildSet(ports: SetPorts, options: SetOptions, engineOptions: Se
     packages,
     evidence,
     applySet: applySet?.id,
+    keepsRevisions: revisions?.limit !== 0,
     declare,
   });
   const dependencies: Dependencies = new Dependencies(
     { ...ports, engine, pipeline, evidence, memory, store: revisions?.limit ? store : undefined, onChange: onStatus },
     state?.dependencies,
   );
+  const healthy = new Map(state?.healthy);
   return {
     identity,
     engine,
+    healthy,
     pipeline,
     dependencies,
     evidence,
     store,
     applySet,
-    ...buildRevisions(ports, options, { engine, evidence, store }),
+    ...buildRevisions(ports, options, { engine, evidence, store, healthy }),
   };
 }
 
 function buildRevisions(
   ports: SetPorts,
   options: SetOptions,
-  { engine, evidence, store }: Pick<AddonSet, "engine" | "evidence" | "store">,
+  { engine, evidence, store, healthy }: Pick<AddonSet, "engine" | "evidence" | "store" | "healthy">,
 ): Pick<AddonSet, "nodes" | "recorder"> {
   const { client, noteClient = client, clock, changeLog, onStatus = () => {} } = ports;
   const { discovery, defaultNamespace } = client;
@@ -207,6 +215,7 @@ function buildRevisions(
       ...{ store, engine, digests, evidence, clock, log, changeLog, instance, limit, declarations, journal },
       note: nodes === undefined ? undefined : (signal) => nodes.note(signal),
       onRevision: onStatus,
+      needed: () => [...healthy.values()].map(({ revision }) => revision),
       resolve: resolveInput,
       intervalMs: options.intervalMs,
     });

@@ -7,6 +7,7 @@ import type { PauseTarget } from "../../../src/controllers/addon/index.ts";
 import {
   AddonController,
   type AddonOptions,
+  decodeState,
   namesOf,
   type SetNames,
   type StatusReport,
@@ -42,6 +43,7 @@ export interface DaemonOptions {
   /** Instead of the directory. */
   readonly source?: Source;
   readonly intervalMs?: number;
+  readonly rollbackAfterMs?: number;
   /** Instead of the directory of admission controls. */
   readonly admissionSource?: Pick<Source, "load">;
   /** `--source`. */
@@ -94,6 +96,7 @@ export class Daemon {
       instance,
       isUnelected,
       admissionWait: false,
+      rollbackAfterMs: options.rollbackAfterMs ?? 0,
       source: options.sourceName,
       node: options.node,
       ...(options.render !== undefined && { render: options.render }),
@@ -168,6 +171,15 @@ export class Daemon {
   /** Says in the written status that all is as declared. */
   converged(): Promise<StatusReport> {
     return this.statusWhere("converged", ({ asDeclared, summary }) => asDeclared && (summary.desired ?? 0) > 0);
+  }
+
+  /** Waits until automatic rollback has stored a healthy version of an add-on. */
+  async knowsHealthy(addon: string): Promise<void> {
+    await eventually(
+      `${addon} is stored as healthy`,
+      async () => decodeState((await this.statusConfigMap())?.data?.state)?.healthy?.some(([name]) => name === addon),
+      { timeoutMs: 60_000 },
+    );
   }
 
   /** Stops it as SIGTERM does. */

@@ -13,6 +13,8 @@ export const PATIENT = { timeoutMs: 60_000, intervalMs: 100 } as const;
 export const plain = (...objects: KubeObject[]): string => file(...objects.map(reconciled));
 export const waitingFor = (addons: string, of: KubeObject): KubeObject =>
   annotated(of, { "keelson.dev/after": addons });
+export const limited = (time: string, of: KubeObject): KubeObject =>
+  annotated(of, { "keelson.dev/rollback-after": time });
 export const valued = (name: string, a: string): KubeObject => configMap(name, { a });
 
 export function addonDescriptor(

@@ -16,6 +16,7 @@ const PAUSE_PREFIX = "pause.";
 /** The same for the rollback of one add-on. Releases that do not know these keys ignore them. */
 const PIN_PREFIX = "pin.";
 const ADDON_PAUSE_PREFIX = "pause-addon.";
+const REJECTED_PREFIX = "rejected.";
 const SUSPENDED_KEY = "suspended.json";
 
 /** What people have told the daemon, as far as it is understood. Times are wall clock, milliseconds. */
@@ -31,6 +32,8 @@ export interface Control {
   /** Who ended the last hold. */
   readonly resumed: Said | undefined;
   readonly pauses: readonly Pause[];
+  /** The inputs that were rolled back automatically, by add-on. */
+  readonly rejected?: ReadonlyMap<string, readonly string[]>;
   /** By package name. */
   readonly packages?: ReadonlyMap<string, PackageRequests>;
   /** Parts that cannot be read, in words. */
@@ -58,6 +61,8 @@ export interface Hold extends Said {
   readonly addon?: string;
   readonly revision: number;
   readonly reason: string | undefined;
+  /** Only an automatic rollback has it, and ends when the add-on has an input that is none of these. */
+  readonly rejected?: readonly string[];
 }
 
 /** What is paused: one object, or everything that an add-on or a file declares. */
@@ -103,7 +108,8 @@ export function parseControl(own: Pick<OwnConfigMap, "data" | "writers">): Contr
   const hold = read(HOLD_KEY, HOLD);
   const resumed = read(RESUME_KEY, v.object({}));
   const pauses = [...readAll(PAUSE_PREFIX, PAUSE), ...readAll(ADDON_PAUSE_PREFIX, PAUSE)];
-  const pins = readAll(PIN_PREFIX, v.object({ ...HOLD.entries, addon: v.string() }));
+  const pins = readAll(PIN_PREFIX, v.object({ ...HOLD.entries, addon: v.string(), rejected: v.exactOptional(TEXTS) }));
+  const rejected = readAll(REJECTED_PREFIX, v.object({ addon: v.string(), rejected: TEXTS }));
   const packages = new Map<string, PackageRequests>();
   for (const { addon, at } of readAll("refresh.", v.object({ addon: v.string() })))
     packages.set(addon, { refresh: at });
@@ -118,6 +124,7 @@ export function parseControl(own: Pick<OwnConfigMap, "data" | "writers">): Contr
     faults,
     suspended: read(SUSPENDED_KEY, HOLD),
     ...(pins.length === 0 ? {} : { pins }),
+    ...(rejected.length === 0 ? {} : { rejected: new Map(rejected.map((each) => [each.addon, each.rejected])) }),
   };
 }
 
@@ -139,10 +146,12 @@ const WANTED: Readonly<Record<string, string>> = {
   refresh: 'has no "addon"',
   adopt: 'has no "addon", or no "release"',
   suspended: NO_REVISION,
+  rejected: 'has no "addon", or no list "rejected"',
   pin: `${NO_REVISION}, or no "addon"`,
   pause: 'has no "object" or "file", or no valid time in "until"',
 };
 
+const TEXTS = v.array(v.string());
 const TIME = v.pipe(v.string(), v.transform(Date.parse), v.number());
 /** A remark that is malformed does not invalidate its entry. */
 const REMARK = v.fallback(v.undefinedable(v.pipe(v.string(), v.nonEmpty())), () => undefined);
@@ -303,6 +312,11 @@ export interface Statement {
   readonly signal: AbortSignal;
 }
 
+/** The keys that the automatic rollback of an add-on writes. */
+export function addonKeys(addon: string): Readonly<Record<"pin" | "rejected" | "resume", string>> {
+  return { pin: keyOf(PIN_PREFIX, [addon]), rejected: keyOf(REJECTED_PREFIX, [addon]), resume: RESUME_KEY };
+}
+
 function pauseKey(target: PauseTarget): string {
   return keyOf(target.kind === "addon" ? ADDON_PAUSE_PREFIX : PAUSE_PREFIX, [target.kind, targetId(target)]);
 }
@@ -351,8 +365,9 @@ export function staleConfirmation(digest: string, current: string | undefined): 
 }
 
 /** A hold, for people. */
-export function holdReport({ addon, revision, by, at, reason }: Hold): HoldReport {
+export function holdReport({ addon, revision, by, at, reason, rejected }: Hold): HoldReport {
   return {
+    ...(rejected && { automatic: true }),
     ...(addon === undefined ? {} : { addon }),
     revision,
     by,

@@ -4,7 +4,8 @@ import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { Revision } from "../../../history/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
-import { describeRollback } from "../desired/pinned.ts";
+import type { PinnedRevision } from "../desired/pinned.ts";
+import { declaredName, describeRollback } from "../desired/pinned.ts";
 import { waitingReport } from "../revisions/waiting.ts";
 import type { HoldReport } from "../status/status-reports.ts";
 import type { Hold, Said } from "./control.ts";
@@ -18,7 +19,7 @@ export type HoldChange =
 
 /** A rollback of one add-on, with its revision or the reason why that cannot be read. */
 export type Pin = { readonly hold: Hold } & (
-  | { readonly revision: Revision; readonly error?: undefined }
+  | { readonly revision: PinnedRevision; readonly error?: undefined }
   | { readonly revision?: undefined; readonly error: KeelsonError }
 );
 
@@ -48,7 +49,11 @@ async function loadPin(hold: Hold, load: (revision: number) => Promise<Revision>
     const contents = revision.contents.filter(({ manifest }) => addonOf(manifest) === hold.addon);
     if (contents.length === 0)
       throw new KeelsonError("NotFound", `revision ${hold.revision} has no add-on ${hold.addon}`);
-    return { hold, revision: { ...revision, contents } };
+    const others = hold.rejected && revision.contents.filter(({ manifest }) => addonOf(manifest) !== hold.addon);
+    return {
+      hold,
+      revision: { ...revision, contents, ...(others && { automatic: { others: new Set(others.map(declaredName)) } }) },
+    };
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
     return { hold, error };
@@ -56,7 +61,7 @@ async function loadPin(hold: Hold, load: (revision: number) => Promise<Revision>
 }
 
 /** The revisions of the pins that could be loaded. */
-export function pinnedRevisions(pins: ReadonlyMap<string, Pin>): ReadonlyMap<string, Revision> {
+export function pinnedRevisions(pins: ReadonlyMap<string, Pin>): ReadonlyMap<string, PinnedRevision> {
   return new Map([...pins].flatMap(([addon, { revision }]) => (revision === undefined ? [] : [[addon, revision]])));
 }
 
@@ -110,4 +115,9 @@ export function logPinChange(change: HoldChange, log: Logger): string {
       error: change.error.message,
     });
   return cause;
+}
+
+/** Whether a user asked for a pin. New files are not rendered then; under an automatic pin they are, and that ends it. */
+export function isManualPin(pin: Pin | undefined): boolean {
+  return pin !== undefined && pin.hold.rejected === undefined;
 }

@@ -5,7 +5,15 @@ import type { Revision, RevisionStore } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { type Hold, holdReport, type Said } from "../control/control.ts";
 import type { HoldChange, Pin } from "../control/pins.ts";
-import { frozenBy, isSameHold, loadPins, logPinChange, pinChanges, pinnedRevisions } from "../control/pins.ts";
+import {
+  frozenBy,
+  isManualPin,
+  isSameHold,
+  loadPins,
+  logPinChange,
+  pinChanges,
+  pinnedRevisions,
+} from "../control/pins.ts";
 import type { Lag, NodeSets } from "../revisions/node-sets.ts";
 import { waitingReport } from "../revisions/waiting.ts";
 import type { HoldReport } from "../status/status-reports.ts";
@@ -193,7 +201,8 @@ export class Declarations {
 
   /** Whether an add-on follows this node's directory. */
   isFollowing(addon: string): boolean {
-    return this.#isControlKnown && this.#mayCount && (this.#held ?? this.#ahead ?? this.#pins.get(addon)) === undefined;
+    const isPinned = isManualPin(this.#pins.get(addon));
+    return this.#isControlKnown && this.#mayCount && (this.#held ?? this.#ahead) === undefined && !isPinned;
   }
 
   /** What the desired set stands for, if it is not simply the directory: a revision, or a directory with pinned add-ons. */

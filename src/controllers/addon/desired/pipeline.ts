@@ -22,6 +22,7 @@ export interface PipelinePorts {
   readonly evidence: Pick<DirectoryEvidence, "seen">;
   /** Id of the ApplySet that members are marked with. */
   readonly applySet: string | undefined;
+  readonly keepsRevisions: boolean;
   /** Resolves when the engine has the result. */
   readonly declare: (result: AddonSnapshot) => Promise<void>;
 }
@@ -164,7 +165,7 @@ export class Pipeline {
     const addons = { ...labelled, input };
     evidence.seen(snapshot, addons);
     // An error in a rule hides no object, so the evidence for prunes does not include it.
-    const rules = upgradeRules(snapshot, packages);
+    const rules = upgradeRules(snapshot, packages, this.#ports);
     this.#current = {
       snapshot: withRuleProblems(snapshot, rules),
       rules,

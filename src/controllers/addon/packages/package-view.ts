@@ -2,7 +2,13 @@ import type { PackageFacts, PackageHold } from "../../../converge/index.ts";
 import type { HookRun, PackageRecord, Render } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf, type Problem } from "../../../manifest/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
-import { type FoundPackage, isFromCrds, type PackageContent, packageProblem } from "../../../source/index.ts";
+import {
+  type FoundPackage,
+  isFromCrds,
+  type PackageContent,
+  packageProblem,
+  renderManifests,
+} from "../../../source/index.ts";
 import { AWAITING_HOOKS, stageOf } from "./live-objects.ts";
 import { hasDeleteHooks, isUnmanaged, isWaiting, needsRender, type Situation } from "./next-step.ts";
 import { hooksOf, latestOf } from "./records.ts";
@@ -14,8 +20,7 @@ export interface PackageView extends PackageContent, PackageFacts {
   /** Its folder with a trailing slash, if its name cannot be read. */
   readonly name: string;
   readonly chart?: ChartVersion | undefined;
-  /** Its new files wait for a dependency. */
-  readonly isWaiting?: boolean;
+
   /** When the first of its certificates expires, in milliseconds since the epoch. */
   readonly expiresAt?: number | undefined;
 }
@@ -42,7 +47,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     ...(record.isMigrating === true ? { objects: [] } : { objects: objectsOf(record), stage: run && stageOf(run) }),
     chart: (active ?? record.next)?.chart,
     annotations: found.kind === "valid" ? found.annotations : undefined,
-    isGrowing: isGrowing(record),
+    isGrowing: record.next !== undefined && hasNew(record.next.objects, record.active),
     blank: active?.blank,
     expiresAt: active?.expiry?.at,
     warnings: warningsOf(active, state),
@@ -61,9 +66,11 @@ function progressOf(
   { record, situation }: PackageState,
 ): Pick<PackageView, "state" | "message" | "isWaiting" | "isGrowing"> {
   const { active, run, isMigrating } = record;
-  // Until it is rendered, any object may have moved into it.
-  if (isWaiting(record, situation))
-    return { state: "progressing", message: `waiting for ${situation.awaited}`, isWaiting: true, isGrowing: true };
+  if (found.kind === "valid" && isWaiting(record, situation)) {
+    // Until a chart is rendered, any object may have moved into it.
+    const mayGrow = found.tree !== undefined || hasNew(renderManifests(found), active);
+    return { state: "progressing", message: `waiting for ${situation.awaited}`, isWaiting: true, isGrowing: mayGrow };
+  }
   if (run !== undefined) return { state: "progressing", message: `waiting for ${describeHook(record, run)}` };
   const isCurrent =
     found.kind === "valid" &&
@@ -117,10 +124,9 @@ function objectsOf({ active, next }: PackageRecord): readonly ManifestObject[] {
   return [...crds, ...objects.filter((object) => !replaced.has(identityOf(object)))];
 }
 
-function isGrowing({ active, next }: PackageRecord): boolean {
-  if (next === undefined) return false;
+function hasNew(objects: readonly ManifestObject[], active: Render | undefined): boolean {
   const known = new Set(active?.objects.map(identityOf));
-  return next.objects.some((object) => !known.has(identityOf(object)));
+  return objects.some((object) => !known.has(identityOf(object)));
 }
 
 function problemsOf(found: FoundPackage, { record, situation, error }: PackageState): readonly Problem[] {

@@ -35,6 +35,8 @@ export interface RevisionRecorderPorts {
   readonly instance: string;
   /** Revisions that are kept. */
   readonly limit: number;
+  /** Revisions that are kept beyond the limit, beside those that are pinned. */
+  readonly needed?: () => readonly number[];
   /** What is held, and why the set is desired. */
   readonly declarations: Pick<Declarations, "hold" | "pins" | "cause" | "basis">;
   /** Resolves a directory's objects without declaring them. */
@@ -74,7 +76,9 @@ export class RevisionRecorder {
   /** The set that was looked at last. */
   #seen: DesiredSet | undefined;
   /** The last set that there was nothing more to store of, for as long as its directory hides just these keys. */
-  #settled: { readonly desired: DesiredSet; readonly hidden: string } | undefined;
+  #settled:
+    | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
+    | undefined;
   #lookMs = LOOK_MS;
   #isEnding = false;
 
@@ -92,6 +96,11 @@ export class RevisionRecorder {
   /** The newest revision that is known; undefined before the first. */
   get newest(): number | undefined {
     return this.#newest;
+  }
+
+  /** The revision that has this desired set, once it is stored. */
+  revisionOf(desired: DesiredSet): number | undefined {
+    return this.#settled?.desired === desired ? this.#settled.revision : undefined;
   }
 
   /** Revisions that were stored, not found to be there already. */
@@ -136,7 +145,7 @@ export class RevisionRecorder {
     if (keys === before) return;
     const objects = await this.#withHidden(desired, hidden, signal);
     if (objects !== undefined) await this.#store(desired, { objects, isFirst: before === undefined }, signal);
-    this.#settled = { desired, hidden: keys };
+    this.#settled = { desired, hidden: keys, revision: objects && this.#newest };
   }
 
   /** `isFirst`: nothing was stored for this desired set before. */
@@ -268,7 +277,7 @@ export class RevisionRecorder {
     const message = "Revision {revision}: {added} added, {changed} changed, {removed} removed: {cause}";
     log.info(message, { revision, added, changed, removed, cause });
     const pinned = [hold ?? [], [...pins.values()].map((pin) => pin.hold)].flat().map((each) => each.revision);
-    if (total > limit) await store.prune(limit, new Set(pinned), signal);
+    if (total > limit) await store.prune(limit, new Set([...pinned, ...(this.#ports.needed?.() ?? [])]), signal);
   }
 }
 

@@ -24,10 +24,11 @@ const NOTHING_YET: EngineFigures = {
 
 /** What of the controller's parts is counted. */
 export interface CountedParts {
-  readonly engine: { readonly desired: Pick<DesiredSet, "remarks">; figures(): EngineFigures };
+  readonly engine: { readonly desired: Pick<DesiredSet, "remarks" | "rolledBack">; figures(): EngineFigures };
   readonly revisions: { readonly newest: number | undefined; readonly made: number } | undefined;
   readonly declarations: { readonly hold: { readonly revision: number } | undefined };
   readonly pipeline?: { readonly current: Pick<ControllerFigures, "packages"> | undefined };
+  readonly dependencies?: { readonly reports: readonly { readonly addon: string }[] };
   readonly pauses: { readonly current: readonly unknown[] };
   readonly applySet?: { readonly problem: string | undefined } | undefined;
 }
@@ -48,7 +49,11 @@ export function controllerFigures(of: {
     ...(parts?.engine.figures() ?? NOTHING_YET),
     problems: problemReports(snapshot, told, parts?.applySet?.problem).length,
     // A follower does not know the renders that the leader has stored since it started.
-    packages: leader.kind === "leading" ? parts?.pipeline?.current?.packages : undefined,
+    ...(leader.kind === "leading" && {
+      packages: parts?.pipeline?.current?.packages,
+      rolledBack: parts?.engine.desired.rolledBack,
+      waiting: parts?.dependencies?.reports.map(({ addon }) => addon),
+    }),
     history: parts === undefined ? undefined : historyFigures(parts, journal),
   };
 }

@@ -231,6 +231,12 @@ export class AddonReporter implements EngineListener {
     this.#pauseKeys = keys;
   }
 
+  /** An upgrade was rolled back automatically. */
+  rolledBack(addon: string, cause: string): void {
+    this.#options.log.error("Add-on {addon} is {cause}", { addon, cause });
+    this.#sourceEvent("RolledBack", `Add-on ${addon} is ${cause}`);
+  }
+
   #onFailure(change: Change, error: KeelsonError): void {
     const { changeLog } = this.#options;
     const level = error.disposition === "transient" ? "warn" : "error";

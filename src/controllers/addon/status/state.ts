@@ -4,6 +4,7 @@ import type { Engine, EngineState } from "../../../converge/index.ts";
 import type { DirectoryEvidence } from "../desired/directory-evidence.ts";
 import type { SourceState } from "../desired/source-memory.ts";
 import type { Dependencies, DependenciesState } from "../upgrades/dependencies.ts";
+import type { HealthyVersion } from "../upgrades/versions.ts";
 
 /** Keys of the status ConfigMap. */
 export const STATUS_KEY = "status.json";
@@ -17,6 +18,7 @@ const MAX_STATE = 300_000;
 export interface SavedState extends EngineState {
   /** Left out by versions that did not know it. */
   readonly source?: SourceState;
+  readonly healthy?: readonly (readonly [addon: string, HealthyVersion])[] | undefined;
   readonly dependencies?: DependenciesState | undefined;
 }
 
@@ -25,12 +27,18 @@ export function savedState(of: {
   readonly engine: Pick<Engine, "state" | "desired">;
   readonly evidence: Pick<DirectoryEvidence, "state">;
   readonly dependencies: Pick<Dependencies, "state">;
+  readonly healthy: ReadonlyMap<string, HealthyVersion>;
 }): SavedState {
   const { engine, evidence } = of;
   const state = engine.state();
   const { missing, finished = [] } = state;
   const left = [...missing.missing, ...finished].filter(({ key }) => !engine.desired.objects.has(key));
-  return { ...state, source: evidence.state(left.map(({ key }) => key)), dependencies: of.dependencies.state };
+  return {
+    ...state,
+    source: evidence.state(left.map(({ key }) => key)),
+    dependencies: of.dependencies.state,
+    healthy: of.healthy.size === 0 ? undefined : [...of.healthy],
+  };
 }
 
 /**
@@ -81,6 +89,7 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
   kinds: TEXTS,
   confirmed: TEXTS,
   isSearched: FLAG,
+  healthy: v.optional(v.array(v.tuple([v.string(), v.object({ version: v.string(), revision: INTEGER })]))),
   dependencies: v.optional(
     v.object({
       order: v.array(v.object({ addon: v.string(), after: TEXTS, keys: TEXTS })),

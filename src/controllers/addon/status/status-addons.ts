@@ -5,7 +5,14 @@ import { addonNamed } from "../addon.ts";
 import type { PackageView } from "../packages/package-view.ts";
 import type { KnownObjects } from "./status-files.ts";
 import { byUrgency } from "./status-files.ts";
-import type { AddonStatus, DependencyReport, FileState, FileStatus } from "./status-reports.ts";
+import type {
+  AddonStatus,
+  DependencyReport,
+  FileState,
+  FileStatus,
+  HoldReport,
+  UpgradeReport,
+} from "./status-reports.ts";
 
 /** What the status of each add-on is computed from. */
 export interface AddonsInput {
@@ -19,6 +26,8 @@ export interface AddonsInput {
   /** The add-ons that have an object which waits for a dependency. */
   readonly delayed?: ReadonlySet<string>;
   readonly dependencies?: readonly DependencyReport[];
+  readonly upgrades?: readonly UpgradeReport[];
+  readonly pins?: readonly HoldReport[];
 }
 
 type Part = Pick<FileStatus, "state" | "objects" | "converged" | "ready"> & { readonly isOutOfSync?: boolean };
@@ -40,6 +49,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
     if (reason !== undefined) add(known.addonOf(live.key), outOfSync("progressing"));
   for (const { step } of engine.paused) add(known.addonOf(step.key), outOfSync("progressing"));
   for (const [name, facts] of declared) if (isUnderWay(facts)) add(name, outOfSync("progressing"));
+  for (const { addon } of input.pins?.filter(({ automatic }) => automatic) ?? []) add(addon, outOfSync("failed"));
   for (const name of delayed) add(name, outOfSync("progressing"));
   return [...parts]
     .sort(([a], [b]) => compareText(a, b))
@@ -51,7 +61,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
       const asDeclared =
         engine.isSynced && converged === objects && state !== "broken" && !own.some(({ isOutOfSync }) => isOutOfSync);
       const { message: ofPackage, chart, warnings = [] } = packages.find((each) => each.name === name) ?? {};
-      const message = describeWait(name, input) ?? ofPackage;
+      const message = describeWait(name, input) ?? describeUpgrade(name, input) ?? ofPackage;
       return {
         ...addonNamed(name, packages),
         state,
@@ -75,4 +85,17 @@ export function isUnderWay({ state }: PackageFacts): boolean {
 function describeWait(name: string, { dependencies = [] }: AddonsInput): string | undefined {
   const wait = dependencies.find(({ addon }) => addon === name);
   return wait && `waiting for ${wait.after.join(", ")} since ${wait.since}: ${wait.reason}`;
+}
+
+function describeUpgrade(name: string, { upgrades = [], pins = [] }: AddonsInput): string | undefined {
+  const pin = pins.find(({ addon, automatic }) => addon === name && automatic);
+  if (pin !== undefined) return `rolled back to revision ${pin.revision}: fix its files, or run keelson resume ${name}`;
+  const upgrade = upgrades.find(({ addon }) => addon === name);
+  if (upgrade?.reason === undefined) return undefined;
+  const { revision, rollbackAfter, reason, suspended } = upgrade;
+  const outlook =
+    suspended === undefined
+      ? `it is rolled back to revision ${revision} after ${rollbackAfter} without progress`
+      : `it is not rolled back, because ${suspended}`;
+  return `the upgrade is not healthy (${reason}); ${outlook}`;
 }

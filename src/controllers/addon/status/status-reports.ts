@@ -87,6 +87,8 @@ export interface HoldReport {
   /** Why it is not in force: the revision is gone or damaged. */
   readonly refused?: string;
   readonly waiting?: WaitingReport;
+  /** Keelson rolled an unhealthy upgrade back. New files for the add-on also end this rollback. */
+  readonly automatic?: true;
 }
 
 /** Something that is not written to for a while. One of `object`, `file` and `addon` is set. */
@@ -156,6 +158,19 @@ export interface DependencyReport extends Place {
   readonly reason: string;
   /** RFC 3339. */
   readonly since: string;
+}
+
+/** An upgrade that is rolled back unless it becomes healthy. */
+export interface UpgradeReport {
+  readonly addon: string;
+  /** The last healthy one. */
+  readonly revision: number;
+  /** A duration: `5m`. */
+  readonly rollbackAfter: string;
+  /** Why it is not healthy; absent if it has only just become so. */
+  readonly reason?: string;
+  /** Why its time is not running. */
+  readonly suspended?: string;
 }
 
 /** One object that is not ready, by the rules of kstatus. */
@@ -266,6 +281,8 @@ export interface StatusReport {
   readonly problems: readonly ProblemReport[];
   /** Absent without `--overrides`. */
   readonly overrides?: OverridesReport;
+  /** The first of those that automatic rollback watches. */
+  readonly upgrades?: readonly UpgradeReport[];
   /** The first of those that wait. */
   readonly dependencies?: readonly DependencyReport[];
   /** What did not fit; the summary counts everything. */

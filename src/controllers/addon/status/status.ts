@@ -35,6 +35,7 @@ import type {
   ProblemReport,
   StatusObject,
   StatusReport,
+  UpgradeReport,
 } from "./status-reports.ts";
 
 /**
@@ -45,7 +46,7 @@ const BUDGET = {
   objects: 130_000,
   held: 150_000,
   problems: 120_000,
-  files: 230_000,
+  files: 190_000,
   addons: 70_000,
   waits: 12_000,
 } as const;
@@ -74,6 +75,7 @@ export interface StatusInput {
   /** See `AddonsInput`. */
   readonly delayed?: ReadonlySet<string>;
   readonly dependencies?: readonly DependencyReport[];
+  readonly upgrades?: readonly UpgradeReport[];
   /** For what is said of each file. */
   readonly overview?: StatusOverview;
   /** Only what {@link urgentContent} tells: costs what there is to say, where the rest walks over all objects. Default false. */
@@ -123,7 +125,7 @@ export function statusReport(input: StatusInput): StatusReport {
   const leftOut = leftOutOf(lists, { objects, held: engine.kept, problems, files, addons: byAddon });
   const ready = files.reduce((sum, file) => sum + file.ready, 0);
   const facts = factsOf(engine, {
-    problems,
+    hasErrors: problems.length > 0 || (input.pins ?? []).some(({ automatic }) => automatic),
     isRendering: [...declared.values()].some(isUnderWay) || (input.delayed?.size ?? 0) > 0,
     isReady: files.every((file) => file.ready === file.objects),
   });
@@ -169,8 +171,10 @@ function historyOf({
   suspended,
   pauses = [],
   dependencies = [],
+  upgrades = [],
 }: StatusInput): Partial<StatusReport> {
   return {
+    ...(upgrades.length === 0 ? {} : { upgrades: within(upgrades, BUDGET.waits) }),
     ...(dependencies.length === 0 ? {} : { dependencies: within(dependencies, BUDGET.waits) }),
     ...(revision === undefined ? {} : { revision }),
     ...(hold === undefined ? {} : { hold }),
@@ -183,19 +187,19 @@ function historyOf({
 /** Whether all is as declared, whether all is healthy, and one word for both. */
 function factsOf(
   engine: EngineStatus,
-  of: { readonly problems: readonly ProblemReport[]; readonly isReady: boolean; readonly isRendering: boolean },
+  of: { readonly hasErrors: boolean; readonly isReady: boolean; readonly isRendering: boolean },
 ): Pick<StatusReport, "phase" | "asDeclared" | "healthy"> {
-  const declared = declaredPhase(engine, of.problems, of.isRendering);
+  const declared = declaredPhase(engine, of.hasErrors, of.isRendering);
   const healthy = engine.isSynced && of.isReady;
   const isHidden = !healthy && (declared === "converged" || declared === "paused");
   return { phase: isHidden ? "unhealthy" : declared, asDeclared: declared === "converged", healthy };
 }
 
 /** How the set stands to its directory: `starting`, `progressing`, `degraded`, `paused` or `converged`. */
-function declaredPhase(engine: EngineStatus, problems: readonly ProblemReport[], isRendering: boolean): string {
+function declaredPhase(engine: EngineStatus, hasErrors: boolean, isRendering: boolean): string {
   if (!engine.isSynced) return "starting";
   const isTroubled = engine.failures.size > 0 || engine.blocked.size > 0 || engine.fights.size > 0;
-  if (isTroubled || engine.kept.some(isHeld) || problems.length > 0 || engine.unavailable.size > 0) return "degraded";
+  if (isTroubled || engine.kept.some(isHeld) || hasErrors || engine.unavailable.size > 0) return "degraded";
   const isLeaving = engine.waiting.some(({ reason }) => reason !== undefined);
   if (isLeaving || isRendering || engine.converged + engine.paused.length < engine.desired) return "progressing";
   return engine.paused.length > 0 ? "paused" : "converged";

@@ -39,7 +39,11 @@ type Annotated = Pick<Dependency, "addon" | "manifest" | "origin"> & { readonly 
 export const NO_RULES: UpgradeRules = { dependencies: [], rollbackAfter: new Map(), problems: [] };
 
 /** Reads the rules of a snapshot in which packages are rendered. */
-export function upgradeRules(snapshot: ManifestSnapshot, packages: readonly RuledPackage[]): UpgradeRules {
+export function upgradeRules(
+  snapshot: ManifestSnapshot,
+  packages: readonly RuledPackage[],
+  { keepsRevisions = true }: { readonly keepsRevisions?: boolean } = {},
+): UpgradeRules {
   const afters = annotatedWith(AFTER_ANNOTATION, snapshot, packages);
   const limits = annotatedWith(ROLLBACK_AFTER_ANNOTATION, snapshot, packages);
   if (afters.length + limits.length === 0) return NO_RULES;
@@ -55,6 +59,8 @@ export function upgradeRules(snapshot: ManifestSnapshot, packages: readonly Rule
     const written = `${ROLLBACK_AFTER_ANNOTATION}: ${JSON.stringify(value)}`;
     if (ms === undefined)
       problems.push(problemAt(origin, `${written} is not a duration: use one such as 5m, or "0" for never`));
+    else if (ms > 0 && !keepsRevisions)
+      problems.push(problemAt(origin, `${written} has no effect with --revisions 0: keep revisions, or remove it`));
     else if (before === undefined) rollbackAfter.set(addon, ms);
     else if (before !== ms)
       problems.push(

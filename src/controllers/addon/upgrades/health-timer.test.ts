@@ -1,0 +1,48 @@
+import { describe, expect, it } from "vitest";
+import { rolloutProgress } from "../../../readiness/index.ts";
+import type { DesiredRow } from "./addon-rows.ts";
+import { HealthTimer } from "./health-timer.ts";
+
+/** Whether a limit of 25 expires while a workload has these statuses, one every 10. */
+function expires(statuses: readonly object[]): boolean {
+  const timer = new HealthTimer("v", 0);
+  return statuses.some((status, at) => {
+    const progress = rolloutProgress({ apiVersion: "apps/v1", kind: "Any", metadata: { generation: 2 }, status });
+    const row = { key: "a", desired: { digest: "d" }, live: { applied: "d", readiness: "InProgress", progress } };
+    timer.observe([row as DesiredRow], false, at * 10);
+    return timer.isExpired(25, at * 10);
+  });
+}
+
+const STEPS = [1, 2, 3, 4, 5, 6];
+const BEFORE = { observedGeneration: 1, replicas: 9, updatedReplicas: 9, availableReplicas: 9 };
+
+describe("HealthTimer", () => {
+  it.each([
+    [
+      "a DaemonSet goes node by node",
+      (n: number) => ({ currentNumberScheduled: 9, updatedNumberScheduled: n, numberAvailable: 8 }),
+    ],
+    ["recreated Pods become available", (n: number) => ({ replicas: 9, updatedReplicas: 9, availableReplicas: n })],
+    ["a full surge replaces old Pods", (n: number) => ({ replicas: 18 - n, updatedReplicas: 9, availableReplicas: 9 })],
+    ["a Job completes Pods", (n: number) => ({ succeeded: n })],
+  ])("does not expire while %s", (_, status) => {
+    expect(expires([BEFORE, ...STEPS.map<object>(status)])).toBe(false);
+  });
+
+  it("expires while a Pod crashes and restarts", () => {
+    expect(expires(STEPS.map((n) => ({ replicas: 2, updatedReplicas: 2, availableReplicas: n % 2 })))).toBe(true);
+  });
+
+  it("counts health only from the last time that it began", () => {
+    const timer = new HealthTimer("v", 0);
+    for (const [isHealthy, now] of [
+      [true, 0],
+      [false, 5_000],
+      [true, 6_000],
+    ] as const)
+      timer.observe([], isHealthy, now);
+
+    expect([timer.isStable(300_000, 15_000), timer.isStable(300_000, 16_000)]).toEqual([false, true]);
+  });
+});

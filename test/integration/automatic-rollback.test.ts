@@ -1,0 +1,159 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { expect, it, onTestFinished } from "vitest";
+import { folderOf, writeFiles } from "../../src/render/packages.case.ts";
+import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
+import type { Daemon } from "./addon-bed/daemon.ts";
+import { configMap, crd, file, HandElector, namespace, pathOf, startDaemon } from "./addon-bed/index.ts";
+import { workload } from "./addon-bed/simulated-node.ts";
+import { addonDescriptor, limited, PATIENT, plain, RolloutCluster, valued } from "./addon-bed/upgrades.ts";
+
+const LIMIT_MS = 3_000;
+const COMMON = { revisions: { namespace: "keelson-system", limit: 1 }, prune: { settleMs: 200, allKinds: true } };
+const OPTIONS = { ...COMMON, rollbackAfterMs: LIMIT_MS };
+
+const statusOf = (daemon: Daemon) => daemon.controller.view()?.status();
+const pinOf = (daemon: Daemon) => eventually("a pin", () => statusOf(daemon)?.pins?.[0], PATIENT);
+const suspended = (daemon: Daemon, why: RegExp) =>
+  eventually(`suspended: ${why}`, () => why.test(statusOf(daemon)?.upgrades?.[0]?.suspended ?? ""), PATIENT);
+
+describeWithControlPlane("automatic rollback", (plane) => {
+  const cluster = new RolloutCluster(plane);
+  const uidOf = async (name: string) => (await cluster.admin.find(pathOf(configMap(name)))).metadata.uid;
+
+  it("pins one add-on, keeps its CRDs and data, and does so once for each input", async () => {
+    const definition = (description: string) => crd("thing", { v1: { a: { type: "string", description } } });
+    const files = {
+      "dns.yaml": plain(workload("once", "1"), configMap("once-old"), definition("old")),
+      "web.yaml": plain(valued("once-web", "1"), configMap("once-moved")),
+    };
+    const daemon = await startDaemon(plane(), { ...OPTIONS, set: "once", files });
+    await daemon.knowsHealthy("dns.yaml");
+    const uids = [await uidOf("once-old"), await uidOf("once-moved")];
+    const upgrade = (tag: string) =>
+      plain(
+        workload("once", tag),
+        configMap("once-new"),
+        configMap("once-moved"),
+        definition("new"),
+        namespace("once"),
+      );
+
+    writeFiles(daemon.path, { "dns.yaml": upgrade("bad"), "web.yaml": plain(valued("once-web", "2")) });
+
+    expect(await pinOf(daemon)).toMatchObject({
+      addon: "dns.yaml",
+      revision: 1,
+      automatic: true,
+      reason: expect.stringMatching(/after 3s: Deployment.*ImagePullBackOff/),
+    });
+    await cluster.runs("once", "1");
+    await cluster.has("once-new", undefined);
+    expect(await daemon.holding("once", /deletes no Namespace/)).toMatchObject({ phase: "degraded" });
+    expect([await uidOf("once-old"), await uidOf("once-moved"), await cluster.value("once-web")]).toEqual([
+      ...uids,
+      "2",
+    ]);
+    expect(await cluster.admin.find(pathOf(definition("")))).toMatchObject({ spec: definition("new").spec });
+    expect(daemon.controller.figures().rolledBack).toEqual(new Set(["dns.yaml"]));
+    await eventually(
+      "an Event",
+      async () => (await cluster.admin.list("/api/v1/events?fieldSelector=reason=RolledBack")).length === 1,
+    );
+
+    for (const text of ["a: [", "", `# Only a comment is new.\n---\n${upgrade("bad")}`]) {
+      daemon.write("dns.yaml", text);
+      await pause(1_000);
+      expect(statusOf(daemon)?.pins).toHaveLength(1);
+    }
+    expect(await cluster.admin.find(pathOf(definition("")))).toMatchObject({ metadata: { generation: 2 } });
+    await daemon.resume("dns.yaml");
+    await suspended(daemon, /once already/);
+    await Promise.all([pause(LIMIT_MS + 1_000), daemon.holding("once-old", /not healthy yet/)]);
+    expect(await cluster.tag("once")).toBe("bad");
+
+    daemon.write("dns.yaml", plain(limited("15s", workload("once", "2"))));
+    await cluster.has("once-old", undefined);
+  });
+
+  it("follows a package's annotation across a failover and a restart, and tries new files", async () => {
+    const release = (tag: string) => ({
+      "p/keelson.yaml": addonDescriptor("p", { "keelson.dev/rollback-after": "3s" }),
+      "p/release.yaml": file(workload("own", tag)),
+      "other.yaml": plain(workload("own-other", tag)),
+    });
+    const options = { ...COMMON, set: "own", directory: folderOf(release("1")) };
+    const first = await startDaemon(plane(), options);
+    const elector = new HandElector();
+    const second = await startDaemon(plane(), { ...options, elector, instance: "second" });
+    await first.knowsHealthy("p");
+
+    writeFiles(first.path, release("bad"));
+    await cluster.runs("own", "bad");
+    await first.stop();
+    elector.set({ kind: "leading", holder: "second", term: "2" });
+    await pinOf(second);
+    await second.stop();
+    const third = await startDaemon(plane(), options);
+
+    await cluster.runs("own", "1");
+    expect(await cluster.tag("own-other")).toBe("bad");
+    writeFiles(third.path, release("bad2"));
+    await cluster.runs("own", "bad2");
+    await cluster.runs("own", "1");
+    await third.stop();
+    expect((await cluster.keelson("own", "plan", third.path)).out).toContain("automatic rollback");
+    writeFiles(third.path, release("2"));
+    expect(await cluster.keelson("own", "apply", third.path)).toMatchObject({ code: 0 });
+    expect([await cluster.tag("own"), (await cluster.keelson("own", "resume")).out]).toEqual([
+      "2",
+      "Nothing was pinned.\n",
+    ]);
+  });
+
+  it("leaves a slow rollout alone, and an add-on that was never healthy", async () => {
+    const files = {
+      "a.yaml": plain(workload("slow", "1", 14), configMap("slow-old")),
+      "b.yaml": plain(workload("never", "bad")),
+    };
+    const daemon = await startDaemon(plane(), { ...OPTIONS, set: "slow", files });
+    await daemon.knowsHealthy("a.yaml");
+    cluster.node.startMs.set("slow:2", 400);
+
+    writeFiles(daemon.path, {
+      "a.yaml": plain(limited("6s", workload("slow", "2", 14))),
+      "b.yaml": plain(workload("never", "bad2")),
+    });
+
+    await cluster.has("slow-old", undefined);
+    expect((await cluster.admin.find(pathOf(workload("slow", "")))).status.updatedReplicas).toBe(14);
+    expect(daemon.journal.filter(({ action }) => action === "rollback")).toEqual([]);
+  });
+
+  it("does not count the time without a ready node or without the API server", async () => {
+    const proxy = await plane().startFaultProxy();
+    const kubeconfig = plane().kubeconfigThrough(proxy, "keelson");
+    const daemon = await startDaemon(plane(), {
+      ...OPTIONS,
+      set: "out",
+      kubeconfig,
+      files: { "a.yaml": plain(workload("out", "1")) },
+    });
+    await daemon.knowsHealthy("a.yaml");
+    onTestFinished(() => {
+      cluster.node.isReady = true;
+    });
+    cluster.node.isReady = false;
+    await cluster.node.heartbeat();
+
+    daemon.write("a.yaml", plain(workload("out", "bad")));
+
+    await suspended(daemon, /no node is ready/);
+    await pause(LIMIT_MS + 500);
+    proxy.dropAll();
+    cluster.node.isReady = true;
+    await pause(LIMIT_MS);
+    const restoredAt = Date.now();
+    proxy.restore();
+    expect(Date.parse((await pinOf(daemon)).since ?? "")).toBeGreaterThanOrEqual(restoredAt + LIMIT_MS);
+  });
+});
