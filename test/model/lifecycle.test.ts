@@ -18,7 +18,7 @@ import {
   startDaemon,
 } from "../integration/addon-bed/index.ts";
 import { Random } from "../random.ts";
-import { TEST_SEED } from "../seed.ts";
+import { playAll } from "./play-all.ts";
 
 const COUNT = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 20);
 const STEPS = 12;
@@ -194,11 +194,6 @@ describeWithControlPlane("random life cycles of add-ons", (plane) => {
   it("deletes what was removed, and nothing that is rejected, unreadable, moved or outside the prune list", {
     timeout: 600_000,
   }, async () => {
-    const seeds = Array.from({ length: COUNT }, (_, index) => TEST_SEED + index);
-    const lane = async () => {
-      for (let seed = seeds.shift(); seed !== undefined; seed = seeds.shift()) await play(seed);
-    };
-    const failures = (await Promise.allSettled([lane(), lane(), lane()])).filter((each) => each.status === "rejected");
-    if (failures.length > 0) throw new AggregateError(failures.map(({ reason }) => reason));
+    await playAll(COUNT, 3, play);
   });
 });

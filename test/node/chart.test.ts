@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { decodeState } from "../../src/controllers/addon/index.ts";
 import { descriptor, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";
 import { lookups, PATIENT, PLACED, prepare, STATIC_POD, startCustomer } from "./add-ons.ts";
@@ -10,8 +11,18 @@ const FOLDER = "/etc/kubernetes/addons/dns";
 
 describeWithNodes("the cluster's DNS as a chart", 1, (cluster) => {
   let missing: number;
-  const write = (spec: object) =>
-    cluster().sh("node-1", `echo '${descriptor({ chart: "chart", ...spec }, "dns")}' >${FOLDER}/keelson.yaml`);
+  const write = (spec: object, rollbackAfter = "1m") => {
+    const { metadata, ...rest } = JSON.parse(descriptor({ chart: "chart", ...spec }, "dns"));
+    const text = JSON.stringify({
+      ...rest,
+      metadata: { ...metadata, annotations: { "keelson.dev/rollback-after": rollbackAfter } },
+    });
+    return cluster().sh("node-1", `echo '${text}' >${FOLDER}/keelson.yaml`);
+  };
+  const status = async () =>
+    JSON.parse(
+      await cluster().kubectl("get", "cm", "keelson-status", "-n", "keelson-system", "-o", "jsonpath={.data}"),
+    );
   const get = (path: string, ...what: string[]) =>
     cluster().kubectl("get", ...what, "-n", "kube-system", "-o", `jsonpath={${path}}`);
   const pods = (field: string) => get(`.items[*].metadata.${field}`, "pods", "-l", "k8s-app=kube-dns");
@@ -53,6 +64,38 @@ describeWithNodes("the cluster's DNS as a chart", 1, (cluster) => {
 
     await serving(2);
     expect((await lookups(cluster())).missing).toBe(missing);
+  });
+
+  it("is rolled back from a broken image without a person or a failed query", async () => {
+    const before = await pods("uid");
+    await eventually(
+      "the newest revision counts as healthy",
+      async () => {
+        const data = await status();
+        return (
+          new Map(decodeState(data.state)?.healthy).get("dns")?.revision === JSON.parse(data["status.json"]).revision
+        );
+      },
+      PATIENT,
+    );
+
+    await write({ values: { generation: 3, tag: "missing" } }, "6s");
+
+    const pin = await eventually(
+      "it is pinned",
+      async () => JSON.parse((await status())["status.json"]).pins?.[0],
+      PATIENT,
+    );
+    expect(pin).toMatchObject({ addon: "dns", automatic: true, reason: expect.stringContaining("is not ready") });
+    await serving(2);
+    expect([await pods("uid"), (await lookups(cluster())).missing]).toEqual([before, missing]);
+
+    await write({ values: { generation: 2 } });
+    await eventually(
+      "new files end the pin",
+      async () => JSON.parse((await status())["status.json"]).phase === "converged",
+      PATIENT,
+    );
   });
 
   it.skipIf(LACKS_PROGRAMS)("moves to Helm and back without a restart or a failed query", async () => {

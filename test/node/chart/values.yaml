@@ -1,2 +1,3 @@
 # Changing it restarts the DNS Pods.
 generation: 1
+tag: v1

@@ -57,7 +57,7 @@ spec:
       dnsPolicy: Default
       containers:
         - name: coredns
-          image: registry.example/coredns:v1
+          image: registry.example/coredns:{{ .Values.tag }}
           args: [-conf, /etc/coredns/Corefile]
           readinessProbe: { httpGet: { path: /ready, port: 8181 }, periodSeconds: 1 }
           volumeMounts: [{ name: config, mountPath: /etc/coredns }]
