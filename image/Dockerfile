@@ -22,7 +22,7 @@ FROM scratch AS runtime
 COPY --from=roots /runtime /
 ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 # Keeps what glibc holds on to small: see bin/keelson.
-ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=131072
+ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=32768
 LABEL org.opencontainers.image.licenses=Apache-2.0
 
 # The name and the entry of the original's image. It runs as root, as the original does: the kubeconfig that it reads
