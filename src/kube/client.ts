@@ -65,6 +65,8 @@ export function createClient(settings: ClientSettings): KubeClient {
 type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 const DEFAULT_PAGE_SIZE = 500;
+/** A page is in memory as bytes, text and objects at once, and one CRD can have hundreds of kilobytes. */
+const CRD_PAGE_SIZE = 50;
 
 const PATCH_TYPES: Readonly<Record<Patch["type"], string>> = {
   json: "application/json-patch+json",
@@ -128,9 +130,11 @@ class HttpKubeClient implements KubeClient {
   }
 
   async *list(resource: ApiResource, options: ListOptions = {}): AsyncIterable<ListPage> {
+    const isLarge = resource.kind === "CustomResourceDefinition" && options.metadataOnly !== true;
+    const limit = options.limit ?? (isLarge ? CRD_PAGE_SIZE : DEFAULT_PAGE_SIZE);
     let next: string | undefined;
     do {
-      const query = { ...selectionQuery(options), limit: options.limit ?? DEFAULT_PAGE_SIZE, continue: next };
+      const query = { ...selectionQuery(options), limit, continue: next };
       const answer = await this.#requester.send({
         verb: "list",
         method: "GET",

@@ -49,7 +49,7 @@ export interface Selection {
 }
 
 export interface ListOptions extends Selection, ReadOptions {
-  /** Objects per page; default 500. */
+  /** Objects per page; default 500, or 50 for whole CRDs. */
   readonly limit?: number;
 }
 
