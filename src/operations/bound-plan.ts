@@ -1,7 +1,7 @@
 import type { DesiredSet, Step } from "../converge/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import { type Digest, describeRef, digestOf, fieldOf, isJsonObject, refKey } from "../object/index.ts";
-import { bareStep, plannedDigest } from "./pass-report.ts";
+import { bareStep, isMereCheck, plannedDigest } from "./pass-report.ts";
 import type { PlanReport, StepAction, StepReport } from "./reports.ts";
 
 /** What of a plan is held against the present: its own account of where it was made, and its steps. */
@@ -159,7 +159,9 @@ export function admitPlanned(
     if (of === undefined) return compared.has(step.key) ? "leave" : "refuse";
     if (of.action === "wait") return isCreationOf(of, step) ? "execute" : "refuse";
     if (!isWrite(of.action)) return "leave";
-    return isSameStep(of, step) ? "execute" : "refuse";
+    if (isSameStep(of, step)) return "execute";
+    // While the planned version waits for a dependency, the applied one is desired.
+    return isMereCheck(step) ? "leave" : "refuse";
   };
 }
 

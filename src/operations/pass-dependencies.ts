@@ -9,11 +9,14 @@ const READY_WITHIN_MS = 5 * 60_000;
 const CHECK_EVERY_MS = 2_000;
 
 /** A saved plan is compared with the result after all waits. Executing it has to wait all the same. */
-export async function respectDependencies({ dependencies, engine }: AddonSet, signal: AbortSignal): Promise<void> {
+export async function respectDependencies(set: AddonSet, term: Term): Promise<void> {
+  const { dependencies, engine } = set;
   if (!dependencies.isIgnored || !dependencies.isUsed) return;
   dependencies.isIgnored = false;
   await dependencies.lead(dependencies.state);
-  await engine.sync(signal);
+  await storePackages(set, term);
+  // The live objects were compared with the versions that now wait.
+  await engine.sync(term.signal);
 }
 
 /**

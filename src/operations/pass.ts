@@ -173,7 +173,7 @@ async function execute(
     await importFormer(importing, looked.former, signal);
   }
   const term = { client: ports.client, signal };
-  await respectDependencies(looked, signal);
+  await respectDependencies(looked, term);
   await storePackages(looked, term);
   const planned: Plan = engine.plan();
   await applySet?.begin(engine, signal);

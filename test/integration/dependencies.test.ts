@@ -166,7 +166,7 @@ describeWithControlPlane("keelson.dev/after", (plane) => {
 
     expect(await applySaved()).toMatchObject({
       code: 1,
-      out: expect.stringMatching(/package web still waits for cni.yaml: .* cannot be applied/),
+      out: expect.stringMatching(/package web still waits for cni.yaml: ConfigMap[\s\S]*unchanged\n$/),
     });
     expect(await values("saved")).toEqual(["1", "1", "2"]);
     writeFiles(path, release("saved", "1", "2"));
