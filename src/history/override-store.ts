@@ -11,6 +11,8 @@ export interface StoredOverrides {
   readonly files: ReadonlyMap<string, Buffer>;
   /** The folders that were mount points. */
   readonly mounts: readonly string[];
+  /** The control-plane node that they were read on. */
+  readonly node?: string | undefined;
 }
 
 /** The type of the Secret, and the annotation with the digest of its content. */
@@ -19,7 +21,11 @@ const OVERRIDES = "keelson.dev/overrides";
 const CONTENT = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({ files: v.array(v.tuple([v.string(), v.string()])), mounts: v.array(v.string()) }),
+  v.object({
+    files: v.array(v.tuple([v.string(), v.string()])),
+    mounts: v.array(v.string()),
+    node: v.optional(v.string()),
+  }),
 );
 
 /** Keeps a set's overrides in one Secret, because they may contain Secret values. */
@@ -44,9 +50,9 @@ export class OverrideStore {
         name: secret.metadata.annotations?.[OVERRIDES] ?? "",
         chunks: [packedValueOf(secret)],
       });
-      const { files, mounts } = v.parse(CONTENT, text);
+      const { files, mounts, node } = v.parse(CONTENT, text);
       this.#digest = digestOfJson(text);
-      return { files: new Map(files.map(([path, bytes]) => [path, Buffer.from(bytes, "latin1")])), mounts };
+      return { files: new Map(files.map(([path, bytes]) => [path, Buffer.from(bytes, "latin1")])), mounts, node };
     } catch (error) {
       if (isKeelsonError(error, "Unreadable") || v.isValiError(error)) return undefined;
       throw error;
@@ -54,9 +60,13 @@ export class OverrideStore {
   }
 
   /** Makes no request if the Secret has this content already. Calls must not overlap. */
-  async save({ files, mounts }: StoredOverrides, signal: AbortSignal): Promise<void> {
+  async save({ files, mounts, node }: StoredOverrides, signal: AbortSignal): Promise<void> {
     // Latin-1 keeps every byte, whatever the file's encoding is.
-    const text = JSON.stringify({ files: [...files].map(([path, bytes]) => [path, bytes.toString("latin1")]), mounts });
+    const text = JSON.stringify({
+      files: [...files].map(([path, bytes]) => [path, bytes.toString("latin1")]),
+      mounts,
+      node,
+    });
     const digest = digestOfJson(text);
     if (digest === this.#digest) return;
     this.#digest = undefined;

@@ -245,8 +245,8 @@ describeWithControlPlane("overrides", (plane) => {
 
   it("uses the previous leader's overrides on a node that lags or cannot read its own", async () => {
     const revisions = { namespace: "keelson-system", limit: 10 };
-    const node = async (name: string) => {
-      const { start, overrides } = fixture("ha", packaged("ha"), { "o.yaml": local("ha", "old") });
+    const node = async (name: string, files: Record<string, string> = { "o.yaml": local("ha", "old") }) => {
+      const { start, overrides } = fixture("ha", packaged("ha"), files);
       const elector = new HandElector();
       const daemon = await start({ node: name, instance: name, elector, revisions });
       return { daemon, overrides, lead: () => elector.set({ kind: "leading", holder: name, term: name }) };
@@ -267,6 +267,12 @@ describeWithControlPlane("overrides", (plane) => {
     broken.lead();
     const status = await broken.daemon.statusWhere("it leads", ({ instance }) => instance === "broken");
     expect(status.message).toBeUndefined();
+    expect(await repaired("ha")).toBe("new");
+
+    await broken.daemon.stop();
+    const fresh = await node("fresh", {});
+    fresh.lead();
+    await reporting(fresh.daemon, "has overrides: copy them here");
     expect(await repaired("ha")).toBe("new");
   });
 

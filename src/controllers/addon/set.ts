@@ -225,11 +225,11 @@ function buildRevisions(
 
 function overridePorts(
   { client, isFollowing }: SetPorts,
-  { set, prune }: SetOptions,
+  { set, prune, node }: SetOptions,
 ): Pick<PipelinePorts, "overrides" | "isFollowing"> {
   const store = new OverrideStore({ client, set, namespace: SYSTEM_NAMESPACE });
   return {
-    overrides: { store, defaultNamespace: client.defaultNamespace, isPartial: prune.isPartial === true },
+    overrides: { store, node, defaultNamespace: client.defaultNamespace, isPartial: prune.isPartial === true },
     // No add-on has this name, so the pins of single add-ons do not count.
     isFollowing: () => isFollowing(""),
   };

@@ -12,6 +12,8 @@ export interface ActiveFiles {
   readonly files: ReadonlyMap<string, OverrideFile>;
   /** The folders that were mount points. The directory itself is "". */
   readonly mounts: readonly string[];
+  /** The control-plane node that the files were read on. */
+  readonly node?: string | undefined;
 }
 
 /** The result of reading the overrides directory. */
@@ -28,13 +30,17 @@ const NONE: ActiveFiles = { files: new Map(), mounts: [] };
  * because it may have moved to that file.
  *
  * @param rejected errors that only merging has revealed
+ * @param node the node whose own directory this is
  */
 export function readOverrides(
   directory: ManifestSnapshot,
   lastGood: ActiveFiles = NONE,
   rejected: readonly Problem[] = [],
+  node?: string,
 ): ReadOverrides {
+  const isEmpty = (directory.nested?.size ?? 0) + directory.ignored.length === 0;
   const problems = [...directoryProblems(directory), ...lostMounts(directory, lastGood), ...rejected];
+  if (isEmpty && problems.length === 0) problems.push(...notCopied(directory, lastGood, node));
   const chosen = new Map<string, OverrideFile>();
   for (const [path, { bytes }] of directory.nested ?? []) {
     const file = join(directory.root, path);
@@ -47,13 +53,26 @@ export function readOverrides(
   for (const [path, before] of kept.files) if (lacksTargets(chosen.get(path), before)) chosen.set(path, before);
   const files = new Map([...chosen].sort(([a], [b]) => compareBytes(a, b)));
   const mounts = [...new Set([...directory.mounts, ...kept.mounts])].sort();
-  return { files, mounts, overrides: [...files.values()].flatMap((each) => each.overrides), problems };
+  return {
+    files,
+    mounts,
+    node: isEmpty ? lastGood.node : node,
+    overrides: [...files.values()].flatMap((each) => each.overrides),
+    problems,
+  };
 }
 
 function directoryProblems({ root, state, problems }: ManifestSnapshot): readonly Problem[] {
   if (state.kind === "read")
     return problems.map(({ file, message, code }) => overrideProblem({ file: join(root, file) }, message, code));
   const message = `cannot read the overrides directory (${state.message}): restore it, or correct --overrides`;
+  return [overrideProblem({ file: root }, message, "Unreadable")];
+}
+
+/** A new node has an empty directory until its overrides are copied. */
+function notCopied({ root }: ManifestSnapshot, lastGood: ActiveFiles, node: string | undefined): readonly Problem[] {
+  if (node === undefined || lastGood.files.size === 0 || (lastGood.node ?? node) === node) return [];
+  const message = `it is empty, but node ${lastGood.node} has overrides: copy them here, or put a README in it to remove them`;
   return [overrideProblem({ file: root }, message, "Unreadable")];
 }
 

@@ -19,6 +19,8 @@ export interface OverrideStagePorts {
   readonly defaultNamespace: string;
   /** The source is a single file of the set. */
   readonly isPartial: boolean;
+  /** See `SetOptions.node`. */
+  readonly node?: string | undefined;
 }
 
 /** The add-on directory with its renders and overrides. */
@@ -76,7 +78,7 @@ export class OverrideStage {
     this.#rejected = { directory, problems: rejected };
     // Each round rejects at least one more file.
     for (;;) {
-      const read = readOverrides(directory, this.#lastGood, rejected);
+      const read = readOverrides(directory, this.#lastGood, rejected, this.#ports.node);
       const addons = overrideAddons(files, read.overrides, { known: packages.known, isPartial });
       await packages.take(addons.files, signal, addons.found);
       this.#taken = { root, read, addons };
@@ -129,8 +131,8 @@ export class OverrideStage {
     const write = async (): Promise<void> => {
       // Files with an error may have a newer good version in the cluster.
       if (this.#lastGood === undefined || (!this.#isLoaded && this.#taken?.read.problems.length !== 0)) return;
-      const { files, mounts } = this.#lastGood;
-      const stored = { files: new Map([...files].map(([path, { bytes }]) => [path, bytes])), mounts };
+      const { files, mounts, node } = this.#lastGood;
+      const stored = { files: new Map([...files].map(([path, { bytes }]) => [path, bytes])), mounts, node };
       await this.#ports.store.save(stored, withTimeout(signal, STORE_WITHIN_MS));
       this.#saveError = undefined;
     };
@@ -150,7 +152,7 @@ export class OverrideStage {
         const known = this.#lastGood?.files.get(path);
         return [path, known?.bytes.equals(bytes) === true ? known : parseOverrides(bytes, join(root, path))] as const;
       });
-      this.#lastGood = { files: new Map(files), mounts: stored.mounts };
+      this.#lastGood = { ...stored, files: new Map(files) };
     } catch (error) {
       throwIfAborted(signal);
       this.#loadError = `cannot read the stored copy of the overrides: ${messageOf(error)}`;
