@@ -100,6 +100,8 @@ export interface Problem {
   readonly identity: ManifestIdentity | undefined;
   /** What the document names, as far as that can be read: undefined where any object may be meant. */
   readonly named: DocumentName | undefined;
+  /** For an override that cannot be merged: the add-on of its target. */
+  readonly addon?: string;
 }
 
 /** What an unusable document still says of its object. */

@@ -5,7 +5,7 @@ import { describeWithControlPlane, eventually } from "../control-plane/index.ts"
 import type { Daemon } from "./addon-bed/daemon.ts";
 import { configMap, crd, file, HandElector, namespace, pathOf, startDaemon } from "./addon-bed/index.ts";
 import { workload } from "./addon-bed/simulated-node.ts";
-import { addonDescriptor, limited, PATIENT, plain, RolloutCluster, valued } from "./addon-bed/upgrades.ts";
+import { addonDescriptor, limited, PATIENT, plain, RolloutCluster, valued, waitingFor } from "./addon-bed/upgrades.ts";
 
 const LIMIT_MS = 3_000;
 const COMMON = { revisions: { namespace: "keelson-system", limit: 1 }, prune: { settleMs: 200, allKinds: true } };
@@ -66,6 +66,7 @@ describeWithControlPlane("automatic rollback", (plane) => {
       expect(statusOf(daemon)?.pins).toHaveLength(1);
     }
     expect(await cluster.admin.find(pathOf(definition("")))).toMatchObject({ metadata: { generation: 2 } });
+    expect(await uidOf("once-moved")).toBe(uids[1]);
     await daemon.resume("dns.yaml");
     await suspended(daemon, /once already/);
     await Promise.all([pause(LIMIT_MS + 1_000), daemon.holding("once-old", /not healthy yet/)]);
@@ -127,6 +128,29 @@ describeWithControlPlane("automatic rollback", (plane) => {
     await cluster.has("slow-old", undefined);
     expect((await cluster.admin.find(pathOf(workload("slow", "")))).status.updatedReplicas).toBe(14);
     expect(daemon.journal.filter(({ action }) => action === "rollback")).toEqual([]);
+  });
+
+  it("does not take the readable rest of an add-on for a healthy version", async () => {
+    const dependent = (value: string) => plain(waitingFor("a", valued("part-b", value)));
+    const files = {
+      "a/workload.yaml": plain(workload("part", "1")),
+      "a/rest.yaml": plain(configMap("part")),
+      "b.yaml": dependent("1"),
+    };
+    const daemon = await startDaemon(plane(), { ...OPTIONS, set: "part", files });
+    await daemon.knowsHealthy("b.yaml");
+    writeFiles(daemon.path, {
+      "a/workload.yaml": plain(limited("1m", workload("part", "bad"))),
+      "b.yaml": dependent("2"),
+    });
+    await daemon.statusWhere("b waits", ({ dependencies }) => dependencies !== undefined);
+
+    daemon.write("a/workload.yaml", "");
+    await pause(2_000);
+    daemon.write("a/workload.yaml", plain(workload("part", "bad2")));
+
+    await cluster.runs("part", "1");
+    expect(await cluster.value("part-b")).toBe("1");
   });
 
   it("does not count the time without a ready node or without the API server", async () => {

@@ -283,6 +283,14 @@ describe("judgePrune", () => {
     expect(judgePrune(live({}, { package: "p" }), context)?.verdict).toMatchObject({ kind: "wait" });
   });
 
+  it("offers a confirmation once a prune has waited five minutes for a dependency", () => {
+    const unappliedSince = () => [{ ...REJECTED, state: "waiting", isDelayed: true } as const];
+    const at = (now: number) =>
+      judgePrune(live({}), pruneContext({ unappliedSince, missing: leftBeside([]), now }))?.verdict;
+
+    expect([at(299_000), at(301_000)]).toMatchObject([{ kind: "wait" }, { kind: "keep", isConfirmable: true }]);
+  });
+
   it("deletes what passes every row", () => {
     expect(judgePrune(live({}), pruneContext())).toBeUndefined();
   });

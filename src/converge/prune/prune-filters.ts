@@ -3,8 +3,8 @@ import type { LiveRecord } from "../live/record.ts";
 import { declaredWithin, isContainer } from "./contents.ts";
 import type { Unapplied } from "./unapplied.ts";
 import type { PruneContext, PruneFilter, Verdict } from "./verdict.ts";
-import { awaiting, keep, lastAddonOf, lastFileOf } from "./verdict.ts";
-import { FIRST_DOUBTS, isPinned, LAST_DOUBTS, STILL_NAMED } from "./was-removed.ts";
+import { awaiting, keep, lastAddonOf, lastFileOf, unappliedFor } from "./verdict.ts";
+import { FIRST_DOUBTS, LAST_DOUBTS, STILL_NAMED } from "./was-removed.ts";
 
 /** Another set of files is judged at once; else it is looked again so often. */
 const INTERVAL_MS = 60_000;
@@ -147,8 +147,8 @@ export const PRUNE_FILTERS: readonly PruneFilter[] = [
   {
     name: "change-incomplete",
     judge: (live, context) => {
-      const awaited = context.unappliedSince?.(live.key).find((each) => mayReplace(each, live, context));
-      return awaited === undefined || context.confirmed.has(live.uid) ? undefined : awaiting(awaited, context.now);
+      const awaited = unappliedFor(live, context).find((each) => mayReplace(each, live, context));
+      return awaited === undefined || context.confirmed.has(live.uid) ? undefined : awaiting(awaited, live, context);
     },
   },
   {
@@ -170,8 +170,7 @@ export const PRUNE_FILTERS: readonly PruneFilter[] = [
     name: "upgrade-not-healthy",
     judge: (live, context) => {
       const hold = context.confirmed.has(live.uid) ? undefined : context.upgradeHold?.(lastAddonOf(live, context));
-      if (hold === undefined || context.unappliedSince?.(live.key).some((each) => needsAddress(each, live)))
-        return undefined;
+      if (hold === undefined || unappliedFor(live, context).some((each) => needsAddress(each, live))) return undefined;
       const untilMs = context.now + UPGRADE_MS;
       return hold.isConfirmable ? { kind: "keep", ...hold, untilMs } : { kind: "wait", reason: hold.reason, untilMs };
     },
@@ -215,8 +214,7 @@ function isProtected(live: LiveRecord): boolean {
 /** A new object anywhere, or an update in the same package or file. If the file is not known, it may have been any. */
 function mayReplace(unapplied: Unapplied, live: LiveRecord, context: PruneContext): boolean {
   if (needsAddress(unapplied, live)) return false;
-  // What waits may wait for the very upgrade that was rolled back.
-  if (unapplied.isDelayed && isPinned(live, context)) return false;
+
   if (unapplied.isNew) return true;
   if (live.package !== undefined || unapplied.package !== undefined) return live.package === unapplied.package;
   return (lastFileOf(live, context) ?? unapplied.file) === unapplied.file;

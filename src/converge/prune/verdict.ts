@@ -73,12 +73,27 @@ export const keep = (reason: string, isConfirmable = false): Verdict => ({ kind:
 /** How soon a removal is judged again while it waits for an apply that is under way, and for one that can take long. */
 const SOON_MS = 100;
 const LATER_MS = 1_000;
+/** A dependency may need this very prune to become ready, so a user can confirm it after this time. */
+const DEADLOCK_MS = 5 * 60_000;
+
+/** What a removal may have to wait for. A rollback waits for no dependency: that may be the upgrade which it undoes. */
+export function unappliedFor(live: LiveRecord, context: PruneContext): readonly Unapplied[] {
+  const all = context.unappliedSince?.(live.key) ?? [];
+  return context.desired.pinned?.has(lastAddonOf(live, context) ?? "")
+    ? all.filter(({ isDelayed }) => !isDelayed)
+    : all;
+}
 
 /** The verdict on a removal that has to wait for something that is not applied yet. */
-export function awaiting({ state, reason }: Unapplied, now: number): Verdict {
+export function awaiting(
+  { state, reason, isDelayed }: Unapplied,
+  { key }: LiveRecord,
+  { missing, now }: PruneContext,
+): Verdict {
   if (state === "soon") return { kind: "wait", untilMs: now + SOON_MS };
   const full = `it may be replaced by a change that is not complete: ${reason}`;
-  return state === "failed" ? keep(full, true) : { kind: "wait", untilMs: now + LATER_MS, reason: full };
+  const isStuck = state === "failed" || (isDelayed === true && now - missing.of(key).sinceMs > DEADLOCK_MS);
+  return isStuck ? keep(full, true) : { kind: "wait", untilMs: now + LATER_MS, reason: full };
 }
 
 /** The file that declared an object last, if that is known. */

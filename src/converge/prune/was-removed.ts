@@ -4,15 +4,16 @@ import type { LiveRecord } from "../live/record.ts";
 import { NO_PACKAGES } from "../packages.ts";
 import type { LastingDoubt } from "./removal-source.ts";
 import type { PruneContext, PruneFilter, Verdict } from "./verdict.ts";
-import { awaiting, lastAddonOf } from "./verdict.ts";
+import { awaiting, lastAddonOf, unappliedFor } from "./verdict.ts";
 
 const hide = (reason: string | undefined, isConfirmable = true): Verdict | undefined =>
   reason === undefined ? undefined : { kind: "keep", reason, isConfirmable, isHidden: true };
 
-/** If a revision is pinned, the state of the files does not matter: the user saw the rollback's deletions. */
-export function isPinned(live: LiveRecord, context: PruneContext): boolean {
-  const { isHeld, pinned } = context.desired;
-  return isHeld || pinned?.has(lastAddonOf(live, context) ?? "") === true;
+/** If a user pinned a revision, the state of the files does not matter: the user saw the rollback's deletions. */
+function isPinned(live: LiveRecord, context: PruneContext): boolean {
+  const { isHeld, pinned, rolledBack } = context.desired;
+  const addon = lastAddonOf(live, context) ?? "";
+  return isHeld || (pinned?.has(addon) === true && rolledBack?.has(addon) !== true);
 }
 
 function confirmable(name: string, judge: PruneFilter["judge"]): PruneFilter {
@@ -101,16 +102,14 @@ function untilSettled(
 }
 
 /** The object may belong to a package whose objects are not known: its own, or one that it has just moved into. */
-function unrenderedPackage(
-  live: LiveRecord,
-  { desired: { packages = NO_PACKAGES }, unappliedSince, now }: PruneContext,
-): Verdict | undefined {
+function unrenderedPackage(live: LiveRecord, context: PruneContext): Verdict | undefined {
+  const { packages = NO_PACKAGES } = context.desired;
   if (packages.size === 0) return undefined;
-  const coming = unappliedSince?.(live.key).find(({ file, isNew }) => file === undefined && isNew);
+  const coming = unappliedFor(live, context).find(({ file, isNew }) => file === undefined && isNew);
   if (coming !== undefined)
     return coming.state === "failed"
       ? hide(`it may belong to a package without a render: ${coming.reason}`)
-      : awaiting(coming, now);
+      : awaiting(coming, live, context);
   if (live.package === undefined) return undefined;
   const own = packages.get(live.package) ?? [...packages].find(([name]) => name.endsWith("/"))?.[1];
   if (own === undefined || own.rendered !== undefined) return undefined;

@@ -1,5 +1,5 @@
 import type { FileWarning, ManifestObject, ManifestSnapshot, Problem } from "../../../manifest/index.ts";
-import { buildProblem, namespaceOf } from "../../../manifest/index.ts";
+import { addonOf, buildProblem, namespaceOf } from "../../../manifest/index.ts";
 import { type MergedObject, mergeObject } from "./merge-object.ts";
 import { describeTarget, isForAddon, type Override, problemAt, targetKey } from "./override.ts";
 
@@ -38,7 +38,7 @@ export function overrideObjects(
     if ("message" in result) {
       const { apiVersion, kind, name } = target;
       const identity = { apiVersion, kind, name, namespace: namespaceOf(target) };
-      problems.push(buildProblem({ ...result, identity, named: undefined }));
+      problems.push({ ...buildProblem({ ...result, identity, named: undefined }), addon: addonOf(target) });
       return [];
     }
     warnings.push(...result.warnings);

@@ -89,7 +89,9 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
   kinds: TEXTS,
   confirmed: TEXTS,
   isSearched: FLAG,
-  healthy: v.optional(v.array(v.tuple([v.string(), v.object({ version: v.string(), revision: INTEGER })]))),
+  healthy: v.optional(
+    v.array(v.tuple([v.string(), v.object({ version: v.string(), revision: INTEGER, limitMs: v.number() })])),
+  ),
   dependencies: v.optional(
     v.object({
       order: v.array(v.object({ addon: v.string(), after: TEXTS, keys: TEXTS })),

@@ -54,8 +54,31 @@ export function hasInvalidFiles(addon: string, { snapshot, packages }: AddonSnap
   // A folder that cannot be listed is reported without its slash.
   return (
     snapshot.state.kind === "missing" ||
-    snapshot.problems.some(({ file }) => addonAt(file, packages) === addon || `${file}/` === addon)
+    packages.some(({ name, state }) => name === addon && state === "failed") ||
+    snapshot.problems.some(
+      ({ file, addon: target }) => target === addon || addonAt(file, packages) === addon || `${file}/` === addon,
+    )
   );
+}
+
+/** The add-ons that have objects in the cluster which an invalid or empty file hides. The rest of such an add-on proves nothing. */
+export function partlyHiddenAddons(
+  engine: Pick<Engine, "plan">,
+  { snapshot, packages }: AddonSnapshot,
+): ReadonlySet<string> {
+  if (snapshot.problems.length + snapshot.blank.size === 0) return new Set();
+  const hidden = new Set(
+    engine
+      .plan()
+      .kept.filter(({ isHidden, live }) => isHidden && live.hasApplyEntry)
+      .map(({ addon }) => addon),
+  );
+  const faulty = [
+    ...snapshot.problems.map(({ file, addon }) => addon ?? addonAt(file, packages)),
+    ...[...snapshot.blank].map((file) => addonAt(file, packages)),
+  ];
+  // The add-on of a plain object is not known if its file broke while no daemon ran.
+  return new Set(faulty.filter((addon) => hidden.has(addon) || hidden.has(undefined)));
 }
 
 /** Whether the engine has seen the cluster and the newest files, and these have stopped changing: a release may come file by file. */

@@ -10,7 +10,7 @@ import type { RevisionRecorder } from "../revisions/revision-recorder.ts";
 import type { SavedState } from "../status/state.ts";
 import type { UpgradeReport } from "../status/status-reports.ts";
 import type { DesiredRow, SetView, Unready } from "./addon-rows.ts";
-import { delayedAddons, hasInvalidFiles, isSettled, rowsByAddon, unreadyIn } from "./addon-rows.ts";
+import { delayedAddons, hasInvalidFiles, isSettled, partlyHiddenAddons, rowsByAddon, unreadyIn } from "./addon-rows.ts";
 import { HealthTimer } from "./health-timer.ts";
 import { clusterOutage, endAutomaticPin, podError, writeAutomaticPin } from "./rollback-requests.ts";
 import { addonsOfSnapshot } from "./rules.ts";
@@ -134,6 +134,7 @@ export class AutomaticRollback {
       healthy,
     } = this.#ports;
     const rows = rowsByAddon(engine);
+    const hidden = current && partlyHiddenAddons(engine, current);
     for (const addon of this.#timers.keys())
       if (!rows.has(addon) || this.#limitOf(addon) === 0) this.#timers.delete(addon);
     if (current !== undefined && isSettled(this.#ports) && !engine.desired.isEmpty)
@@ -141,14 +142,15 @@ export class AutomaticRollback {
         const isOver = rows.has(addon)
           ? this.#limitOf(addon) === 0 && !this.#isPinned(addon)
           : !addonsOfSnapshot(current.snapshot, current.packages).has(addon);
-        if (isOver && !hasInvalidFiles(addon, current)) healthy.delete(addon);
+        if (isOver && !hasInvalidFiles(addon, current) && !hidden?.has(addon)) healthy.delete(addon);
       }
+
     return [...rows].flatMap(([addon, own]) =>
-      this.#limitOf(addon) === 0 ? [] : (this.#observeAddon(addon, own) ?? []),
+      this.#limitOf(addon) === 0 ? [] : (this.#observeAddon(addon, own, hidden?.has(addon) !== true) ?? []),
     );
   }
 
-  #observeAddon(addon: string, rows: readonly DesiredRow[]): Upgrade | undefined {
+  #observeAddon(addon: string, rows: readonly DesiredRow[], isComplete: boolean): Upgrade | undefined {
     const { engine, clock, revisions, healthy: all } = this.#ports;
     const [now, limit, healthy, version = ""] = [
       clock.monotonic(),
@@ -164,9 +166,9 @@ export class AutomaticRollback {
     this.#timers.delete(addon);
     const revision = revisions?.revisionOf(engine.desired);
     if (unready === undefined && healthy?.version === version)
-      all.set(addon, { version, revision: revision ?? healthy.revision });
-    else if (timer.isStable(limit, now) && revision !== undefined && isSettled(this.#ports))
-      all.set(addon, { version, revision });
+      all.set(addon, { version, limitMs: limit, revision: revision ?? healthy.revision });
+    else if (isComplete && timer.isStable(limit, now) && revision !== undefined && isSettled(this.#ports))
+      all.set(addon, { version, limitMs: limit, revision });
     // A version that has become unhealthy by itself is nothing to go back to.
     else if (healthy?.version === version && timer.isExpired(limit, now)) all.delete(addon);
     else if (healthy !== undefined || unready === undefined) this.#timers.set(addon, timer);
@@ -241,6 +243,7 @@ export class AutomaticRollback {
       await writeAutomaticPin(term, names, { addon, revision, reason, input, at: new Date(clock.now()).toISOString() })
     )
       onRollback(addon, `rolled back to revision ${revision}: ${reason}`);
+    timer.restart(clock.monotonic());
   }
 
   async #endSupersededPins(term: Term): Promise<void> {
@@ -262,7 +265,15 @@ export class AutomaticRollback {
   }
 
   #limitOf(addon: string): number {
-    return this.#ports.pipeline.current?.rules.rollbackAfter.get(addon) ?? this.#ports.defaultMs;
+    const {
+      pipeline: { current },
+      healthy,
+      defaultMs,
+    } = this.#ports;
+    const written = current?.rules.rollbackAfter.get(addon);
+    // An invalid file may be the one with the annotation.
+    const isUnknown = written === undefined && current !== undefined && hasInvalidFiles(addon, current);
+    return (isUnknown ? healthy.get(addon)?.limitMs : written) ?? defaultMs;
   }
 
   #versionOf(addon: string): Digest | undefined {

@@ -7,7 +7,7 @@ import type { AddonSnapshot } from "../desired/pipeline.ts";
 import { isUnderWay } from "../status/status-addons.ts";
 import type { DependencyReport } from "../status/status-reports.ts";
 import type { SetView, Unready } from "./addon-rows.ts";
-import { delayedAddons, hasInvalidFiles, isSettled, rowsByAddon, unreadyIn } from "./addon-rows.ts";
+import { delayedAddons, hasInvalidFiles, isSettled, partlyHiddenAddons, rowsByAddon, unreadyIn } from "./addon-rows.ts";
 import type { DependencyMemory, OrderedAddon } from "./dependency-memory.ts";
 import type { ObjectGatePorts } from "./object-gate.ts";
 import { ObjectGate } from "./object-gate.ts";
@@ -195,11 +195,12 @@ export class Dependencies {
 /** Looks up why an add-on is not in sync and ready. Its prunes do not count: they may wait for the dependent. */
 function readinessOfAddons(engine: Engine, directory: AddonSnapshot): (addon: string) => Unready | undefined {
   const [rows, delayed] = [rowsByAddon(engine), delayedAddons(engine.desired)];
+  const hidden = partlyHiddenAddons(engine, directory);
   return (addon) => {
     const because = (text: string, isTemporary = false): Unready => ({ reason: `${addon} ${text}`, isTemporary });
     const view = directory.packages.find(({ name }) => name === addon);
     const own = rows.get(addon) ?? [];
-    if (hasInvalidFiles(addon, directory)) return because("has an error");
+    if (hasInvalidFiles(addon, directory) || hidden.has(addon)) return because("has an error or an empty file");
     if (engine.desired.pinned?.has(addon)) return because("is rolled back");
     if (delayed.has(addon) || view?.isWaiting) return because("waits for its own dependencies");
     if (view !== undefined && isUnderWay(view)) return because(`is ${view.message ?? "being rendered"}`, true);

@@ -95,7 +95,7 @@ export class ObjectGate {
         return await reads.run(() => this.#read(object, { before, findStored }, signal));
       } catch (error) {
         if (!(error instanceof KeelsonError)) throw error;
-        this.#isIncomplete ||= error.code !== "Forbidden";
+        this.#isIncomplete ||= error.code !== "Forbidden" && error.code !== "Unreadable";
         return undefined;
       }
     };

@@ -12,6 +12,8 @@ import { hasInvalidFiles } from "./addon-rows.ts";
 export interface HealthyVersion {
   readonly version: Digest;
   readonly revision: number;
+  /** Its rollback time. */
+  readonly limitMs: number;
 }
 
 /** A digest of each add-on's objects. CRDs are left out, because a rollback does not change them. */
@@ -40,12 +42,15 @@ export function inputOf(addon: string, { addons: { input } }: AddonSnapshot): Di
 }
 
 /**
- * Whether a pin is automatic and the directory has a new, complete version of its add-on. Files that are missing, empty or invalid
- * are no new version.
+ * Whether a pin is automatic and the directory has a new, complete version of its add-on. Empty or invalid files are no
+ * new version, nor is an add-on that is missing.
  */
 export function isSupersededPin({ hold: { addon = "", rejected }, revision }: Pin, directory: AddonSnapshot): boolean {
   if (rejected === undefined || hasInvalidFiles(addon, directory)) return false;
   if (revision?.contents.some(({ manifest }) => directory.snapshot.blank.has(manifest.origin.file))) return false;
   const input = inputOf(addon, directory);
-  return input !== undefined && !rejected.includes(input);
+  if (input === undefined) return false;
+  // A rejected version may have become the healthy one after a resume.
+  const own = directory.addons.input.declared.filter(({ manifest }) => addonOf(manifest) === addon);
+  return !rejected.includes(input) || versionsOf(own).get(addon) === versionsOf(revision?.contents ?? []).get(addon);
 }
