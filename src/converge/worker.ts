@@ -121,7 +121,9 @@ export class Worker {
     if (removal?.kind === "step" || isNeeded(removal)) removal = await judge.lastWordOn(key, term);
     const again = lookAgainAt(removal);
     if (again !== undefined) queue.add(key, again);
-    if (removal?.kind === "kept") this.#options.listener.onStatus();
+    // A wait that has a reason is reported, and no longer delays the revision.
+    if (removal?.kind === "kept" || (removal?.kind === "waiting" && removal.reason !== undefined))
+      this.#options.listener.onStatus();
     if (removal?.kind !== "step" && removal?.kind !== "waiting") objects.setFailure(key, undefined);
     return removal?.kind === "step" && !term.aborted ? removal.step : undefined;
   }

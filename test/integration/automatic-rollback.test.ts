@@ -153,6 +153,23 @@ describeWithControlPlane("automatic rollback", (plane) => {
     expect(await cluster.value("part-b")).toBe("1");
   });
 
+  it("accepts and prunes an upgrade that only removes an object", async () => {
+    const files = { "a.yaml": plain(configMap("less"), configMap("less-old")) };
+    const daemon = await startDaemon(plane(), {
+      ...OPTIONS,
+      set: "less",
+      files,
+      prune: { settleMs: 1_500 },
+      intervalMs: 600_000,
+    });
+    await daemon.knowsHealthy("a.yaml");
+
+    daemon.write("a.yaml", plain(configMap("less")));
+
+    await cluster.has("less-old", undefined);
+    expect(statusOf(daemon)?.revision).toBe(2);
+  });
+
   it("does not count the time without a ready node or without the API server", async () => {
     const proxy = await plane().startFaultProxy();
     const kubeconfig = plane().kubeconfigThrough(proxy, "keelson");
