@@ -29,9 +29,13 @@ export function printHeld(
   const joined = (parts: readonly string[]): string => parts.filter((part) => part !== "").join("\n");
   const own = objects.filter(({ foreign }) => !foreign);
   const isUnreadable = own.some(({ confirmable, reason }) => confirmable && reason.includes(UNREADABLE));
+  const confirmable = own.filter((each) => each.confirmable);
+  const held = confirmable.filter(({ leftOver }) => !leftOver).length;
+  // One digest covers both tables, but stands below the second.
+  const them = held > 0 && held < confirmable.length ? `all ${confirmable.length} objects of BOTH lists` : "them";
   const advice = isUnreadable
-    ? "Fix the file first: it may still declare them. To delete them anyway"
-    : "To delete them";
+    ? `Fix the file first: it may still declare them. To delete ${them} anyway`
+    : `To delete ${them}`;
   const tables = joined([
     table(
       paint.warned("Held, not deleted:"),
