@@ -53,8 +53,24 @@ export async function applyPatches(
   const unused = patches.filter((patch, at) => !matched.has(`patch${at}`) && !mayHaveDeleted(patch));
   return {
     objects: patched,
-    warnings: unused.map(({ entry }) => `spec.patches[${entry}] matches no object and was skipped`),
+    warnings: [
+      ...unused.map(({ entry }) => `spec.patches[${entry}] matches no object and was skipped`),
+      ...unusedImages(images, [...objects, ...patched]),
+    ],
   };
+}
+
+/** `objects` are those before and after the change. A name that is a regular expression is not checked. */
+function unusedImages(images: readonly JsonObject[], objects: readonly ManifestObject[]): readonly string[] {
+  const isUsed = (name: unknown): boolean =>
+    objects.some(({ initial, body }) =>
+      [":", "@", '"'].some((end) => (initial ?? body).includes(`"image":"${name}${end}`)),
+    );
+  return images.flatMap(({ name, newName = name }, at) =>
+    /[*+?([|\\]/.test(String(name)) || isUsed(name) || isUsed(newName)
+      ? []
+      : [`spec.images[${at}] matches no image: use the whole name, with its registry and without its tag`],
+  );
 }
 
 /** Gives every patch a target: without one, kustomize fails if the patch matches nothing. */

@@ -226,6 +226,19 @@ describe.skipIf(LACKS_PROGRAMS)("patches", () => {
     expect(warnings).toEqual([1, 3].map((at) => `spec.patches[${at}] matches no object and was skipped`));
   });
 
+  it("warn of an image name that matches nothing", async () => {
+    const pod =
+      "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: c, image: 'a.example/dns/dns:1'}]}}";
+    const images = [
+      { name: "a.example/dns", newName: "b.example/dns" },
+      { name: "a.example/dns/dns", newTag: "2" },
+    ];
+
+    const { warnings } = await render({ manifests: ["r.yaml"], images }, { "r.yaml": `---\n${pod}` });
+
+    expect(warnings).toEqual([expect.stringContaining("spec.images[0] matches no image")]);
+  });
+
   it("reach a hook that has the name of an object", async () => {
     const files = chartOf(configMap("a") + configMap("a", "1", "helm.sh/hook: pre-install"));
 
