@@ -49,7 +49,7 @@ export function printPlan(report: PlanReport, paint: Paint, view: PlanView = { i
     printOmitted(report.omitted, paint),
     printProblems(report.problems, paint),
   ];
-  const hold = printPins(report, paint);
+  const hold = printPins(report, paint) + printWaits(report);
   const lines = toldSteps(report.steps).map((step) => printStep(step, paint, view));
   if (adoption !== "") lines.push(`${SIGN.apply} ${adoption}\n`);
   return [hold, printPackagePlans(report.packages), lines.join(""), ...tails, sumOf(report, paint)]
@@ -103,4 +103,11 @@ function painted(action: StepAction, paint: Paint): (text: string) => string {
     default:
       return paint.faint;
   }
+}
+
+function printWaits({ steps }: PlanReport): string {
+  const lines = steps.flatMap(({ addon, after }) =>
+    after === undefined ? [] : `Changes of ${addon} wait for ${after.join(", ")} to be in sync and ready.`,
+  );
+  return [...new Set(lines)].map((line) => `${escapeControls(line)}\n`).join("");
 }

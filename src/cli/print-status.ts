@@ -140,7 +140,7 @@ function printHead(report: Shown, paint: Paint, now: number): string {
   const { daemon, lastChange, lastDrift } = report;
   const rows = [
     ["Phase:", { ...stateCell("phase", report.phase, paint), text: phaseText(report) }],
-    ["In sync:", factText(report.asDeclared, report.summary, "converged")],
+    ["In sync:", factText(report.asDeclared, { ...report.summary, ...upgradeCounts(report) }, "converged")],
     ["Healthy:", factText(report.healthy, report.summary, "ready")],
     ...(report.set === "" ? [] : [["Set:", report.set]]),
     ["Directory:", report.path],
@@ -178,6 +178,13 @@ function factText(isSo: boolean, summary: StatusReport["summary"], counted: "con
   const trouble = counted === "converged" && Object.values(others).some((count) => count > 0);
   const more = trouble ? ` (${formatSummary(others, ["failed"])})` : "";
   return `${isSo ? "yes" : "no"}, ${summary[counted] ?? 0} of ${countOf(desired, "object")}${more}`;
+}
+
+function upgradeCounts({ pins = [], dependencies = [] }: Shown): StatusReport["summary"] {
+  return {
+    "rolled back": pins.filter(({ automatic }) => automatic).length,
+    "waiting for dependencies": dependencies.length,
+  };
 }
 
 function phaseText({ phase, message, summary: { leftOver = 0 } }: Shown): string {

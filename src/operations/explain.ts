@@ -11,7 +11,7 @@ import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
 import type { Looked, PassOptions, PassPorts } from "./pass-look.ts";
 import { look } from "./pass-look.ts";
-import { maskGenerated, omittedReport } from "./pass-report.ts";
+import { isMereCheck, maskGenerated, omittedReport } from "./pass-report.ts";
 import { passOptions, passPorts } from "./pass-setup.ts";
 import { diffOfStep } from "./plan-diff.ts";
 import type { ExplainReport, FieldChange, OwnerReport } from "./reports.ts";
@@ -43,7 +43,7 @@ async function explainPass(
   const desired = engine.desired.objects.get(key);
   const omitted = omittedReport(directory.addons).find(({ object }) => isSame(object, ref));
   if (desired === undefined && live === undefined && omitted === undefined) {
-    const message = `${options.object}: neither the directory nor the cluster has it`;
+    const message = `${options.object}: neither the directory nor the cluster has it${directory.snapshot.overrides ? ", or an override disables it" : ""}`;
     throw new KeelsonError("NotFound", message, { disposition: "user" });
   }
   const { decision, diff } = await decisionOf(key, { looked, ports, signal });
@@ -151,6 +151,7 @@ async function stepOf(
   const context = { client: ports.client, identity: looked.identity, signal, steps };
   try {
     const { diff, remark } = await diffOfStep(step, context);
+    if (diff.length === 0 && isMereCheck(step)) return { decision: idle(step.key, looked), diff };
     return { decision: remark === undefined ? decision : `${decision}; ${remark}`, diff: maskGenerated(step, diff) };
   } catch (error) {
     if (!isKeelsonError(error) || error.code === "Aborted") throw error;

@@ -1,6 +1,9 @@
 import type { Clock } from "../async/index.ts";
 import type { Term } from "../controller/index.ts";
-import type { AddonSet, ProblemReport } from "../controllers/addon/index.ts";
+import type { AddonSet, ProblemReport, UpgradeRules } from "../controllers/addon/index.ts";
+import type { ObjectRow } from "../converge/index.ts";
+import type { Logger } from "../log/index.ts";
+import { ChangeLog } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
 import { storePackages } from "./pass-packages.ts";
 
@@ -28,15 +31,25 @@ export async function respectDependencies(set: AddonSet, term: Term): Promise<vo
 export async function finishDependencies(
   set: AddonSet,
   term: Term,
-  pass: { readonly clock: Clock; readonly apply: () => Promise<void> },
+  pass: { readonly clock: Clock; readonly log: Logger; readonly apply: () => Promise<void> },
 ): Promise<readonly ProblemReport[]> {
   const { dependencies, engine, pipeline } = set;
   const { clock, apply } = pass;
+  const changeLog = new ChangeLog(pass.log);
   for (let deadline = clock.monotonic() + READY_WITHIN_MS; ; await apply()) {
     if (await dependencies.update()) {
       await storePackages(set, term);
       deadline = clock.monotonic() + READY_WITHIN_MS;
     } else if (dependencies.isWorthWaiting && clock.monotonic() < deadline) {
+      for (const { addon, after } of dependencies.reports) {
+        const fields = { addon, after: after.join(", ") };
+        changeLog.report({
+          key: `${addon} ${fields.after}`,
+          level: "warn",
+          message: "Add-on {addon} waits up to 5 minutes for {after} to become ready",
+          fields,
+        });
+      }
       await clock.sleep(CHECK_EVERY_MS, term.signal);
       await engine.sync(term.signal);
     } else break;
@@ -49,4 +62,14 @@ export async function finishDependencies(
       line,
       message: `${object === undefined ? `package ${addon}` : describeRef(object)} still waits for ${after.join(", ")}: ${reason}; run keelson apply again when that is resolved`,
     }));
+}
+
+/** The add-ons that the installation or upgrade of an object would wait for. */
+export function awaitedByStep(row: ObjectRow | undefined, { dependencies }: UpgradeRules): readonly string[] {
+  const own = row?.desired?.manifest;
+  if (own === undefined || row?.live?.applied === own.digest) return [];
+  const applying = dependencies.filter(({ addon, manifest }) =>
+    manifest === undefined ? addon === own.package?.name : manifest === own,
+  );
+  return [...new Set(applying.flatMap(({ after }) => after))];
 }

@@ -32,7 +32,7 @@ import { refKey } from "../object/index.ts";
 import { planOfAddon } from "./addon-plan.ts";
 import { admitPlanned, type BoundPlan, desiredDigest, stalePlan, whatMoved } from "./bound-plan.ts";
 import { isoOf } from "./history-ports.ts";
-import { finishDependencies, respectDependencies } from "./pass-dependencies.ts";
+import { awaitedByStep, finishDependencies, respectDependencies } from "./pass-dependencies.ts";
 import type { Looked, PassOptions, PassPorts } from "./pass-look.ts";
 import { followConfirmation, look } from "./pass-look.ts";
 import { finishPackages, storePackages } from "./pass-packages.ts";
@@ -87,7 +87,8 @@ async function reportPlan(
     ...planned,
     steps: planned.steps.map((step) => {
       const addon = engine.addonOf(refKey(step.object));
-      return addon === undefined ? step : { ...step, addon };
+      const after = awaitedByStep(engine.object(refKey(step.object)), directory.rules);
+      return addon === undefined ? step : { ...step, addon, ...(after.length > 0 && { after }) };
     }),
     ...activePins(declarations),
     ...(packages.length === 0 ? {} : { packages }),
@@ -178,7 +179,7 @@ async function execute(
   const planned: Plan = engine.plan();
   await applySet?.begin(engine, signal);
   engine.lead(signal);
-  const unfinished = await applyAll(looked, term, { clock: ports.clock, isBound: "plan" in options });
+  const unfinished = await applyAll(looked, term, { ...ports, isBound: "plan" in options });
   if (options.prune.isPartial !== true) await applySet?.settled();
   for (const pin of looked.control.pins ?? [])
     if (!looked.declarations.pins.has(pin.addon ?? ""))
@@ -200,7 +201,7 @@ async function execute(
 async function applyAll(
   looked: Looked,
   term: Term,
-  { clock, isBound }: { readonly clock: Clock; readonly isBound: boolean },
+  { clock, log, isBound }: Pick<PassPorts, "clock" | "log"> & { readonly isBound: boolean },
 ): Promise<readonly ProblemReport[]> {
   const { engine, pipeline, control } = looked;
   const settled = (): Promise<void> => settle(engine, clock, term.signal);
@@ -212,7 +213,7 @@ async function applyAll(
     unfinished = await finishPackages(pipeline, term, { settle: settled, isBound });
   };
   await apply();
-  const waiting = await finishDependencies(looked, term, { clock, apply });
+  const waiting = await finishDependencies(looked, term, { clock, log, apply });
   return [...unfinished, ...waiting];
 }
 

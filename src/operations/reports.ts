@@ -44,6 +44,8 @@ export interface TakesReport {
 
 /** One step of a plan. */
 export interface StepReport extends Place {
+  /** In a plan: the add-ons that have to be in sync and ready first. */
+  readonly after?: readonly string[];
   readonly action: StepAction;
   readonly addon?: string;
   readonly object: ObjectRef;

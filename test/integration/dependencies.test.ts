@@ -155,6 +155,7 @@ describeWithControlPlane("keelson.dev/after", (plane) => {
       "cni.yaml": plain(crd("gadget", { v1: {} })),
       "gadget.yaml": plain(widget),
     });
+    expect((await cluster.keelson("saved", "plan", path)).out).toContain("Changes of web wait for cni.yaml");
     const applySaved = async () => {
       const { out } = await cluster.keelson("saved", "plan", path, "-o", "json");
       return cluster.keelson("saved", "apply", "--plan", join(folderOf({ "plan.json": out }), "plan.json"));

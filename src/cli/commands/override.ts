@@ -8,7 +8,7 @@ export const overrideCommand: Command = {
   group: "keep",
   summary: "print the override that keeps a manual change",
   description:
-    "Prints how a paused object differs from its manifest, or else the last drift that Keelson reverted, along with fields added by kubectl. Save the output in the --overrides directory. It builds on the object's existing overrides: append it to their file. Kinds and -n work as with kubectl.",
+    "Prints how a paused object differs from its manifest, or else the last drift that Keelson reverted, along with fields added by kubectl. Save the output in the --overrides directory. It builds on the object's existing overrides: merge it into their file. Kinds and -n work as with kubectl.",
   operands: [
     { name: "OBJECT", help: "KIND/NAMESPACE/NAME, KIND/NAME, or KIND", required: true },
     { ...NAME_OPERAND, help: "the object's name, if OBJECT is a kind" },

@@ -116,6 +116,10 @@ function notAsDeclared(report: StatusReport): string {
   const [problem] = report.problems;
   if (problem !== undefined)
     return problem.file === "" ? problem.message : `${problem.file}:${problem.line}: ${problem.message}`;
+  const pin = report.pins?.find(({ automatic }) => automatic);
+  if (pin !== undefined) return `${pin.addon} was rolled back: ${pin.reason}`;
+  const [wait] = report.dependencies ?? [];
+  if (wait !== undefined) return `${wait.addon} waits for ${wait.after.join(", ")}: ${wait.reason}`;
   if (count("held") > 0) return `${countOf(count("held"), "delete")} held: see keelson status`;
   if (count("desired") === 0) return objects[0]?.message ?? report.message ?? "no objects have been applied";
   return `${count("converged")} of ${count("desired")} are in sync`;

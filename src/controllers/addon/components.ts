@@ -146,6 +146,7 @@ export function buildComponents(
   const recorded = set.recorder(declarations);
   const rollback: AutomaticRollback = new AutomaticRollback({
     ...set,
+    log,
     clock,
     names,
     declarations,

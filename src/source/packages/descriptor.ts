@@ -98,7 +98,16 @@ function texts(allowed: readonly string[]): v.OptionalSchema<v.GenericSchema<Rec
     v.string(),
     v.check((each) => !each.startsWith("keelson.dev/") || allowed.includes(each), message),
   );
-  return v.optional(v.record(key, v.string("must be text: quote it"), "must be a mapping"));
+  return v.optional(
+    v.record(
+      key,
+      v.string(
+        ({ input }) =>
+          `must be text: ${Array.isArray(input) ? "separate the items with commas, without brackets" : "quote it"}`,
+      ),
+      "must be a mapping",
+    ),
+  );
 }
 
 const TEXT = v.string("must be text: quote it");

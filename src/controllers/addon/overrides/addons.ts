@@ -1,6 +1,6 @@
 import type { FileWarning, ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
 import { addonOfFile, readValues } from "../../../manifest/index.ts";
-import { type JsonObject, stringifyJson } from "../../../object/index.ts";
+import { fieldOf, type JsonObject, stringifyJson } from "../../../object/index.ts";
 import { type DescriptorEditor, type FoundPackage, findPackages, parseDescriptor } from "../../../source/index.ts";
 import { addonAt } from "../addon.ts";
 import { culpritOf, mergeAll } from "./merge-all.ts";
@@ -62,7 +62,24 @@ export function overrideAddons(
     blank: new Set([...snapshot.blank].filter(isEnabled)),
   };
   const hidden = snapshot.objects.filter(({ origin }) => !isEnabled(origin.file));
-  return { files, found: found.filter(({ folder }) => isEnabled(folder)), hidden, disabled };
+  return {
+    files,
+    found: found.filter(({ folder }) => isEnabled(folder)).map((each) => withOrigins(each, overrides)),
+    hidden,
+    disabled,
+  };
+}
+
+/** An annotation that an override sets is reported at that override. */
+function withOrigins(found: FoundPackage, overrides: readonly Override[]): FoundPackage {
+  if (found.kind === "invalid" || found.annotations === undefined) return found;
+  const entries = Object.entries(found.annotations).map(([key, annotation]) => {
+    const setter = overrides.findLast(
+      ({ name, patch }) => name === found.name && fieldOf(fieldOf(patch.metadata, "annotations"), key) !== undefined,
+    );
+    return [key, { ...annotation, origin: setter?.origin ?? annotation.origin }];
+  });
+  return { ...found, annotations: Object.fromEntries(entries) };
 }
 
 function pathsOf({ objects, problems, blank }: ManifestSnapshot): readonly string[] {

@@ -30,7 +30,8 @@ export function parseOverrides(bytes: Buffer, file: string): OverrideFile {
   });
   if (bytes.length > MAX_FILE_BYTES) return invalid(`the file is larger than ${MAX_FILE_BYTES} bytes: split it`);
   const parsed = [...readDocuments(bytes)].flatMap((document) => parseDocument(document, file));
-  if (parsed.length === 0) return invalid("the file is empty: restore it, or delete it to remove its overrides");
+  if (parsed.length === 0)
+    return invalid("the file is empty or has only comments: restore it, or delete it to remove its overrides");
   return {
     bytes,
     overrides: parsed.filter((each) => "patch" in each),

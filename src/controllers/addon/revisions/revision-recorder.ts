@@ -291,14 +291,13 @@ const SHOWN_FILES = 3;
 /** Why a set of the directory is another one than that of the revision before: which files. Pure. */
 export function causeOf(desired: DesiredSet, difference: SetDifference, before: RevisionSummary | undefined): string {
   if (before === undefined) return "first revision";
-  const files = new Map<string, string>();
-  for (const key of [...difference.changed, ...difference.added]) {
-    const file = desired.objects.get(key)?.origin.file;
-    if (file !== undefined) files.set(file, "changed");
-  }
+  const objects = [...difference.changed, ...difference.added].flatMap((key) => desired.objects.get(key) ?? []);
+  const files = new Set(objects.map(({ origin }) => origin.file));
+  const overrides = objects.some(({ manifest }) => manifest.overridden) ? " or an override" : "";
   const parts = [...files.keys()].sort().slice(0, SHOWN_FILES);
   const more = files.size - parts.length;
-  const changed = parts.length === 0 ? [] : [`${parts.join(", ")}${more > 0 ? ` and ${more} more files` : ""} changed`];
+  const changed =
+    parts.length === 0 ? [] : [`${parts.join(", ")}${more > 0 ? ` and ${more} more files` : ""}${overrides} changed`];
   const removed = difference.removed.length === 0 ? [] : [`${leftText(difference.removed)} removed from the directory`];
   return [...changed, ...removed].join("; ") || "files changed, objects did not";
 }

@@ -89,7 +89,8 @@ function describeWait(name: string, { dependencies = [] }: AddonsInput): string 
 
 function describeUpgrade(name: string, { upgrades = [], pins = [] }: AddonsInput): string | undefined {
   const pin = pins.find(({ addon, automatic }) => addon === name && automatic);
-  if (pin !== undefined) return `rolled back to revision ${pin.revision}: fix its files, or run keelson resume ${name}`;
+  if (pin !== undefined)
+    return `rolled back to revision ${pin.revision}: fix its files or overrides, or run keelson resume ${name}`;
   const upgrade = upgrades.find(({ addon }) => addon === name);
   if (upgrade?.reason === undefined) return undefined;
   const { revision, rollbackAfter, reason, suspended } = upgrade;

@@ -1,6 +1,7 @@
 import { formatDuration } from "../../../async/index.ts";
 import type { Term } from "../../../controller/index.ts";
 import type { DesiredSet, UpgradeHold } from "../../../converge/index.ts";
+import type { Logger } from "../../../log/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import { equalJson } from "../../../object/index.ts";
 import type { Control } from "../control/control.ts";
@@ -20,6 +21,7 @@ import { inputOf, isSupersededPin, versionsOf } from "./versions.ts";
 /** What {@link AutomaticRollback} works with. */
 export interface AutomaticRollbackPorts extends SetView {
   readonly names: SetNames;
+  readonly log: Logger;
   readonly declarations: Pick<Declarations, "pins" | "lag">;
   readonly revisions: Pick<RevisionRecorder, "revisionOf"> | undefined;
   /** By add-on. It is part of the saved state, and its revisions are not deleted. */
@@ -217,6 +219,8 @@ export class AutomaticRollback {
   async #check(term: Term): Promise<void> {
     const outage = await clusterOutage(term);
     const at = this.#ports.clock.monotonic();
+    if (outage !== undefined && this.#checked?.outage === undefined)
+      this.#ports.log.warn("Automatic rollback is suspended: {reason}", { reason: outage });
     // The outage may have lasted until now.
     if (this.#checked?.outage !== undefined) for (const timer of this.#timers.values()) timer.restart(at);
     this.#checked = { outage, at };

@@ -2,7 +2,7 @@
 
 import { throwIfAborted, withTimeout } from "../../../async/index.ts";
 import type { Term } from "../../../controller/index.ts";
-import { KeelsonError, messageOf } from "../../../errors/index.ts";
+import { isKeelsonError, KeelsonError, messageOf } from "../../../errors/index.ts";
 import { defineResource } from "../../../kube/index.ts";
 import type { Digest, ObjectRef } from "../../../object/index.ts";
 import { conditionOf, whyUnready } from "../../../readiness/index.ts";
@@ -34,6 +34,8 @@ export async function clusterOutage({ client, signal }: Term): Promise<string | 
     return "no node is ready";
   } catch (error) {
     throwIfAborted(signal);
+    if (isKeelsonError(error, "Forbidden"))
+      return "Keelson may not list nodes: apply the output of keelson rbac --rollback-after 5m";
     return `nodes cannot be listed: ${messageOf(error)}`;
   }
 }
@@ -92,7 +94,7 @@ export function endAutomaticPin(
   const keys = addonKeys(hold.addon ?? "");
   return changeControl(term, names, ({ pins = [] }) =>
     pins.some((each) => each.addon === hold.addon && isSameHold(each, hold))
-      ? { [keys.pin]: null, [keys.resume]: JSON.stringify({ by: AUTOMATIC, at }) }
+      ? { [keys.pin]: null, [keys.resume]: JSON.stringify({ by: `${AUTOMATIC} after a new change`, at }) }
       : undefined,
   );
 }

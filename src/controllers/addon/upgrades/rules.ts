@@ -123,7 +123,12 @@ function annotatedWith(
   for (const manifest of objects) {
     const value = manifest.annotations[key];
     if (value !== undefined && treatmentOfObject(manifest).kind === "declared")
-      found.push({ addon: addonOf(manifest), manifest, origin: manifest.origin, value });
+      found.push({
+        addon: addonOf(manifest),
+        manifest,
+        origin: manifest.overridden?.findLast(({ path }) => path.includes(key))?.origin ?? manifest.origin,
+        value,
+      });
   }
   return found;
 }
@@ -148,7 +153,9 @@ function describeUnknown(text: string, names: ReadonlySet<string>): string {
     (name) => editDistance(shortAddonName(name), shortAddonName(text)) <= Math.min(2, text.length / 3),
   );
   const advice =
-    near === undefined ? "name a package, a top-level folder or a top-level file" : `did you mean ${near}?`;
+    near === undefined
+      ? "name a package, top-level folder or top-level file that no override disables"
+      : `did you mean ${near}?`;
   return `the directory has no add-on ${JSON.stringify(text)}: ${advice}`;
 }
 
