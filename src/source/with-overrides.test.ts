@@ -11,7 +11,10 @@ it("waits longer for an override file that shrank, and counts its change for pru
   bed.putOld("addons/a.yaml", whole);
   bed.putOld("overrides/o.yaml", whole);
   const clock = new ManualClock(Date.now() + 3_600_000);
-  const source = withOverrides({ root: join(bed.path, "addons"), clock }, { root: join(bed.path, "overrides"), clock, shrinkSettleMs: 2_000 });
+  const source = withOverrides(
+    { root: join(bed.path, "addons"), clock },
+    { root: join(bed.path, "overrides"), clock, shrinkSettleMs: 2_000 },
+  );
   const textAfter = async (ms: number): Promise<string> => {
     await clock.advance(ms);
     return new TextDecoder().decode((await source.look(bed.signal)).overrides?.nested?.get("o.yaml")?.bytes);
