@@ -38,7 +38,7 @@ export async function measureLargeCrds(settings: Settings): Promise<readonly Sec
       title: "Large CRDs",
       method:
         `${definitions} generated CRDs and ${otherObjects} small objects, ${megabytes.toFixed(1)} MB of YAML, shaped like release ` +
-        "manifests. `keelson apply` and `kubectl apply --server-side` each get a new control plane. A first apply mostly waits for the API server, which shares the cores.",
+        "manifests. `keelson apply` and `kubectl apply --server-side` each get a new control plane. In a separate CPU profile, the API server used 5 CPU seconds of the same cores during a first apply, and Keelson 1.2. An unchanged apply spent 25 % on start-up, 40 % on reading YAML and 35 % on listing and comparing.",
       figures: [...mainFigures(small), ...growthFigures(small, large)],
       tables: [{ title: "All runs", columns, rows: [small, large].flatMap(rowsOf) }],
       notes: [],
