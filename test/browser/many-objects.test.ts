@@ -96,8 +96,11 @@ if (chromium.kind === "missing") {
         await eventually("five seconds are over", () => performance.now() - since > 5_000);
 
         const made = (await plane().requests({ user: "keelson" })).slice(before);
-        // The status of the drift just before may still be written, as without a dashboard.
-        const others = made.filter(({ uri }) => !uri.includes("/configmaps/keelson-"));
+        // The status and the Event of the previous test's drift may still be written, as without a dashboard.
+        const others = made.filter(
+          ({ uri, resource, verb }) =>
+            !uri.includes("/configmaps/keelson-") && !(resource === "events" && verb === "create"),
+        );
         process.stdout.write(
           `resident after ten thousand objects and their pages: ${residentMiB(daemon.pid).toFixed(0)} MiB\n`,
         );

@@ -35,8 +35,9 @@ export function watchCases({ admin, proxy, start }: ProxiedBed): void {
     await keelson.converged(admin(), 1);
 
     for (const value of ["cut", "ended"]) {
-      const open = value === "cut" ? through.cutWatches() : through.endWatches();
-      expect(open).toBeGreaterThan(4);
+      await eventually("the watches are open", () => through.openWatches > 4, PATIENT);
+      if (value === "cut") through.cutWatches();
+      else through.endWatches();
       await admin().patch(configMapPath(set), { data: { a: value } });
       await eventually(`repaired after the watches were ${value}`, () => isAsDeclared(set), PATIENT);
     }

@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { systemClock } from "../../src/async/index.ts";
 import { writeConfirmation } from "../../src/controllers/addon/index.ts";
 import { decodeState } from "../../src/controllers/addon/status/state.ts";
 import type { KubeObject } from "../../src/object/index.ts";
@@ -192,9 +191,7 @@ describeWithApiServer(
       });
       await daemon.converged();
       const quiet = daemon.log.length;
-      await eventually("several intervals have passed", async () => (await daemon.status()) !== undefined, {
-        intervalMs: 500,
-      });
+      await pause(500);
       expect(daemon.log.slice(quiet)).toEqual([]);
 
       await admin.patch(pathOf(configMap("log-a")), { data: { a: "9" } });
@@ -228,19 +225,22 @@ describeWithApiServer(
         const own = await first.statusConfigMap();
         return decodeState(own?.data?.state)?.isSearched === true && own;
       });
+      // The Events of the two creates are written after a delay.
+      await first.recorder.flush();
       const before = (await requests()).length;
       const writes = async () =>
         (await requests())
           .slice(before)
           .filter(({ verb, uri }) => WRITES.includes(verb) && !uri.includes("dryRun"))
           .map(({ verb, name }) => `${verb} ${name}`);
-      await eventually("intervals pass", () => systemClock.now() > Date.parse(status.updated) + 2_500);
+      await pause(2_500);
       expect(await writes()).toEqual([]);
       await first.stop();
 
       const second = await startDaemon(plane(), { set: "st", directory: first.path, instance: "test-st_2" });
       await eventually("it has looked at all", () => second.controller.components().every(({ ok }) => ok));
-      await eventually("its first second is over", () => systemClock.now() > Date.parse(status.updated) + 4_000);
+      await eventually("it has claimed the set", async () => (await writes()).length >= 2);
+      await pause(1_500);
 
       expect(await writes()).toEqual(["patch keelson-status-st", "patch keelson-status-st"]);
       const found = await second.statusConfigMap();
@@ -460,6 +460,7 @@ describeWithApiServer(
       // The audit log lists a write when it ends, so those that the leader sent must end before the count.
       const writes = async () => (await requests()).filter(({ verb }) => WRITES.includes(verb)).length;
       await daemon.converged();
+      await daemon.recorder.flush();
       await eventually("the leader has finished writing", async () => {
         const seen = await writes();
         await pause(1_000);
