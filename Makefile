@@ -84,7 +84,7 @@ build-program: node_modules/.package-lock.json ## the bundle that bin/keelson ru
 
 test-node24: test-programs build-program control-plane-where-possible ## unit tests on Node 24, and the API client tests
 	@mkdir -p $(RESULTS)
-	tools/node24 node_modules/vitest/vitest.mjs run --project unit --project integration \
+	tools/node24 tools/run-suite.mjs --project unit --project integration \
 	  src/ ui/ tools/ test/integration/engine test/integration/kube- test/integration/addon-daemon $(call REPORTERS,node24)
 
 test-faults: build-program control-plane-where-possible ## daemons beside broken API servers, networks, clocks and disks
@@ -93,7 +93,7 @@ test-faults: build-program control-plane-where-possible ## daemons beside broken
 
 test-crashes: build-program control-plane-where-possible ## SIGKILL between apply, journal and revision, eight times at each point
 	@mkdir -p $(RESULTS)
-	npx vitest run --project crashes $(call REPORTERS,crashes)
+	node tools/run-suite.mjs --project crashes $(call REPORTERS,crashes)
 
 test-model: test-programs build-program control-plane-where-possible ## COUNT random sequences of changes to files, cluster and daemon, from SEED, checked against a model
 	@mkdir -p $(RESULTS)
@@ -124,7 +124,7 @@ test-images: build-program control-plane-where-possible image-tools-where-possib
 .PHONY: test-images-and-others
 test-images-and-others: build-program control-plane-where-possible test-programs image-tools-where-possible monitoring-tools-where-possible
 	@mkdir -p $(RESULTS)
-	npx vitest run --project images --project crashes --project conformance --project monitoring $(call REPORTERS,images-and-others)
+	node tools/run-suite.mjs --project images --project crashes --project conformance --project monitoring $(call REPORTERS,images-and-others)
 
 test-monitoring: control-plane-where-possible monitoring-tools-where-possible ## promtool on the alert rules, a real Prometheus on a daemon
 	@mkdir -p $(RESULTS)

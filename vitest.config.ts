@@ -13,9 +13,8 @@ const project = (name: string, include: string[], options: Record<string, unknow
   },
 });
 
-// Suites with processes of their own (servers, daemons) share the machine with each other: a test whose deadline was eaten
-// by a busy machine gets a second try. One that fails twice has failed.
-const withProcesses = { retry: 1, hookTimeout: 120_000 };
+// These suites start servers in their hooks. tools/run-suite.mjs retries a failed file once.
+const withProcesses = { hookTimeout: 120_000 };
 
 const CRASHES = ["test/faults/history.test.ts"];
 

@@ -26,42 +26,44 @@ function notRun(what) {
   return { passed: 0, failed: 0, skipped: 1, why: [], notes: [`skipped: ${what}`] };
 }
 
-/** Lines about the tests of one file that were skipped, or passed only when retried. */
-function notesOf({ name, assertionResults: tests }) {
-  const retried = tests.filter((test) => test.status === "passed" && test.failureMessages?.length > 0);
+/** One line for each failure in the result of a test file. */
+function failuresOf({ name, status, message, assertionResults: tests }) {
+  const failures = tests.filter((test) => test.status === "failed");
+  // A file that cannot be loaded, or whose hooks fail, has no failed test of its own.
+  if (status === "failed" && failures.length === 0) return [`${name}: ${message.split("\n")[0]}`];
+  return failures.map((test) => `${name}: ${test.fullName}${messagesOf(test)}`);
+}
+
+/** Counts the last run of a test file, and lists what failed in an earlier one. */
+function countFile(first, retry) {
+  const { name, assertionResults: tests } = retry ?? first;
+  const why = failuresOf(retry ?? first);
+  if (why.length + tests.length === 0) return notRun(`${name}: no test ran`);
   const skipped = tests.filter((test) => test.status !== "passed" && test.status !== "failed");
-  return [
-    ...retried.map((test) => `retried: ${name}: ${test.fullName}${messagesOf(test)}`),
-    ...(skipped.length > 0
-      ? [`skipped: ${name}: ${skipped.length} of ${tests.length}, first: ${skipped[0].fullName}`]
-      : []),
-  ];
+  const notes = retry === undefined ? [] : failuresOf(first).map((line) => `retried: ${line}`);
+  if (skipped.length > 0)
+    notes.push(`skipped: ${name}: ${skipped.length} of ${tests.length}, first: ${skipped[0].fullName}`);
+  const passed = tests.filter((test) => test.status === "passed").length;
+  return { passed, failed: why.length, skipped: skipped.length, why, notes };
+}
+
+function resultsIn(report) {
+  return JSON.parse(readFileSync(report, "utf8")).testResults;
 }
 
 function countReport(file) {
-  if (existsSync(`${file}.skipped`)) return notRun(readFileSync(`${file}.skipped`, "utf8").trim());
-  if (!existsSync(file)) {
-    return { passed: 0, failed: 1, skipped: 0, why: [`${file}: the tests did not run to their end`] };
-  }
-  const report = JSON.parse(readFileSync(file, "utf8"));
-  const count = { passed: report.numPassedTests, failed: 0, skipped: 0, why: [] };
-  count.notes = report.testResults.flatMap(notesOf);
-  count.skipped = report.numPendingTests + report.numTodoTests;
-  for (const { name, status, message, assertionResults } of report.testResults) {
-    const failures = assertionResults.filter((test) => test.status === "failed");
-    for (const test of failures) count.why.push(`${name}: ${test.fullName}${messagesOf(test)}`);
-    if (status !== "failed" && assertionResults.length === 0) {
-      count.skipped += 1;
-      count.notes.push(`skipped: ${name}: no test ran`);
-    }
-    // A file that cannot be loaded, or whose hooks fail, has no failed test of its own.
-    if (status === "failed" && failures.length === 0) count.why.push(`${name}: ${message.split("\n")[0]}`);
-  }
-  count.failed = count.why.length;
-  return count;
+  if (existsSync(`${file}.skipped`)) return [notRun(readFileSync(`${file}.skipped`, "utf8").trim())];
+  if (!existsSync(file)) return [{ passed: 0, failed: 1, skipped: 0, why: [`${file}: the tests did not finish`] }];
+  const retries = existsSync(`${file}.retry`) ? resultsIn(`${file}.retry`) : [];
+  return resultsIn(file).map((first) =>
+    countFile(
+      first,
+      retries.find(({ name }) => name === first.name),
+    ),
+  );
 }
 
-/** The first lines of what each try failed with. */
+/** The first lines of each error. */
 function messagesOf({ failureMessages = [] }) {
   const lines = failureMessages.flatMap((message) => message.split("\n").slice(0, 3));
   return lines.map((line) => `\n        ${line.trim().slice(0, 400)}`).join("");
@@ -74,7 +76,7 @@ function countLines(file) {
 }
 
 function countStep(name, code) {
-  const counts = (reports[name] ?? []).map((report) => countReport(join(folder, report)));
+  const counts = (reports[name] ?? []).flatMap((report) => countReport(join(folder, report)));
   if (name === "acceptance" || name.startsWith("sriov-operator")) counts.push(countLines(join(folder, `${name}.log`)));
   // Checks (format, types, layers, dead code) and crashes count nothing themselves.
   if (code !== 0 && counts.every(({ failed }) => failed === 0)) {

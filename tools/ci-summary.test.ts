@@ -4,20 +4,43 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 
-it("lists retried tests and counts suites that did not run, from a real vitest report", { timeout: 120_000 }, () => {
-  const root = join(import.meta.dirname, "..");
+const FLAKY = `
+  import { existsSync, writeFileSync } from "node:fs";
+  let leftovers = 0;
+  it("flaky", () => {
+    const isRetry = existsSync("ran");
+    writeFileSync("ran", "");
+    expect([leftovers++, isRetry]).toEqual([0, true]);
+  });`;
+
+/** Runs a test file in a real vitest project, and then the summary. */
+function summarise(project: string, tests: string) {
   const cwd = mkdtempSync(join(tmpdir(), "keelson-summary-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const node = (file: string, ...args: string[]) =>
-    spawnSync(process.execPath, [join(root, file), ...args], { cwd, encoding: "utf8" });
-  const tests =
-    'let n = 0; it("flaky", () => expect(++n).toBe(2)); it("stable", () => {}); it.skip("absent", () => {});';
+    spawnSync(process.execPath, [join(import.meta.dirname, "..", file), ...args], { cwd, encoding: "utf8" });
+  writeFileSync(join(cwd, "vitest.config.mjs"), `export default { test: { name: "${project}", globals: true } };`);
   writeFileSync(join(cwd, "a.test.js"), tests);
-  node("node_modules/vitest/vitest.mjs", "run", "--globals", "--retry=1", "--reporter=json", "--outputFile=test.json");
+  const { status } = node("tools/run-suite.mjs", "--reporter=json", "--outputFile=test.json");
+  const summary = node(".ci/sum.mjs", cwd, `test=${status}`, "acceptance=skipped");
+  return { stdout: summary.stdout, exitCodes: [status, summary.status] };
+}
 
-  const { stdout, status } = node(".ci/sum.mjs", cwd, "test=0", "acceptance=skipped");
+it("retries a file from a clean state, lists its failure, and counts what did not run", { timeout: 120_000 }, () => {
+  const { stdout, exitCodes } = summarise("e2e", `${FLAKY} it("stable", () => {}); it.skip("absent", () => {});`);
 
   expect(stdout.match(/^retried: .*/gm)).toEqual([expect.stringMatching(/flaky$/)]);
   expect(stdout).toMatch(/skipped: .*absent\nskipped: acceptance.*\n2 passed, 0 failed, 2 skipped\n$/);
-  expect(status).toBe(0);
+  expect(exitCodes).toEqual([0, 0]);
+});
+
+it.each([
+  ["a test that fails twice", "e2e", 'it("broken", () => expect(1).toBe(2));'],
+  ["a flaky unit test", "unit", FLAKY],
+  ["an unhandled error in the first run", "e2e", `${FLAKY} if (!existsSync("ran")) Promise.reject(new Error("lost"));`],
+])("fails for %s", { timeout: 120_000 }, (_, project, tests) => {
+  const { stdout, exitCodes } = summarise(project, tests);
+
+  expect(stdout).toMatch(/\n0 passed, 1 failed, 1 skipped\n$/);
+  expect(exitCodes).toEqual([1, 1]);
 });
