@@ -14,13 +14,13 @@ import { asGoing, goingOf } from "./going.ts";
 import { MissingTracker } from "./missing.ts";
 import type { findNeeds, Need } from "./needs.ts";
 import { NeedsCache } from "./needs-cache.ts";
+import { Obstacles } from "./obstacles.ts";
 import type { RemovalSource } from "./removal-source.ts";
 import { judgeRemovals, type PausedUntil, type RemovalContext } from "./removals.ts";
 import { isMounted } from "./rollouts.ts";
 import { setObjects } from "./set-objects.ts";
 import type { Unapplied } from "./unapplied.ts";
 import { unappliedOf } from "./unapplied.ts";
-import type { Verdict } from "./verdict.ts";
 import { lastAddonOf } from "./verdict.ts";
 
 /** What a {@link RemovalJudge} works with. */
@@ -49,9 +49,7 @@ const ONE_LOOK_MS = 50;
 /** What the source says is asked for again after so many milliseconds, whoever wants to know. */
 const SOURCE_MS = 1_000;
 
-/** After so many milliseconds it is looked again for what speaks against a delete, and whether a passing obstacle has gone. */
-const OBSTACLE_MS = 10 * 60_000;
-const PASSING_MS = 10_000;
+/** Steps that end within this many milliseconds cause one new judgement. */
 const TOGETHER_MS = 100;
 
 /** A judgement of all candidates, and what it was made of. */
@@ -73,10 +71,7 @@ export class RemovalJudge {
   readonly #looks: Singleflight<void>;
   /** uids whose removal a person confirmed. */
   readonly #confirmed: Set<string>;
-  /** What speaks against deletes, by uid, and until when that counts. */
-  readonly #obstacles: Map<string, Obstacle & { readonly untilMs: number }> = new Map();
-  /** The reasons that a person has confirmed. */
-  readonly #confirmedObstacles: Map<string, string> = new Map();
+  readonly #obstacles: Obstacles;
   readonly #changes: Changes = new Changes();
   readonly #needs: NeedsCache;
   /** See `RemovalEvidence.changeBegan`; undefined before the first set. */
@@ -97,6 +92,7 @@ export class RemovalJudge {
       isFirstLook,
     });
     this.#confirmed = new Set(state?.confirmed);
+    this.#obstacles = new Obstacles(ports.clock);
     this.#changes.begin(state?.changes);
     this.#needs = new NeedsCache({
       clock: ports.clock,
@@ -231,9 +227,7 @@ export class RemovalJudge {
   confirm(uids: Iterable<string>): void {
     for (const uid of uids) {
       this.#confirmed.add(uid);
-      // What comes into a Namespace afterwards was not confirmed with it.
-      const obstacle = this.#obstacles.get(uid);
-      if (obstacle !== undefined) this.#confirmedObstacles.set(uid, obstacle.reason);
+      this.#obstacles.confirm(uid);
     }
     this.#forget();
   }
@@ -285,7 +279,7 @@ export class RemovalJudge {
 
   /** A look that fails proves nothing: the object stays until one has shown that nothing speaks against it. */
   async #lookFor({ key, ref, uid }: LiveRecord, signal: AbortSignal): Promise<void> {
-    const { obstacleTo, clock } = this.#ports;
+    const { obstacleTo } = this.#ports;
     const look = async (): Promise<Obstacle | undefined> => {
       await this.#needs.cover(key, () => this.#mayGo(), signal);
       return isContainer(ref) || isMounted(ref) ? obstacleTo(ref, signal) : undefined;
@@ -295,9 +289,7 @@ export class RemovalJudge {
       const reason = `cannot check whether it is still needed: ${error.message}`;
       return { reason, isPassing: true, isConfirmable: true };
     });
-    const untilMs = clock.monotonic() + (found?.isPassing === true ? PASSING_MS : OBSTACLE_MS);
-    if (found !== undefined) this.#obstacles.set(uid, { ...found, untilMs });
-    if (found !== undefined || this.#obstacles.delete(uid)) this.#forget();
+    if (this.#obstacles.set(uid, found)) this.#forget();
   }
 
   /** While the source is changing, even objects that are never pruned wait. */
@@ -331,19 +323,6 @@ export class RemovalJudge {
     };
   }
 
-  /** What nobody has confirmed, and was found a while ago at most: then it is looked for again. */
-  #obstaclesNow(): ReadonlyMap<string, Verdict> {
-    const now = this.#ports.clock.monotonic();
-    const verdicts = new Map<string, Verdict>();
-    for (const [uid, { reason, isPassing, isConfirmable, untilMs }] of this.#obstacles) {
-      if (untilMs <= now) this.#obstacles.delete(uid);
-      else if (this.#confirmedObstacles.get(uid) === reason) continue;
-      else if (!isConfirmable) verdicts.set(uid, { kind: "wait", untilMs, reason });
-      else verdicts.set(uid, { kind: "keep", reason, isConfirmable, ...(isPassing ? { untilMs } : {}) });
-    }
-    return verdicts;
-  }
-
   #leaving(): readonly LiveRecord[] {
     return [...this.#ports.objects.open].flatMap(({ desired, live }) => (desired === undefined && live ? [live] : []));
   }
@@ -370,7 +349,7 @@ export class RemovalJudge {
       desired: objects.desired,
       missing: this.#missing,
       source,
-      obstacles: this.#obstaclesNow(),
+      obstacles: this.#obstacles.verdicts(),
       isDesiredUid: (uid) => uids.has(uid),
       isPrunable: (ref) => this.#isPrunable(ref),
       isUnlisted: (ref) => !this.#isListed(ref),
