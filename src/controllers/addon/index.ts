@@ -86,6 +86,7 @@ export { byUrgency } from "./status/status-files.ts";
 export { type OverridesReport, overridesReport } from "./status/status-overrides.ts";
 export type * from "./status/status-reports.ts";
 export { StatusWriter } from "./status/status-writer.ts";
+export { readUnreadyCause } from "./status/unready-cause.ts";
 export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./status/workload-pods.ts";
 export { delayedAddons } from "./upgrades/addon-rows.ts";
 export { endAutomaticPin } from "./upgrades/rollback-requests.ts";

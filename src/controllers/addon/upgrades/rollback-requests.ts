@@ -2,17 +2,17 @@
 
 import { throwIfAborted, withTimeout } from "../../../async/index.ts";
 import type { Term } from "../../../controller/index.ts";
-import { isKeelsonError, KeelsonError, messageOf } from "../../../errors/index.ts";
+import { isKeelsonError, messageOf } from "../../../errors/index.ts";
 import { defineResource } from "../../../kube/index.ts";
 import type { Digest, ObjectRef } from "../../../object/index.ts";
-import { conditionOf, whyUnready } from "../../../readiness/index.ts";
+import { conditionOf } from "../../../readiness/index.ts";
 import type { Control, Hold } from "../control/control.ts";
 import { addonKeys, NOTHING_SAID, parseControl } from "../control/control.ts";
 import { isSameHold } from "../control/pins.ts";
 import type { SetNames } from "../identity.ts";
 import type { OwnContent } from "../own-config-map.ts";
 import { readOwn, writeOwn } from "../own-config-map.ts";
-import { podsOf, workloadResource } from "../status/workload-pods.ts";
+import { readUnreadyCause } from "../status/unready-cause.ts";
 
 const NODES = defineResource("v1", "Node", "nodes", { namespaced: false });
 /** The first page has a ready node, as a rule. */
@@ -41,20 +41,9 @@ export async function clusterOutage({ client, signal }: Term): Promise<string | 
 }
 
 /** Why the Pods of a workload do not start, if that can be read. The rollback is about to replace them. */
-export async function podError(
-  { client, signal: stop }: Term,
-  ref: ObjectRef | undefined,
-): Promise<string | undefined> {
-  const resource = ref && workloadResource(ref);
-  if (ref === undefined || resource === undefined) return undefined;
-  const signal = withTimeout(stop, WITHIN_MS);
-  try {
-    const workload = await client.get(resource, ref, { signal, once: true });
-    return whyUnready({ workload, pods: await podsOf(client, workload, signal) });
-  } catch (error) {
-    if (error instanceof KeelsonError) return undefined;
-    throw error;
-  }
+export async function podError({ client, signal }: Term, ref: ObjectRef | undefined): Promise<string | undefined> {
+  // The result goes into the status, whose readers may not be allowed to read container logs.
+  return ref && readUnreadyCause(client, ref, { signal: withTimeout(signal, WITHIN_MS), readsEventsAndLogs: false });
 }
 
 /** Pins an add-on and records its input as rejected, in one write. Resolves to false if it is pinned or was rejected already. */

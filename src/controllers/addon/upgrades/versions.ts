@@ -29,10 +29,10 @@ export function versionsOf(objects: Iterable<Declared>): ReadonlyMap<string, Dig
 }
 
 /** A digest of what the directory would apply for an add-on; undefined if it has nothing. */
-export function inputOf(addon: string, { addons: { input } }: AddonSnapshot): Digest | undefined {
-  const own = input.declared.filter(({ manifest }) => addonOf(manifest) === addon);
+export function inputOf(addon: string, directory: AddonSnapshot): Digest | undefined {
+  const own = declaredBy(addon, directory);
   if (own.length === 0) return undefined;
-  const facts = input.packages?.get(addon);
+  const facts = directory.addons.input.packages?.get(addon);
   // The CRDs of a package's next render are declared before that render is active.
   return digestOf(
     facts === undefined
@@ -51,6 +51,10 @@ export function isSupersededPin({ hold: { addon = "", rejected }, revision }: Pi
   const input = inputOf(addon, directory);
   if (input === undefined) return false;
   // A rejected version may have become the healthy one after a resume.
-  const own = directory.addons.input.declared.filter(({ manifest }) => addonOf(manifest) === addon);
+  const own = declaredBy(addon, directory);
   return !rejected.includes(input) || versionsOf(own).get(addon) === versionsOf(revision?.contents ?? []).get(addon);
+}
+
+function declaredBy(addon: string, directory: AddonSnapshot): readonly Declared[] {
+  return directory.addons.input.declared.filter(({ manifest }) => addonOf(manifest) === addon);
 }

@@ -1,0 +1,43 @@
+import { KeelsonError } from "../../../errors/index.ts";
+import type { KubeClient } from "../../../kube/index.ts";
+import type { KubeObject, ObjectRef } from "../../../object/index.ts";
+import type { NextEvidence } from "../../../readiness/index.ts";
+import { nextEvidence, whyUnready } from "../../../readiness/index.ts";
+import { eventsAbout, podsOf, readLogEnd, workloadResource } from "./workload-pods.ts";
+
+const LOG_LINES = 5;
+
+/** Why the Pods of a workload do not start, as far as `client` may read that. Undefined for other kinds. */
+export async function readUnreadyCause(
+  client: KubeClient,
+  ref: ObjectRef,
+  { signal, readsEventsAndLogs }: { readonly signal: AbortSignal; readonly readsEventsAndLogs: boolean },
+): Promise<string | undefined> {
+  const resource = workloadResource(ref);
+  if (resource === undefined) return undefined;
+  const workload = await ifAllowed(client.get(resource, ref, { signal, once: true }));
+  if (workload === undefined) return undefined;
+  const pods = await ifAllowed(podsOf(client, workload, signal));
+  const next = readsEventsAndLogs ? nextEvidence({ workload, pods }) : undefined;
+  const more = next === undefined ? {} : await ifAllowed(readEvidence(client, next, signal));
+  return whyUnready({ workload, pods, ...more });
+}
+
+/** A request that is forbidden or fails only makes the explanation shorter. */
+async function ifAllowed<T>(answer: Promise<T>): Promise<T | undefined> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (error instanceof KeelsonError) return undefined;
+    throw error;
+  }
+}
+
+async function readEvidence(
+  client: KubeClient,
+  next: NextEvidence,
+  signal: AbortSignal,
+): Promise<{ readonly events: readonly KubeObject[] } | { readonly log: string }> {
+  if (next.kind === "events") return { events: await eventsAbout(client, next.about, signal) };
+  return { log: await readLogEnd(client, { ...next, lines: LOG_LINES, signal }) };
+}
