@@ -34,3 +34,17 @@ describe("an immutable field", () => {
     );
   });
 });
+
+it.each([
+  ["JSON", JSON.stringify({ Spec: { Containers: Array(40).fill({ Name: "a", Args: ["b"] }) } })],
+  [
+    "Go syntax",
+    `core.PodTemplateSpec{Spec:core.PodSpec{${"Volumes:[]core.Volume(nil), ".repeat(40)}OS:(*core.PodOS)(nil)}}`,
+  ],
+])("omits a long rejected value in %s, and keeps short ones and every reason", (_, template) => {
+  const ref = { group: "batch", kind: "Job", namespace: "a", name: "b" };
+  const text = (value: string) =>
+    `[spec.selector: Invalid value: {"a":"b"}: not auto-generated, spec.template: Invalid value: ${value}: field is immutable]`;
+
+  expect(failureText(ref, new KeelsonError("Invalid", text(template)))).toBe(text("{…}"));
+});

@@ -15,7 +15,7 @@ const GRANTING: Readonly<Record<string, string>> = {
  */
 export function failureText(ref: ObjectRef, error: KeelsonError): string {
   const remedy = remedyFor(ref, error);
-  const what = withoutSubject(ref, error.message);
+  const what = withoutLongValues(withoutSubject(ref, error.message));
   return remedy === undefined ? what : `${what}; ${remedy}`;
 }
 
@@ -40,5 +40,13 @@ function withoutSubject(ref: ObjectRef, message: string): string {
   return said.replace(INVALID, "");
 }
 
+/** The API server quotes a rejected value in full. A Pod template has kilobytes, and hides the reason that follows it. */
+function withoutLongValues(message: string): string {
+  return message.replace(STRUCTURED_VALUE, (whole) => (whole.length > MAX_VALUE ? "Invalid value: {…}: " : whole));
+}
+
+/** JSON, or Go syntax in older versions. */
+const STRUCTURED_VALUE = /Invalid value: [\w.*[\]]*[{[].*?[}\])]: /g;
+const MAX_VALUE = 300;
 const ASKED = /^(?:apply|create|delete|get|patch|update): /;
 const INVALID = /^\S+ "[^"]*" is invalid: /;
