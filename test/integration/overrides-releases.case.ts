@@ -5,8 +5,15 @@ import { descriptor, type Files, LACKS_PROGRAMS, writeFiles } from "../../src/re
 import type { Admin } from "./addon-bed/index.ts";
 
 const RELEASES = join(process.env.KEELSON_CORPUS ?? "/nonexistent", "releases");
-/** The other releases register webhooks and APIServices, which the API server would try to reach. */
-const NAMESPACES = { flannel: "kube-flannel", calico: "kube-system", "argo-cd": "argocd", "gateway-api": "default" };
+
+const NAMESPACES = {
+  flannel: "kube-flannel",
+  calico: "kube-system",
+  "argo-cd": "argocd",
+  "gateway-api": "default",
+  "ingress-nginx": "ingress-nginx",
+  "metrics-server": "kube-system",
+};
 
 const OVERRIDES = `
 apiVersion: keelson.dev/v1alpha1
@@ -38,6 +45,19 @@ metadata: {name: argocd-dex-server, annotations: {keelson.dev/override: disabled
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: gateways.gateway.networking.k8s.io, labels: {team: network}}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: ingress-nginx-controller, namespace: ingress-nginx}
+data: {use-forwarded-headers: "true"}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: metrics-server, namespace: kube-system}
+spec:
+  template:
+    spec:
+      containers: [{name: metrics-server, resources: {requests: {memory: 1Gi}}}]
 `;
 
 type Fixture = (set: string, files: Files, overrides: Files) => { readonly addons: string; apply(): Promise<object> };
@@ -52,8 +72,10 @@ export function releaseCases(admin: () => Admin, fixture: Fixture): void {
       workload("kube-flannel", "daemonsets/kube-flannel-ds"),
       workload("kube-system", "daemonsets/calico-node"),
       workload("argocd", "deployments/argocd-server"),
+      workload("kube-system", "deployments/metrics-server"),
+      workload("ingress-nginx", "deployments/ingress-nginx-controller"),
     ]);
-    const [flannel, calico, argo] = workloads.map((each) => each?.spec.template.spec.containers[0]);
+    const [flannel, calico, argo, metrics, nginx] = workloads.map((each) => each?.spec.template.spec.containers[0]);
     expect(flannel.image).toMatch(/^mirror\.example\/flannel:v/);
     expect(calico.env).toContainEqual({ name: "CALICO_IPV4POOL_IPIP", value: "Never" });
     expect(calico.env).toContainEqual({ name: "DATASTORE_TYPE", value: "kubernetes" });
@@ -64,7 +86,10 @@ export function releaseCases(admin: () => Admin, fixture: Fixture): void {
       "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/gateways.gateway.networking.k8s.io",
     );
     expect(crd.metadata.labels).toMatchObject({ team: "network" });
-    return [flannel.image, calico.image, argo.image];
+    expect(metrics.resources.requests).toEqual({ cpu: "100m", memory: "1Gi" });
+    const config = await admin().find("/api/v1/namespaces/ingress-nginx/configmaps/ingress-nginx-controller");
+    expect(config.data).toMatchObject({ "use-forwarded-headers": "true" });
+    return [flannel, calico, argo, metrics, nginx].map(({ image }) => image);
   }
 
   it.skipIf(LACKS_PROGRAMS || !existsSync(RELEASES))(
@@ -85,7 +110,13 @@ export function releaseCases(admin: () => Admin, fixture: Fixture): void {
         return overriddenImages();
       };
 
-      const [before, after] = [await install("old"), await install("new")];
+      const before = await install("old");
+      // Without nodes these Jobs never finish. In a cluster, their TTL has removed them.
+      for (const job of ["create", "patch"])
+        await admin().delete(
+          `/apis/batch/v1/namespaces/ingress-nginx/jobs/ingress-nginx-admission-${job}?propagationPolicy=Background`,
+        );
+      const after = await install("new");
 
       expect(after.filter((image) => before.includes(image))).toEqual([]);
     },
