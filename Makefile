@@ -64,7 +64,7 @@ test-programs:
 	@tools/programs kustomize >/dev/null || [ $$? -eq 3 ] || [ "$$CI" != true ]
 	@tools/debian-packages "shell completion" zsh=zsh fish=fish || [ $$? -eq 3 ] || [ "$$CI" != true ]
 
-bench: build-program control-plane-build ## regenerate bench/RESULTS.md on Node.js 24, about 20 minutes
+bench: build-program control-plane-build ## regenerate bench/RESULTS.md on Node.js 24, about 25 minutes
 	tools/node24 bench/bench.mjs
 
 fuzz: build-program ## a million mutated manifests, or INPUTS of them: none may throw or take longer than a second

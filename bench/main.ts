@@ -23,6 +23,7 @@ import { measureNode } from "./parts/node.ts";
 import { measureOverrides } from "./parts/overrides.ts";
 import { measurePasses } from "./parts/passes.ts";
 import { measureProgram } from "./parts/program.ts";
+import { measureReleases } from "./parts/releases.ts";
 import { measureSandbox } from "./parts/sandbox.ts";
 import { measureServing } from "./parts/serving.ts";
 import { measureSriov } from "./parts/sriov.ts";
@@ -37,6 +38,7 @@ const GROUPS: readonly {
 }[] = [
   { parts: ["version"], measure: measureProgram },
   { parts: ["apply"], measure: measurePasses },
+  { parts: ["releases"], measure: measureReleases },
   { parts: ["large-crds"], measure: measureLargeCrds },
   { parts: ["steady", "drift", "file", "restart"], measure: measureDaemonParts },
   { parts: ["rss"], measure: measureMemory },

@@ -47,7 +47,7 @@ export const help: string = `Usage: tools/node24 bench/bench.mjs [flags]     on 
        npm run bench -- [flags]                 on your Node.js
 
 Measures Keelson and its peers, and prints the results. On Node.js 24, a run with no flag except --only also
-updates bench/RESULTS.md after each part. The default parts take about 20 minutes.
+updates bench/RESULTS.md after each part. The default parts take about 25 minutes.
 
   --only PARTS        default: ${PAGE_PARTS.join(",")}
                       on request: ${OTHER_PARTS.join(",")}
@@ -65,6 +65,7 @@ updates bench/RESULTS.md after each part. The default parts take about 20 minute
 
 KEELSON_BENCH_PROGRAM names the bin/keelson of another build to measure; its results are only printed.
 KEELSON_BENCH_CHARTS names a directory of charts to use instead of the example chart.
+KEELSON_BENCH_RELEASES names a directory of release manifests, one YAML file per project, for the part releases.
 `;
 
 const FULL = {

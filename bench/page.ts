@@ -17,7 +17,7 @@ const METHOD = `etcd, kube-apiserver 1.37, kube-controller-manager and the measu
 the API server's audit log, without those for Keelson's own Lease, ConfigMaps, revisions and Events. The default workload is 500 small objects:
 ConfigMaps, ServiceAccounts, Services, ClusterRoles and Deployments without replicas. Repeated measurements are given as medians.`;
 
-const COMMANDS = `\`make bench\` regenerates this page in about 20 minutes; it needs Linux and Go. \`tools/node24 bench/bench.mjs --only PART\` repeats one
+const COMMANDS = `\`make bench\` regenerates this page in about 25 minutes; it needs Linux and Go. \`tools/node24 bench/bench.mjs --only PART\` repeats one
 part and prints more detail. \`--help\` lists the parts, including longer ones that only print their results: outage recovery, real
 nodes and larger workloads.`;
 

@@ -1,6 +1,7 @@
 /** The parts of bench/RESULTS.md, in the page's order. */
 export const PAGE_PARTS = [
   "apply",
+  "releases",
   "large-crds",
   "charts",
   "steady",

@@ -1,0 +1,144 @@
+// Measures `keelson apply` and `kubectl apply --server-side` on one directory, and the idle daemon's memory.
+import { pause } from "../test/control-plane/eventually.ts";
+import { type Bed, untilQuiet, withBed } from "./bed.ts";
+import { kubectlOfThePlane } from "./contenders.ts";
+import { BenchError } from "./errors.ts";
+import { Daemon, keelsonApply } from "./keelson.ts";
+import type { Settings } from "./options.ts";
+import type { Figure, Section } from "./results.ts";
+import { type Command, type PassCost, runPass } from "./run-pass.ts";
+import { quantile } from "./statistics.ts";
+
+type Cost = Pick<PassCost, "wallSeconds" | "cpuSeconds" | "peakMegabytes">;
+
+export interface Passes {
+  readonly first: Cost;
+  readonly unchanged: Cost;
+}
+
+/** A directory of labelled manifests. */
+interface Workload {
+  readonly directory: string;
+  readonly megabytes: number;
+}
+
+/** Medians over all rounds. */
+export interface Outcome {
+  readonly load: Workload;
+  readonly kubectl: Passes;
+  readonly keelson: Passes & { readonly daemonMegabytes: number };
+}
+
+/** V8 returns unused memory about eight seconds after a process becomes idle. */
+const IDLE_MS = 20_000;
+/** The API server keeps building OpenAPI documents for new CRDs, which no request shows. */
+const OPENAPI_MS = 5_000;
+
+/** In each round, each program gets a new control plane. */
+export async function measureBesideKubectl(load: Workload, rounds: number, settings: Settings): Promise<Outcome> {
+  const { directory, megabytes } = load;
+  const measure = async (bed: Bed, command: Command): Promise<Passes> => {
+    const first = await runPass([command]);
+    // Fails if an object is missing.
+    await bed.plane.kubectl("get", "--recursive", "-f", directory);
+    await untilQuiet(bed);
+    if (!settings.isQuick) await pause(OPENAPI_MS);
+    return { first, unchanged: await runPass([command]) };
+  };
+  const keelson: Passes[] = [];
+  const kubectl: Passes[] = [];
+  let daemonMegabytes = 0;
+  for (let round = 1; round <= rounds; round += 1) {
+    settings.progress(`${megabytes.toFixed(1)} MB beside kubectl: round ${round} of ${rounds}`);
+    await withBed(async (bed) => {
+      keelson.push(await measure(bed, keelsonApply(bed, directory)));
+      if (round === rounds) daemonMegabytes = await idleMegabytes(bed, load, settings.isQuick ? 0 : IDLE_MS);
+    });
+    kubectl.push(await withBed((bed) => measure(bed, kubectlApply(bed, load))));
+  }
+  return { load, keelson: { ...medianOf(keelson), daemonMegabytes }, kubectl: medianOf(kubectl) };
+}
+
+function medianOf(rounds: readonly Passes[]): Passes {
+  const costOf = (pass: keyof Passes): Cost => {
+    const median = (field: keyof Cost): number =>
+      quantile(
+        rounds.map((round) => round[pass][field]),
+        0.5,
+      );
+    return {
+      wallSeconds: median("wallSeconds"),
+      cpuSeconds: median("cpuSeconds"),
+      peakMegabytes: median("peakMegabytes"),
+    };
+  };
+  return { first: costOf("first"), unchanged: costOf("unchanged") };
+}
+
+export function kubectlPath(): string {
+  const kubectl = kubectlOfThePlane();
+  if (kubectl.kind === "missing") throw new BenchError(kubectl.why);
+  return kubectl.path;
+}
+
+function kubectlApply(bed: Bed, { directory }: Workload): Command {
+  const environment = { ...process.env, HOME: bed.home, KUBECONFIG: bed.kubeconfigPath };
+  return { program: kubectlPath(), args: ["apply", "--server-side", "--recursive", "-f", directory], environment };
+}
+
+async function idleMegabytes(bed: Bed, { directory }: Workload, idleMs: number): Promise<number> {
+  const daemon = await Daemon.start({ bed, directory });
+  try {
+    await daemon.untilReady();
+    await pause(idleMs);
+    return daemon.residentMegabytes();
+  } finally {
+    await daemon.stop();
+  }
+}
+
+export const seconds = ({ wallSeconds }: Cost): string => `${wallSeconds.toFixed(2)} s`;
+export const size = (megabytes: number): string => `${megabytes.toFixed(0)} MB`;
+export const peakOf = ({ first, unchanged }: Passes): number => Math.max(first.peakMegabytes, unchanged.peakMegabytes);
+
+/** The memory targets are in MiB, as container limits are. */
+const MIB = 2 ** 20 / 1e6;
+
+export function mainFigures({ keelson, kubectl }: Outcome): readonly Figure[] {
+  const speed = (pass: keyof Passes, target: number): Figure => {
+    const factor = kubectl[pass].wallSeconds / keelson[pass].wallSeconds;
+    const measured = `${seconds(keelson[pass])}; kubectl ${seconds(kubectl[pass])} (${factor.toFixed(2)} ×)`;
+    return { name: `${pass} apply`, bar: `≥ ${target} × as fast`, measured, isMet: factor >= target };
+  };
+  return [
+    speed("first", 1.5),
+    speed("unchanged", 6),
+    {
+      name: "peak memory of apply",
+      bar: `≤ 120 MiB (${size(120 * MIB)})`,
+      measured: `${size(peakOf(keelson))}; kubectl ${size(peakOf(kubectl))}`,
+      isMet: peakOf(keelson) <= 120 * MIB,
+    },
+    {
+      name: "memory of the idle daemon",
+      bar: `≤ 75 MiB (${size(75 * MIB)})`,
+      measured: size(keelson.daemonMegabytes),
+      isMet: keelson.daemonMegabytes <= 75 * MIB,
+    },
+  ];
+}
+
+export function costTables(outcomes: readonly Outcome[]): Section["tables"] {
+  const columns = ["YAML, MB", "program", "apply", "wall, s", "CPU, s", "peak, MB"];
+  return [{ title: "Medians", columns, rows: outcomes.flatMap(rowsOf) }];
+}
+
+function rowsOf(outcome: Outcome): readonly (readonly string[])[] {
+  return (["keelson", "kubectl"] as const).flatMap((program) =>
+    (["first", "unchanged"] as const).map((pass) => {
+      const { wallSeconds, cpuSeconds, peakMegabytes } = outcome[program][pass];
+      const costs = [wallSeconds.toFixed(2), cpuSeconds.toFixed(2), peakMegabytes.toFixed(0)];
+      return [outcome.load.megabytes.toFixed(1), program, pass, ...costs];
+    }),
+  );
+}
