@@ -156,12 +156,12 @@ spec:
             summary: Add-on {{ $labels.addon }} has waited for a dependency for 30 minutes
             description: Run `keelson status` to see which dependency is not ready.
         - alert: KeelsonRevisionHeld
-          expr: keelson_revision_held > 0 or keelson_pauses > 0
+          expr: keelson_revision_held > 0 or keelson_addons_pinned > 0 or keelson_pauses > 0
           for: 24h
           labels:
             severity: info
           annotations:
-            summary: A rollback of the whole set or a pause has been active for a day ({{ $labels.controller }})
+            summary: A rollback or a pause has been active for a day ({{ $labels.controller }})
             description: Changes to the affected files wait until `keelson resume` or `keelson unpause`.
         - alert: KeelsonJournalBroken
           expr: keelson_journal_writable == 0 or increase(keelson_journal_gaps_total[1h]) > 0

@@ -12,6 +12,8 @@ export interface HistoryFigures {
   readonly recorded: number;
   /** Number of the one that is held; undefined where the files count. */
   readonly heldRevision: number | undefined;
+  /** Add-ons that are pinned individually. */
+  readonly pinnedAddons?: number | undefined;
   /** Pauses in force. */
   readonly pauses: number;
   readonly isJournalWritable: boolean;

@@ -49,6 +49,7 @@ export type MetricName =
   | "keelson_revision"
   | "keelson_revisions_recorded_total"
   | "keelson_revision_held"
+  | "keelson_addons_pinned"
   | "keelson_pauses"
   | "keelson_journal_writable"
   | "keelson_journal_gaps_total"
@@ -240,6 +241,11 @@ export const METRICS: Readonly<Record<MetricName, MetricSpec>> = {
     type: "gauge",
     labels: ["controller"],
     help: "Revision to which a rollback has pinned the whole set, or 0.",
+  },
+  keelson_addons_pinned: {
+    type: "gauge",
+    labels: ["controller"],
+    help: "Add-ons that a manual or automatic rollback has pinned individually.",
   },
   keelson_pauses: {
     type: "gauge",

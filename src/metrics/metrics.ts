@@ -141,6 +141,7 @@ export class Metrics {
       ["keelson_revision", history.revision],
       ["keelson_revisions_recorded_total", history.recorded],
       ["keelson_revision_held", history.heldRevision ?? 0],
+      ["keelson_addons_pinned", history.pinnedAddons],
       ["keelson_pauses", history.pauses],
       ["keelson_journal_writable", history.isJournalWritable],
       ["keelson_journal_gaps_total", history.journalGaps],

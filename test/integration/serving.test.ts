@@ -41,6 +41,7 @@ describeWithControlPlane(
       for (const line of [
         'keelson_revisions_recorded_total{controller="addon"} 1',
         'keelson_revision_held{controller="addon"} 0',
+        'keelson_addons_pinned{controller="addon"} 0',
         'keelson_journal_writable{controller="addon"} 1',
         'keelson_journal_gaps_total{controller="addon"} 0',
       ]) {

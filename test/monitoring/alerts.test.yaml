@@ -226,3 +226,18 @@ tests:
             exp_annotations:
               summary: Add-on dns has waited for a dependency for 30 minutes
               description: Run `keelson status` to see which dependency is not ready.
+
+  - name: one add-on stays pinned for a day
+    interval: 1m
+    input_series:
+      - { series: 'keelson_revision_held{controller="addon"}', values: "0x1500" }
+      - { series: 'keelson_addons_pinned{controller="addon"}', values: "1x1500" }
+    alert_rule_test:
+      - { eval_time: 23h, alertname: KeelsonRevisionHeld, exp_alerts: [] }
+      - eval_time: 24h5m
+        alertname: KeelsonRevisionHeld
+        exp_alerts:
+          - exp_labels: { severity: info, controller: addon }
+            exp_annotations:
+              summary: A rollback or a pause has been active for a day (addon)
+              description: Changes to the affected files wait until `keelson resume` or `keelson unpause`.

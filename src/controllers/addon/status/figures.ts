@@ -26,7 +26,10 @@ const NOTHING_YET: EngineFigures = {
 export interface CountedParts {
   readonly engine: { readonly desired: Pick<DesiredSet, "remarks" | "rolledBack">; figures(): EngineFigures };
   readonly revisions: { readonly newest: number | undefined; readonly made: number } | undefined;
-  readonly declarations: { readonly hold: { readonly revision: number } | undefined };
+  readonly declarations: {
+    readonly hold: { readonly revision: number } | undefined;
+    readonly pins?: ReadonlyMap<string, unknown>;
+  };
   readonly pipeline?: { readonly current: Pick<ControllerFigures, "packages"> | undefined };
   readonly dependencies?: { readonly reports: readonly { readonly addon: string }[] };
   readonly pauses: { readonly current: readonly unknown[] };
@@ -64,6 +67,7 @@ function historyFigures(parts: CountedParts, journal: JournalState | undefined):
     revision: revisions?.newest,
     recorded: revisions?.made ?? 0,
     heldRevision: declarations.hold?.revision,
+    pinnedAddons: declarations.pins?.size,
     pauses: pauses.current.length,
     isJournalWritable: journal?.trouble === undefined,
     journalGaps: journal?.gaps ?? 0,
