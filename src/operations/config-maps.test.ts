@@ -51,6 +51,19 @@ describe("a small directory without packages", () => {
     expect(keysOf(files)).toEqual([["a_b.yaml", "2_a_b.yaml", "dns_deep_er_c.json"], ...Array(7).fill([])]);
   });
 
+  it.each([
+    ["a dependency", "keelson.dev/after: dns", false],
+    ["automatic rollback", "keelson.dev/rollback-after: 5m", false],
+    ["--bundle", "a: b", true],
+  ])("keeps a folder as one add-on with %s", async (_, annotation, isBundle) => {
+    const app = `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: app, annotations: {${annotation}}}\n`;
+    const maps = configMaps(directoryWith({ "app.yaml": app, "dns/a.yaml": labelled("a") }), { ...names, isBundle });
+
+    const { objects } = await sourceOn(mount(maps)).load(signal);
+
+    expect(objects.map(addonOf)).toEqual(["app.yaml", "dns/"]);
+  });
+
   it("continues in the next ConfigMap when one is full", () => {
     const text = "x".repeat(600_000);
 

@@ -14,6 +14,8 @@ export interface ConfigMapNames {
   readonly namespace: string;
   /** Of the first; the others are `NAME-2`, `NAME-3`, … */
   readonly name: string;
+  /** Makes a bundle even if one key per file is possible. */
+  readonly isBundle?: boolean;
 }
 
 /**
@@ -22,15 +24,21 @@ export interface ConfigMapNames {
  *
  * @throws KeelsonError `Refused` if it does not fit, `Unreadable` if a file cannot be read
  */
-export function configMaps(directory: string, { name, namespace }: ConfigMapNames): readonly KubeObject[] {
+export function configMaps(directory: string, { name, namespace, isBundle }: ConfigMapNames): readonly KubeObject[] {
   const { files, hasPackages } = readDirectory(directory);
-  const contents = (hasPackages ? undefined : asText(files)) ?? asBundle(files);
+  const contents =
+    (isBundle || hasPackages || files.some(refersToAddons) ? undefined : asText(files)) ?? asBundle(files);
   return contents.map((content, index) => ({
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: { name: index === 0 ? name : `${name}-${index + 1}`, namespace },
     ...content,
   }));
+}
+
+/** These annotations name add-ons or apply to a whole one. Without its folder, each file would be a separate add-on. */
+function refersToAddons({ bytes }: DirectoryFile): boolean {
+  return /keelson\.dev\/(?:rollback-)?after/.test(new TextDecoder().decode(bytes));
 }
 
 interface Content {

@@ -9,7 +9,7 @@ export const configmapsCommand: Command = {
   group: "keep",
   summary: "print a directory as the ConfigMaps that a Deployment mounts",
   description:
-    "Prints a directory as the eight ConfigMaps that deploy/base and the chart mount. Always apply all eight, with --server-side. A directory with packages or large files becomes a compressed bundle of up to 7.2 MB, which the daemon reads as the original files and folders.",
+    "Prints a directory as the eight ConfigMaps that deploy/base and the chart mount. Always apply all eight, with --server-side. A directory with packages, dependencies or large files becomes a compressed bundle of up to 7.2 MB, which the daemon reads as the original files and folders.",
   operands: [{ name: "DIR", help: "directory of manifests", required: true }],
   options: [
     {
@@ -25,6 +25,7 @@ export const configmapsCommand: Command = {
       fallback: "keelson-system",
       help: "namespace in which Keelson runs",
     },
+    { name: "bundle", help: "always make a bundle, so that each top-level folder stays one add-on" },
   ],
   examples: [
     {
@@ -37,7 +38,11 @@ export const configmapsCommand: Command = {
     const { operations } = await host.loadBackend();
     const [directory] = operands;
     if (directory === undefined) throw new KeelsonError("InvalidFlag", "DIR is required");
-    const names = { name: options.get("name") ?? "", namespace: options.get("namespace") ?? "" };
+    const names = {
+      name: options.get("name") ?? "",
+      namespace: options.get("namespace") ?? "",
+      isBundle: options.has("bundle"),
+    };
     const { formatYaml } = await import("../print-report.ts");
     host.stdout.write(operations.configMaps(directory, names).map(formatYaml).join("---\n"));
     return EXIT.ok;
