@@ -125,7 +125,10 @@ export class Objects {
     if (source !== "") row.source = source;
     if (before === live && isKnown && baseline === undefined) return;
     if (isKnown && (before?.readiness !== live.readiness || before?.unready !== live.unready)) this.#ports.onStatus();
+    const wasStalled = isStalled(row);
     this.#change(row, { live, isKnown: isKnown || isSettled, baseline: baseline ?? row.baseline });
+    // No step follows that would report this change.
+    if (wasStalled || isStalled(row)) this.#ports.onStatus();
   }
 
   /** The state that counts as converged from now on. */
@@ -317,6 +320,10 @@ const BLANK: ObjectRow = {
   contest: undefined,
   decision: { kind: "unknown" },
 };
+
+function isStalled({ decision: { kind } }: ObjectRow): boolean {
+  return kind === "paused" || kind === "blocked";
+}
 
 function member(rows: Set<Changing>, row: Changing, isMember: boolean): void {
   if (isMember) rows.add(row);

@@ -10,6 +10,7 @@ import type { DesiredObject } from "../converge/index.ts";
 import {
   type Change,
   type DesiredSet,
+  describePause,
   describeReason,
   type EngineStatus,
   failureOrigin,
@@ -175,7 +176,16 @@ function keptSteps(plan: Plan, desired: DesiredSet): readonly StepReport[] {
   const waiting = plan.waiting.flatMap(({ live, reason }): readonly StepReport[] =>
     reason === undefined ? [] : [{ action: "wait", object: live.ref, reason, diff: [], uid: live.uid }],
   );
-  return [...kept, ...waiting, ...blocked];
+  return [...kept, ...waiting, ...blocked, ...pausedSteps(plan)];
+}
+
+function pausedSteps({ paused }: Pick<Plan, "paused">): readonly StepReport[] {
+  return paused
+    .filter(({ step }) => !isMereCheck(step))
+    .map(({ step, until }) => {
+      const bare = bareStep(step);
+      return { ...bare, action: "wait", reason: `${describePause(until)}: ${bare.reason}` };
+    });
 }
 
 /** The number of steps by action, and of `unchanged` and `refused` objects. */
@@ -223,6 +233,7 @@ export function applyReport(input: ApplyReportInput): ApplyReport {
   for (const { live, reason } of status.waiting) {
     if (reason !== undefined) objects.push({ outcome: "skipped", object: live.ref, message: reason });
   }
+  for (const { object, reason } of pausedSteps(status)) objects.push({ outcome: "skipped", object, message: reason });
   objects.sort((a, b) => compareRefs(a.object, b.object));
   const steps = planned.steps.filter((step) => !isNothing(step)).map(bareStep);
   const unchanged = planned.converged + planned.steps.length - steps.length;

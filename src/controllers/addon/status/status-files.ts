@@ -43,7 +43,8 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
     tally.addon ??= known.addonOf(key);
     const { kind } = known.standingOf(key);
     const isTroubled = kind === "failed" || kind === "blocked" || kind === "fighting";
-    const isConverged = kind === "converged" || (live !== undefined && !isTroubled && kind !== "pending");
+    const isConverged =
+      kind === "converged" || (live !== undefined && !isTroubled && kind !== "pending" && kind !== "paused");
     tally.objects += 1;
     if (isTroubled) tally.failed += 1;
     if (isConverged) tally.converged += 1;
