@@ -13,15 +13,21 @@ const ORDER: readonly Outcome[] = ["created", "configured", "deleted", "released
 export interface ApplyView {
   /** Only what did not go as planned: whoever sits at the terminal has just read the plan. */
   readonly isShort: boolean;
+  /** For the commands that are suggested. */
+  readonly set?: string;
 }
 
 /** What a pass did, one line an object as kubectl writes them; unchanged ones are only counted. */
-export function printApply(report: ApplyReport, paint: Paint, { isShort }: ApplyView = { isShort: false }): string {
+export function printApply(
+  report: ApplyReport,
+  paint: Paint,
+  { isShort, set }: ApplyView = { isShort: false },
+): string {
   const isTold = ({ outcome }: OutcomeReport): boolean =>
     isShort ? outcome === "failed" || outcome === "skipped" : outcome !== "unchanged";
   const lines = report.objects.filter(isTold).map((one) => printOutcome(one, paint));
   const tails = [
-    printHeld(report.held, paint),
+    printHeld(report.held, paint, set),
     printOmitted(report.omitted, paint),
     printProblems(report.problems, paint),
   ];

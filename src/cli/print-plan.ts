@@ -45,7 +45,7 @@ export interface PlanView {
 export function printPlan(report: PlanReport, paint: Paint, view: PlanView = { isWhole: false }): string {
   const adoption = describeAdoption(report.steps);
   const tails = [
-    printHeld(report.held, paint),
+    printHeld(report.held, paint, report.set),
     printOmitted(report.omitted, paint),
     printProblems(report.problems, paint),
   ];

@@ -55,7 +55,10 @@ export const applyCommand: Command = {
     const { printReport } = await import("../print-report.ts");
     const { printApply } = await import("../print-apply.ts");
     const isShort = host.stdout.isTerminal;
-    printReport(host, options, { report, print: (done, paint) => printApply(done, paint, { isShort }) });
+    printReport(host, options, {
+      report,
+      print: (done, paint) => printApply(done, paint, { isShort, set: settings.set }),
+    });
     const failed = report.objects.some(({ outcome }) => outcome === "failed");
     return failed || report.problems.length > 0 ? EXIT.changes : EXIT.ok;
   },

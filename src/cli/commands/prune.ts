@@ -28,7 +28,7 @@ export const pruneCommand: Command = {
   ],
   examples: [
     { args: "prune", does: "list the objects and ask before deleting them" },
-    { args: "prune --confirm 3f2a9c", does: "delete a reviewed list in a script" },
+    { args: "prune --confirm v1:73f5580705a7ff1a504fc418dc175a60", does: "delete a reviewed list in a script" },
   ],
   exitCodes: [
     { code: EXIT.ok, meaning: "confirmed, or nothing is held" },

@@ -75,7 +75,8 @@ export function describeUnreadable(file: string): string {
 }
 
 /** Why an object is held after the directory was empty. */
-export const WAS_EMPTY = "the directory was missing or empty after it last declared this object";
+export const WAS_EMPTY =
+  "the directory was missing or empty after it last declared this object: restore it, or confirm the deletion";
 
 /** An object that the set never applied cannot have come from another of its sources. */
 const ofOthers = ({ hasApplyEntry }: LiveRecord): readonly LastingDoubt[] => (hasApplyEntry ? [] : ["other source"]);

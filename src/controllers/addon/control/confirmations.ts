@@ -1,7 +1,7 @@
 import type { Clock } from "../../../async/index.ts";
 import type { Engine } from "../../../converge/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
-import { confirmedBy, heldDigest } from "../status/held.ts";
+import { confirmedBy } from "../status/held.ts";
 import { type Control, confirmedDigest, type Said } from "./control.ts";
 
 /** What {@link Confirmations} work on. */
@@ -45,12 +45,15 @@ export class Confirmations {
     const status = engine.status();
     const uids = confirmedBy(digest, status);
     if (uids.length === 0) {
-      const held = heldDigest(status.kept);
       // From before this start: it was followed then, or refused.
       if (confirmation.at < this.#since) return;
-      const now = held === undefined ? "nothing is held" : `the held list is ${held} now`;
       const message = "Prune confirmation {digest} is ignored: {reason}; check `keelson status` again";
-      changeLog.report({ key: "confirm", level: "warn", message, fields: { digest, reason: now } });
+      changeLog.report({
+        key: "confirm",
+        level: "warn",
+        message,
+        fields: { digest, reason: "nothing is held with this digest" },
+      });
       return;
     }
     changeLog.clear("confirm");

@@ -113,12 +113,13 @@ describe("confirmedDigest", () => {
 
 describe("staleConfirmation", () => {
   it.each([
-    { current: "v1:new", text: /the held list is v1:new now/ },
+    { current: "v1:new", text: /does not match the list/ },
     { current: undefined, text: /there is no held prune/ },
-  ])("refuses, and says how the list is now ($current)", ({ current, text }) => {
+  ])("rejects it, and offers no digest of a list that the user has not seen ($current)", ({ current, text }) => {
     const error = staleConfirmation("v1:old", current);
 
     expect(error.code).toBe("Refused");
     expect(error.message).toMatch(text);
+    expect(error.message).not.toContain("v1:new");
   });
 });

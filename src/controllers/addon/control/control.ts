@@ -360,8 +360,10 @@ export async function watchControl(
 
 /** The refusal of a confirmation whose list has changed. */
 export function staleConfirmation(digest: string, current: string | undefined): KeelsonError {
-  const now = current === undefined ? "there is no held prune to confirm" : `the held list is ${current} now`;
-  return new KeelsonError("Refused", `prune --confirm ${digest}: ${now}; check \`keelson status\` again`);
+  const now =
+    current === undefined ? "there is no held prune to confirm" : "it does not match the list of held objects";
+  const advice = "check --set, and review the list with keelson prune; without a daemon, run keelson apply first";
+  return new KeelsonError("Refused", `prune --confirm ${digest}: ${now}; ${advice}`);
 }
 
 /** A hold, for people. */
