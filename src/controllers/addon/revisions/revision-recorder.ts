@@ -135,7 +135,8 @@ export class RevisionRecorder {
   /** Stores what is due now, if anything is. Rejects where that fails. */
   async flush(signal: AbortSignal): Promise<void> {
     const { desired } = this.#ports.engine;
-    if (desired.objects.size === 0) return;
+    // The packages of a missing directory stay desired, but they are not the whole set.
+    if (desired.objects.size === 0 || desired.isEmpty) return;
     this.#seen = desired;
     const before = this.#settled?.desired === desired ? this.#settled.hidden : undefined;
     if (before === "") return;
