@@ -198,7 +198,7 @@ export function describeReason(reason: Reason): string {
     case "protected":
       return "removed from the directory, but must never be deleted";
     case "not-ours":
-      return `removed from the directory, but kept: ${reason.why}`;
+      return `orphaned: ${reason.why}`;
   }
 }
 

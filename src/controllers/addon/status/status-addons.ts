@@ -51,6 +51,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
   for (const [name, facts] of declared) if (isUnderWay(facts)) add(name, outOfSync("progressing"));
   for (const { addon } of input.pins?.filter(({ automatic }) => automatic) ?? []) add(addon, outOfSync("failed"));
   for (const name of delayed) add(name, outOfSync("progressing"));
+  for (const [name, part] of unmanagedParts(input)) add(name, part);
   return [...parts]
     .sort(([a], [b]) => compareText(a, b))
     .map(([name, own]): AddonStatus => {
@@ -74,6 +75,18 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         ...(chart === undefined ? {} : { chart }),
         ...(warnings.length === 0 ? {} : { warnings }),
       };
+    });
+}
+
+/** An Unmanaged package is in sync once all of its objects are orphaned. */
+function unmanagedParts({ declared, known }: AddonsInput): readonly (readonly [string, Part])[] {
+  return [...declared]
+    .filter(([, { state }]) => state === "unmanaged")
+    .map(([name]) => {
+      const isOutOfSync = [...known.objects].some(
+        ({ live, decision }) => live?.package === name && decision.kind === "candidate",
+      );
+      return [name, { state: isOutOfSync ? "progressing" : "ready", objects: 0, converged: 0, ready: 0, isOutOfSync }];
     });
 }
 
