@@ -220,6 +220,16 @@ export class Engine {
     await this.checkRemovals(signal);
   }
 
+  /** List mode: lists again after `ms`. Jobs are watched meanwhile, because a TTL can remove one before any list shows its result. */
+  async poll(ms: number, signal: AbortSignal): Promise<void> {
+    const jobs = this.#scope.kinds.filter(
+      ({ resource, metadataOnly }) => groupKindKey(resource) === "Job.batch" && !metadataOnly,
+    );
+    if (jobs.length > 0) this.#watches.watch(jobs, signal);
+    await this.#cluster.clock.sleep(ms, signal);
+    await this.sync(signal);
+  }
+
   /** Reads from the cluster what speaks against the planned deletions. */
   checkRemovals(signal: AbortSignal): Promise<void> {
     return this.#judge.lookInside(signal);

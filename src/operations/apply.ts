@@ -14,7 +14,7 @@ import type { ApplyReport } from "./reports.ts";
 import { rejectOlderDaemon } from "./stored-status.ts";
 
 /** How `keelson apply` was called. */
-export interface ApplyOptions {
+export interface ApplyOptions extends Pick<PassOptions, "waitMs"> {
   /** The user named the files and configured no election: a host outside the control plane does not need leadership. */
   readonly maySkipElection?: boolean;
 }
@@ -43,7 +43,7 @@ export async function applyPlan(
 
 function withPass(
   settings: Settings,
-  { io, maySkipElection = false }: ApplyOptions & { readonly io: OperationIo },
+  { io, waitMs, maySkipElection = false }: ApplyOptions & { readonly io: OperationIo },
   work: (ports: PassPorts, options: PassOptions) => Promise<ApplyReport>,
 ): Promise<ApplyReport> {
   return withClient(settings, io, async (client) => {
@@ -52,7 +52,7 @@ function withPass(
     // Without an election the pass still challenges a running daemon, but an older release does not respond to that.
     if (isWorkstation) await rejectOlderDaemon({ client, set: settings.set, signal: io.signal });
     const used: Settings = isWorkstation ? { ...settings, leaderElect: "always" } : settings;
-    const options = passOptions(used, io);
+    const options = { ...passOptions(used, io), waitMs };
     const journal = openJournal(used, io.log, options.instance);
     try {
       return await work({ ...passPorts(used, io, client), journal }, options);

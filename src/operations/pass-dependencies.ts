@@ -50,8 +50,7 @@ export async function finishDependencies(
           fields,
         });
       }
-      await clock.sleep(CHECK_EVERY_MS, term.signal);
-      await engine.sync(term.signal);
+      await engine.poll(CHECK_EVERY_MS, term.signal);
     } else break;
   }
   const errors = new Set(pipeline.current?.rules.dependencies.map(({ error }) => error));

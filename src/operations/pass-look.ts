@@ -60,6 +60,8 @@ export interface PassOptions extends SetOptions {
   readonly isForced: boolean;
   /** No plan is shown or compared, so the generated fields of charts need not be known. */
   readonly isUnplanned?: boolean;
+  /** How long to wait for readiness after applying; undefined: not at all. */
+  readonly waitMs?: number | undefined;
 }
 
 /** How long a directory that keeps changing is waited for before a pass leaves what has gone from it to the next one. */

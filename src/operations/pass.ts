@@ -36,6 +36,7 @@ import { awaitedByStep, finishDependencies, respectDependencies } from "./pass-d
 import type { Looked, PassOptions, PassPorts } from "./pass-look.ts";
 import { followConfirmation, look } from "./pass-look.ts";
 import { finishPackages, storePackages } from "./pass-packages.ts";
+import { awaitReadiness } from "./pass-readiness.ts";
 
 import { applyReport, omittedReport, planReport } from "./pass-report.ts";
 import type { ApplyReport, PlanReport } from "./reports.ts";
@@ -185,10 +186,20 @@ async function execute(
     if (!looked.declarations.pins.has(pin.addon ?? ""))
       await endAutomaticPin(term, looked.names, { hold: pin, at: isoOf(ports.clock.now()) });
   const revision = await saveRevision(ports.log, looked, signal);
+  // After the revision, so that an interrupted wait can be rolled back.
+  const unready =
+    options.waitMs === undefined
+      ? []
+      : await awaitReadiness(engine, { clock: ports.clock, timeoutMs: options.waitMs, signal });
   const left = engine.plan();
   if (options.prune.isPartial !== true) await saveStatus(ports, options, { looked, revision, left, signal });
   const status = engine.status(left);
-  const problems = [...refused, ...unfinished, ...problemReports(directory.snapshot, status, applySet?.problem)];
+  const problems = [
+    ...refused,
+    ...unfinished,
+    ...unready,
+    ...problemReports(directory.snapshot, status, applySet?.problem),
+  ];
   const held = heldReport(left.kept, status.failures);
   const { root } = directory.snapshot;
   const omitted = omittedReport(directory.addons);

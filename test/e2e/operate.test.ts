@@ -6,6 +6,7 @@ import { eventCases } from "./operate-bed/events.case.ts";
 import { fsckCases } from "./operate-bed/fsck.case.ts";
 import { planCases } from "./operate-bed/plan.case.ts";
 import { statusCases } from "./operate-bed/status.case.ts";
+import { waitingCases } from "./operate-bed/waiting.case.ts";
 
 // The built binary, as a person or a pipeline runs it, and kubectl as the other party.
 
@@ -16,4 +17,5 @@ describeWithControlPlane("operating a cluster with keelson", (plane) => {
   describe("Events", () => eventCases(bed));
   describe("ApplySets", () => applySetCases(bed));
   describe("keelson status and wait", () => statusCases(bed));
+  describe("waiting, pauses and holds", () => waitingCases(bed));
 });

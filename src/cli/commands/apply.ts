@@ -11,15 +11,18 @@ export const applyCommand: Command = {
   group: "keep",
   summary: "reconcile once and exit",
   description:
-    "Applies the admission controls and add-ons, then prunes, with the daemon's safety rules. A single file is applied without pruning. Writes nothing if a daemon manages the set. Leadership is required unless DIR is given, no election is configured and this host is not a control-plane node. On a terminal it shows the plan and asks first.",
+    "Applies the admission controls and add-ons, then prunes, with the daemon's safety rules. A single file is applied without pruning. Writes nothing if a daemon manages the set, unless you pass --force-leader. Leadership is required unless DIR is given, no election is configured and this host is not a control-plane node. On a terminal it shows the plan and asks first.",
+  hint: "For a dry run, use: keelson plan DIR",
   operands: [DIRECTORY_OPERAND],
   options: [
     ...FILENAME_OPTIONS,
     {
       name: "plan",
       value: "FILE",
-      help: "execute exactly this saved plan (keelson plan -o json), without admission controls; DIR defaults to the plan's",
+      help: "execute exactly this saved plan (keelson plan -o json) and skip --admission-controls-path; DIR defaults to the plan's",
     },
+    { name: "wait", help: "wait until every object is ready" },
+    { name: "timeout", value: "DURATION", help: "maximum time for --wait, which it implies (default: 5m)" },
     YES_OPTION,
     OUTPUT_OPTION,
   ],
@@ -28,10 +31,11 @@ export const applyCommand: Command = {
     { args: "apply --plan plan.json", does: "apply a reviewed plan" },
   ],
   exitCodes: [
-    { code: EXIT.ok, meaning: "all objects are in sync" },
+    { code: EXIT.ok, meaning: "nothing failed; paused objects and held prunes are listed" },
     {
       code: EXIT.changes,
-      meaning: "some objects failed or files have errors (the rest was applied), or you answered no",
+      meaning:
+        "some objects failed or files have errors (the rest was applied), an object did not become ready with --wait, or you answered no",
     },
     {
       code: EXIT.user,
@@ -44,14 +48,16 @@ export const applyCommand: Command = {
   async run(invocation) {
     const { operations, settings, io, host, options, givenFlags } = invocation;
     const plan = options.get("plan");
+    const timeout = options.get("timeout") ?? (options.has("wait") ? "5m" : undefined);
+    const waitMs = timeout === undefined ? undefined : invocation.durationMs("--timeout", timeout);
     if (plan === undefined && isInteractive(invocation) && !(await isPlanAgreed(invocation))) return EXIT.changes;
     const isDirectoryGiven = givenFlags.has("--addon-path");
     const isElectionConfigured =
       givenFlags.has("--leader-elect") || Boolean(host.environment.ADDON_MANAGER_LEADER_ELECTION);
     const maySkipElection = (isDirectoryGiven || plan !== undefined) && !isElectionConfigured;
     const report = await (plan === undefined
-      ? operations.apply(settings, io, { maySkipElection })
-      : operations.applyPlan(settings, { plan, isDirectoryGiven, maySkipElection }, io));
+      ? operations.apply(settings, io, { maySkipElection, waitMs })
+      : operations.applyPlan(settings, { plan, isDirectoryGiven, maySkipElection, waitMs }, io));
     const { printReport } = await import("../print-report.ts");
     const { printApply } = await import("../print-apply.ts");
     const isShort = host.stdout.isTerminal;

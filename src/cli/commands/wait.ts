@@ -16,7 +16,7 @@ export const waitCommand: Command = {
   group: "look",
   summary: "wait until add-ons are in sync or ready",
   description:
-    "Waits until the condition has been true for two seconds, for all add-ons or for ADDON. converged: every object is in sync, no file has an error and no prune is held. ready: converged, and every object is ready by the rules of kstatus.",
+    "Waits until the condition has been true for two seconds, for all add-ons or for ADDON. converged: every object is in sync, no file has an error and no prune is held. ready: converged, and every object is ready by the rules of kstatus. It reads the status that the daemon writes; without a daemon, use keelson apply --wait.",
   operands: [ADDON_OPERAND],
   options: [
     ADDON_OPTION,
@@ -92,7 +92,7 @@ async function warnWhereNobodyRuns({ operations, settings, io, host }: BackedInv
     const { daemon, leader } = await operations.status(settings, io);
     if (leader === undefined)
       host.stderr.write(
-        "keelson: this status is from the last keelson apply; only a daemon (keelson run) keeps it current\n",
+        "keelson: this status is from the last keelson apply; only a daemon (keelson run) updates it. Without one, use keelson apply --wait\n",
       );
     if (daemon.state === "stopped") host.stderr.write(`keelson: ${escapeControls(daemon.message)}\n`);
   } catch (error) {

@@ -88,7 +88,7 @@ export type * from "./status/status-reports.ts";
 export { StatusWriter } from "./status/status-writer.ts";
 export { readUnreadyCause } from "./status/unready-cause.ts";
 export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./status/workload-pods.ts";
-export { delayedAddons } from "./upgrades/addon-rows.ts";
+export { delayedAddons, rowsByAddon, unreadyIn } from "./upgrades/addon-rows.ts";
 export { endAutomaticPin } from "./upgrades/rollback-requests.ts";
 export type { UpgradeRules } from "./upgrades/rules.ts";
 export { NO_RULES, upgradeRules, withRuleProblems } from "./upgrades/rules.ts";

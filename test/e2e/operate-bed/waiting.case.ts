@@ -1,0 +1,106 @@
+import { renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { eventually, pause } from "../../control-plane/index.ts";
+import { type Bed, configMap, RECONCILE } from "./bed.ts";
+
+const job = (name: string) => `apiVersion: batch/v1
+kind: Job
+metadata: {name: ${name}, namespace: default, labels: {${RECONCILE}}}
+spec:
+  ttlSecondsAfterFinished: 0
+  template:
+    spec: {restartPolicy: Never, containers: [{name: c, image: registry.example/c:1}]}
+`;
+
+const descriptor = (name: string, mode: string) =>
+  `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}}\nspec: {manifests: [a.yaml], mode: ${mode}}\n`;
+
+/** What scripts wait for, and what is reported while nothing is written. */
+export function waitingCases({ directory, daemon, keelson, inSet, apply, start, kubectl }: Bed): void {
+  const statusOf = (set: string) => JSON.parse(keelson("status", "--set", set, "-o", "json").out);
+  const wait = (set: string, ...args: string[]) => keelson("wait", ...args, "--set", set, "--timeout", "60s").code;
+
+  it("fails apply --wait at the timeout, and names the object", () => {
+    const { code, out } = apply("late", directory("late", { "job.yaml": job("late") }), "--wait", "--timeout", "1s");
+
+    expect(out).toMatch(/job\.yaml:1 +timed out: Job default\/late is not ready/);
+    expect(code).toBe(1);
+  });
+
+  it.each([
+    ["ttl-wait", "a: b", ["--wait"]],
+    ["ttl-after", "keelson.dev/after: job", []],
+  ])("sees a Job succeed that its TTL removes at once (%s)", async (set, annotation, flags) => {
+    const dependent = configMap(set, "1").replace("metadata:", `metadata:\n  annotations: {${annotation}}`);
+    const path = directory(set, { "job.yaml": job(set), "map.yaml": dependent });
+    const running = start("apply", path, "--set", set, "--leader-elect=false", ...flags);
+
+    await eventually(
+      "the Job's Pod has succeeded and apply has ended",
+      async () => {
+        const { stdout } = await kubectl("get", "pods", "-l", `job-name=${set}`, "-o", "name");
+        for (const pod of stdout.split("\n").filter(Boolean))
+          await kubectl("patch", pod, "--subresource=status", "-p", '{"status":{"phase":"Succeeded"}}');
+        return running.child.exitCode !== null;
+      },
+      { timeoutMs: 90_000, intervalMs: 500 },
+    );
+
+    expect(await running.ended, running.output()).toBe(0);
+    expect(statusOf(set)).toMatchObject({ phase: "converged", summary: { desired: 2, ready: 2 } });
+    expect(apply(set, path).out).toContain("Done: 2 unchanged");
+  });
+
+  it("reports drift of a paused object without a periodic pass, and in plan and apply", async () => {
+    const path = directory("still", { "a.yaml": configMap("still", "one") });
+    const running = daemon("still", path, "--interval", "1h");
+    expect(wait("still")).toBe(0);
+    keelson("pause", "a", "--for", "2d", "--set", "still");
+    await eventually("the pause is active", () => statusOf("still").pauses?.length === 1);
+
+    await kubectl("patch", "cm", "still", "-p", '{"data":{"key":"two"}}');
+
+    await eventually("the drift is reported", () => statusOf("still").phase === "paused");
+    expect(statusOf("still").addons).toMatchObject([{ objects: 1, converged: 0 }]);
+    expect(inSet("still", "plan", path).out).toMatch(/wait ConfigMap default\/still .*paused until .*one→two/);
+    running.child.kill("SIGTERM");
+    await running.ended;
+    expect(apply("still", path).out).toMatch(/ConfigMap default\/still skipped: paused until/);
+  });
+
+  it("suggests a confirmation that can be pasted, for a named set", () => {
+    const path = directory("paste", { "a.yaml": configMap("paste-a", "1"), "b.yaml": configMap("paste-b", "1") });
+    apply("paste", path);
+    writeFileSync(join(path, "b.yaml"), "");
+
+    for (const { out } of [inSet("paste", "plan", path), apply("paste", path)]) {
+      const command = /keelson (prune --confirm .*)/.exec(out)?.[1] ?? "";
+      expect(keelson(...command.split(" ")).out).toMatch(/Confirmed.*paste-b/s);
+    }
+  });
+
+  it("stores no revision for a missing directory, and waits until a package is Unmanaged", async () => {
+    const path = directory("away", {
+      "p/keelson.yaml": descriptor("away", "Reconcile"),
+      "p/a.yaml": configMap("away-a", "1", ""),
+      "b.yaml": configMap("away-b", "1", "addonmanager.kubernetes.io/mode: EnsureExists"),
+    });
+    const running = daemon("away", path, "--interval", "1s");
+    expect(wait("away")).toBe(0);
+    const { revision } = statusOf("away");
+
+    renameSync(path, `${path}.moved`);
+    await eventually("the directory is missed", () => statusOf("away").problems.length > 0);
+    await pause(1_000);
+    renameSync(`${path}.moved`, path);
+    expect(wait("away")).toBe(0);
+    expect(statusOf("away").revision).toBe(revision);
+
+    writeFileSync(join(path, "p/keelson.yaml"), descriptor("away", "Unmanaged"));
+    await eventually("the descriptor is read", () => statusOf("away").summary.desired === 1);
+    expect(wait("away", "away")).toBe(0);
+    expect((await kubectl("get", "cm", "away-a", "-o", "json")).stdout).not.toContain("keelson.dev/");
+    running.child.kill("SIGTERM");
+  });
+}
