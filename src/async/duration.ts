@@ -1,11 +1,12 @@
 const UNIT_MS: ReadonlyMap<string, number> = new Map([
+  ["d", 86_400_000],
   ["h", 3_600_000],
   ["m", 60_000],
   ["s", 1000],
   ["ms", 1],
 ]);
-const DURATION = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h))+$/;
-const DURATION_PART = /(\d+(?:\.\d+)?)(ms|s|m|h)/g;
+const DURATION = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$/;
+const DURATION_PART = /(\d+(?:\.\d+)?)(ms|s|m|h|d)/g;
 
 /** A duration with units (`250ms`, `2s`, `1m30s`), or 0, in milliseconds. Undefined for any other text. */
 export function millisecondsOf(text: string): number | undefined {

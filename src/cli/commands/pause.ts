@@ -12,7 +12,7 @@ export const pauseCommand: Command = {
     "Keelson writes nothing to the target until the pause expires. Drift and changed manifests are reported, and reconciled afterwards. Kinds and -n work as with kubectl.",
   operands: [{ ...TARGET_OPERAND, required: true }, NAME_OPERAND],
   options: [
-    { name: "for", value: "DURATION", fallback: "1h", help: "how long: 30m, 2h, 1h30m; at most 24 days" },
+    { name: "for", value: "DURATION", fallback: "1h", help: "how long: 30m, 1h30m, 2d; at most 24d" },
     REASON_OPTION,
     OUTPUT_OPTION,
   ],
