@@ -27,7 +27,8 @@ export async function lint(settings: Settings, io: OperationIo): Promise<LintRep
 
 /** What the files say, without a cluster: every object with its treatment, every problem and warning with its place. Pure. */
 export function lintReport(snapshot: ManifestSnapshot): LintReport {
-  const { ignored } = snapshot;
+  const blank = [...snapshot.blank].map((file) => ({ file, reason: "it declares no objects" }));
+  const ignored = [...snapshot.ignored, ...blank];
   const objects: LintObject[] = [];
   const problems: ProblemReport[] = [];
   const absence = describeAbsence(snapshot);

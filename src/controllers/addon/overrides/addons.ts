@@ -2,7 +2,7 @@ import type { FileWarning, ManifestObject, ManifestSnapshot } from "../../../man
 import { addonOfFile, readValues } from "../../../manifest/index.ts";
 import { fieldOf, type JsonObject, stringifyJson } from "../../../object/index.ts";
 import { type DescriptorEditor, type FoundPackage, findPackages, parseDescriptor } from "../../../source/index.ts";
-import { addonAt } from "../addon.ts";
+import { addonAt, matchingAddons } from "../addon.ts";
 import { culpritOf, mergeAll } from "./merge-all.ts";
 import { isForAddon, type Override, problemIn } from "./override.ts";
 
@@ -43,7 +43,8 @@ export function overrideAddons(
     ...pathsOf(snapshot).map((file) => addonAt(file, packages)),
   ]);
   for (const { name: written, origin, isDisabling } of overrides) {
-    const name = [written, `${written}/`].find((each) => names.has(each));
+    const matches = matchingAddons(written, names);
+    const name = matches.length === 1 ? matches[0] : matches.find((each) => each === `${written}/`);
     if (name === undefined) {
       if (!isPartial) warnings.push({ ...origin, message: describeUnknown(written, packages) });
     } else if (isDisabling) disabled.add(name);
