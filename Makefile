@@ -24,13 +24,13 @@ build: build-program image-tools-where-possible ## the images for ARCH (amd64), 
 push: build ## build the image for ARCH and push it to REGISTRY
 	image/push "$(REGISTRY)" $(ARCH)
 
-push-all: build-program image-tools-where-possible ## all five, and REGISTRY/keelson:VERSION for all of them
+push-all: build-program image-tools-where-possible ## push the images for all five architectures, and the index REGISTRY/keelson:VERSION
 	image/all "$(REGISTRY)"
 
 release: build-program image-tools-where-possible ## the release files, in build/release: images, executables, packages, checksums
 	tools/release
 
-publish: ## set VERSION, try everything on a real control plane, commit, tag, make the release and push the images to REGISTRY
+publish: ## set VERSION, test on a real control plane, commit, tag, make the release and push the images to REGISTRY
 	tools/publish "$(if $(findstring command,$(origin VERSION)),$(VERSION))" "$(REGISTRY)"
 
 print-version: ## the version of the images

@@ -11,7 +11,7 @@ export function printConfirm(report: ConfirmReport, paint: Paint): string {
   const rows = report.released.map(({ object, reason }) => [describeRef(object), reason]);
   return formatTitledTable(
     paint.strong("Confirmed; the daemon or the next apply deletes:"),
-    ["OBJECT", "WAS HELD"],
+    ["OBJECT", "REASON"],
     rows,
   );
 }

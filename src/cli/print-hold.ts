@@ -66,12 +66,12 @@ export function printResume({ was, pins = [] }: ResumeReport): string {
   const lines = [was ?? [], pins]
     .flat()
     .map(({ addon = "The set", revision }) => `${addon} is no longer pinned to revision ${revision}.\n`);
-  return lines.join("") || "Nothing was pinned.\n";
+  return lines.join("") || "Nothing was pinned. To end a pause, run keelson unpause.\n";
 }
 
 /** A pause that was asked for. */
 export function printPause(pause: PauseReport): string {
-  return `Paused ${targetOf(pause)} until ${pause.until}; keelson unpause ends the pause early.\n`;
+  return `Paused ${targetOf(pause)} until ${pause.until}; to end it early, run keelson unpause with the same target.\n`;
 }
 
 /** Pauses that ended. */

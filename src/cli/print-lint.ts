@@ -15,7 +15,7 @@ export function printLint(report: LintReport, paint: Paint): string {
   const leftOut = (report.ignored ?? []).map(({ file, reason }) => [file, reason]);
   const ignored = formatTitledTable(paint.strong("Ignored files:"), ["FILE", "REASON"], leftOut);
   const omitted = report.objects.filter(({ mode }) => mode === "omitted");
-  const sum = `${countOf(report.objects.length, "object")}, ${omitted.length} of them omitted; ${countOf(report.problems.length, "problem")}\n`;
+  const sum = `${countOf(report.objects.length, "object")}, ${omitted.length} of them skipped; ${countOf(report.problems.length, "problem")}\n`;
   return [
     objects,
     printCharts(report.charts ?? [], paint),

@@ -11,7 +11,7 @@ it("shows policies and nodes as tables", () => {
     problems: [{ object: "SriovNetworkNodePolicy b", message: "malformed" }],
   };
 
-  expect(printSriovStatus(report, paint)).toBe(`Policies, lowest priority first:
+  expect(printSriovStatus(report, paint)).toBe(`Policies, lowest precedence first:
   NAME  PRIORITY  RESOURCE  NODES
   a     10        nics      1
 

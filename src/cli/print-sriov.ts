@@ -36,7 +36,7 @@ function printChange({ object, action, diff, note }: SriovObjectChange, paint: P
 export function printSriovStatus({ policies, nodes, problems }: SriovStatusReport, paint: Paint): string {
   const parts = [
     formatTitledTable(
-      "Policies, lowest priority first:",
+      "Policies, lowest precedence first:",
       ["NAME", "PRIORITY", "RESOURCE", "NODES"],
       policies.map(({ name, priority, resource, nodes: count }) => [name, String(priority), resource, String(count)]),
     ),

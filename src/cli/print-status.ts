@@ -183,7 +183,7 @@ function factText(isSo: boolean, summary: StatusReport["summary"], counted: "con
 function upgradeCounts({ pins = [], dependencies = [] }: Shown): StatusReport["summary"] {
   return {
     "rolled back": pins.filter(({ automatic }) => automatic).length,
-    "waiting for dependencies": dependencies.length,
+    "waiting for a dependency": dependencies.length,
   };
 }
 
@@ -193,7 +193,7 @@ function phaseText({ phase, message, summary: { leftOver = 0 } }: Shown): string
 }
 
 function leaderText({ instance, leader, daemon }: Shown): string {
-  const how = leader === undefined ? "a single pass" : ELECTION[leader.election];
+  const how = leader === undefined ? "keelson apply" : ELECTION[leader.election];
   const state = daemon === undefined || daemon.state === "stopped" ? "" : `; ${daemon.state}: ${daemon.message}`;
   return `${instance} (${how}${leader?.lease === undefined ? "" : ` ${leader.lease}`})${state}`;
 }

@@ -69,7 +69,7 @@ describe("printLint", () => {
         "  FILE      PROBLEM",
         "  x.yaml:2  duplicate key",
         "",
-        "2 objects, 1 of them omitted; 1 problem",
+        "2 objects, 1 of them skipped; 1 problem",
         "",
       ].join("\n"),
     );
@@ -102,7 +102,7 @@ describe("printStatus", () => {
         "Healthy:    no, 8 of 10 objects",
         "Set:        edge",
         "Directory:  /etc/kubernetes/addons",
-        "Leader:     cp-1_1 (a single pass)",
+        "Leader:     cp-1_1 (keelson apply)",
         "Written:    2030-01-01T00:00:00Z (3m20s ago)",
         "",
         "Out of sync:",
@@ -157,7 +157,7 @@ describe("printConfirm", () => {
         digest: "d",
         released: [{ object: dns, uid: "1", reason: "empty directory", confirmable: true }],
       } as ConfirmReport,
-      "Confirmed; the daemon or the next apply deletes:\n  OBJECT                     WAS HELD\n  ConfigMap kube-system/dns  empty directory\n",
+      "Confirmed; the daemon or the next apply deletes:\n  OBJECT                     REASON\n  ConfigMap kube-system/dns  empty directory\n",
     ],
   ])("prints %j", (report, text) => {
     expect(printConfirm(report, plain)).toBe(text);

@@ -95,7 +95,7 @@ describe("the program", () => {
 
     expect(code).toBe(2);
     expect(err).toBe(
-      'keelson: ADDON_CHECK_INTERVAL_SEC="soon": not a duration; accepted: a number of seconds, or a duration such as 90s or 2m\n',
+      'keelson: ADDON_CHECK_INTERVAL_SEC="soon": not a duration; expected a number of seconds, or a duration such as 90s or 2m\n',
     );
   });
 

@@ -11,6 +11,6 @@ export const REVISION_OPERAND: Operand = {
 /** Reads the number of a revision. @throws KeelsonError InvalidFlag */
 export function parseRevision(text: string | undefined, name: string): number {
   if (text !== undefined && /^[1-9]\d{0,8}$/.test(text)) return Number(text);
-  const message = `${name}="${text ?? ""}": accepted: the number of a revision, as keelson history lists it`;
+  const message = `${text === undefined ? `${name} is missing` : `${name}="${text}"`}: expected the number of a revision, as keelson history lists it`;
   throw new KeelsonError("InvalidFlag", message, { object: name });
 }

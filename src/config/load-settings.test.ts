@@ -214,7 +214,7 @@ describe("loadSettings", () => {
     expect(error.code).toBe("InvalidFlag");
     expect(error.object).toBe(variable);
     expect(error.message).toContain(`${variable}="${value}"`);
-    expect(error.message).toMatch(/; accepted: ./);
+    expect(error.message).toMatch(/; expected ./);
   });
 
   it("names the flag where the flag is wrong", () => {

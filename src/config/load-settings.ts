@@ -36,7 +36,7 @@ export function loadSettings(source: SettingsSource): Settings {
 export function durationMs(flag: string, text: string): number {
   const parsed = parseDuration(text);
   if (parsed.kind === "ok") return parsed.value;
-  const message = `${flag}="${text}": ${parsed.why}; accepted: a duration such as 250ms, 2s, 1m30s`;
+  const message = `${flag}="${text}": ${parsed.why}; expected a duration such as 250ms, 2s, 1m30s`;
   throw new KeelsonError("InvalidFlag", message, { object: flag });
 }
 
@@ -47,7 +47,7 @@ function readSetting<T>(setting: Setting<T>, source: SettingsSource): T {
   const parsed = setting.parse(trimmed(text));
   if (parsed.kind === "ok") return parsed.value;
   const shown = setting.secret === true ? "" : `="${text}"`;
-  throw new KeelsonError("InvalidFlag", `${from}${shown}: ${parsed.why}; accepted: ${setting.accepts}`, {
+  throw new KeelsonError("InvalidFlag", `${from}${shown}: ${parsed.why}; expected ${setting.accepts}`, {
     object: from,
   });
 }

@@ -13,7 +13,7 @@ export const CLUSTER: readonly SettingsCommand[] = [...PASS, "status", "prune", 
 export const LEADING: readonly SettingsCommand[] = ["run", "apply"];
 
 export const TRUTH = "true, 1, yes, on, false, 0, no, off";
-export const KINDS = "blank-separated group/version/Kind, with core for the empty group";
+export const KINDS = "space-separated group/version/Kind, with core for the empty group";
 
 export const PATH: Kind<string> = { parse: values.parseText, accepts: "a path" };
 

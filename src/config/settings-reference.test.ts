@@ -29,7 +29,7 @@ function settingRow(setting: Setting<unknown>): string {
   const value = setting.value === undefined ? "" : ` ${setting.value}`;
   const flag = setting.flag === undefined ? "–" : code(`${setting.flag}${value}`);
   const variables = setting.environment.length === 0 ? "–" : setting.environment.map(code).join(", ");
-  const cells = [flag, variables, setting.default, setting.help, setting.accepts, setting.commands.join(", ")];
+  const cells = [flag, variables, setting.default, setting.help, setting.accepts];
   return `| ${cells.join(" | ")} |`;
 }
 

@@ -339,7 +339,7 @@ export class SettingsTable {
     parse: values.parseChoices(CONTROLLERS),
     default: "addon",
     accepts: `a comma-separated list of ${CONTROLLERS.join(", ")}`,
-    help: "what to run; sriov: the whole SR-IOV operator, sriov-operator-config: its infrastructure alone",
+    help: "what to run; sriov: the whole SR-IOV operator, sriov-operator-config: only the controller that deploys its operands",
   };
   /** Folder of the SR-IOV operator's templates; undefined: those that come with the program. */
   readonly sriovManifests: Setting<string | undefined> = {

@@ -299,7 +299,7 @@ function remarkOn({ key, ref, manifest, mode, origin, resource }: DesiredObject,
     remarks.push({ severity: "warning", code: "NamespaceDropped", message, origin, key });
   }
   if (resource === undefined && mode !== "Absent") {
-    const message = `the API server does not serve ${manifest.apiVersion} ${manifest.kind}: it is applied as soon as it does`;
+    const message = `the API server does not serve ${manifest.apiVersion} ${manifest.kind}: check apiVersion and kind, or install its CRD`;
     remarks.push({ severity: "error", code: "NoMatch", message, origin, key });
   }
 }

@@ -96,7 +96,7 @@ async function namedParent(
 }
 
 function unreadable(text: string, why: string): KeelsonError {
-  const message = `PARENT=${JSON.stringify(text)}: ${why}; accepted: KIND/NAME, KIND.GROUP/NAME, or the NAME of a Secret`;
+  const message = `PARENT=${JSON.stringify(text)}: ${why}; expected KIND/NAME, KIND.GROUP/NAME, or the NAME of a Secret`;
   return new KeelsonError("InvalidFlag", message, { object: "PARENT" });
 }
 

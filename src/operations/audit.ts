@@ -44,7 +44,7 @@ function placeOf({ stateDirs, set }: Settings): JournalPlace {
 function queryOf({ since, object, limit }: AuditQuery): JournalQuery {
   const pattern = object === undefined ? undefined : parseObjectPattern(object);
   if (object !== undefined && pattern === undefined) {
-    const message = `--object="${object}": accepted: NAME, KIND/NAME or KIND/NAMESPACE/NAME`;
+    const message = `--object="${object}": expected NAME, KIND/NAME or KIND/NAMESPACE/NAME`;
     throw new KeelsonError("InvalidFlag", message, { object: "--object" });
   }
   return { since: since === undefined ? undefined : timeOf(since), object: pattern, limit };
@@ -56,6 +56,6 @@ function timeOf(since: string): number {
   if (parsed.kind === "ok") return systemClock.now() - parsed.value;
   const time = Date.parse(since);
   if (!Number.isNaN(time)) return time;
-  const message = `--since="${since}": accepted: a duration such as 90s, 1h30m, or a time such as 2030-01-31T12:00:00Z`;
+  const message = `--since="${since}": expected a duration such as 90s, 1h30m, or a time such as 2030-01-31T12:00:00Z`;
   throw new KeelsonError("InvalidFlag", message, { object: "--since" });
 }

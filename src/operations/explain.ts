@@ -108,7 +108,7 @@ async function named(pattern: ObjectPattern, text: string, { client, signal }: A
 }
 
 function unreadable(text: string, why: string): KeelsonError {
-  const message = `--explain="${text}": ${why}; accepted: KIND/NAMESPACE/NAME, KIND/NAME or NAME`;
+  const message = `--explain="${text}": ${why}; expected KIND/NAMESPACE/NAME, KIND/NAME or NAME`;
   return new KeelsonError("InvalidFlag", message, { object: "--explain" });
 }
 

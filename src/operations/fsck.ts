@@ -237,7 +237,7 @@ function strayFindings({ client, looked, marked }: Compared, { prune }: FsckOpti
     const labels = object.metadata.labels ?? {};
     if (isAppliedBy(object, identity)) {
       if (identity.classLabels(labels).length > 0 && (kept.has(key) || prune.allKinds)) {
-        const message = "applied by this set and not declared any more; a pass keeps it";
+        const message = "applied by this set and not declared any more; it is not pruned automatically";
         return [{ report: { kind: "leaked", object: ref, message, advice: "see keelson plan for the reason" } }];
       }
       const message = "applied by this set and not declared any more, and it will never be pruned";

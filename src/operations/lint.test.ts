@@ -20,6 +20,13 @@ describe("lintReport", () => {
     ]);
   });
 
+  it("lists a file that declares nothing", () => {
+    const { ignored, problems } = lintReport({ ...snapshotOf({}), blank: new Set(["a.yaml"]) });
+
+    expect(ignored).toEqual([{ file: "a.yaml", reason: "it declares no objects" }]);
+    expect(problems.filter(({ file }) => file === "a.yaml")).toEqual([]);
+  });
+
   it("hints at typos, and says nothing of objects without any label", () => {
     const { problems } = lintReport(
       snapshotOf({ "a.yaml": `${configMap("typo", { [MODE]: "Reconcil" })}\n---\n${configMap("bare")}` }),

@@ -20,7 +20,7 @@ export async function pauseTarget(ports: HistoryPorts, what: string): Promise<Pa
   if (/^(?:\.\/)?[^/]+\/?$/.test(what)) return addonTarget(await knownAddon(ports, what));
   const pattern = parseObjectPattern(what);
   if (pattern?.kind === undefined) {
-    const message = `"${what}": accepted: an add-on, an object as KIND/NAMESPACE/NAME or KIND/NAME, or a file of the directory (.yaml, .yml, .json)`;
+    const message = `"${what}": expected an add-on, an object as KIND/NAMESPACE/NAME or KIND/NAME, or a file of the directory (.yaml, .yml, .json)`;
     throw new KeelsonError("InvalidFlag", message, { object: "TARGET" });
   }
   const { client, signal } = ports;
@@ -33,7 +33,7 @@ export async function pauseTarget(ports: HistoryPorts, what: string): Promise<Pa
   const namespace = namespaced ? pattern.namespace || client.defaultNamespace : "";
   const ref = { group, kind, namespace, name: pattern.name };
   if (await isThere(ports, resource, ref)) return { kind: "object", ref };
-  const message = `${describeRef(ref)}: neither the cluster nor the newest revision has it; nothing was paused`;
+  const message = `${describeRef(ref)}: not found in the cluster or the latest revision: check the name and -n; nothing was paused`;
   throw new KeelsonError("NotFound", message, { disposition: "user" });
 }
 

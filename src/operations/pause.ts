@@ -47,7 +47,7 @@ function durationOf(flag: string, text: string): number {
   const parsed = parseDuration(text);
   if (parsed.kind === "ok" && parsed.value > 0) return parsed.value;
   const why = parsed.kind === "ok" ? "must be greater than zero" : parsed.why;
-  throw new KeelsonError("InvalidFlag", `${flag}="${text}": ${why}; accepted: a duration such as 30m, 2h, 1h30m`, {
+  throw new KeelsonError("InvalidFlag", `${flag}="${text}": ${why}; expected a duration such as 30m, 2h, 1h30m`, {
     object: flag,
   });
 }

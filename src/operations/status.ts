@@ -119,8 +119,7 @@ async function daemonReport(client: KubeClient, { names, report, signal }: Asked
   const clock = systemClock;
   const { leader, updated, instance } = report;
   const age = clock.now() - Date.parse(updated);
-  if (leader === undefined)
-    return { state: "unknown", message: "written by a single pass; whether a daemon runs is not known" };
+  if (leader === undefined) return { state: "unknown", message: "no daemon has written since" };
   if (age >= 0 && age < FRESH_MS) return { state: "running", message: `${instance} wrote this just now` };
   if (leader.election === "lease" && leader.lease !== undefined)
     return leaseReport(client, { name: leader.lease, instance, clock, signal });
@@ -141,7 +140,10 @@ async function leaseReport(
   const lease = kubeLease({ client, clock, name: name.slice(name.indexOf("/") + 1) });
   const first = await lease.get(signal);
   if (!isHeld(first))
-    return { state: "stopped", message: `nobody holds the Lease ${name}: this is the last status from ${instance}` };
+    return {
+      state: "stopped",
+      message: `no instance holds the Lease ${name}: this is the last status from ${instance}`,
+    };
   const deadline = clock.monotonic() + RENEWED_WITHIN_MS;
   while (clock.monotonic() < deadline) {
     await clock.sleep(250, signal);

@@ -316,7 +316,7 @@ describeWithControlPlane(
       await bed.revisions(1);
 
       for (const [nothing, why] of [
-        [`cm/${set}-typo`, "neither the cluster nor the newest revision has it"],
+        [`cm/${set}-typo`, "not found in the cluster or the latest revision: check the name and -n"],
         ["typo.yaml", "has no such file"],
         ["boat/x", "serves no kind boat"],
       ] as const) {
@@ -335,9 +335,9 @@ describeWithControlPlane(
       const told = await daemon.statusWhere(admin, "both are paused", ({ summary }) => summary.paused === 2);
       expect(told.objects.map(({ object, state, message }) => `${object.name} ${state} ${message}`).sort()).toEqual([
         expect.stringMatching(
-          /-a paused paused until .*, not done: apply: drift: data\.a 1→by hand by kubectl-patch at /,
+          /-a paused paused until .*; skipped apply: drift: data\.a 1→by hand by kubectl-patch at /,
         ),
-        expect.stringMatching(/-f paused paused until .*, not done: create: was deleted/),
+        expect.stringMatching(/-f paused paused until .*; skipped create: was deleted/),
       ]);
       await comesTo(`${set}-f`, "1");
       expect(await contentOf(`${set}-a`)).toBe("by hand");

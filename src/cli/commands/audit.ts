@@ -32,7 +32,7 @@ export const auditCommand: Command = {
     const [word] = operands;
     if (word === "verify") return verify(invocation);
     if (word !== undefined) {
-      throw new KeelsonError("InvalidFlag", `"${word}": accepted: verify`, { object: "verify" });
+      throw new KeelsonError("InvalidFlag", `"${word}": expected verify`, { object: "verify" });
     }
     const query: AuditQuery = {
       since: options.get("since"),
@@ -78,5 +78,5 @@ async function verify({ operations, settings, host, options }: BackedInvocation)
 function parseLimit(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-  throw new KeelsonError("InvalidFlag", `--limit="${text}": accepted: a number of lines`, { object: "--limit" });
+  throw new KeelsonError("InvalidFlag", `--limit="${text}": expected a number of lines`, { object: "--limit" });
 }

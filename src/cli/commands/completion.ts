@@ -19,7 +19,7 @@ export const completionCommand: Command = {
   async run({ host, operands, commands }) {
     const shell = SHELLS.find((word) => word === operands[0]);
     if (shell === undefined) {
-      throw new KeelsonError("InvalidFlag", `SHELL="${operands[0] ?? ""}": unknown; accepted: ${SHELLS.join(", ")}`, {
+      throw new KeelsonError("InvalidFlag", `SHELL="${operands[0] ?? ""}": unknown; expected ${SHELLS.join(", ")}`, {
         object: "SHELL",
       });
     }

@@ -26,7 +26,7 @@ export const dashboardCommand: Command = {
   async run({ operations, settings, io, host, options }) {
     const port = Number(options.get("port") ?? "0");
     if (!Number.isInteger(port) || port < 0 || port > 65_535) {
-      const message = `--port="${options.get("port")}": accepted: a port from 0 to 65535`;
+      const message = `--port="${options.get("port")}": expected a port from 0 to 65535`;
       throw new KeelsonError("InvalidFlag", message, { object: "--port" });
     }
     const opens = host.stdout.isTerminal && !options.has("no-browser");
@@ -51,7 +51,7 @@ function accountOf(text: string | undefined): { readonly namespace: string; read
   if (text === undefined) return undefined;
   const [, namespace, name] = /^([^/\s]+)\/([^/\s]+)$/.exec(text) ?? [];
   if (namespace !== undefined && name !== undefined) return { namespace, name };
-  throw new KeelsonError("InvalidFlag", `--account="${text}": accepted: NAMESPACE/NAME`, { object: "--account" });
+  throw new KeelsonError("InvalidFlag", `--account="${text}": expected NAMESPACE/NAME`, { object: "--account" });
 }
 
 /** Where there is no browser, the address has been printed. */

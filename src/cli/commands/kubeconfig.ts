@@ -51,5 +51,5 @@ export const kubeconfigCommand: Command = {
 
 function daysOf(text: string): number {
   if (/^[1-9]\d{0,4}$/.test(text)) return Number(text);
-  throw new KeelsonError("InvalidFlag", `--days="${text}": accepted: a number of days from 1`, { object: "--days" });
+  throw new KeelsonError("InvalidFlag", `--days="${text}": expected a number of days from 1`, { object: "--days" });
 }

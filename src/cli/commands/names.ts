@@ -10,7 +10,7 @@ export const namesCommand: Command = {
   summary: "list objects, files and add-ons for shell completion",
   description:
     "Prints the objects (KIND/NAMESPACE/NAME), files and add-ons of the latest revision, one per line. A kind may have any of kubectl's names: deploy/, deployments.apps/.",
-  operands: [{ name: "BEGINNING", help: "print only names with this prefix" }],
+  operands: [{ name: "PREFIX", help: "print only names with this prefix" }],
   options: [{ name: "addons", help: "print only add-ons" }],
   examples: [{ args: "names deploy/", does: "the Deployments of the set" }],
   exitCodes: [],

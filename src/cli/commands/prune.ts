@@ -43,7 +43,7 @@ export const pruneCommand: Command = {
     if (typeof digest === "number") return digest;
     // A script whose look-up found nothing.
     if (digest === "") {
-      throw new KeelsonError("InvalidFlag", '--confirm="": empty; accepted: the digest that keelson status prints', {
+      throw new KeelsonError("InvalidFlag", '--confirm="": empty; expected the digest that keelson status prints', {
         object: "--confirm",
       });
     }

@@ -72,7 +72,7 @@ async function targetOf({ operations, settings, io, options, operands }: BackedI
     (each) => each !== undefined,
   );
   if (extra !== undefined)
-    throw new KeelsonError("InvalidFlag", `"${extra}": accepted: one add-on and one revision number`);
+    throw new KeelsonError("InvalidFlag", `"${extra}": expected one add-on and one revision number`);
   if (addon === undefined || at >= 0) return { revision: parseRevision(operands[at], "REV"), addon };
   const { revisions } = await operations.history(settings, io, addon);
   const previous = revisions.slice(0, -1).findLast(({ objects }) => objects > 0);

@@ -8,6 +8,7 @@ export const runCommand: Command = {
   summary: "reconcile add-ons continuously",
   description:
     "Continuously reconciles a directory of add-ons. Reads kube-addon-manager's environment variables; each also has a flag. SIGTERM and SIGINT stop it gracefully, a second signal immediately. SIGHUP reloads the directory.",
+  hint: "To name the directory, use: keelson run --addon-path DIR",
   operands: [],
   options: [],
   examples: [

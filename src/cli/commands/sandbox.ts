@@ -65,7 +65,7 @@ export const sandboxCommand: Command = {
 function pathOf({ options }: Invocation, name: string): string | undefined {
   const path = options.get(name);
   if (path !== "") return path;
-  throw new KeelsonError("InvalidFlag", `--${name}="": empty; accepted: a path`, { object: `--${name}` });
+  throw new KeelsonError("InvalidFlag", `--${name}="": empty; expected a path`, { object: `--${name}` });
 }
 
 function numberOf(flag: string, text: string, max: number): number {

@@ -23,7 +23,7 @@ export const sriovWebhookCommand: Command = {
   run({ operations, settings, io, options }) {
     const port = Number(options.get("port"));
     if (!Number.isInteger(port) || port < 0 || port > 65_535) {
-      throw new KeelsonError("InvalidFlag", `--port="${options.get("port")}": not a port; accepted: 0 to 65535`, {
+      throw new KeelsonError("InvalidFlag", `--port="${options.get("port")}": not a port; expected 0 to 65535`, {
         object: "--port",
       });
     }

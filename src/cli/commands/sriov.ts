@@ -49,7 +49,7 @@ export const sriovCommand: Command = {
       await (await import("../sriov-migrate.ts")).migrate(invocation);
       return EXIT.ok;
     }
-    throw new KeelsonError("InvalidFlag", `"${word}": accepted: ${WORDS.join(", ")}`, { object: word });
+    throw new KeelsonError("InvalidFlag", `"${word}": expected ${WORDS.join(", ")}`, { object: word });
   },
 };
 

@@ -21,8 +21,8 @@ export const unpauseCommand: Command = {
   async run({ operations, settings, io, host, options, operands }) {
     const what = operands.length === 0 ? undefined : operands.join("/");
     if ((what === undefined) !== options.has("all")) {
-      const message = "accepted: an add-on, file or object, or --all for every pause";
-      throw new KeelsonError("InvalidFlag", `TARGET="${what ?? ""}": ${message}`, { object: "TARGET" });
+      const message = "expected either an add-on, file or object, or --all for every pause";
+      throw new KeelsonError("InvalidFlag", message, { object: "TARGET" });
     }
     const report = await operations.unpause(settings, what, io);
     const { printReport } = await import("../print-report.ts");

@@ -155,7 +155,8 @@ class Composer {
   #content(isBlock: boolean, mayBeIndentless: boolean, areItems: boolean): unknown {
     const kind = this.#peek();
     if (kind === TOKEN.plain || kind === TOKEN.quoted) return this.#scalar(undefined);
-    if (!this.#isCollectionStart(isBlock, mayBeIndentless)) throw this.#fault("a value is missing or misplaced");
+    if (!this.#isCollectionStart(isBlock, mayBeIndentless))
+      throw this.#fault("invalid YAML: expected a value; check the indentation, and for an unclosed [ or {");
     this.#budget.enter(this.#tokens.offset(this.#at));
     const value = this.#collection(kind, areItems);
     this.#budget.leave();

@@ -53,7 +53,7 @@ function isBlank({ shown }: TrackedFile): boolean {
 }
 
 function kustomizationsOf(files: readonly TrackedFile[]): readonly IgnoredFile[] {
-  const reason = "it is for kustomize, which builds manifests from it";
+  const reason = "a kustomization is built only in a package: add a keelson.yaml with spec.kustomize";
   return files.filter(({ shown }) => shown?.isKustomization === true).map(({ path }) => ({ file: path, reason }));
 }
 

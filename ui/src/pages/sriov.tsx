@@ -45,7 +45,7 @@ function SriovOf({ status }: { readonly status: SriovStatus }): JSX.Element {
       <Panel title="Nodes" aside={<span class="muted">{count(nodes.length, "node")}</span>}>
         {nodes.length === 0 ? <Empty title="No node is selected" /> : <Nodes nodes={inOrder} />}
       </Panel>
-      <Panel title="Policies" aside={<span class="muted">lowest priority first</span>}>
+      <Panel title="Policies" aside={<span class="muted">lowest precedence first</span>}>
         {policies.length === 0 ? <Empty title="There are no policies" /> : <Policies policies={policies} />}
       </Panel>
     </>

@@ -46,7 +46,7 @@ describe("treatmentOf", () => {
     { name: "a typo of EnsureExists", given: { [MODE]: "EnsureExist" }, hint: /did you mean EnsureExists\?/ },
     { name: "a value of no sort", given: { [MODE]: "yes" }, hint: /use Reconcile or EnsureExists/ },
     { name: "an empty value", given: { [MODE]: "" }, hint: /use Reconcile or EnsureExists/ },
-    { name: "another case of true", given: { [SERVICE]: "True" }, hint: /only "true" does/ },
+    { name: "another case of true", given: { [SERVICE]: "True" }, hint: /use "true"/ },
     {
       name: "a typo of the key",
       given: { "addonmanager.kubernetes.io/mod": "Reconcile" },

@@ -53,14 +53,14 @@ function hintFor(labels: Readonly<Record<string, string>>): string | undefined {
   if (value !== undefined) {
     const near = MODES.find((mode) => editDistance(value.toLowerCase(), mode.toLowerCase()) <= 3);
     const guess = near === undefined ? `use ${MODES.join(" or ")}` : `did you mean ${near}?`;
-    return `label ${MODE_LABEL}=${JSON.stringify(value)} selects nothing: ${guess}`;
+    return `label ${MODE_LABEL}=${JSON.stringify(value)} is not a valid mode: ${guess}`;
   }
   const service = labels[CLUSTER_SERVICE_LABEL];
   if (service !== undefined && service !== "false") {
-    return `label ${CLUSTER_SERVICE_LABEL}=${JSON.stringify(service)} selects nothing: only "true" does`;
+    return `label ${CLUSTER_SERVICE_LABEL}=${JSON.stringify(service)} has no effect: use "true"`;
   }
   const slip = Object.keys(labels).find((key) => key !== MODE_LABEL && editDistance(key, MODE_LABEL) <= 3);
-  return slip === undefined ? undefined : `label ${JSON.stringify(slip)} selects nothing: did you mean ${MODE_LABEL}?`;
+  return slip === undefined ? undefined : `label ${JSON.stringify(slip)} has no effect: did you mean ${MODE_LABEL}?`;
 }
 
 /** An object without a label that selects it. */

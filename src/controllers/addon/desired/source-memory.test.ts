@@ -231,11 +231,15 @@ describe("a source that takes over", () => {
     story.restart();
 
     await story.declare({ ...rest, "new.yaml": manifest("Service", "new") }, {}, "there");
-    expect(story.memory.doubtOf(dns)).toContain("from another source, and there does not declare it");
+    expect(story.memory.doubtOf(dns)).toContain(
+      "from another source (path, --source or default namespace), and there does not declare it",
+    );
     story.restart(DNS);
     await story.declare(rest, {}, "there");
 
-    expect(story.memory.doubtOf(dns)).toContain("from another source, and there does not declare it");
+    expect(story.memory.doubtOf(dns)).toContain(
+      "from another source (path, --source or default namespace), and there does not declare it",
+    );
     expect(story.memory.wasElsewhere(dns)).toBe(true);
     expect(story.memory.doubtOf(ref("Service", "new"))).toBeUndefined();
     expect(story.memory.wasElsewhere(ref("Service", "new"))).toBe(false);

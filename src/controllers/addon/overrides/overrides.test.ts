@@ -152,6 +152,12 @@ describe("overrides of descriptors", () => {
     expect((await merge(PACKAGE, { "o.yaml": text })).messages).toEqual([expect.stringContaining(message)]);
   });
 
+  it("disables a top-level file by its name without the extension", async () => {
+    const result = await merge({ "web.yaml": map("a", "v: x") }, { "o.yaml": addon("web", `  ${OFF}`) });
+
+    expect(result).toMatchObject({ objects: [], messages: [] });
+  });
+
   it("reads no file of a disabled package as a plain manifest", async () => {
     const result = await merge(PACKAGE, { "o.yaml": addon("coredns", `  ${OFF}`) + map("a", "v: x") });
 

@@ -219,7 +219,7 @@ export class AddonReporter implements EngineListener {
     for (const { step, until } of paused) {
       const key = `paused ${step.key}`;
       keys.add(key);
-      const message = "{object} is paused until {until}; not done: {step}";
+      const message = "{object} is paused until {until}; skipped {step}";
       const fields = {
         object: describeRef(refOfStep(step)),
         until: new Date(until).toISOString(),

@@ -256,7 +256,7 @@ function* troubledObjects({ engine, now, overview }: StatusInput): Iterable<Stat
         ...placeOf(live.key),
       };
   for (const { step, until } of engine.paused) {
-    const message = `${describePause(until)}, not done: ${step.kind}: ${describeReason(step.reason)}`;
+    const message = `${describePause(until)}; skipped ${step.kind}: ${describeReason(step.reason)}`;
     yield { object: refOfStep(step), state: "paused", message, ...placeOf(step.key) };
   }
   for (const [key, fight] of engine.fights) {

@@ -17,7 +17,11 @@ const CERTIFICATES = "ADMISSION_CONTROLLERS_CERTIFICATES";
 export const OPERATOR_VARIABLES: readonly OperatorVariable[] = [
   { name: "NAMESPACE", fallback: "required", effect: "the operator's namespace" },
   { name: "RESOURCE_PREFIX", fallback: "required", effect: "prefix of the device plugin's resources" },
-  { name: "CLUSTER_TYPE", fallback: "empty", effect: "`openshift` or `kubernetes`; anything else is neither" },
+  {
+    name: "CLUSTER_TYPE",
+    fallback: "empty",
+    effect: "`openshift` or `kubernetes`; with any other value, the webhook configurations get no CA",
+  },
   { name: "DEV_MODE", fallback: "empty", effect: "passed unchanged to the config daemon and the webhook" },
   { name: "SRIOV_NETWORK_CONFIG_DAEMON_IMAGE", fallback: "empty", effect: "image of the config daemon" },
   { name: "SRIOV_CNI_IMAGE", fallback: "empty", effect: "image of the SR-IOV CNI plug-in" },

@@ -103,7 +103,7 @@ export class OperandReporter implements EngineListener {
       if (isNew) this.event("Warning", reason, `${name}: ${message}`);
     }
     for (const key of unserved) {
-      const message = `${describeRef(parseRefKey(key))}: the API server does not serve its kind: it is applied as soon as it does`;
+      const message = `${describeRef(parseRefKey(key))}: the API server does not serve its kind: install its CRD`;
       const isNew = this.#options.changeLog.report({ key: `unserved ${key}`, level: "warn", message });
       if (isNew) this.event("Warning", "KindNotServed", message);
     }

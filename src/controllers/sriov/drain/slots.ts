@@ -53,7 +53,7 @@ export function judgeSlot(name: string, group: SlotGroup, currentOf: (name: stri
     if (unavailable >= limit) break;
   }
   if (unavailable < limit) return { kind: "free" };
-  return { kind: "taken", reason: `${titleOf(pool)}: other nodes are being drained, ${limit} at a time` };
+  return { kind: "taken", reason: `waiting for other nodes to finish draining (${titleOf(pool)}: ${limit} at a time)` };
 }
 
 /** How many nodes of a pool may be unavailable, or why none ever may. */
