@@ -109,7 +109,6 @@ async function emptyCluster(bed: Bed): Promise<void> {
 
 function sectionOf(samples: Samples, { size, requests, listing }: SteadySample, count: number): Section {
   const wall = (of: readonly Sample[]): readonly number[] => of.map(({ wallSeconds }) => wallSeconds);
-  const [overridden, plain] = [median(wall(samples.with)), median(wall(samples.without))];
   // Pair by pair, so that a change in the machine's speed cancels out.
   const ratios = wall(samples.with).map((seconds, at) => seconds / (samples.without[at]?.wallSeconds ?? Number.NaN));
   const percent = (median(ratios) - 1) * 100;
@@ -120,7 +119,7 @@ function sectionOf(samples: Samples, { size, requests, listing }: SteadySample, 
     figures: [
       {
         ...atMost("extra time with overrides", percent, { limit: 5, unit: "%" }),
-        measured: `${percent.toFixed(1)} % (${overridden.toFixed(2)} s; without ${plain.toFixed(2)} s)`,
+        measured: `${percent.toFixed(1)} % (single pairs: ${[Math.min(...ratios), Math.max(...ratios)].map((ratio) => ((ratio - 1) * 100).toFixed(0)).join(" to ")} %)`,
       },
       atMost(`requests in ${IDLE_PASSES} idle passes`, requests.total - requests.watches, { limit: 0 }),
     ],
