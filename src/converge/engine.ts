@@ -36,6 +36,8 @@ import { Worker } from "./worker.ts";
 /** What counts as "soon" for a single pass: the first steps of a back-off. */
 const SOON_MS = 2_500;
 const MAX_QUICK = 3;
+/** A single pass continues without a watch that takes longer to open. */
+const WATCH_OPENS_MS = 30_000;
 
 /**
  * Keeps one set of objects in one cluster as desired. Watches are kept warm whether or not this instance leads; steps are
@@ -68,6 +70,7 @@ export class Engine {
   /** A desired set is in force; before that nothing is watched, and nothing known. */
   #isDeclared = false;
   #isSearching = false;
+  #isWatchingJobs = false;
 
   constructor(given: Cluster, options: EngineOptions, state?: EngineState) {
     const cluster = { ...given, maxRetryMs: options.maxRetryMs };
@@ -220,14 +223,17 @@ export class Engine {
     await this.checkRemovals(signal);
   }
 
-  /** List mode: lists again after `ms`. Jobs are watched meanwhile, because a TTL can remove one before any list shows its result. */
-  async poll(ms: number, signal: AbortSignal): Promise<void> {
+  /** List mode: watches the declared Jobs from now on, because a TTL can remove one before any list shows its result. */
+  async watchJobs(signal: AbortSignal): Promise<void> {
+    this.#isWatchingJobs = true;
     const jobs = this.#scope.kinds.filter(
       ({ resource, metadataOnly }) => groupKindKey(resource) === "Job.batch" && !metadataOnly,
     );
-    if (jobs.length > 0) this.#watches.watch(jobs, signal);
-    await this.#cluster.clock.sleep(ms, signal);
-    await this.sync(signal);
+    if (jobs.length === 0) return;
+    this.#watches.watch(jobs, signal);
+    const { clock } = this.#cluster;
+    const deadline = clock.monotonic() + WATCH_OPENS_MS;
+    while (!this.#watches.isSynced && clock.monotonic() < deadline) await clock.sleep(10, signal);
   }
 
   /** Reads from the cluster what speaks against the planned deletions. */
@@ -370,6 +376,7 @@ export class Engine {
     this.#options.listener.onUnserved(scope.unserved);
     if (signal === undefined || signal.aborted) return;
     if (this.#mode === "watch") this.#watches.watch(scope.kinds, signal);
+    else if (this.#isWatchingJobs) await this.watchJobs(signal);
     // What was held by the set before may go now.
     this.#askForAll();
     this.#options.listener.onStatus();

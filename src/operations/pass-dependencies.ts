@@ -50,7 +50,8 @@ export async function finishDependencies(
           fields,
         });
       }
-      await engine.poll(CHECK_EVERY_MS, term.signal);
+      await clock.sleep(CHECK_EVERY_MS, term.signal);
+      await engine.sync(term.signal);
     } else break;
   }
   const errors = new Set(pipeline.current?.rules.dependencies.map(({ error }) => error));

@@ -24,7 +24,8 @@ export async function awaitReadiness(
         ...((ref && engine.object(refKey(ref))?.desired?.origin) ?? { file: "", line: 0 }),
         message: isTemporary ? `timed out: ${reason}` : reason,
       }));
-    await engine.poll(Math.min(left, CHECK_EVERY_MS), signal);
+    await clock.sleep(Math.min(left, CHECK_EVERY_MS), signal);
+    await engine.sync(signal);
     await engine.whenIdle();
   }
 }

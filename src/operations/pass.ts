@@ -177,6 +177,7 @@ async function execute(
   const term = { client: ports.client, signal };
   await respectDependencies(looked, term);
   await storePackages(looked, term);
+  if (options.waitMs !== undefined || looked.dependencies.isUsed) await engine.watchJobs(signal);
   const planned: Plan = engine.plan();
   await applySet?.begin(engine, signal);
   engine.lead(signal);

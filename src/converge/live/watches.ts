@@ -334,8 +334,17 @@ export class Watches {
    * The same of what was applied while a watch was broken: it may have gone before everything was listed anew. What is newer
    * than the list was applied since, and the watch tells of it in a moment; or etcd was restored, and there is no such object.
    */
-  #dropUnlisted({ scoped }: Watch, listedAt: string): void {
+  #dropUnlisted({ scoped, id }: Watch, listedAt: string): void {
     const kind = groupKindKey(scoped.resource);
+    // The watch of another selector may still report the object. The last one to finish its list decides.
+    for (const other of this.#watches.values())
+      if (
+        other.id !== id &&
+        other.key === undefined &&
+        other.state === "listing" &&
+        groupKindKey(other.scoped.resource) === kind
+      )
+        return;
     const newer: LiveRecord[] = [];
     for (const { key, live, source } of [...this.#objects.all]) {
       if (live === undefined || source !== "" || !live.isSelected || groupKindKey(live.ref) !== kind) continue;

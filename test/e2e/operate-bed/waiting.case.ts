@@ -32,7 +32,7 @@ export function waitingCases({ directory, daemon, keelson, inSet, apply, start, 
     ["ttl-wait", "a: b", ["--wait"]],
     ["ttl-after", "keelson.dev/after: job", []],
   ])("sees a Job succeed that its TTL removes at once (%s)", async (set, annotation, flags) => {
-    const dependent = configMap(set, "1").replace("metadata:", `metadata:\n  annotations: {${annotation}}`);
+    const dependent = configMap(set, "one").replace("metadata:", `metadata:\n  annotations: {${annotation}}`);
     const path = directory(set, { "job.yaml": job(set), "map.yaml": dependent });
     const running = start("apply", path, "--set", set, "--leader-elect=false", ...flags);
 
@@ -48,6 +48,7 @@ export function waitingCases({ directory, daemon, keelson, inSet, apply, start, 
     );
 
     expect(await running.ended, running.output()).toBe(0);
+    expect(running.output()).toContain(`Job default/${set} created (job.yaml:1): not in the cluster`);
     expect(statusOf(set)).toMatchObject({ phase: "converged", summary: { desired: 2, ready: 2 } });
     expect(apply(set, path).out).toContain("Done: 2 unchanged");
   });
@@ -70,7 +71,7 @@ export function waitingCases({ directory, daemon, keelson, inSet, apply, start, 
   });
 
   it("suggests a confirmation that can be pasted, for a named set", () => {
-    const path = directory("paste", { "a.yaml": configMap("paste-a", "1"), "b.yaml": configMap("paste-b", "1") });
+    const path = directory("paste", { "a.yaml": configMap("paste-a", "one"), "b.yaml": configMap("paste-b", "one") });
     apply("paste", path);
     writeFileSync(join(path, "b.yaml"), "");
 
@@ -83,8 +84,8 @@ export function waitingCases({ directory, daemon, keelson, inSet, apply, start, 
   it("stores no revision for a missing directory, and waits until a package is Unmanaged", async () => {
     const path = directory("away", {
       "p/keelson.yaml": descriptor("away", "Reconcile"),
-      "p/a.yaml": configMap("away-a", "1", ""),
-      "b.yaml": configMap("away-b", "1", "addonmanager.kubernetes.io/mode: EnsureExists"),
+      "p/a.yaml": configMap("away-a", "one", ""),
+      "b.yaml": configMap("away-b", "one", "addonmanager.kubernetes.io/mode: EnsureExists"),
     });
     const running = daemon("away", path, "--interval", "1s");
     expect(wait("away")).toBe(0);
