@@ -70,7 +70,7 @@ export class Engine {
   /** A desired set is in force; before that nothing is watched, and nothing known. */
   #isDeclared = false;
   #isSearching = false;
-  #isWatchingJobs = false;
+  #isWatchingDesired = false;
 
   constructor(given: Cluster, options: EngineOptions, state?: EngineState) {
     const cluster = { ...given, maxRetryMs: options.maxRetryMs };
@@ -223,14 +223,11 @@ export class Engine {
     await this.checkRemovals(signal);
   }
 
-  /** List mode: watches the declared Jobs from now on, because a TTL can remove one before any list shows its result. */
-  async watchJobs(signal: AbortSignal): Promise<void> {
-    this.#isWatchingJobs = true;
-    const jobs = this.#scope.kinds.filter(
-      ({ resource, metadataOnly }) => groupKindKey(resource) === "Job.batch" && !metadataOnly,
-    );
-    if (jobs.length === 0) return;
-    this.#watches.watch(jobs, signal);
+  /** List mode: watches the desired kinds from now on. Repeated lists miss deletions, and the result of a Job that its TTL removes. */
+  async watchDesired(signal: AbortSignal): Promise<void> {
+    this.#isWatchingDesired = true;
+    const kinds = this.#scope.kinds.filter(({ metadataOnly }) => !metadataOnly);
+    this.#watches.watch(kinds, signal);
     const { clock } = this.#cluster;
     const deadline = clock.monotonic() + WATCH_OPENS_MS;
     while (!this.#watches.isSynced && clock.monotonic() < deadline) await clock.sleep(10, signal);
@@ -376,7 +373,7 @@ export class Engine {
     this.#options.listener.onUnserved(scope.unserved);
     if (signal === undefined || signal.aborted) return;
     if (this.#mode === "watch") this.#watches.watch(scope.kinds, signal);
-    else if (this.#isWatchingJobs) await this.watchJobs(signal);
+    else if (this.#isWatchingDesired) await this.watchDesired(signal);
     // What was held by the set before may go now.
     this.#askForAll();
     this.#options.listener.onStatus();

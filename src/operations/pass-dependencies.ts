@@ -1,4 +1,5 @@
 import type { Clock } from "../async/index.ts";
+import { formatDuration } from "../async/index.ts";
 import type { Term } from "../controller/index.ts";
 import type { AddonSet, ProblemReport, UpgradeRules } from "../controllers/addon/index.ts";
 import type { ObjectRow } from "../converge/index.ts";
@@ -7,8 +8,6 @@ import { ChangeLog } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
 import { storePackages } from "./pass-packages.ts";
 
-/** How long a pass waits for the next dependency, as for a hook. */
-const READY_WITHIN_MS = 5 * 60_000;
 const CHECK_EVERY_MS = 2_000;
 
 /** A saved plan is compared with the result after all waits. Executing it has to wait all the same. */
@@ -31,22 +30,22 @@ export async function respectDependencies(set: AddonSet, term: Term): Promise<vo
 export async function finishDependencies(
   set: AddonSet,
   term: Term,
-  pass: { readonly clock: Clock; readonly log: Logger; readonly apply: () => Promise<void> },
+  pass: { readonly clock: Clock; readonly log: Logger; readonly withinMs: number; readonly apply: () => Promise<void> },
 ): Promise<readonly ProblemReport[]> {
   const { dependencies, engine, pipeline } = set;
-  const { clock, apply } = pass;
+  const { clock, apply, withinMs } = pass;
   const changeLog = new ChangeLog(pass.log);
-  for (let deadline = clock.monotonic() + READY_WITHIN_MS; ; await apply()) {
+  for (let deadline = clock.monotonic() + withinMs; ; await apply()) {
     if (await dependencies.update()) {
       await storePackages(set, term);
-      deadline = clock.monotonic() + READY_WITHIN_MS;
+      deadline = clock.monotonic() + withinMs;
     } else if (dependencies.isWorthWaiting && clock.monotonic() < deadline) {
       for (const { addon, after } of dependencies.reports) {
-        const fields = { addon, after: after.join(", ") };
+        const fields = { addon, after: after.join(", "), limit: formatDuration(withinMs) };
         changeLog.report({
           key: `${addon} ${fields.after}`,
           level: "warn",
-          message: "Add-on {addon} waits up to 5 minutes for {after} to become ready",
+          message: "Add-on {addon} waits up to {limit} for {after} to become ready",
           fields,
         });
       }

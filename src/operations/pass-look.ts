@@ -60,7 +60,7 @@ export interface PassOptions extends SetOptions {
   readonly isForced: boolean;
   /** No plan is shown or compared, so the generated fields of charts need not be known. */
   readonly isUnplanned?: boolean;
-  /** How long to wait for readiness after applying; undefined: not at all. */
+  /** The limit for each hook, each dependency and the final readiness. Undefined: readiness is not waited for. */
   readonly waitMs?: number | undefined;
 }
 

@@ -4,9 +4,6 @@ import type { AddonSet } from "../controllers/addon/index.ts";
 import { type Pipeline, type ProblemReport, readsCluster } from "../controllers/addon/index.ts";
 import { DESCRIPTOR_FILE } from "../source/index.ts";
 
-/** Helm's default timeout for a hook. The next pass continues with the same Job. */
-const STEP_WITHIN_MS = 5 * 60_000;
-
 /** Stores the overrides and the previewed renders, and takes over Helm releases. That precedes the first apply. */
 export async function storePackages({ pipeline, engine }: AddonSet, term: Term): Promise<void> {
   await pipeline.lead(term);
@@ -26,7 +23,7 @@ export async function storePackages({ pipeline, engine }: AddonSet, term: Term):
 export async function finishPackages(
   pipeline: Pipeline,
   term: Term,
-  pass: { readonly settle: () => Promise<void>; readonly isBound: boolean },
+  pass: { readonly settle: () => Promise<void>; readonly isBound: boolean; readonly withinMs: number },
 ): Promise<readonly ProblemReport[]> {
   const { packages } = pipeline;
   if (packages.isEmpty) return [];
@@ -35,7 +32,7 @@ export async function finishPackages(
     for (let seen = -1; seen !== packages.endedSteps || packages.steps.length > 0; ) {
       const steps = packages.advance({ ...term, signal: controller.signal });
       if (seen < 0 && steps.length === 0) break;
-      const late = withTimeout(controller.signal, STEP_WITHIN_MS);
+      const late = withTimeout(controller.signal, pass.withinMs);
       // A step may have ended while the objects of another one were applied.
       if (seen < 0 || seen === packages.endedSteps) await Promise.race([...steps, fired(late)]);
       if (late.aborted) return false;

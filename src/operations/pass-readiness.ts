@@ -4,7 +4,7 @@ import { rowsByAddon, unreadyIn } from "../controllers/addon/index.ts";
 import type { Engine } from "../converge/index.ts";
 import { refKey } from "../object/index.ts";
 
-const CHECK_EVERY_MS = 2_000;
+const CHECK_EVERY_MS = 500;
 
 /**
  * Waits until every add-on is ready, or cannot become ready by itself, or the time is over.
@@ -25,7 +25,7 @@ export async function awaitReadiness(
         message: isTemporary ? `timed out: ${reason}` : reason,
       }));
     await clock.sleep(Math.min(left, CHECK_EVERY_MS), signal);
-    await engine.sync(signal);
+    await engine.pass();
     await engine.whenIdle();
   }
 }

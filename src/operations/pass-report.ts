@@ -24,7 +24,7 @@ import {
 import { isAborted, isKeelsonError, type KeelsonError, messageOf } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import type { Digest } from "../object/index.ts";
-import { compareRefs, parseRefKey } from "../object/index.ts";
+import { compareRefs, parseRefKey, refKey } from "../object/index.ts";
 import { comparePlaces } from "./compare-places.ts";
 import { placeOfFault } from "./fault-place.ts";
 import { diffOfStep } from "./plan-diff.ts";
@@ -210,6 +210,8 @@ export function omittedReport({ omitted }: DesiredAddons): readonly OmittedRepor
 export interface ApplyReportInput {
   /** The plan as it was before the first write. */
   readonly planned: Plan;
+  /** The keys of the objects that were in sync then. They may have been written after a wait. */
+  readonly inSync: readonly string[];
   readonly changes: readonly Change[];
   readonly status: EngineStatus;
   readonly problems: readonly ProblemReport[];
@@ -236,7 +238,8 @@ export function applyReport(input: ApplyReportInput): ApplyReport {
   for (const { object, reason } of pausedSteps(status)) objects.push({ outcome: "skipped", object, message: reason });
   objects.sort((a, b) => compareRefs(a.object, b.object));
   const steps = planned.steps.filter((step) => !isNothing(step)).map(bareStep);
-  const unchanged = planned.converged + planned.steps.length - steps.length;
+  const listed = new Set(objects.map(({ object }) => refKey(object)));
+  const unchanged = input.inSync.filter((key) => !listed.has(key)).length + planned.steps.length - steps.length;
   const summary: Record<string, number> = { unchanged };
   for (const { outcome } of objects) summary[outcome] = (summary[outcome] ?? 0) + 1;
   const { held, problems, omitted } = input;

@@ -45,6 +45,8 @@ import { requireLead } from "./require-lead.ts";
 /** How long objects that wait for something in the same directory (a CRD to be served) are waited for. */
 const DEPENDENCIES_WITHIN_MS = 30_000;
 const LOOK_EVERY_MS = 50;
+/** How long a pass waits for each hook or dependency by default, as Helm does. The next pass continues with the same Job. */
+const WAIT_MS = 5 * 60_000;
 
 /** What one pass would do, to the set or to one add-on. Writes nothing. */
 export async function planPass(
@@ -177,11 +179,16 @@ async function execute(
   const term = { client: ports.client, signal };
   await respectDependencies(looked, term);
   await storePackages(looked, term);
-  if (options.waitMs !== undefined || looked.dependencies.isUsed) await engine.watchJobs(signal);
+  if (options.waitMs !== undefined || looked.dependencies.isUsed) await engine.watchDesired(signal);
   const planned: Plan = engine.plan();
+  const inSync = [...engine.objects].filter(({ decision }) => decision.kind === "converged").map(({ key }) => key);
   await applySet?.begin(engine, signal);
   engine.lead(signal);
-  const unfinished = await applyAll(looked, term, { ...ports, isBound: "plan" in options });
+  const unfinished = await applyAll(looked, term, {
+    ...ports,
+    isBound: "plan" in options,
+    withinMs: options.waitMs ?? WAIT_MS,
+  });
   if (options.prune.isPartial !== true) await applySet?.settled();
   for (const pin of looked.control.pins ?? [])
     if (!looked.declarations.pins.has(pin.addon ?? ""))
@@ -204,7 +211,7 @@ async function execute(
   const held = heldReport(left.kept, status.failures);
   const { root } = directory.snapshot;
   const omitted = omittedReport(directory.addons);
-  const report = applyReport({ planned, changes, status, problems, held, omitted, root });
+  const report = applyReport({ planned, inSync, changes, status, problems, held, omitted, root });
 
   return { ...report, ...(hold && { hold: holdReport(hold) }), ...activePins(looked.declarations) };
 }
@@ -213,7 +220,12 @@ async function execute(
 async function applyAll(
   looked: Looked,
   term: Term,
-  { clock, log, isBound }: Pick<PassPorts, "clock" | "log"> & { readonly isBound: boolean },
+  {
+    clock,
+    log,
+    isBound,
+    withinMs,
+  }: Pick<PassPorts, "clock" | "log"> & { readonly isBound: boolean; readonly withinMs: number },
 ): Promise<readonly ProblemReport[]> {
   const { engine, pipeline, control } = looked;
   const settled = (): Promise<void> => settle(engine, clock, term.signal);
@@ -222,10 +234,10 @@ async function applyAll(
     await settled();
     // Some holds show only after the applies were tried.
     if (followConfirmation(engine, control, clock)) await settled();
-    unfinished = await finishPackages(pipeline, term, { settle: settled, isBound });
+    unfinished = await finishPackages(pipeline, term, { settle: settled, isBound, withinMs });
   };
   await apply();
-  const waiting = await finishDependencies(looked, term, { clock, log, apply });
+  const waiting = await finishDependencies(looked, term, { clock, log, apply, withinMs });
   return [...unfinished, ...waiting];
 }
 

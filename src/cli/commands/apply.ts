@@ -1,3 +1,4 @@
+import { KeelsonError } from "../../errors/index.ts";
 import { isAgreed, isInteractive, YES_OPTION } from "../ask.ts";
 import { type BackedInvocation, type Command, DIRECTORY_OPERAND, FILENAME_OPTIONS, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -21,8 +22,12 @@ export const applyCommand: Command = {
       value: "FILE",
       help: "execute exactly this saved plan (keelson plan -o json) and skip --admission-controls-path; DIR defaults to the plan's",
     },
-    { name: "wait", help: "wait until every object is ready" },
-    { name: "timeout", value: "DURATION", help: "maximum time for --wait, which it implies (default: 5m)" },
+    { name: "wait", help: "keep reconciling until every object is applied and ready" },
+    {
+      name: "timeout",
+      value: "DURATION",
+      help: "limit for each hook, each dependency and --wait, which it implies (default: 5m)",
+    },
     YES_OPTION,
     OUTPUT_OPTION,
   ],
@@ -35,7 +40,7 @@ export const applyCommand: Command = {
     {
       code: EXIT.changes,
       meaning:
-        "some objects failed or files have errors (the rest was applied), an object did not become ready with --wait, or you answered no",
+        "some objects failed or files have errors (the rest was applied), with --wait an object is not ready or is paused and out of sync, or you answered no",
     },
     {
       code: EXIT.user,
@@ -50,6 +55,8 @@ export const applyCommand: Command = {
     const plan = options.get("plan");
     const timeout = options.get("timeout") ?? (options.has("wait") ? "5m" : undefined);
     const waitMs = timeout === undefined ? undefined : invocation.durationMs("--timeout", timeout);
+    if (waitMs === 0)
+      throw new KeelsonError("InvalidFlag", "--timeout must be greater than zero", { object: "--timeout" });
     if (plan === undefined && isInteractive(invocation) && !(await isPlanAgreed(invocation))) return EXIT.changes;
     const isDirectoryGiven = givenFlags.has("--addon-path");
     const isElectionConfigured =

@@ -84,7 +84,7 @@ export function useBed(plane: GetControlPlane): Bed {
     let output = "";
     child.stdout.on("data", (part: Buffer) => (output += part.toString()));
     child.stderr.on("data", (part: Buffer) => (output += part.toString()));
-    const ended = new Promise<number | null>((resolve) => child.on("exit", (code) => resolve(code)));
+    const ended = new Promise<number | null>((resolve) => child.on("close", (code) => resolve(code)));
     return { child, output: () => output, ended };
   }
   return {

@@ -21,11 +21,54 @@ export function waitingCases({ directory, daemon, keelson, inSet, apply, start, 
   const statusOf = (set: string) => JSON.parse(keelson("status", "--set", set, "-o", "json").out);
   const wait = (set: string, ...args: string[]) => keelson("wait", ...args, "--set", set, "--timeout", "60s").code;
 
+  /** Does the kubelet's part. The real controllers then complete the Job and delete it. */
+  async function completeJob(name: string) {
+    const pod = await eventually(
+      "the Job has a Pod",
+      async () => (await kubectl("get", "pods", "-l", `job-name=${name}`, "-o", "name")).stdout.trim() || false,
+      { timeoutMs: 60_000 },
+    );
+    await kubectl("patch", pod, "--subresource=status", "-p", '{"status":{"phase":"Succeeded"}}');
+  }
+
   it("fails apply --wait at the timeout, and names the object", () => {
     const { code, out } = apply("late", directory("late", { "job.yaml": job("late") }), "--wait", "--timeout", "1s");
 
     expect(out).toMatch(/job\.yaml:1 +timed out: Job default\/late is not ready/);
     expect(code).toBe(1);
+  });
+
+  it("limits the wait for a dependency by --timeout", () => {
+    const dependent = configMap("slow", "one").replace(
+      "metadata:",
+      "metadata:\n  annotations: {keelson.dev/after: job}",
+    );
+
+    const { code, out, err } = apply(
+      "slow",
+      directory("slow", { "job.yaml": job("slow"), "map.yaml": dependent }),
+      "--timeout",
+      "1s",
+    );
+
+    expect(err).toContain("waits up to 1s for job.yaml");
+    expect(out).toContain("ConfigMap default/slow still waits for job.yaml");
+    expect(code).toBe(1);
+  });
+
+  it("recreates an object that is deleted during the wait, and counts it once", async () => {
+    const path = directory("lost", { "job.yaml": job("lost"), "map.yaml": configMap("lost", "one") });
+    apply("lost", path);
+    writeFileSync(join(path, "new.yaml"), configMap("lost-new", "one"));
+    const running = start("apply", path, "--set", "lost", "--leader-elect=false", "--wait");
+    await eventually("apply has written", () => kubectl("get", "cm", "lost-new"));
+
+    await kubectl("delete", "cm", "lost");
+    await eventually("it is recreated", () => kubectl("get", "cm", "lost"));
+    await completeJob("lost");
+
+    expect(await running.ended).toBe(0);
+    expect(running.output()).toContain("Done: 2 created, 1 unchanged");
   });
 
   it.each([
@@ -36,16 +79,7 @@ export function waitingCases({ directory, daemon, keelson, inSet, apply, start, 
     const path = directory(set, { "job.yaml": job(set), "map.yaml": dependent });
     const running = start("apply", path, "--set", set, "--leader-elect=false", ...flags);
 
-    await eventually(
-      "the Job's Pod has succeeded and apply has ended",
-      async () => {
-        const { stdout } = await kubectl("get", "pods", "-l", `job-name=${set}`, "-o", "name");
-        for (const pod of stdout.split("\n").filter(Boolean))
-          await kubectl("patch", pod, "--subresource=status", "-p", '{"status":{"phase":"Succeeded"}}');
-        return running.child.exitCode !== null;
-      },
-      { timeoutMs: 90_000, intervalMs: 500 },
-    );
+    await completeJob(set);
 
     expect(await running.ended, running.output()).toBe(0);
     expect(running.output()).toContain(`Job default/${set} created (job.yaml:1): not in the cluster`);
