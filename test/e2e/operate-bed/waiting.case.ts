@@ -135,6 +135,7 @@ export function waitingCases({ directory, daemon, keelson, inSet, apply, start, 
     writeFileSync(join(path, "p/keelson.yaml"), descriptor("away", "Unmanaged"));
     await eventually("the descriptor is read", () => statusOf("away").summary.desired === 1);
     expect(wait("away", "away")).toBe(0);
+    expect(keelson("status", "away", "--set", "away").out).toContain("unmanaged: you can remove its folder");
     expect((await kubectl("get", "cm", "away-a", "-o", "json")).stdout).not.toContain("keelson.dev/");
     running.child.kill("SIGTERM");
   });

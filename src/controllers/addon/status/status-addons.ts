@@ -62,7 +62,11 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
       const asDeclared =
         engine.isSynced && converged === objects && state !== "broken" && !own.some(({ isOutOfSync }) => isOutOfSync);
       const { message: ofPackage, chart, warnings = [] } = packages.find((each) => each.name === name) ?? {};
-      const message = describeWait(name, input) ?? describeUpgrade(name, input) ?? ofPackage;
+      const message =
+        describeWait(name, input) ??
+        describeUpgrade(name, input) ??
+        describeUnmanaged(declared.get(name), asDeclared) ??
+        ofPackage;
       return {
         ...addonNamed(name, packages),
         state,
@@ -93,6 +97,13 @@ function unmanagedParts({ declared, known }: AddonsInput): readonly (readonly [s
 /** Whether a package's new render is not active yet, and has not failed. */
 export function isUnderWay({ state }: PackageFacts): boolean {
   return state === "rendering" || state === "progressing";
+}
+
+function describeUnmanaged(facts: PackageFacts | undefined, isOrphaned: boolean): string | undefined {
+  if (facts?.state !== "unmanaged") return undefined;
+  return isOrphaned
+    ? "unmanaged: you can remove its folder"
+    : "its objects are not all orphaned yet: keep its folder, and end any pause";
 }
 
 function describeWait(name: string, { dependencies = [] }: AddonsInput): string | undefined {
