@@ -5,11 +5,12 @@ import { kubectlOfThePlane } from "./contenders.ts";
 import { BenchError } from "./errors.ts";
 import { Daemon, keelsonApply } from "./keelson.ts";
 import type { Settings } from "./options.ts";
+import { cpuSecondsOf } from "./process-tree.ts";
 import type { Figure, Section } from "./results.ts";
 import { type Command, type PassCost, runPass } from "./run-pass.ts";
 import { quantile } from "./statistics.ts";
 
-type Cost = Pick<PassCost, "wallSeconds" | "cpuSeconds" | "peakMegabytes">;
+type Cost = Pick<PassCost, "wallSeconds" | "cpuSeconds" | "peakMegabytes"> & { readonly serverCpuSeconds: number };
 
 export interface Passes {
   readonly first: Cost;
@@ -38,12 +39,12 @@ const OPENAPI_MS = 5_000;
 export async function measureBesideKubectl(load: Workload, rounds: number, settings: Settings): Promise<Outcome> {
   const { directory, megabytes } = load;
   const measure = async (bed: Bed, command: Command): Promise<Passes> => {
-    const first = await runPass([command]);
+    const first = await costOfPass(command);
     // Fails if an object is missing.
     await bed.plane.kubectl("get", "--recursive", "-f", directory);
     await untilQuiet(bed);
     if (!settings.isQuick) await pause(OPENAPI_MS);
-    return { first, unchanged: await runPass([command]) };
+    return { first, unchanged: await costOfPass(command) };
   };
   const keelson: Passes[] = [];
   const kubectl: Passes[] = [];
@@ -59,6 +60,24 @@ export async function measureBesideKubectl(load: Workload, rounds: number, setti
   return { load, keelson: { ...medianOf(keelson), daemonMegabytes }, kubectl: medianOf(kubectl) };
 }
 
+async function costOfPass(command: Command): Promise<Cost> {
+  // Before and after a pass, the control plane's processes are the only busy children.
+  const serverCpu = (): number => {
+    const { user, system } = process.cpuUsage();
+    return cpuSecondsOf(process.pid) - (user + system) / 1e6;
+  };
+  const before = serverCpu();
+  const cost = await runPass([command]);
+  return { ...cost, serverCpuSeconds: serverCpu() - before };
+}
+
+/** The method, and where the CPU time of a first apply goes. */
+export function describeRounds({ keelson, kubectl }: Outcome, rounds: number): string {
+  const cpu = ({ first }: Passes): string => `${first.serverCpuSeconds.toFixed(1)} and ${first.cpuSeconds.toFixed(1)}`;
+  return `\`keelson apply\` and \`kubectl apply --server-side\` alternate on ${rounds} new control planes each.
+During a first apply, the control plane and the client use ${cpu(keelson)} CPU seconds of the shared cores; with kubectl, ${cpu(kubectl)}.`;
+}
+
 function medianOf(rounds: readonly Passes[]): Passes {
   const costOf = (pass: keyof Passes): Cost => {
     const median = (field: keyof Cost): number =>
@@ -69,6 +88,7 @@ function medianOf(rounds: readonly Passes[]): Passes {
     return {
       wallSeconds: median("wallSeconds"),
       cpuSeconds: median("cpuSeconds"),
+      serverCpuSeconds: median("serverCpuSeconds"),
       peakMegabytes: median("peakMegabytes"),
     };
   };

@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import {
   costTables,
+  describeRounds,
   mainFigures,
   measureBesideKubectl,
   type Outcome,
@@ -22,8 +23,8 @@ export async function measureLargeCrds(settings: Settings): Promise<readonly Sec
   const large = await measureBesideKubectl(writeCrdLoad(join(workspace, "more-crds"), 10 * scale), 1, settings);
   const method = [
     `${load.definitions} generated CRDs and ${load.otherObjects} small objects, ${load.megabytes.toFixed(1)} MB of YAML.`,
-    `\`keelson apply\` and \`kubectl apply --server-side\` alternate on ${rounds} new control planes each; ten times the size is one run.`,
-    "In a separate CPU profile, the API server used 5 CPU seconds of the same cores during a first apply, and Keelson 1.2. An unchanged apply spent 25 % on start-up, 40 % on reading YAML and 35 % on listing and comparing.",
+    describeRounds(small, rounds),
+    "Ten times the size is one run.",
   ].join("\n");
   const figures = [...mainFigures(small), ...growthFigures(small, large)];
   return [{ part: "large-crds", title: "Large CRDs", method, figures, tables: costTables([small, large]), notes: [] }];
