@@ -70,7 +70,7 @@ export class Engine {
   /** A desired set is in force; before that nothing is watched, and nothing known. */
   #isDeclared = false;
   #isSearching = false;
-  #isWatchingDesired = false;
+  #hasOpenedWatches = false;
 
   constructor(given: Cluster, options: EngineOptions, state?: EngineState) {
     const cluster = { ...given, maxRetryMs: options.maxRetryMs };
@@ -223,11 +223,10 @@ export class Engine {
     await this.checkRemovals(signal);
   }
 
-  /** List mode: watches the desired kinds from now on. Repeated lists miss deletions, and the result of a Job that its TTL removes. */
-  async watchDesired(signal: AbortSignal): Promise<void> {
-    this.#isWatchingDesired = true;
-    const kinds = this.#scope.kinds.filter(({ metadataOnly }) => !metadataOnly);
-    this.#watches.watch(kinds, signal);
+  /** List mode: also watches from now on. Repeated lists miss deletions, and the result of a Job that its TTL removes. */
+  async openWatches(signal: AbortSignal): Promise<void> {
+    this.#hasOpenedWatches = true;
+    this.#watches.watch(this.#scope.kinds, signal);
     const { clock } = this.#cluster;
     const deadline = clock.monotonic() + WATCH_OPENS_MS;
     while (!this.#watches.isSynced && clock.monotonic() < deadline) await clock.sleep(10, signal);
@@ -373,7 +372,7 @@ export class Engine {
     this.#options.listener.onUnserved(scope.unserved);
     if (signal === undefined || signal.aborted) return;
     if (this.#mode === "watch") this.#watches.watch(scope.kinds, signal);
-    else if (this.#isWatchingDesired) await this.watchDesired(signal);
+    else if (this.#hasOpenedWatches) await this.openWatches(signal);
     // What was held by the set before may go now.
     this.#askForAll();
     this.#options.listener.onStatus();

@@ -179,7 +179,7 @@ async function execute(
   const term = { client: ports.client, signal };
   await respectDependencies(looked, term);
   await storePackages(looked, term);
-  if (options.waitMs !== undefined || looked.dependencies.isUsed) await engine.watchDesired(signal);
+  if (options.waitMs !== undefined || looked.dependencies.isUsed) await engine.openWatches(signal);
   const planned: Plan = engine.plan();
   const inSync = [...engine.objects].filter(({ decision }) => decision.kind === "converged").map(({ key }) => key);
   await applySet?.begin(engine, signal);
