@@ -2,7 +2,7 @@ import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
 import type { ApplyReport, Outcome, OutcomeReport } from "../operations/index.ts";
 import { printHeld, printProblems } from "./print-held.ts";
-import { printPins } from "./print-hold.ts";
+import { printPausedObjects, printPins } from "./print-hold.ts";
 import { printOmitted } from "./print-omitted.ts";
 import type { Paint } from "./print-report.ts";
 import { formatPlace, formatSummary } from "./table.ts";
@@ -27,6 +27,7 @@ export function printApply(
     isShort ? outcome === "failed" || outcome === "skipped" : outcome !== "unchanged";
   const lines = report.objects.filter(isTold).map((one) => printOutcome(one, paint));
   const tails = [
+    printPausedObjects(report, paint),
     printHeld(report.held, paint, set),
     printOmitted(report.omitted, paint),
     printProblems(report.problems, paint),

@@ -1,7 +1,7 @@
 import type { HoldReport, PauseReport, StatusReport } from "../controllers/addon/index.ts";
 import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
-import type { ResumeReport, UnpauseReport } from "../operations/index.ts";
+import type { PlanReport, ResumeReport, UnpauseReport } from "../operations/index.ts";
 import type { Paint } from "./print-report.ts";
 import { formatPlace, formatTitledTable } from "./table.ts";
 
@@ -49,6 +49,12 @@ export function printWaiting(hold: HoldReport, paint: Paint): string {
 export function printPauses(pauses: readonly PauseReport[], paint: Paint): string {
   const rows = pauses.map((pause) => [targetOf(pause), pause.until, pause.by, pause.reason ?? "-"]);
   return formatTitledTable(paint.warned("Paused:"), ["TARGET", "UNTIL", "BY", "REASON"], rows);
+}
+
+/** The objects that a plan or an apply leaves out because they are paused. */
+export function printPausedObjects({ paused = [] }: Pick<PlanReport, "paused">, paint: Paint): string {
+  const rows = paused.map(({ object, reason }) => [describeRef(object), reason]);
+  return formatTitledTable(paint.warned("Paused and out of sync:"), ["OBJECT", "REASON"], rows);
 }
 
 function targetOf({ object, file, addon }: PauseReport): string {

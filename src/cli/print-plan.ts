@@ -3,7 +3,7 @@ import { describeRef } from "../object/index.ts";
 import type { PlanReport, StepAction, StepReport } from "../operations/index.ts";
 import { printFieldChange } from "./print-field-change.ts";
 import { printHeld, printProblems } from "./print-held.ts";
-import { printPins } from "./print-hold.ts";
+import { printPausedObjects, printPins } from "./print-hold.ts";
 import { printOmitted } from "./print-omitted.ts";
 import { printPackagePlans } from "./print-packages.ts";
 import type { Paint } from "./print-report.ts";
@@ -45,6 +45,7 @@ export interface PlanView {
 export function printPlan(report: PlanReport, paint: Paint, view: PlanView = { isWhole: false }): string {
   const adoption = describeAdoption(report.steps);
   const tails = [
+    printPausedObjects(report, paint),
     printHeld(report.held, paint, report.set),
     printOmitted(report.omitted, paint),
     printProblems(report.problems, paint),

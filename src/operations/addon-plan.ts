@@ -32,7 +32,8 @@ export async function planOfAddon(
   const steps = report.steps.filter(
     (step) => step.addon === addon || (step.addon === undefined && step.action === "delete"),
   );
-  const planned = new Set(steps.map(({ object }) => refKey(object)));
+  const paused = report.paused?.filter(({ object }) => engine.addonOf(refKey(object)) === addon);
+  const planned = new Set([...steps, ...(paused ?? [])].map(({ object }) => refKey(object)));
   // A step of the engine that the report lacks was rejected in its dry run, unless it only checks the object.
   const pending = new Set(
     engine
@@ -50,6 +51,7 @@ export async function planOfAddon(
     held: heldOfAddon(report.held, addon),
     problems: report.problems.filter(isOwn),
     omitted: report.omitted.filter(isOwn),
+    ...(paused && { paused }),
     ...(report.pins && { pins: report.pins.filter((pin) => pin.addon === addon) }),
   };
 }

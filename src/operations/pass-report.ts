@@ -44,7 +44,7 @@ export interface PlanReportInput {
 }
 
 /** The part of a {@link PlanReport} that is worked out from the plan; the rest says what it was made from. */
-export type PlannedSteps = Pick<PlanReport, "steps" | "summary" | "held" | "problems" | "omitted">;
+export type PlannedSteps = Pick<PlanReport, "steps" | "summary" | "held" | "problems" | "omitted" | "paused">;
 
 /** Diffs at once: each costs a GET and a dry run. */
 const PARALLEL = 16;
@@ -78,7 +78,7 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
   steps.push(...keptSteps(plan, input.desired));
   const summary = summaryOf(steps, { unchanged: plan.converged + nothing, refused: refused.length });
   const problems = [...input.problems, ...refused.sort(comparePlaces)];
-  return { steps, summary, held: heldReport(plan.kept), problems, omitted: input.omitted };
+  return { steps, summary, held: heldReport(plan.kept), problems, omitted: input.omitted, ...pausedReport(plan) };
 }
 
 /**
@@ -176,16 +176,17 @@ function keptSteps(plan: Plan, desired: DesiredSet): readonly StepReport[] {
   const waiting = plan.waiting.flatMap(({ live, reason }): readonly StepReport[] =>
     reason === undefined ? [] : [{ action: "wait", object: live.ref, reason, diff: [], uid: live.uid }],
   );
-  return [...kept, ...waiting, ...blocked, ...pausedSteps(plan)];
+  return [...kept, ...waiting, ...blocked];
 }
 
-function pausedSteps({ paused }: Pick<Plan, "paused">): readonly StepReport[] {
-  return paused
+function pausedReport(of: Pick<Plan, "paused">): Pick<PlanReport, "paused"> {
+  const paused = of.paused
     .filter(({ step }) => !isMereCheck(step))
-    .map(({ step, until }) => {
-      const bare = bareStep(step);
-      return { ...bare, action: "wait", reason: `${describePause(until)}: ${bare.reason}` };
-    });
+    .map(({ step, until }) => ({
+      object: refOfStep(step),
+      reason: `${describePause(until)}: ${describeReason(step.reason)}`,
+    }));
+  return paused.length === 0 ? {} : { paused };
 }
 
 /** The number of steps by action, and of `unchanged` and `refused` objects. */
@@ -235,7 +236,7 @@ export function applyReport(input: ApplyReportInput): ApplyReport {
   for (const { live, reason } of status.waiting) {
     if (reason !== undefined) objects.push({ outcome: "skipped", object: live.ref, message: reason });
   }
-  for (const { object, reason } of pausedSteps(status)) objects.push({ outcome: "skipped", object, message: reason });
+
   objects.sort((a, b) => compareRefs(a.object, b.object));
   const steps = planned.steps.filter((step) => !isNothing(step)).map(bareStep);
   const listed = new Set(objects.map(({ object }) => refKey(object)));
@@ -243,7 +244,7 @@ export function applyReport(input: ApplyReportInput): ApplyReport {
   const summary: Record<string, number> = { unchanged };
   for (const { outcome } of objects) summary[outcome] = (summary[outcome] ?? 0) + 1;
   const { held, problems, omitted } = input;
-  return { steps, objects, summary, held, problems, omitted };
+  return { steps, objects, summary, held, problems, omitted, ...pausedReport(status) };
 }
 
 function outcomeReport(change: Change, root: string): OutcomeReport {

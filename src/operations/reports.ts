@@ -100,6 +100,8 @@ export interface PlanReport {
   readonly pins?: readonly HoldReport[];
   /** The revision that is planned for, instead of the directory. */
   readonly hold?: HoldReport;
+  /** Absent if no paused object is out of sync. */
+  readonly paused?: readonly PausedReport[];
 }
 
 /** Who owns which fields of a live object. */
@@ -201,6 +203,8 @@ export interface ApplyReport {
   readonly pins?: readonly HoldReport[];
   /** The revision that was applied, instead of the directory. */
   readonly hold?: HoldReport;
+  /** Absent if no paused object is out of sync. */
+  readonly paused?: readonly PausedReport[];
 }
 
 /** How a document of the directory is treated; `omitted` carries no label that selects it. */
@@ -329,4 +333,10 @@ export interface ConfirmReport {
   readonly released: readonly HeldObject[];
   /** The CRD change that will be applied. */
   readonly change?: HeldChangeReport;
+}
+
+/** An object that would be written if it were not paused. */
+export interface PausedReport {
+  readonly object: ObjectRef;
+  readonly reason: string;
 }

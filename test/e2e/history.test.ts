@@ -328,7 +328,7 @@ describeWithControlPlane(
         const { pauses = [] } = await bed.json<{ readonly pauses?: readonly object[] }>("status");
         return pauses.length === 1;
       });
-      await bed.json("pause", "f.yaml", "--for", "3s");
+      await bed.json("pause", "f.yaml", "--for", "8s");
       await daemon.says(/f\.yaml is paused/);
       await plane().kubectl("patch", "configmap", `${set}-a`, "--type=merge", "-p", '{"data":{"a":"by hand"}}');
       await admin.delete(configMapPath(`${set}-f`));
