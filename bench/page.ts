@@ -15,7 +15,8 @@ export type PageSection = Omit<Section, "tables" | "notes"> & Run;
 
 const METHOD = `etcd, kube-apiserver 1.37, kube-controller-manager and the measured program share these cores. Requests are counted in
 the API server's audit log, without those for Keelson's own Lease, ConfigMaps, revisions and Events. The default workload is 500 small objects:
-ConfigMaps, ServiceAccounts, Services, ClusterRoles and Deployments without replicas. Repeated measurements are given as medians.`;
+ConfigMaps, ServiceAccounts, Services, ClusterRoles and Deployments without replicas. Repeated measurements are given as medians.
+On a virtual machine, absolute times can differ by a factor of two between runs, for every tool. Compare the ratios.`;
 
 const COMMANDS = `\`make bench\` regenerates this page in about 25 minutes; it needs Linux and Go. \`tools/node24 bench/bench.mjs --only PART\` repeats one
 part and prints more detail. \`--help\` lists the parts, including longer ones that only print their results: outage recovery, real
