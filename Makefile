@@ -61,10 +61,8 @@ test-all: build-program test-setup ## the suites on real control planes, in thei
 	npm run test:all -- $(call REPORTERS,test-all)
 
 .PHONY: test-nightly test-setup test-contracts test-cluster test-programs check-workflows
-test-nightly: ## every suite at full size and with a random seed (or SEED); takes hours
-	@seed=$(or $(SEED),$$((RANDOM * 32768 + RANDOM))); echo "test-nightly: SEED=$$seed"; \
-	KEELSON_NIGHTLY=1 KEELSON_SEED=$$seed KEELSON_DIFFERENTIAL_SEED=$$seed KEELSON_MODEL_SEQUENCES=120 \
-	  $(MAKE) --keep-going check-workflows test test-all test-node24 test-skew test-node test-nodes test-soak
+test-nightly: ## every suite at full size and with a random seed (or SEED)
+	tools/test-nightly $(SEED)
 
 test-setup: control-plane-where-possible test-programs image-tools-where-possible monitoring-tools-where-possible chromium-where-possible ## build and install the programs that test-all needs
 

@@ -2,6 +2,8 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** In a fresh clone vitest knows no durations and starts large files first. These take long for their size. */
 const LONG_FILES = [
+  "integration/helm-differential",
+  "model/versions",
   "images/images",
   "e2e/documentation",
   "e2e/operate",
@@ -19,7 +21,6 @@ const LONG_FILES = [
   "model/upgrades",
   "model/lifecycle",
   "model/restored",
-  // Not beside faults/answers: both start many daemons with short timeouts.
   "faults/local",
 ];
 
