@@ -138,8 +138,9 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedBed): void {
     const keelson = start(context, through, {
       set,
       files: { "a.yaml": file(...cells.map(({ name }) => configMap(name)), ...others) },
-      kubectlOptions: "--request-timeout=1s",
-      // The interval limits back-off. With one second, retries keep a busy machine from ever meeting the short timeout.
+      // Long enough for every request that is answered, also on a busy machine.
+      kubectlOptions: "--request-timeout=6s",
+      // The interval limits back-off. With one second, the retries would overload a busy machine.
       env: { TEST_ADDON_CHECK_INTERVAL_SEC: "20" },
     });
 

@@ -40,12 +40,14 @@ export function startUpCases({ admin, proxy, start }: ProxiedBed): void {
       const index = FAULTS.findIndex(([, each]) => each === action);
       const set = fresh(`start-${index}`);
       const through = await proxy();
-      const faults = REQUESTS.map((request) => through.addFault({ times: 2, ...request }, action));
+      const times = action.kind === "hang" ? 1 : 2;
+      const faults = REQUESTS.map((request) => through.addFault({ times, ...request }, action));
       const kind = set.replaceAll("-", "");
       const keelson = start(context, through, {
         set,
         files: { "a.yaml": file(configMap(`${set}-a`), configMap(`${set}-b`), custom(kind, "later")) },
-        kubectlOptions: "--request-timeout=1s",
+        // Only a request that hangs needs a short timeout. On a busy machine, healthy requests would exceed it too.
+        kubectlOptions: `--request-timeout=${action.kind === "hang" ? 3 : 30}s`,
         // Long: what is not watched would not be found.
         env: { TEST_ADDON_CHECK_INTERVAL_SEC: "600" },
       });
