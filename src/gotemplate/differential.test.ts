@@ -3,13 +3,8 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { TEST_SEED } from "../../test/seed.ts";
-import {
-  buildOracle,
-  missingGo,
-  Oracle,
-  type OracleAnswer,
-  type OracleRequest,
-} from "../../tools/gotemplate-oracle/oracle.ts";
+import { buildGoProgram, hasGo } from "../../tools/go-program.ts";
+import { Oracle, type OracleAnswer, type OracleRequest } from "../../tools/gotemplate-oracle/oracle.ts";
 import { DATA, FUNCTION_LINES, ODDITIES, PRELUDE, requests } from "../../tools/gotemplate-oracle/templates.ts";
 import { valueRequests } from "../../tools/gotemplate-oracle/values.ts";
 import { isKeelsonError } from "../errors/index.ts";
@@ -31,14 +26,16 @@ function render(request: OracleRequest): OracleAnswer {
   }
 }
 
-const absence = missingGo();
+const absence = hasGo()
+  ? undefined
+  : "Go is not installed, so templates cannot be compared with Go's own text/template";
 if (absence !== undefined) console.warn(`skipped: ${absence}`);
 
 describe.skipIf(absence !== undefined && process.env.CI !== "true")("against Go's text/template and sprig", () => {
   let oracle: Oracle;
 
   beforeAll(() => {
-    oracle = new Oracle(buildOracle());
+    oracle = new Oracle(buildGoProgram("gotemplate-oracle"));
     console.info(`gotemplate: ${RUNS} templates, KEELSON_SEED=${TEST_SEED}`);
   }, 300_000);
 

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
+import { buildGoProgram } from "../../tools/go-program.ts";
 import { eventually, findFreePorts } from "../control-plane/index.ts";
 
 /** A real registry on loopback. */
@@ -14,6 +15,11 @@ export interface RealRegistry {
 /** crane's registry, which keeps everything in memory. */
 export function startCrane(): Promise<RealRegistry> {
   return start("crane", (host) => ["registry", "serve", "--address", host]);
+}
+
+/** The same registry with the referrers API. Needs Go. */
+export function startReferrersRegistry(): Promise<RealRegistry> {
+  return start(buildGoProgram("referrers-registry"), (host) => [host]);
 }
 
 /** The reference registry, with its `auth` and `http.tls` settings. Registries of one `home` share their content. */

@@ -10,9 +10,10 @@ import type { ManifestSnapshot } from "../../src/manifest/index.ts";
 import { commandSource } from "../../src/setup/index.ts";
 import { configMap } from "../../src/source/directory/source-bed.case.ts";
 import type { Source } from "../../src/source/index.ts";
+import { hasGo } from "../../tools/go-program.ts";
 import { createLoopbackCertificate } from "../control-plane/index.ts";
 import { hasPrograms, Workstation } from "../delivery/programs.ts";
-import { type RealRegistry, startCrane, startDistribution } from "../delivery/registry.ts";
+import { type RealRegistry, startCrane, startDistribution, startReferrersRegistry } from "../delivery/registry.ts";
 
 const { signal } = new AbortController();
 const FILES = { "a.yaml": configMap("a"), [`dns/${"long".repeat(30)}.yaml`]: configMap("b") };
@@ -112,6 +113,29 @@ describe.skipIf(!hasPrograms("crane", "flux", "oras", "cosign", "cosign2"))("art
     expect(failure).toEqual(error && { rejected: digest, message: expect.stringContaining(error) });
     if (error !== "attestation")
       expect(await cosignAccepts(signers[0]?.[1] ?? "cosign", `${repository}:v1`, "ours")).toBe(error === undefined);
+  });
+
+  it.skipIf(!hasGo())("finds the signatures of cosign 3 through the referrers API", async () => {
+    const { host, stop } = await startReferrersRegistry();
+    onTestFinished(stop);
+    const image = `${host}/addons:v1`;
+    const digest = await station.push(image, FILES);
+    const signed = `${host}/addons@${digest}`;
+    written("predicate.json", "{}");
+    expect((await verified(image, "ours")).failure?.message).toContain("no signature");
+
+    await station.sign(signed, "theirs");
+    expect((await verified(image, "ours")).failure?.message).toContain("by no key");
+    expect(await cosignAccepts("cosign", image, "ours")).toBe(false);
+
+    await station.sign(signed, "ours", ["cosign", ...ATTEST]);
+    expect((await verified(image, "ours")).failure?.message).toContain("attestation");
+
+    await station.sign(signed, "ours");
+    expect(filesOf(await verified(image, "ours"))).toEqual(Object.keys(FILES));
+    expect(await cosignAccepts("cosign", image, "ours")).toBe(true);
+    // Without the API, cosign would have pushed an index under a tag.
+    expect(await station.run("crane", ["ls", `${host}/addons`])).toBe("v1\n");
   });
 
   it.each([
