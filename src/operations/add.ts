@@ -31,6 +31,7 @@ import { chartArchive, valuesFile } from "./add-chart.ts";
 import { descriptorTree, withField } from "./add-descriptor.ts";
 import { type Input, isChart, isManifest, readInputs, rejected } from "./add-inputs.ts";
 import { versionOfPackage } from "./add-version.ts";
+import { renderPackage } from "./render-packages.ts";
 
 /** What `keelson add` is asked for. */
 export interface AddOptions {
@@ -78,6 +79,7 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
     const previousVersion = versionNow();
     const report = writePackage(folder, { inputs, values }, options);
     const version = versionNow();
+    if (report.files.some(isChart) || inputs.length === 0) await warnIfNotRendering(report, settings, io);
     return { ...report, ...(version && { version }), ...(previousVersion && { previousVersion }) };
   } catch (cause) {
     if (isKeelsonError(cause)) throw cause;
@@ -85,6 +87,17 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
     const why = messageOf(cause).replace(/, \w+ '.*/s, "");
     throw new KeelsonError("Unreadable", `cannot write to ${folder} (see --addon-path): ${why}`, { cause });
   }
+}
+
+/** Only a warning: the chart may need the cluster, and the daemon keeps its last good render. */
+async function warnIfNotRendering({ name, folder }: AddReport, settings: Settings, io: OperationIo): Promise<void> {
+  const options = { ...renderSettings(settings, io), overrides: settings.overrides };
+  const [problem] = (await renderPackage(folder, options, io.signal))?.problems ?? [];
+  if (problem === undefined) return;
+  io.log.warn("Package {package} does not render without a cluster: {problem}", {
+    package: name,
+    problem: problem.message,
+  });
 }
 
 function writePackage(

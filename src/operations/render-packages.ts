@@ -3,7 +3,7 @@ import { basename, dirname, join } from "node:path";
 import type { Settings } from "../config/index.ts";
 import type { UpgradeRules } from "../controllers/addon/index.ts";
 import { loadOverrides, upgradeRules } from "../controllers/addon/index.ts";
-import { isAborted, messageOf } from "../errors/index.ts";
+import { isAborted, isKeelsonError, messageOf } from "../errors/index.ts";
 import { inPackage, type ManifestObject, type ManifestSnapshot } from "../manifest/index.ts";
 import { type ChartVersion, Renderer, type RenderSettings } from "../render/index.ts";
 import type { OperationIo } from "../setup/index.ts";
@@ -144,7 +144,8 @@ async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortS
     };
   } catch (error) {
     if (isAborted(error)) throw error;
-    const message = valuesFrom.length === 0 ? messageOf(error) : `${messageOf(error)} (${WITHOUT_CLUSTER})`;
+    const mayLackValues = valuesFrom.length > 0 && isKeelsonError(error, "InvalidTemplate");
+    const message = mayLackValues ? `${messageOf(error)} (${WITHOUT_CLUSTER})` : messageOf(error);
     return { ...nothing, problems: [packageProblem(folder, { message })] };
   }
 }

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, symlinkSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { silentLogger } from "../../log/index.ts";
 import { descriptorOf, directoryWith, type Files, unlabelled, writeFiles } from "../../operations/files.case.ts";
 import { chartOf, configMap, LACKS_PROGRAMS, PROGRAMS } from "../../render/packages.case.ts";
 import * as operations from "../operations.ts";
@@ -37,13 +38,16 @@ const DOWNLOADS = {
 
 function fixture(files: Files = {}) {
   const [root, downloads] = [directoryWith(files), directoryWith(DOWNLOADS)];
+  const warnings: unknown[] = [];
+  const log = { ...silentLogger, warn: (_message: string, fields?: unknown) => void warnings.push(fields) };
   const keelson = (...args: string[]) =>
     runCli(
       args.map((arg) => (arg in DOWNLOADS || arg.startsWith("./") ? join(downloads, arg) : arg)),
-      { operations, environment: { ADDON_PATH: root, KEELSON_HELM: PROGRAMS.helm } },
+      { operations, log, environment: { ADDON_PATH: root, KEELSON_HELM: PROGRAMS.helm } },
     );
   return {
     keelson,
+    warnings,
     root,
     downloads,
     read: (path: string) => readFileSync(join(root, path), "utf8"),
@@ -150,6 +154,16 @@ it.skipIf(LACKS_PROGRAMS)("packages a chart folder, upgrades it, and changes onl
   expect((await keelson("lint")).out).toMatch(/[ /]values\.yaml(?<!\d\/values\.yaml):/);
   writeFiles(downloads, { "chart/Chart.yaml": "name: [" });
   expect((await keelson("add", "p", "./chart")).err).toContain(`${join(downloads, "chart")}: helm: `);
+});
+
+it.skipIf(LACKS_PROGRAMS)("warns if the chart does not render with its values", async () => {
+  const { keelson, downloads, warnings } = fixture();
+  writeFiles(downloads, chartOf(configMap("a", '{{ required "v must be set" .Values.v }}')));
+
+  expect((await keelson("add", "p", "./chart")).code).toBe(0);
+  expect(warnings.splice(0)).toEqual([{ package: "p", problem: expect.stringContaining("v must be set") }]);
+  expect((await keelson("add", "p", "-f", "values.yaml")).code).toBe(0);
+  expect(warnings).toEqual([]);
 });
 
 it("takes a package's folder for one add-on, never for the whole set", async () => {

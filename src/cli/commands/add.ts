@@ -11,7 +11,7 @@ export const addCommand: Command = {
   group: "keep",
   summary: "create or upgrade a package from release manifests or a chart",
   description:
-    "Copies the files, unmodified, into the folder NAME of the add-on directory and writes its descriptor, keelson.yaml. The objects need no labels. To upgrade, run it again with the next release: the files are replaced and the rest of the descriptor is kept. With --chart it downloads the chart with helm pull; an upgrade keeps the values. With only -f it changes the values of an existing chart. Needs no cluster.",
+    "Copies the files, unmodified, into the folder NAME of the add-on directory and writes its descriptor, keelson.yaml. The objects need no labels. To upgrade, run it again with the next release: the files are replaced and the rest of the descriptor is kept. With --chart it downloads the chart with helm pull; an upgrade keeps the values. With only -f it changes the values of an existing chart. It warns if the chart does not render. Needs no cluster.",
   operands: [
     { name: "NAME", help: "name of the package", required: true },
     {
