@@ -51,7 +51,8 @@ function printGroup(group: PlanGroup, paint: Paint): string {
 export function describeGroup({ addon, chart: plan, steps }: PlanGroup): string {
   const summary: Record<string, number> = {};
   for (const { action } of steps) summary[action] = (summary[action] ?? 0) + 1;
-  const counts = steps.length === 0 ? "no object changes" : formatSummary(summary, ACTIONS);
+  const none = plan?.failed ? "blocked by an error" : "no object changes";
+  const counts = steps.length === 0 ? none : formatSummary(summary, ACTIONS);
   if (plan === undefined) return `${addon === undefined ? "Other objects" : `Add-on ${addon}`}: ${counts}`;
   const { action, chart, from } = plan;
   const earlier = from === undefined || from.version === chart.version ? "" : `${from.version} to `;

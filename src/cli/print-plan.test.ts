@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { PlanReport, StepReport } from "../operations/index.ts";
 import { printPlan } from "./print-plan.ts";
 import { printPlanMarkdown } from "./print-plan-markdown.ts";
+import { describeGroup } from "./print-plan-summary.ts";
 import { createPaint } from "./print-report.ts";
 
 const plain = createPaint(false);
@@ -314,4 +315,19 @@ describe("printPlanMarkdown", () => {
 
     expect(printPlanMarkdown({ ...empty, problems })).toContain("a.yaml:3  not YAML");
   });
+});
+
+it("does not call an upgrade whose hook has failed one without changes", () => {
+  const chart = {
+    name: "dns",
+    action: "upgrade",
+    chart: { name: "dns", version: "2.0.0" },
+    hooks: [],
+    generated: [],
+  } as const;
+
+  expect(describeGroup({ addon: "dns", steps: [], chart })).toContain("(no object changes)");
+  expect(describeGroup({ addon: "dns", steps: [], chart: { ...chart, failed: true } })).toContain(
+    "(blocked by an error)",
+  );
 });

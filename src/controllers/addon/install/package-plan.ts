@@ -15,10 +15,12 @@ export interface PackagePlan {
   readonly hooks: readonly string[];
   /** The fields that get new generated values: `Secret db: data.password`. */
   readonly generated: readonly string[];
+  /** Its render or a hook has failed: the plan lacks the changes that would follow. */
+  readonly failed?: true;
 }
 
 /** Undefined if the package is no chart, or has nothing to do. Pure. */
-export function planOf({ record, situation }: PackageState, previewed: PackageRecord): PackagePlan | undefined {
+export function planOf({ record, situation, error }: PackageState, previewed: PackageRecord): PackagePlan | undefined {
   const { name, run, next, isMigrating } = previewed;
   const render = latestOf(previewed);
   if (render?.chart === undefined || situation.found === undefined || (previewed === record && run === undefined))
@@ -31,6 +33,7 @@ export function planOf({ record, situation }: PackageState, previewed: PackageRe
     action: isMigrating === true ? "migrate" : action,
     chart: render.chart,
     ...(before?.chart && { from: before.chart }),
+    ...((error ?? run?.failure) !== undefined && { failed: true }),
     hooks: events
       .filter((event) => !isSkipped(render, event))
       .flatMap((event) => hooksOf(render, event).map((hook) => `${event} ${describe(hook)}`))
