@@ -110,6 +110,7 @@ async function sriovTour({ options: { say }, io, folder, server, client }: Stage
   return {
     flags: { "--controllers": "sriov", "--sriov-leader-elect": "false" },
     environment: await sriovEnvironment(),
+    left: "This cluster runs no Pods: keelson sriov status lists Multus and the operands among its problems.",
     end: simulateSriov(server, DEMO_NODES, io),
     guide: (_settings, { signal }) =>
       guideSriovTour({ client, cluster: new DemoCluster(client, SRIOV_NAMESPACE, signal), folder, say, signal }),
