@@ -12,7 +12,6 @@ import {
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { ApiResource, EventRecorder, RecordedEvent } from "../../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
-import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { apiVersionOf, describeRef, type GroupVersionKind, groupKindKey, parseRefKey } from "../../../object/index.ts";
 import { adviceOn, contestedFields, knownRival } from "../candidates/contested.ts";
 import type { DesiredAddons } from "../candidates/labels.ts";
@@ -152,9 +151,9 @@ export class AddonReporter implements EngineListener {
   }
 
   /** Problems, warnings and remarks of the source: each once until it changes. */
-  onDirectory({ snapshot, addons }: AddonSnapshot): void {
+  onDirectory(directory: AddonSnapshot): void {
     const keys = new Set<string>();
-    for (const { key, level, message, place, event } of sayings(snapshot, addons)) {
+    for (const { key, level, message, place, event } of sayings(directory)) {
       keys.add(key);
       const fields = { problem: message, ...placeOf(place) };
       const isNew = this.#options.changeLog.report({ key, level, message: "{problem}", fields });
@@ -312,11 +311,11 @@ interface Saying {
 
 type Place = { readonly file: string; readonly line?: number | undefined };
 
-function* sayings(snapshot: ManifestSnapshot, addons: DesiredAddons): Iterable<Saying> {
+function* sayings({ snapshot, addons, packages }: AddonSnapshot): Iterable<Saying> {
   const { root, state } = snapshot;
   if (state.kind === "missing")
     yield { key: "source", level: "error", message: `${root}: ${state.message}; nothing is pruned` };
-  else if (snapshot.objects.length === 0)
+  else if (snapshot.objects.length + packages.length === 0)
     yield { key: "source", level: "info", message: `${root}: no objects; nothing is pruned` };
   for (const { key, message, file, line, code } of snapshot.problems) {
     yield { key: `problem ${key}`, level: "error", message, place: { file, line }, event: code };
