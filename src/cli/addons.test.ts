@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { CONFIG_MAPS } from "../controllers/addon/index.ts";
 import { fieldOf } from "../object/index.ts";
 import { descriptorOf, directoryWith, type Files, labelled, unlabelled, writeFiles } from "../operations/files.case.ts";
+import { chartOf, configMap, LACKS_PROGRAMS, PROGRAMS } from "../render/packages.case.ts";
 import { clientOfServer, startServer } from "../setup/index.ts";
 import * as operations from "./operations.ts";
 import { runCli } from "./test-host.case.ts";
@@ -26,6 +27,7 @@ async function cluster() {
   const [root, home] = [directoryWith(version("1")), directoryWith({})];
   const environment = {
     HOME: home,
+    KEELSON_HELM: PROGRAMS.helm,
     KEELSON_STATE_DIR: home,
     ADMISSION_CONTROLS_PATH: join(home, "none"),
     ADDON_PATH: ` ${root}\n`,
@@ -69,6 +71,62 @@ describe("one add-on", () => {
     ]);
     expect((await run("rollback cni")).err).toContain("no earlier version");
   });
+
+  it("of manifests has the version of its images in status, history and rollback", async () => {
+    const { run, apply } = await cluster();
+    const release = (tag: string, annotations = {}): Files => {
+      const template = { spec: { containers: [{ name: "cni", image: `registry.example:5000/cni:${tag}` }] } };
+      const object = { apiVersion: "v1", kind: "PodTemplate", metadata: { name: "cni", annotations }, template };
+      return { "net/release.yaml": `${unlabelled("cni")}---\n${JSON.stringify(object)}` };
+    };
+    await apply(release("v3.1"));
+    await apply(release("v3.2"));
+    expect((await run("status")).out).toMatch(/^cni +v3\.2 +ready/m);
+    expect((await run("history cni")).out).toMatch(/^2 +\S+ +v3\.1 +superseded.*\n3 +\S+ +v3\.2 +active/m);
+
+    expect((await run("rollback cni")).out).toContain("cni is pinned to revision 2 (version v3.1).");
+    await apply();
+    expect((await run("status")).out).toMatch(/^cni +v3\.1 +pinned/m);
+
+    await run("resume");
+    await apply(release("decrypted", { "keelson.dev/masked": "template.spec.containers.image" }));
+    for (const command of ["status", "history cni"]) expect((await run(command)).out).not.toContain("decrypted");
+  });
+
+  it("shows a held prune as that, with both remedies", async () => {
+    const { root, run } = await cluster();
+    rmSync(join(root, "net"), { recursive: true });
+    writeFiles(root, { "late.yaml": "" });
+    await run("apply -R -f DIR");
+
+    const { out } = await run("status");
+
+    expect(out).toMatch(/^cni +- +prune held/m);
+    expect(out).toMatch(/To review and confirm: +keelson prune cni\n +To keep the objects: +restore their files/);
+  });
+
+  it.skipIf(LACKS_PROGRAMS)(
+    "is named in the history if its values change, or if it fails beside a change",
+    async () => {
+      const { root, run, json, apply } = await cluster();
+      const chart = Object.entries(chartOf(configMap("a", "{{ .Values.v }}"))).map(([path, text]) => [
+        `app/${path}`,
+        text,
+      ]);
+      const valued = (spec: string): Files => ({
+        "app/keelson.yaml": `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: app, namespace: default}\nspec: {chart: chart, ${spec}}`,
+      });
+      const cause = async () => (await json("history")).revisions.at(-1).cause;
+      await apply({ ...Object.fromEntries(chart), ...valued("values: {v: a}") });
+
+      await apply(valued("values: {v: b}"));
+      expect(await cause()).toBe("package app changed");
+
+      writeFiles(root, { "app/chart/templates/all.yaml": '{{ fail "no" }}', "UP.YAML": labelled("web", "2") });
+      await run("apply -R -f DIR");
+      expect(await cause()).toBe("UP.YAML changed; app failed");
+    },
+  );
 
   it("is rolled back and resumed while the others follow the directory", async () => {
     const { run, json, apply, values } = await cluster();

@@ -23,6 +23,13 @@ const ADVICE: ReadonlyMap<string, readonly string[]> = new Map([
   ["ls", LIST],
   ["get", [...LIST, "To show one of them:  keelson status ADDON", "For its manifests:    keelson show REV"]],
   ["describe", ["To show one add-on:  keelson status ADDON"]],
+  [
+    "logs",
+    [
+      "For the last log lines of a failing Pod:  keelson status ADDON",
+      "For every write of Keelson:               keelson audit",
+    ],
+  ],
   ["install", INSTALL],
   ["upgrade", INSTALL],
   ["uninstall", UNINSTALL],

@@ -1,11 +1,12 @@
 import { byUrgency, type StatusReport } from "../controllers/addon/index.ts";
+import { lookOfAddon, shortVersion } from "../dashboard/index.ts";
 import { addonOfItem, latestNotes } from "../operations/index.ts";
 import { formatAge } from "./format-age.ts";
 import type { CliHost } from "./host.ts";
 import { append } from "./plan-groups.ts";
 import { createPaint, type Paint } from "./print-report.ts";
-import { stateCell } from "./print-state.ts";
-import { formatTable, type PaintedCell, type TableRow } from "./table.ts";
+import { cellOf } from "./print-state.ts";
+import { formatTable, type TableRow } from "./table.ts";
 
 /** An add-on in a status. */
 export type AddonStatus = Omit<NonNullable<StatusReport["addons"]>[number], "kind" | "path">;
@@ -14,14 +15,6 @@ export type AddonStatus = Omit<NonNullable<StatusReport["addons"]>[number], "kin
 interface Listing extends Pick<StatusReport, "files"> {
   readonly addons?: readonly AddonStatus[];
 }
-
-/** The stages whose name does not read well as a state. */
-const STAGE_LABELS: Readonly<Record<string, string>> = {
-  "control-error": "failed",
-  "rolled-back": "rolled back",
-  "taking-over": "taking over",
-  hooks: "running hooks",
-};
 
 /** The add-ons of a status, failures first. */
 export function addonsOf(report: Listing): readonly AddonStatus[] {
@@ -62,28 +55,17 @@ export function printAddonTable({ addons = [], files = [] }: Listing, paint: Pai
 
 /** Name, version that runs, state and ready objects. */
 function addonCells(addon: AddonStatus, paint: Paint): TableRow {
-  const { name, chart, revision, objects, ready } = addon;
-  const version = chart?.version ?? (revision === undefined ? "-" : `revision ${revision}`);
-  return [name, objects === 0 ? "-" : version, addonState(addon, paint), `${ready}/${objects}`];
-}
-
-/** The stage if the source's version is not simply active, else the state. The colour is always that of the state. */
-export function addonState(addon: AddonStatus, paint: Paint): PaintedCell {
-  const { state, stage = "current" } = addon;
-  const cell = stateCell("addon", state, paint);
-  if (!isSpecial(addon)) return cell;
-  const label = STAGE_LABELS[stage] ?? stage;
-  const isFailureHidden = cell.text === "failed" && label !== "failed" && stage !== "rolled-back";
-  return { ...cell, text: isFailureHidden ? `${label}, failed` : label };
+  const { name, objects, ready } = addon;
+  return [name, shortVersion(addon) || "-", cellOf(lookOfAddon(addon), paint), `${ready}/${objects}`];
 }
 
 /** `coredns 1.46.2 (app 1.13.1) of revision 7 is active, not 1.47.0`. Empty if there is nothing to say. */
 export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): string {
-  const { chart, nextChart, revision, stage, objects } = addon;
+  const { chart, version, nextChart, revision, stage, objects } = addon;
   if (objects === 0) return stage === "failed" || stage === "waiting" || stage === "hooks" ? "not installed" : "";
   const app = chart?.appVersion === undefined || !hasAppVersion ? "" : ` (app ${chart.appVersion})`;
   const active = [
-    ...(chart === undefined ? [] : [`${chart.name} ${chart.version}${app}`]),
+    ...(chart === undefined ? (version === undefined ? [] : [version]) : [`${chart.name} ${chart.version}${app}`]),
     ...(revision === undefined ? [] : [`revision ${revision}`]),
   ].join(" of ");
   if (active === "") return stage === "failed" ? "the last good version is still active" : "";

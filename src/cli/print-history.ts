@@ -24,7 +24,7 @@ export function printHistory(report: HistoryReport, paint: Paint): string {
   const { revisions } = report;
   if (revisions.length === 0) return "No revisions yet: the first is stored after the directory has been applied.\n";
   const pinned = printPins(report, paint);
-  const rows = report.addon === undefined ? rowsOfSet(report) : rowsOfAddon(report, report.addon);
+  const rows = report.addon === undefined ? rowsOfSet(report) : rowsOfAddon(report);
   return joinSections([formatTable(rows), pinned]);
 }
 
@@ -39,11 +39,11 @@ function rowsOfSet({ revisions }: HistoryReport): readonly TableRow[] {
   return [HEADINGS, ...rows];
 }
 
-function rowsOfAddon({ revisions }: HistoryReport, addon: string): readonly TableRow[] {
-  const rows = revisions.map(({ revision, time, charts = {}, outcome, failed, added, changed, removed, cause }) => [
+function rowsOfAddon({ revisions }: HistoryReport): readonly TableRow[] {
+  const rows = revisions.map(({ revision, time, version = "-", outcome, failed, added, changed, removed, cause }) => [
     String(revision),
     formatAge(time, Date.now()),
-    new Map(Object.entries(charts)).get(addon)?.version ?? "-",
+    version,
     // A revision counts the failed objects of all add-ons together.
     `${outcome ?? "-"}${failed === 0 ? "" : ` (set: ${failed} failed)`}`,
     formatSummary({ added, changed, removed }, []),

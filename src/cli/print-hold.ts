@@ -10,11 +10,16 @@ import { formatPlace, formatTitledTable } from "./table.ts";
 /** A rollback as one line: `dns/ is pinned to revision 7: rollback by alice@cp-1 5m ago: the new DNS is broken`. */
 export function describeHold(pin: PinReport, now: number = Date.now()): string {
   const { addon = "The set", revision, by, since, reason, refused, automatic } = pin;
-  const kind = automatic ? "automatic rollback" : `rollback by ${by}`;
+  const kind = automatic ? "automatic rollback" : `rollback by ${nameOf(by)}`;
   const cause = `${kind}${since === undefined ? "" : ` ${formatAge(since, now)} ago`}${reason === undefined ? "" : `: ${reason}`}`;
   return refused === undefined
     ? `${addon} is pinned to revision ${revision}: ${cause}`
     : `${addon} cannot be pinned to revision ${revision}: ${refused}; ${cause}`;
+}
+
+/** The JSON output and the journal keep the note that the name is not authenticated. */
+function nameOf(by: string): string {
+  return by.replace(/, as claimed$/, "");
 }
 
 /** The active rollbacks, one per line. */
@@ -43,7 +48,7 @@ export function printWaiting(hold: PinReport, paint: Paint): string {
 /** A pause as one line. */
 export function describePause(pause: PauseReport): string {
   const { until, by, reason } = pause;
-  return `Paused ${targetOf(pause)} until ${until} by ${by}${reason === undefined ? "" : `: ${reason}`}`;
+  return `Paused ${targetOf(pause)} until ${until} by ${nameOf(by)}${reason === undefined ? "" : `: ${reason}`}`;
 }
 
 /** The objects that a plan or an apply leaves out because they are paused. */
@@ -59,15 +64,22 @@ function targetOf({ object, file, addon }: PauseReport): string {
 
 /** A rollback that was asked for. */
 export function printRollback(report: PinReport): string {
-  return `${report.addon ?? "The set"} is pinned to revision ${report.revision}. The daemon, or the next keelson apply, applies it; ${resumeCommand(report)} ends the rollback.\n`;
+  const version = report.version === undefined ? "" : ` (version ${escapeControls(report.version)})`;
+  return `${report.addon ?? "The set"} is pinned to revision ${report.revision}${version}. The daemon, or the next keelson apply, applies it; ${resumeCommand(report)} ends the rollback.\n`;
 }
 
 /** The rollbacks that ended. */
 export function printResume({ was, pins = [], removed }: ResumeReport): string {
   const lines = [was ?? [], pins]
     .flat()
-    .map(({ addon = "The set", revision }) => `${addon} is no longer pinned to revision ${revision}.\n`);
+    .map((pin) => `${pin.addon ?? "The set"} is no longer pinned to revision ${pin.revision}.\n${describeRetry(pin)}`);
   return lines.join("") + describeRemoved(removed) || "Nothing was pinned. To end a pause, run keelson unpause.\n";
+}
+
+function describeRetry({ addon = "", revision, automatic }: PinReport): string {
+  if (automatic !== true) return "";
+  const command = `keelson rollback ${escapeControls(shellQuote(addon))} ${revision}`;
+  return `The version that failed is applied again, and is not rolled back automatically a second time.\nIf it fails again: ${command}\n`;
 }
 
 /** A pause that was asked for. */

@@ -16,17 +16,14 @@ const LOOKS = {
   phase: PHASES,
   readiness: READINESS,
   object: { ...STATES, waiting: STATES.blocked },
-  addon: {
-    ...STATES,
-    broken: STATES.failed,
-    progressing: STATES.pending,
-    waiting: READINESS.InProgress,
-    ready: READINESS.Current,
-  },
 };
 
 /** A state with the name and colour that the dashboard gives it; one of a newer release is shown as it is. */
-export function stateCell(of: "phase" | "readiness" | "object" | "addon", state: string, paint?: Paint): PaintedCell {
-  const { label = state, tone = "quiet" } = new Map<string, Look>(Object.entries(LOOKS[of])).get(state) ?? {};
+export function stateCell(of: "phase" | "readiness" | "object", state: string, paint?: Paint): PaintedCell {
+  return cellOf(new Map<string, Look>(Object.entries(LOOKS[of])).get(state) ?? { label: state, tone: "quiet" }, paint);
+}
+
+/** A state of the dashboard as a cell of a table. */
+export function cellOf({ label, tone }: Look, paint?: Paint): PaintedCell {
   return { text: label.toLowerCase(), paint: paint?.[COLOURS[tone]] ?? String };
 }

@@ -1,6 +1,7 @@
 import type { FileState, StatusObject, StatusReport } from "../controllers/addon/index.ts";
+import { lookOfAddon } from "../dashboard/index.ts";
 import { describeRef } from "../object/index.ts";
-import { stateCell } from "./print-state.ts";
+import { cellOf, stateCell } from "./print-state.ts";
 import { formatPlace, formatSummary } from "./table.ts";
 
 const BAD: ReadonlySet<FileState> = new Set(["broken", "failed"]);
@@ -14,8 +15,7 @@ export function statusLines(before: StatusReport | undefined, now: StatusReport)
   for (const file of now.files ?? []) {
     const was = files.get(file.file);
     const isNews = was === undefined ? BAD.has(file.state) : was.state !== file.state;
-    if (isNews)
-      lines.push(`${file.file}: ${stateCell("addon", file.state).text} (${file.ready} of ${file.objects} ready)`);
+    if (isNews) lines.push(`${file.file}: ${cellOf(lookOfAddon(file)).text} (${file.ready} of ${file.objects} ready)`);
     if (file.lastChange !== undefined && file.lastChange.at !== was?.lastChange?.at && before !== undefined)
       lines.push(`${describeRef(file.lastChange.object)} ${file.lastChange.text}`);
   }

@@ -5,17 +5,18 @@ import {
   type StatusReport,
   UNLABELLED_ADVICE,
 } from "../controllers/addon/index.ts";
+import { lookOfAddon } from "../dashboard/index.ts";
 import { escapeControls } from "../log/index.ts";
 import { describeRef } from "../object/index.ts";
 import { addonOfItem, type OmittedReport, statusOfAddon } from "../operations/index.ts";
 import { describeArtifact } from "./artifact.ts";
 import { formatAge } from "./format-age.ts";
-import { type AddonStatus, addonState, addonsOf, describeVersion, printAddonTable } from "./print-addons.ts";
+import { type AddonStatus, addonsOf, describeVersion, printAddonTable } from "./print-addons.ts";
 import { printHeld } from "./print-held.ts";
 import { describeHold, printWaiting } from "./print-hold.ts";
 import { printOmitted } from "./print-omitted.ts";
 import type { Paint } from "./print-report.ts";
-import { stateCell } from "./print-state.ts";
+import { cellOf, stateCell } from "./print-state.ts";
 import { shellQuote } from "./shell-quote.ts";
 import { causesIn, describeHeld, firstAndRest, type NextStep, nextSteps, ownMessage } from "./status-causes.ts";
 import { countOf, formatPlace, formatSummary, formatTable, joinSections } from "./table.ts";
@@ -100,8 +101,9 @@ function printAddon(addon: AddonStatus, report: StatusReport, view: View): strin
   const steps = [
     ...nextSteps(addon, own, directory),
     ...(held.length === 0 ? [] : [["To review and confirm", `keelson prune ${name}`] as const]),
+    ...(addon.held === undefined ? [] : [["To keep the objects", "restore their files"] as const]),
   ];
-  const state = addonState(addon, paint);
+  const state = cellOf(lookOfAddon(addon), paint);
   const version = describeVersion(addon, isWhole);
   const title = `${paint.strong(escapeControls(addon.name))}: ${state.paint(state.text)}`;
   const details: NextStep = ["For details", `keelson status ${name}`];

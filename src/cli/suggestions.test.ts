@@ -98,6 +98,7 @@ it.each([
   ["sync", "wait"],
   ["reconcile", "refresh"],
   ["suspend", "pause"],
+  ["logs", "status"],
 ])("points from keelson %s to keelson %s, in the same cluster", async (word, command) => {
   const { code, err } = await runCli([word, "dns", "--atomic", "--context", "b"]);
 

@@ -12,7 +12,7 @@
 
 export type { Addon, AddonDetail } from "./api/addon-types.ts";
 export type { SriovStatus } from "./api/sriov-types.ts";
-export { type Look, PHASES, READINESS, STATES, type Tone } from "./api/states.ts";
+export { type Look, lookOfAddon, PHASES, READINESS, STATES, shortVersion, type Tone } from "./api/states.ts";
 export type { ObjectDetail, ObjectRowView, Overview, Revisions } from "./api/types.ts";
 export type { DashboardAddress } from "./forward/dashboard-front.ts";
 export { openDashboard } from "./forward/open-dashboard.ts";

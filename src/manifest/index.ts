@@ -12,6 +12,7 @@
 
 export { flatten } from "./flatten.ts";
 export { withLiveIgnoredFields } from "./ignored-fields.ts";
+export { imagesOf, versionOfObjects } from "./images.ts";
 export { Interner } from "./interner.ts";
 export { describeLfsPointer } from "./lfs-pointer.ts";
 export { type LoadedText, loadDocument, loadText, MAX_FILE_BYTES } from "./load-text.ts";

@@ -1,7 +1,7 @@
 import { matchingAddons } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { Revision } from "../history/index.ts";
-import { addonOf } from "../manifest/index.ts";
+import { addonOf, versionOfObjects } from "../manifest/index.ts";
 
 /** Add-ons that an error lists. */
 const LISTED = 20;
@@ -37,4 +37,10 @@ export function revisionOfAddon(revision: Revision, addon: string | undefined): 
 /** The add-ons of a revision, once for each object. */
 export function addonsOfRevision({ contents }: Pick<Revision, "contents">): readonly string[] {
   return contents.map(({ manifest }) => addonOf(manifest));
+}
+
+/** The version of an add-on's chart in a revision, or the one that its manifests show. */
+export function versionInRevision(revision: Revision, addon: string): string | undefined {
+  const manifests = revisionOfAddon(revision, addon).contents.map(({ manifest }) => manifest);
+  return new Map(Object.entries(revision.charts ?? {})).get(addon)?.version ?? versionOfObjects(manifests);
 }

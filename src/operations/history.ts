@@ -6,7 +6,7 @@ import { addonOfEntry, compareSets } from "../history/index.ts";
 import { parseRefKey } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
-import { findAddon, requireAddon } from "./addon-name.ts";
+import { findAddon, requireAddon, versionInRevision } from "./addon-name.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { controlOf, historyPorts, storeOf } from "./history-ports.ts";
 import type { AddonOutcome, HistoryReport } from "./reports.ts";
@@ -70,5 +70,24 @@ async function historyOfAddon(
     if (next === undefined) return "active";
     return firstSeen(next) < firstSeen(summary) ? "rolled back" : "superseded";
   };
-  return { addon, revisions: revisions.map((summary, at) => ({ ...summary, outcome: outcomeOf(summary, at) })) };
+  const rows: HistoryReport["revisions"][number][] = [];
+  for (const [at, summary] of revisions.entries()) {
+    const version = await readVersion(ports, summary, addon);
+    rows.push({ ...summary, outcome: outcomeOf(summary, at), ...(version && { version }) });
+  }
+  return { addon, revisions: rows };
+}
+
+/** The summary names the version of a chart. That of manifests is in the revision's objects. */
+async function readVersion(ports: HistoryPorts, summary: RevisionSummary, addon: string): Promise<string | undefined> {
+  try {
+    const hasChart = Object.hasOwn(summary.charts ?? {}, addon);
+    const revision = hasChart
+      ? { ...summary, contents: [] }
+      : await storeOf(ports).load(summary.revision, ports.signal);
+    return versionInRevision(revision, addon);
+  } catch (error) {
+    if (isKeelsonError(error, "NotFound", "Unreadable")) return undefined;
+    throw error;
+  }
 }

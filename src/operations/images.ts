@@ -1,7 +1,7 @@
 import type { Settings } from "../config/index.ts";
 import { describeAbsence, type ProblemReport } from "../controllers/addon/index.ts";
-import { addonOf, type ManifestObject } from "../manifest/index.ts";
-import { compareText, fieldOf, isJsonObject, parseJson } from "../object/index.ts";
+import { addonOf, imagesOf } from "../manifest/index.ts";
+import { compareText } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { loadOffline } from "./render-packages.ts";
 
@@ -30,28 +30,4 @@ export async function images(settings: Settings, io: OperationIo): Promise<Image
       ...snapshot.problems.map(({ file, line = 0, message }) => ({ file, line, message })),
     ],
   };
-}
-
-const CONTAINER_LISTS: readonly string[] = ["containers", "initContainers", "ephemeralContainers"];
-/** Excludes the wildcards of admission policies. */
-const REFERENCE = /^\w[\w./:@-]*$/;
-/** An operator may put an image together from several fields, of which `image` is only the name. */
-const COMPLETE_REFERENCE = /\/[^/]*[:@]/;
-
-/** The images of an object's containers and image volumes, and the `image` fields of a custom resource. */
-export function imagesOf({ kind, body }: ManifestObject): readonly string[] {
-  if (kind === "CustomResourceDefinition" || !body.includes('"image"')) return [];
-  const tree = parseJson(body);
-  return imagesIn(fieldOf(tree, kind === "PodTemplate" ? "template" : "spec"), "");
-}
-
-function imagesIn(value: unknown, key: string): readonly string[] {
-  if (Array.isArray(value)) return value.flatMap((item) => imagesIn(item, key));
-  if (!isJsonObject(value) || key === "metadata") return [];
-  const image = key === "volumes" ? fieldOf(value.image, "reference") : value.image;
-  const isImage =
-    typeof image === "string" &&
-    REFERENCE.test(image) &&
-    (key === "volumes" || CONTAINER_LISTS.includes(key) || COMPLETE_REFERENCE.test(image));
-  return [...(isImage ? [image] : []), ...Object.entries(value).flatMap(([name, field]) => imagesIn(field, name))];
 }

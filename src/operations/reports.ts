@@ -266,7 +266,7 @@ export type AddonOutcome = "active" | "pinned" | "superseded" | "rolled back" | 
 export interface HistoryReport {
   /** If set, only the revisions that changed this add-on or that it is pinned to are listed, and only its objects are counted. */
   readonly addon?: string;
-  readonly revisions: readonly (RevisionSummary & { readonly outcome?: AddonOutcome })[];
+  readonly revisions: readonly (RevisionSummary & { readonly outcome?: AddonOutcome; readonly version?: string })[];
   readonly pins?: readonly PinReport[];
   readonly hold?: PinReport;
 }

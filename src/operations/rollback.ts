@@ -6,7 +6,7 @@ import { addonOfEntry, unservedKinds } from "../history/index.ts";
 import { parseRefKey } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
-import { addonsOfRevision, requireAddon, revisionOfAddon } from "./addon-name.ts";
+import { addonsOfRevision, requireAddon, revisionOfAddon, versionInRevision } from "./addon-name.ts";
 import { readHistory } from "./history.ts";
 import type { HistoryPorts, Request } from "./history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
@@ -89,5 +89,9 @@ export async function requestRollback(ports: HistoryPorts, request: Request & Ro
     throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
   }
   await writePin(client, namesOf(ports.set), { revision, addon, by, at: isoOf(now), reason, signal });
-  return pinReport({ revision, by, at: now, reason, ...(addon !== undefined && { addon }) });
+  const version = addon === undefined ? undefined : versionInRevision(stored, addon);
+  return {
+    ...pinReport({ revision, by, at: now, reason, ...(addon !== undefined && { addon }) }),
+    ...(version && { version }),
+  };
 }

@@ -8,7 +8,7 @@ export const historyCommand: Command = {
   group: "look",
   summary: "list the revisions of the set or of one add-on",
   description:
-    "Every applied version of the set is stored in the cluster as a revision. Lists their time, cause, changes and result. With ADDON, lists the revisions that changed this add-on or that it is pinned to, with its chart version and what became of each.",
+    "Every applied version of the set is stored in the cluster as a revision. Lists their time, cause, changes and result. With ADDON, lists the revisions that changed this add-on or that it is pinned to, with its version and what became of each.",
   operands: [ADDON_OPERAND],
   options: [ADDON_OPTION, OUTPUT_OPTION],
   examples: [{ args: "history", does: "the revisions, newest last" }],

@@ -91,6 +91,6 @@ export interface HookView extends ObjectName {
 export interface DependencyNode {
   readonly name: string;
   /** Absent if there is no such add-on. */
-  readonly status?: Pick<AddonStatusView, "state" | "stage">;
+  readonly status?: Pick<AddonStatusView, "state" | "stage" | "held">;
   readonly after: readonly string[];
 }

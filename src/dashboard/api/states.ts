@@ -38,34 +38,48 @@ export const PHASES: Readonly<Record<PhaseView, Look>> = {
   paused: { tone: "hold", label: "Paused" },
 };
 
-const ADDON_STATES: Readonly<Record<AddonStatusView["state"], Look>> = {
+const ADDON_STATES: Readonly<Record<string, Look>> = {
   broken: STATES.failed,
   failed: STATES.failed,
   progressing: STATES.pending,
   waiting: READINESS.InProgress,
   ready: READINESS.Current,
-};
+} satisfies Record<AddonStatusView["state"], Look>;
 
+/** The stages whose name does not read well as a state. */
 const STAGE_LABELS: Readonly<Record<string, string>> = {
   "control-error": "Failed",
-  failed: "Failed",
-  pinned: "Pinned",
-  lagging: "Lagging",
   "rolled-back": "Rolled back",
   "taking-over": "Taking over",
-  waiting: "Waiting",
-  rendering: "Rendering",
   hooks: "Running hooks",
-  unmanaged: "Unmanaged",
 };
 
-/** An add-on's stage if the source's version is not simply active, else its state. The colour is always that of the state. */
-export function lookOfAddon({ state, stage = "current" }: Pick<AddonStatusView, "state" | "stage">): Look {
-  const look = ADDON_STATES[state];
-  const label = STAGE_LABELS[stage];
-  if (label === undefined) return look;
+type AddonFacts = Pick<AddonStatusView, "state" | "stage" | "held"> &
+  Partial<Pick<AddonStatusView, "objects" | "converged" | "ready">>;
+
+/**
+ * An add-on's stage if the source's version is not simply active, else its state. The colour is always that of the state.
+ * A state or stage of a newer release is shown as it is.
+ */
+export function lookOfAddon({ state, stage = "current", held = 0, objects, converged, ready }: AddonFacts): Look {
+  const look = ADDON_STATES[state] ?? { tone: "quiet", label: state };
+  if (stage === "current") {
+    const isOnlyHeld = held > 0 && state === "failed" && converged === objects && ready === objects;
+    return isOnlyHeld ? { ...look, label: "Prune held" } : look;
+  }
+  const label = STAGE_LABELS[stage] ?? stage.charAt(0).toUpperCase() + stage.slice(1);
   const isFailureHidden = look === STATES.failed && label !== look.label && stage !== "rolled-back";
   return { ...look, label: isFailureHidden ? `${label}, failed` : label };
+}
+
+/** The version that runs, for a table; "" if the add-on has none. The status of an earlier release has no `version`. */
+export function shortVersion({
+  chart,
+  version = chart?.version,
+  revision,
+  objects,
+}: Pick<AddonStatusView, "chart" | "version" | "revision" | "objects">): string {
+  return objects === 0 ? "" : (version ?? (revision === undefined ? "" : `revision ${revision}`));
 }
 
 /** `coredns 1.46.2 (app 1.13.1)` */

@@ -266,6 +266,10 @@ export interface AddonStatusView {
   readonly ready: number;
   /** The revision that its active version comes from, if that is not the source. */
   readonly revision?: number;
+  /** Of its chart, or as its manifests show it. */
+  readonly version?: string;
+  /** How many of its prunes are held. */
+  readonly held?: number;
   readonly chart?: ChartView;
   /** The chart that is rendered and not active. */
   readonly nextChart?: ChartView;

@@ -51,7 +51,7 @@ export class DashboardHistory {
     const newestFirst = revisions
       .map((summary): RevisionView => {
         const addons = rejected.get(summary.revision)?.filter((name) => name === (addon ?? name)) ?? [];
-        const version = addon === undefined ? undefined : summary.charts?.[addon]?.version;
+        const { version } = summary;
         return { ...revisionOf(summary), ...(version && { version }), ...(addons.length > 0 && { rejected: addons }) };
       })
       .sort((a, b) => b.revision - a.revision);

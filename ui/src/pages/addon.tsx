@@ -119,7 +119,7 @@ function Versions({ addon }: { readonly addon: AddonDetail }): JSX.Element {
         <dt>Active version</dt>
         <dd>
           {oneLine(activeVersion(addon, why !== undefined), 160)}
-          {revision !== undefined && status.chart !== undefined && <small>from revision {revision}</small>}
+          {revision !== undefined && status.version !== undefined && <small>from revision {revision}</small>}
           {source.namespace !== undefined && <small>in namespace {oneLine(source.namespace, 80)}</small>}
         </dd>
       </div>
@@ -157,9 +157,10 @@ function Versions({ addon }: { readonly addon: AddonDetail }): JSX.Element {
 }
 
 function activeVersion({ status, source }: AddonDetail, isBehind: boolean): string {
-  const { chart, revision, objects, kind } = status;
+  const { chart, version, revision, objects, kind } = status;
   if (objects === 0) return source.path === undefined || !isBehind ? "None" : "Not installed";
   if (chart !== undefined) return describeChart(chart);
+  if (version !== undefined) return version;
   if (revision !== undefined) return `Revision ${revision}`;
   return isBehind && kind === "package" ? "The last good render" : "The files in the source";
 }

@@ -286,7 +286,7 @@ export class RevisionRecorder {
       digest,
       objects,
       cause: (difference: SetDifference, before: RevisionSummary | undefined) =>
-        decided.cause ?? causeOf(desired, difference, before),
+        (decided.cause ?? causeOf(desired, difference, before)) + describeFailed(decided),
       now: clock.now(),
       instance,
       failed: engine.status().failures.size,
@@ -320,7 +320,12 @@ const SHOWN_FILES = 3;
 export function causeOf(desired: DesiredSet, difference: SetDifference, before: RevisionSummary | undefined): string {
   if (before === undefined) return "first revision";
   const objects = [...difference.changed, ...difference.added].flatMap((key) => desired.objects.get(key) ?? []);
-  const files = new Set(objects.map(({ origin }) => origin.file));
+  // A chart's template is where an object comes from, but values and chart versions change it more often.
+  const files = new Set(
+    objects.map(({ origin, manifest }) =>
+      manifest.package?.isChart ? `package ${manifest.package.name}` : origin.file,
+    ),
+  );
   const overrides = objects.some(({ manifest }) => manifest.overridden) ? " or an override" : "";
   const parts = [...files.keys()].sort().slice(0, SHOWN_FILES);
   const more = files.size - parts.length;
@@ -328,6 +333,12 @@ export function causeOf(desired: DesiredSet, difference: SetDifference, before: 
     parts.length === 0 ? [] : [`${parts.join(", ")}${more > 0 ? ` and ${more} more files` : ""}${overrides} changed`];
   const removed = difference.removed.length === 0 ? [] : [`${leftText(difference.removed)} removed from the directory`];
   return [...changed, ...removed].join("; ") || "files changed, objects did not";
+}
+
+/** A revision has the source's version of all other add-ons. */
+function describeFailed({ decisions }: Decided): string {
+  const failed = [...decisions.in("failed")].filter((name) => name !== "").sort();
+  return failed.length === 0 ? "" : `; ${leftText(failed)} failed`;
 }
 
 function leftText(keys: readonly string[]): string {

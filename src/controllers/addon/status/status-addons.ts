@@ -1,5 +1,6 @@
 import type { EngineStatus } from "../../../converge/index.ts";
 import { isHeld } from "../../../converge/index.ts";
+import { addonOf, type ManifestObject, versionOfObjects } from "../../../manifest/index.ts";
 import { compareText, equalJson } from "../../../object/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import type { UpgradeReport } from "../health/automatic-rollback.ts";
@@ -25,7 +26,10 @@ export interface AddonsInput {
   readonly upgrades?: readonly UpgradeReport[];
 }
 
-type Part = Pick<FileStatus, "state" | "objects" | "converged" | "ready"> & { readonly isOutOfSync?: boolean };
+type Part = Pick<FileStatus, "state" | "objects" | "converged" | "ready"> & {
+  readonly isOutOfSync?: boolean;
+  readonly isHeld?: boolean;
+};
 
 /** One status for each add-on, by name. Pure. */
 export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
@@ -38,7 +42,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
   };
   const outOfSync = (state: FileState): Part => ({ state, objects: 0, converged: 0, ready: 0, isOutOfSync: true });
   for (const file of files) add(file.addon, file);
-  for (const { addon } of engine.kept.filter(isHeld)) add(addon, outOfSync("failed"));
+  for (const { addon } of engine.kept.filter(isHeld)) add(addon, { ...outOfSync("failed"), isHeld: true });
   for (const key of [...engine.failures.keys(), ...engine.blocked.keys()]) add(known.addonOf(key), outOfSync("failed"));
   for (const { live, reason } of engine.waiting)
     if (reason !== undefined) add(known.addonOf(live.key), outOfSync("progressing"));
@@ -50,6 +54,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
   for (const name of delayed) add(name, outOfSync("progressing"));
   for (const [name, part] of [...unmanagedParts(input), ...emptyParts(input)]) add(name, part);
   for (const [name, own] of parts) if (decisions.of(name).stage === "control-error") own.push(outOfSync("failed"));
+  const manifests = manifestsByAddon(known);
   return [...parts]
     .sort(([a], [b]) => compareText(a, b))
     .map(([name, own]): AddonStatus => {
@@ -60,6 +65,9 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
       const asDeclared =
         engine.isSynced && converged === objects && state !== "broken" && !own.some(({ isOutOfSync }) => isOutOfSync);
       const { warnings = [] } = packages.find((each) => each.name === name) ?? {};
+      const held = own.filter((part) => part.isHeld).length;
+      const active = versionOf(name, input, asDeclared);
+      const version = active.chart?.version ?? versionOfObjects(manifests.get(name) ?? []);
       return {
         ...addonNamed(name, packages),
         state,
@@ -68,10 +76,22 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         objects,
         converged,
         ready,
-        ...versionOf(name, input, asDeclared),
+        ...active,
+        ...(version !== undefined && { version }),
+        ...(held > 0 && { held }),
         ...(warnings.length === 0 ? {} : { warnings }),
       };
     });
+}
+
+function manifestsByAddon({ objects }: KnownObjects): ReadonlyMap<string, readonly ManifestObject[]> {
+  const groups = new Map<string, ManifestObject[]>();
+  for (const { desired } of objects) {
+    if (desired === undefined) continue;
+    const name = addonOf(desired.manifest);
+    if (groups.get(name)?.push(desired.manifest) === undefined) groups.set(name, [desired.manifest]);
+  }
+  return groups;
 }
 
 /** Which version of an add-on is active, and why. */

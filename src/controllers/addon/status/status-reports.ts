@@ -107,6 +107,8 @@ export interface PinReport {
   /** Absent if the whole set is rolled back. */
   readonly addon?: string;
   readonly revision: number;
+  /** The add-on's version in that revision. Only in the output of `keelson rollback`. */
+  readonly version?: string;
   /** Who asked for it: `alice (alice@cp-1)`. */
   readonly by: string;
   /** RFC 3339; absent where nobody has said when. */
@@ -222,6 +224,10 @@ export interface AddonStatus extends Addon {
   readonly message?: string;
   /** The revision that its active version comes from, if that is not the source. */
   readonly revision?: number;
+  /** The version of its chart, or the one that the labels or images of its active manifests show. */
+  readonly version?: string;
+  /** How many of its prunes are held. */
+  readonly held?: number;
   /** The chart of its active version. */
   readonly chart?: ChartVersion;
   /** The chart of the version that is rendered and not active: it waits for its hooks, or was rolled back. */

@@ -1,0 +1,47 @@
+import { compareText, fieldOf, isJsonObject, MASKED_ANNOTATION, parseJson } from "../object/index.ts";
+import type { ManifestObject } from "./snapshot.ts";
+
+const CONTAINER_LISTS: readonly string[] = ["containers", "initContainers", "ephemeralContainers"];
+/** Excludes the wildcards of admission policies. */
+const REFERENCE = /^\w[\w./:@-]*$/;
+/** An operator may put an image together from several fields, of which `image` is only the name. */
+const COMPLETE_REFERENCE = /\/[^/]*[:@]/;
+
+/** The images of an object's containers and image volumes, and the `image` fields of a custom resource. */
+export function imagesOf({ kind, body }: ManifestObject): readonly string[] {
+  if (kind === "CustomResourceDefinition" || !body.includes('"image"')) return [];
+  const tree = parseJson(body);
+  return imagesIn(fieldOf(tree, kind === "PodTemplate" ? "template" : "spec"), "");
+}
+
+function imagesIn(value: unknown, key: string): readonly string[] {
+  if (Array.isArray(value)) return value.flatMap((item) => imagesIn(item, key));
+  if (!isJsonObject(value) || key === "metadata") return [];
+  const image = key === "volumes" ? fieldOf(value.image, "reference") : value.image;
+  const isImage =
+    typeof image === "string" &&
+    REFERENCE.test(image) &&
+    (key === "volumes" || CONTAINER_LISTS.includes(key) || COMPLETE_REFERENCE.test(image));
+  return [...(isImage ? [image] : []), ...Object.entries(value).flatMap(([name, field]) => imagesIn(field, name))];
+}
+
+/**
+ * The version that manifests show: their most frequent `app.kubernetes.io/version` label, else their most frequent image tag.
+ * Objects with decrypted values do not count.
+ */
+export function versionOfObjects(objects: readonly ManifestObject[]): string | undefined {
+  const open = objects.filter(
+    ({ annotations }) => !Object.keys(annotations).some((key) => key.startsWith(MASKED_ANNOTATION)),
+  );
+  return (
+    mostFrequent(open.flatMap(({ labels }) => labels["app.kubernetes.io/version"] ?? [])) ??
+    mostFrequent(open.flatMap(imagesOf).flatMap((image) => /^[^@]*?:([\w.-]+)(?:@|$)/.exec(image)?.[1] ?? []))
+  );
+}
+
+/** Of equally frequent texts, the last in alphabetical order: the order of the objects does not matter. */
+function mostFrequent(texts: readonly string[]): string | undefined {
+  const counts = new Map<string, number>();
+  for (const text of texts) counts.set(text, (counts.get(text) ?? 0) + 1);
+  return [...counts].sort(([a, ofA], [b, ofB]) => ofB - ofA || compareText(b, a))[0]?.[0];
+}
