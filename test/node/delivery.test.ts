@@ -24,7 +24,7 @@ describeWithNodes("a node without add-on files", 1, (cluster) => {
     const others = documents.filter((text) => text !== config).join("---\n");
     const directory = station.directory({
       // The customer looks up this Service.
-      "web.yaml": readFileSync(join(ADDONS, "web.yaml"), "utf8"),
+      "web.yaml": readFileSync(join(ADDONS, "web/web.yaml"), "utf8"),
       "dns/coredns.yaml": others.replace("configMap: { name: coredns }", "secret: { secretName: coredns }"),
       "dns/secret.yaml": await station.encrypt(secret, { only: "^stringData$" }),
     });
