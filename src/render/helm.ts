@@ -2,23 +2,23 @@ import { posix } from "node:path";
 import { KeelsonError } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import type { ManifestObject } from "../manifest/index.ts";
-import { equalJson, fieldOf, type JsonObject, stringifyJson } from "../object/index.ts";
+import { equalJson, type JsonObject, stringifyJson } from "../object/index.ts";
 import type { Descriptor, PackageFiles } from "../source/index.ts";
-import { chartFolder, chartValues, isFromCrds, readChartArchive, withSubcharts } from "../source/index.ts";
+import {
+  type ChartVersion,
+  chartFolder,
+  chartValues,
+  chartVersionOf,
+  isFromCrds,
+  readChartArchive,
+  withSubcharts,
+} from "../source/index.ts";
 import { withApiGateway } from "./api-gateway.ts";
 import { ChartOutput } from "./chart-output.ts";
 import { ChartText } from "./chart-text.ts";
-import { documentsOf } from "./output.ts";
 import { type CustomApi, customApisOf, PromisedCrds } from "./promised-crds.ts";
 import { ociArchive } from "./pull-chart.ts";
 import type { Workspace } from "./workspace.ts";
-
-/** What a chart's Chart.yaml says. */
-export interface ChartVersion {
-  readonly name: string;
-  readonly version: string;
-  readonly appVersion?: string;
-}
 
 /** The cluster that a chart is rendered for. */
 export interface ChartContext {
@@ -124,17 +124,6 @@ export async function renderChart(
   const blank = [...loaded.files].filter(([, { length }]) => length === 0).map(([path]) => `${origin}/${path}`);
   const promised = [...crds.shown].filter(isApplied);
   return { objects, chart: loaded.chart, blank, traits: { readsCluster, usesRevision, looksUp, promised } };
-}
-
-/** Reads a Chart.yaml. Its name and version become parts of paths. */
-export function chartVersionOf(chartYaml: Uint8Array | undefined): ChartVersion {
-  const [metadata] = documentsOf(chartYaml ?? "");
-  const [name = "", version = "", appVersion] = ["name", "version", "appVersion"].map((key) =>
-    String(fieldOf(metadata, key) ?? ""),
-  );
-  if (![name, version].every((text) => /^[^./\\][^/\\]*$/.test(text)))
-    throw new KeelsonError("InvalidTemplate", "Chart.yaml does not parse, or has no valid name and version");
-  return { name, version, ...(appVersion && { appVersion }) };
 }
 
 /** Reads a package's chart. Runs Helm only for an OCI chart that is not in the state directory. */

@@ -9,10 +9,10 @@
  * It does not decide when to render, store the result or run hooks: `controllers/addon/install` does.
  */
 
-export { readChartArchive } from "../source/index.ts";
+export { type ChartVersion, chartVersionOf, readChartArchive } from "../source/index.ts";
 export { type Expiry, firstExpiry } from "./certificates.ts";
 export { differences, withAdditions, withGenerated } from "./compare.ts";
-export { type ChartContext, type ChartVersion, chartVersionOf } from "./helm.ts";
+export type { ChartContext } from "./helm.ts";
 export { type ChartReference, packageChart, pullChart } from "./pull-chart.ts";
 export { type Rendered, Renderer } from "./renderer.ts";
 export type { RenderSettings } from "./workspace.ts";

@@ -28,6 +28,7 @@ export { MAX_PACKAGE_BYTES, type PackageFiles } from "./directory/package-tree.t
 export { readChartArchive, withSubcharts } from "./packages/chart-archive.ts";
 export { chartFolder } from "./packages/chart-folder.ts";
 export { chartValues, withUnsetValues } from "./packages/chart-values.ts";
+export { type ChartVersion, chartOfPackage, chartVersionOf } from "./packages/chart-version.ts";
 export type { Descriptor, PackagePatch } from "./packages/descriptor.ts";
 export { DESCRIPTOR_API_VERSION, parseDescriptor } from "./packages/descriptor.ts";
 export type { DescriptorEditor, FoundPackage, ValidPackage } from "./packages/find-packages.ts";

@@ -271,7 +271,7 @@ export interface AddonStatusView {
   /** How many of its prunes are held. */
   readonly held?: number;
   readonly chart?: ChartView;
-  /** The chart that is rendered and not active. */
+  /** The source's chart, if it is not the active one. */
   readonly nextChart?: ChartView;
 }
 

@@ -33,7 +33,7 @@ export interface PackageView extends PackageContent {
   /** Until when its objects are not repaired, because a pre hook runs. Milliseconds since the epoch. */
   readonly yieldsUntil?: number | undefined;
   readonly chart?: ChartVersion | undefined;
-  /** The chart of the render that waits for its pre hooks. */
+  /** The chart of the render that waits for its pre hooks, or of files that are not rendered yet. */
   readonly nextChart?: ChartVersion | undefined;
   /** When the first of its certificates expires, in milliseconds since the epoch. */
   readonly expiresAt?: number | undefined;

@@ -1,7 +1,14 @@
 import { type RemovalHold, UNTIL_RESUMED } from "../../../converge/index.ts";
 import type { HookRun, PackageRecord, Render } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf, type Problem } from "../../../manifest/index.ts";
-import { type FoundPackage, isFromCrds, keptValuesOf, packageProblem, renderManifests } from "../../../source/index.ts";
+import {
+  chartOfPackage,
+  type FoundPackage,
+  isFromCrds,
+  keptValuesOf,
+  packageProblem,
+  renderManifests,
+} from "../../../source/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { AWAITING_HOOKS, stageOf } from "./live-objects.ts";
 import { hasDeleteHooks, hasLostNamespace, isUnmanaged, isWaiting, needsRender, type Situation } from "./next-step.ts";
@@ -35,7 +42,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     isTakingOver: record.isMigrating,
     yieldsUntil: yieldsUntil(state),
     chart: (active ?? record.next)?.chart,
-    nextChart: active && record.next?.chart,
+    nextChart: (active && record.next?.chart) ?? (active?.input === input ? undefined : chartOfPackage(found)),
     annotations: found.kind === "valid" ? found.annotations : undefined,
     isGrowing: record.next !== undefined && hasNew(record.next.objects, record.active),
     blank: active?.blank,

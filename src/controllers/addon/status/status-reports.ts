@@ -230,7 +230,7 @@ export interface AddonStatus extends Addon {
   readonly held?: number;
   /** The chart of its active version. */
   readonly chart?: ChartVersion;
-  /** The chart of the version that is rendered and not active: it waits for its hooks, or was rolled back. */
+  /** The source's chart, if it is not the active one: it waits, has failed, or was rolled back. */
   readonly nextChart?: ChartVersion;
   /** A patch that matches nothing, a certificate that expires soon, or a chart that needs `keelson refresh`. */
   readonly warnings?: readonly string[];

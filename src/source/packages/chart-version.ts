@@ -1,0 +1,50 @@
+import { posix } from "node:path";
+import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
+import { readDocuments } from "../../manifest/index.ts";
+import { fieldOf } from "../../object/index.ts";
+import { FileError } from "../directory/file-system.ts";
+import { readChartArchive } from "./chart-archive.ts";
+import type { FoundPackage } from "./find-packages.ts";
+
+/** What a chart's Chart.yaml says. */
+export interface ChartVersion {
+  readonly name: string;
+  readonly version: string;
+  readonly appVersion?: string;
+}
+
+/** Reads a Chart.yaml. Its name and version become parts of paths. */
+export function chartVersionOf(chartYaml: Uint8Array | undefined): ChartVersion {
+  const [metadata] = [...readDocuments(chartYaml ?? "")].flatMap((each) => (each.kind === "value" ? [each.value] : []));
+  const [name = "", version = "", appVersion] = ["name", "version", "appVersion"].map((key) =>
+    String(fieldOf(metadata, key) ?? ""),
+  );
+  if (![name, version].every((text) => /^[^./\\][^/\\]*$/.test(text)))
+    throw new KeelsonError("InvalidTemplate", "Chart.yaml does not parse, or has no valid name and version");
+  return { name, version, ...(appVersion && { appVersion }) };
+}
+
+/** The chart in a package's files, without a render. Undefined if it has none, or the render would report an error about it. */
+export function chartOfPackage(found: FoundPackage): ChartVersion | undefined {
+  if (found.kind !== "valid" || found.descriptor.spec.chart === undefined) return undefined;
+  const path = posix.join(found.descriptor.spec.chart, ".");
+  try {
+    return (
+      found.tree?.get(path)?.derive(ofArchive) ??
+      found.tree?.get(posix.join(path, "Chart.yaml"))?.derive(chartVersionOf)
+    );
+  } catch (error) {
+    if (error instanceof FileError || isKeelsonError(error)) return undefined;
+    throw error;
+  }
+}
+
+/** An error is a result too, so that a damaged archive is read once. */
+function ofArchive(bytes: Uint8Array): ChartVersion | undefined {
+  try {
+    return chartVersionOf(readChartArchive(bytes, "the chart").get("Chart.yaml"));
+  } catch (error) {
+    if (isKeelsonError(error)) return undefined;
+    throw error;
+  }
+}
