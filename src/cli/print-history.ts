@@ -52,8 +52,10 @@ function rowsOfAddon({ revisions }: HistoryReport): readonly TableRow[] {
   return [["REVISION", "AGE", "VERSION", "OUTCOME", "CHANGES", "CAUSE"], ...rows];
 }
 
-function resultOf({ result, failed }: RevisionSummary): string {
-  return failed === 0 ? result : `${failed} failed`;
+function resultOf({ result, failed, failedAddons: [first, ...others] = [] }: RevisionSummary): string {
+  const except =
+    first === undefined ? "" : `; ${first}${others.length === 0 ? "" : ` and ${others.length} more`} failed`;
+  return `${failed === 0 ? result : `${failed} failed`}${except}`;
 }
 
 /** One revision and what is in it. */

@@ -46,6 +46,7 @@ export interface RevisionDraft {
   readonly instance: string;
   /** Objects that could not be applied. */
   readonly failed: number;
+  readonly failedAddons?: readonly string[] | undefined;
   /** apiVersions and kinds of it that are not served. */
   readonly unserved?: readonly string[] | undefined;
   readonly rollbackTo?: number | undefined;
@@ -164,6 +165,7 @@ export class RevisionStore {
     const index = joinIndexes(plain, packaged);
     const difference = compareSets(before.entries, index.entries);
     const { digest, now, instance, failed, rollbackTo, source, charts, artifact, journal, unserved = [] } = draft;
+    const { failedAddons = [] } = draft;
     const summary: RevisionSummary = {
       revision: (last?.revision ?? 0) + 1,
       time: new Date(now).toISOString(),
@@ -175,6 +177,7 @@ export class RevisionStore {
       removed: difference.removed.length,
       result: failed === 0 ? "applied" : "failed",
       failed,
+      ...(failedAddons.length === 0 ? {} : { failedAddons }),
       set: this.#set,
       instance,
       ...(rollbackTo === undefined ? {} : { rollbackTo }),

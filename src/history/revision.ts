@@ -46,6 +46,8 @@ export interface RevisionSummary extends RevisionCounts {
   /** `applied`, or `failed` where objects could not be applied (`failed` says how many). */
   readonly result: "applied" | "failed";
   readonly failed: number;
+  /** The first add-ons whose source had an error, or whose render or hook had failed. */
+  readonly failedAddons?: readonly string[];
   /** Name of the set, "" for the only one. */
   readonly set: string;
   /** The instance that stored it. */

@@ -58,7 +58,12 @@ async function historyOfAddon(
     const members = [...own].map(([key, { mode, digest }]) => ({ kind: parseRefKey(key).kind, mode, digest }));
     if (own.size > 0) versions.set(summary.revision, versionDigest(members));
     if (added.length + changed.length + removed.length === 0 && summary.revision !== pinned(addon)) return [];
-    return [{ ...summary, objects: own.size, added: added.length, changed: changed.length, removed: removed.length }];
+    // The revision that really changed the add-on has expired.
+    const isOldest = summary === read[0]?.summary && summary.revision > 1 && summary.revision !== pinned(addon);
+    const cause = isOldest ? "the oldest stored revision" : summary.cause;
+    return [
+      { ...summary, cause, objects: own.size, added: added.length, changed: changed.length, removed: removed.length },
+    ];
   });
   // A change to an older version is a rollback, whether a pin or the files caused it.
   const firstSeen = ({ revision }: RevisionSummary): number =>

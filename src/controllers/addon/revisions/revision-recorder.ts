@@ -60,6 +60,9 @@ const LOOK_MS = 100;
 /** Looks may cost this part of the time. */
 const LOOK_SHARE = 20;
 
+/** The summary of a revision is an annotation, whose size is limited. */
+const MAX_FAILED_ADDONS = 20;
+
 const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
 
 /**
@@ -286,10 +289,14 @@ export class RevisionRecorder {
       digest,
       objects,
       cause: (difference: SetDifference, before: RevisionSummary | undefined) =>
-        (decided.cause ?? causeOf(desired, difference, before)) + describeFailed(decided),
+        decided.cause ?? causeOf(desired, difference, before),
       now: clock.now(),
       instance,
       failed: engine.status().failures.size,
+      failedAddons: [...decided.decisions.in("failed")]
+        .filter((name) => name !== "")
+        .sort()
+        .slice(0, MAX_FAILED_ADDONS),
       unserved: unservedOf(desired),
       rollbackTo: stage === "pinned" && version.kind === "revision" ? version.revision.revision : undefined,
       charts: charts.length === 0 ? undefined : Object.fromEntries(charts),
@@ -333,12 +340,6 @@ export function causeOf(desired: DesiredSet, difference: SetDifference, before: 
     parts.length === 0 ? [] : [`${parts.join(", ")}${more > 0 ? ` and ${more} more files` : ""}${overrides} changed`];
   const removed = difference.removed.length === 0 ? [] : [`${leftText(difference.removed)} removed from the directory`];
   return [...changed, ...removed].join("; ") || "files changed, objects did not";
-}
-
-/** A revision has the source's version of all other add-ons. */
-function describeFailed({ decisions }: Decided): string {
-  const failed = [...decisions.in("failed")].filter((name) => name !== "").sort();
-  return failed.length === 0 ? "" : `; ${leftText(failed)} failed`;
 }
 
 function leftText(keys: readonly string[]): string {
