@@ -56,6 +56,8 @@ export interface AddReport {
   readonly folder: string;
   readonly outcome: "created" | "upgraded" | "unchanged";
   readonly files: readonly string[];
+  /** All values files of the package, in the order of merging. Absent if there are none. */
+  readonly valuesFiles?: readonly string[];
   /** Files of the previous version that were deleted. */
   readonly removed: readonly string[];
   /** The chart's version, or the one that the labels or images of the manifests show. Absent if there is none. */
@@ -146,7 +148,19 @@ function writePackage(
   const removed = previous.filter((path) => !files.includes(path) && staysInside(folder, path));
   for (const path of removed) rmSync(join(folder, path), { force: true });
   const outcome = before === undefined ? "created" : changed.length === 0 ? "unchanged" : "upgraded";
-  return { name: options.name, namespace: parsed.descriptor.metadata.namespace, folder, outcome, files, removed };
+  const {
+    metadata,
+    spec: { valuesFiles },
+  } = parsed.descriptor;
+  return {
+    name: options.name,
+    namespace: metadata.namespace,
+    folder,
+    outcome,
+    files,
+    removed,
+    ...(valuesFiles && { valuesFiles }),
+  };
 }
 
 /** Whether the folder of a file is in the package, also if links are followed. */

@@ -164,6 +164,7 @@ it.skipIf(LACKS_PROGRAMS)("warns if the chart does not render with its values", 
   expect(warnings.splice(0)).toEqual([{ package: "p", problem: expect.stringContaining("v must be set") }]);
   expect((await keelson("add", "p", "-f", "values.yaml")).code).toBe(0);
   expect(warnings).toEqual([]);
+  expect((await keelson("add", "p", "-f", "extra.yaml")).out).toMatch(/Values: +values\.yaml, extra\.yaml/);
 });
 
 it("takes a package's folder for one add-on, never for the whole set", async () => {

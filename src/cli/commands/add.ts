@@ -86,13 +86,24 @@ export const addCommand: Command = {
 const MAX_FILES = 5;
 
 function printAdded(report: AddReport): string {
-  const { name, outcome, folder, namespace, files, removed, version, previousVersion = version } = report;
+  const {
+    name,
+    outcome,
+    folder,
+    namespace,
+    files,
+    removed,
+    valuesFiles = [],
+    version,
+    previousVersion = version,
+  } = report;
   const versions = previousVersion === version ? version : `${previousVersion} to ${version ?? "unknown"}`;
   const rows = [
     ...(versions === undefined ? [] : [["Version:", versions]]),
     ["Folder:", folder],
     ["Namespace:", namespace],
     ["Files:", files.length > MAX_FILES ? countOf(files.length, "file") : files.join(", ")],
+    ...(valuesFiles.length < 2 ? [] : [["Values:", `${valuesFiles.join(", ")} (later files win)`]]),
     ...(removed.length === 0 ? [] : [["Removed:", removed.join(", ")]]),
   ];
   return `Package ${name} ${outcome}.\n${formatTable(rows, 2)}`;
