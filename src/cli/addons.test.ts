@@ -102,31 +102,49 @@ describe("one add-on", () => {
     const { out } = await run("status");
 
     expect(out).toMatch(/^cni +- +prune held/m);
+    expect(out).toContain("cni: prune held; removed from the source, and still in the cluster");
     expect(out).toMatch(/To review and confirm: +keelson prune cni\n +To keep the objects: +restore their files/);
   });
 
-  it.skipIf(LACKS_PROGRAMS)(
-    "is named in the history if its values change, or if it fails beside a change",
-    async () => {
-      const { root, run, json, apply } = await cluster();
-      const chart = Object.entries(chartOf(configMap("a", "{{ .Values.v }}"))).map(([path, text]) => [
-        `app/${path}`,
-        text,
-      ]);
-      const valued = (spec: string): Files => ({
-        "app/keelson.yaml": `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: app, namespace: default}\nspec: {chart: chart, ${spec}}`,
-      });
-      const cause = async () => (await json("history")).revisions.at(-1).cause;
-      await apply({ ...Object.fromEntries(chart), ...valued("values: {v: a}") });
+  it.skipIf(LACKS_PROGRAMS)("is named if its values change, and with the version that fails to render", async () => {
+    const { root, run, json, apply } = await cluster();
+    const app = (template: string, version: string, v: string): Files => ({
+      ...Object.fromEntries(Object.entries(chartOf(template, version)).map(([path, text]) => [`app/${path}`, text])),
+      "app/keelson.yaml": descriptorOf("app, namespace: default").replace(
+        /manifests.*/,
+        `{chart: chart, values: {v: ${v}}}`,
+      ),
+    });
+    const template = configMap("a", "{{ .Values.v }}");
+    await apply(app(template, "1.0.0", "a"));
 
-      await apply(valued("values: {v: b}"));
-      expect(await cause()).toBe("package app changed");
+    await apply(app(template, "1.0.0", "b"));
+    expect((await json("history")).revisions.at(-1).cause).toBe("package app changed");
 
-      writeFiles(root, { "app/chart/templates/all.yaml": '{{ fail "no" }}', "UP.YAML": labelled("web", "2") });
-      await run("apply -R -f DIR");
-      expect(await cause()).toBe("UP.YAML changed; app failed");
-    },
-  );
+    writeFiles(root, { ...app('{{ fail "no" }}', "2.0.0", "b"), "UP.YAML": labelled("web", "2") });
+    await run("apply -R -f DIR");
+    expect((await run("status")).out).toContain("app: failed; tiny 1.0.0 is still active, not 2.0.0");
+    expect((await run("history")).out).toMatch(/applied; app failed +UP.YAML changed\n$/);
+    expect((await run("history UP")).out).not.toContain("app failed");
+  });
+
+  it("is not blamed for the oldest revision, once its own has expired", async () => {
+    const { root, run } = await cluster();
+    for (const value of ["2", "3"]) {
+      writeFiles(root, { "UP.YAML": labelled("web", value) });
+      await run("apply -R -f DIR --revisions 2");
+    }
+
+    expect((await run("history cni")).out).toMatch(/^2 .* the oldest stored revision\n$/m);
+  });
+
+  it("is not offered for deletion before the error of a missing directory", async () => {
+    const { run } = await cluster();
+
+    expect((await run("plan DIR/missing")).out).toMatch(
+      /does not exist[\s\S]*Check first that this is the right directory/,
+    );
+  });
 
   it("is rolled back and resumed while the others follow the directory", async () => {
     const { run, json, apply, values } = await cluster();

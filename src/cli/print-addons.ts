@@ -62,6 +62,7 @@ function addonCells(addon: AddonStatus, paint: Paint): TableRow {
 /** `coredns 1.46.2 (app 1.13.1) of revision 7 is active, not 1.47.0`. Empty if there is nothing to say. */
 export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): string {
   const { chart, version, nextChart, revision, stage, objects } = addon;
+  if (objects === 0 && addon.held !== undefined) return "removed from the source, and still in the cluster";
   if (objects === 0) return stage === "failed" || stage === "waiting" || stage === "hooks" ? "not installed" : "";
   const app = chart?.appVersion === undefined || !hasAppVersion ? "" : ` (app ${chart.appVersion})`;
   const active = [

@@ -5,8 +5,11 @@ import type { Confirmation } from "../operations/index.ts";
 import type { Paint } from "./print-report.ts";
 import { countOf, formatPlace, formatTitledTable } from "./table.ts";
 
-/** How the reason ends if an unreadable file holds the object. */
-const UNREADABLE = "fix the file first";
+/** By a part of the reason: what to do before confirming, because the objects may not have been removed at all. */
+const DOUBTS: readonly (readonly [string, string])[] = [
+  ["fix the file first", "Fix the file first: it may still declare them."],
+  ["was missing or empty", "Check first that this is the right directory."],
+];
 /** In a longer list, CRDs, Namespaces and volumes could be overlooked: they get the first table. */
 const SHORT_LIST = 20;
 
@@ -62,9 +65,8 @@ function adviceOn(tables: readonly (readonly Item[])[], isSpared: boolean): stri
   const items = lists.flat();
   const all = `all ${sizeOf(items)} objects of ${lists.length === 2 ? "BOTH" : "ALL THREE"} lists`;
   const them = isSpared ? `only the other ${countOf(sizeOf(items), "object")}` : lists.length > 1 ? all : "them";
-  return items.some(({ reason }) => reason.includes(UNREADABLE))
-    ? `Fix the file first: it may still declare them. To delete ${them} anyway`
-    : `To delete ${them}`;
+  const doubt = DOUBTS.find(([part]) => items.some(({ reason }) => reason.includes(part)));
+  return doubt === undefined ? `To delete ${them}` : `${doubt[1]} To delete ${them} anyway`;
 }
 
 function table(title: string, items: readonly Item[]): string {

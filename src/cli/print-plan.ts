@@ -49,9 +49,10 @@ export function printPlanNotes(report: PlanReport, paint: Paint): string {
     report.artifact ? `${paint.strong("Artifact:")} ${escapeControls(describeArtifact(report.artifact))}\n` : "",
     printServerWarnings(report, paint),
     printPausedObjects(report, paint),
+    // A problem is often the reason for a held prune, and must be read before the command that confirms it.
+    printProblems(report.problems, paint),
     printHeld(report.held, paint, report.set),
     printOmitted(report.omitted, paint),
-    printProblems(report.problems, paint),
   ]);
 }
 

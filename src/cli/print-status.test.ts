@@ -53,12 +53,13 @@ const platform: StatusReport = {
     addon("dns", {
       state: "failed",
       stage: "rolled-back",
-      message: "rolled back to revision 3: fix its files or overrides, or run keelson resume dns",
+      message:
+        "rolled back to revision 3: fix its files or overrides, or retry without automatic rollback: keelson resume dns",
       revision: 3,
     }),
     addon("external", { state: "progressing", stage: "waiting", message: `waiting for certs since ${since}` }),
     addon("ingress", { state: "broken", stage: "failed", message: RENDER, chart: chart("ingress", "4.1.0") }),
-    addon("my web/", { state: "failed" }),
+    addon("my web/", { state: "failed", held: 2 }),
   ],
   objects: [],
   problems: [
@@ -95,7 +96,7 @@ describe("the status of 25 add-ons", () => {
       "certs     1.0.0       failed       4/4    -",
       "ingress   4.1.0       failed       4/4    -",
       "dns       revision 3  rolled back  4/4    -",
-      "my web/   -           failed       4/4    -",
+      "my web/   -           prune held   4/4    -",
       "external  -           waiting      4/4    -",
       "a0        1.0.0       ready        4/4    -",
     ]);
@@ -106,7 +107,7 @@ describe("the status of 25 add-ons", () => {
     ["certs", "certs 1.0.0 is still active, not 2.0.0", "hook Job migrate failed", "keelson refresh certs"],
     ["external", "waiting", "waited 3m20s for certs: certs has an error", "keelson status certs"],
     ["dns", "revision 3 is active", "Deployment dns is not ready", "keelson resume dns"],
-    ["my web/", "failed", "web/a and 1 other object is held: its file is empty", "keelson prune 'my web/'"],
+    ["my web/", "prune held", "web/a and 1 other object is held: its file is empty", "keelson prune 'my web/'"],
   ])("shows the version, cause and command for %s, each once", (name, ...texts) => {
     const block = blockOf(printed({}), name);
 

@@ -53,7 +53,9 @@ export async function findPreviousRevision(ports: HistoryPorts, text: string): P
   const earlier = versions.filter(({ revision }) => revision <= (pin?.revision ?? revision)).slice(0, -1);
   for (const { revision, objects } of earlier.toReversed())
     if (objects > 0 && rejected?.get(addon)?.versions?.includes(await versionIn(revision)) !== true) return revision;
-  throw new KeelsonError("Refused", `the history has no earlier version of ${addon} that was not rolled back`);
+  const advice =
+    "if an upgrade failed before it was applied, the previous version still runs: fix or restore its files";
+  throw new KeelsonError("Refused", `the history has no earlier version of ${addon} to return to; ${advice}`);
 }
 
 /** Pins the set or one add-on to a revision. */

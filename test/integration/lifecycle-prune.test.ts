@@ -86,7 +86,7 @@ describeWithControlPlane("the precedence rules of prune", (plane) => {
       await daemon.statusWhere("revision 1", ({ revision }) => revision === 1);
 
       daemon.write("a.yaml", spoil(text));
-      await daemon.holding(set, /cannot be read|is skipped/);
+      await daemon.holding(set, /has an error|is skipped/);
       daemon.write("b.yaml", addon(configMap(`${set}-b`)));
 
       const { summary } = await daemon.statusWhere("revision 2", ({ revision }) => revision === 2);

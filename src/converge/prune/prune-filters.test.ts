@@ -408,7 +408,7 @@ describe("judgePrune", () => {
     const judged = judgePrune(live({}), pruneContext({ missing: leftBeside(["team@corp/b.yaml@0a1b"]) }));
 
     expect(judged?.verdict).toMatchObject({
-      reason: expect.stringMatching(/^team@corp\/b\.yaml cannot be read/),
+      reason: expect.stringMatching(/^team@corp\/b\.yaml has an error/),
     });
   });
 

@@ -69,9 +69,9 @@ function doubts(
   ];
 }
 
-/** Why an object is held while a file is unreadable. */
+/** Why an object is held while a file is unreadable, or its package does not render. */
 export function describeUnreadable(file: string): string {
-  return `${file} cannot be read and may still declare this object: fix the file first`;
+  return `${file} has an error and may still declare this object: fix the file first`;
 }
 
 /** Why an object is held after the directory was empty. */

@@ -98,7 +98,7 @@ export function eventCases({ directory, daemon, keelson, kubectl }: Bed): void {
 
     writeFileSync(join(path, "bad.yaml"), "a: [1\n");
     rmSync(join(path, "scaled.yaml"));
-    expect((await told("ev-scaled", "PruneHeld")).note).toMatch(/bad\.yaml cannot be read/);
+    expect((await told("ev-scaled", "PruneHeld")).note).toMatch(/bad\.yaml has an error/);
     running.child.kill("SIGTERM");
     expect(await running.ended).toBe(0);
   });

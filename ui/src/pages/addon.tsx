@@ -158,6 +158,7 @@ function Versions({ addon }: { readonly addon: AddonDetail }): JSX.Element {
 
 function activeVersion({ status, source }: AddonDetail, isBehind: boolean): string {
   const { chart, version, revision, objects, kind } = status;
+  if (objects === 0 && status.held !== undefined) return "Removed from the source, and still in the cluster";
   if (objects === 0) return source.path === undefined || !isBehind ? "None" : "Not installed";
   if (chart !== undefined) return describeChart(chart);
   if (version !== undefined) return version;

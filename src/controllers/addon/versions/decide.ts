@@ -90,7 +90,10 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   const { stage, reason, isReady } = candidate;
   const isRejected = isRejectedIn(record, candidate);
   if (pin !== undefined && (!isReady || isRejected || candidate.digests === undefined || !facts.isSettled)) {
-    const next = isReady || reason === undefined ? "fix its files or overrides, or run keelson resume" : undefined;
+    const next =
+      isReady || reason === undefined
+        ? "fix its files or overrides, or retry without automatic rollback: keelson resume"
+        : undefined;
     const advice = next === undefined ? reason : `${next} ${pin.addon}`;
     return {
       version: pin.version,
