@@ -102,7 +102,7 @@ export class Worker {
       if (held !== undefined) this.#ports.judge.spend(held.digest);
       // What it changes is told from what was known before.
       const change = this.#changeOf(step, started, { ...executed, error: undefined });
-      this.#onSuccess(step, executed);
+      this.#onSuccess(step, executed, started);
       this.#ports.onChange(change);
     } catch (thrown) {
       if (isAborted(thrown) || term.aborted) return;
@@ -167,7 +167,7 @@ export class Worker {
     return undefined;
   }
 
-  #onSuccess(step: Step, { outcome, live }: Executed): void {
+  #onSuccess(step: Step, { outcome, live }: Executed, sentAt: number): void {
     const { objects, watches } = this.#ports;
     const { key, reason } = step;
     const overcome = objects.get(key)?.failure;
@@ -184,7 +184,7 @@ export class Worker {
     else if (reason.kind === "deleted" && outcome === "created") this.#noteRepair(step, "object");
     else if (reason.kind === "deleted" && step.kind === "create") this.#noteRepair(step, []);
     const isApplied = (step.kind === "apply" || step.kind === "create") && live.terminating === undefined;
-    watches.put(live, isApplied ? step.desired.digest : undefined);
+    watches.put(live, { applied: isApplied ? step.desired.digest : undefined, sentAt });
     if (outcome === "created" && live.ref.kind === "Namespace") {
       const { name } = live.ref;
       objects.retry((error, retried) => error.code === "NamespaceNotFound" && retried.includes(`/${name}/`));

@@ -230,6 +230,9 @@ export class FaultProxy {
       case "delay":
         setTimeout(() => this.#forward(exchange, (answer) => this.#passOn(answer, exchange)), action.ms);
         return;
+      case "late":
+        this.#forward(exchange, (answer) => void action.until.then(() => this.#passOn(answer, exchange)));
+        return;
       case "truncate":
         this.#forward(exchange, (answer) => truncate(answer, outgoing, action.bytes));
         return;

@@ -25,6 +25,8 @@ export type FaultAction =
   | { readonly kind: "cut"; readonly when: "before" | "after" }
   | { readonly kind: "hang"; readonly when: "before" | "after" }
   | { readonly kind: "delay"; readonly ms: number }
+  /** The server executes the request at once, and the client gets the response later. */
+  | { readonly kind: "late"; readonly until: Promise<unknown> }
   /** The head of the answer and so many bytes of its body, then the connection is cut. */
   | { readonly kind: "truncate"; readonly bytes: number }
   /** The same, but then the connection stays open and silent. */

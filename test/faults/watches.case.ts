@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually, type FaultAction, repositoryRoot } from "../control-plane/index.ts";
 import type { ProxiedBed } from "./answers.case.ts";
-import { configMap, configMapPath, file, fresh, PATIENT, uidsOf } from "./bed/index.ts";
+import { configMap, configMapPath, ensured, file, fresh, PATIENT, uidsOf } from "./bed/index.ts";
 
 const GONE = {
   type: "ERROR",
@@ -66,6 +66,44 @@ export function watchCases({ admin, proxy, start }: ProxiedBed): void {
 
     for (const name of ["a", "b"])
       await eventually(`${name} is made again`, () => admin().get(configMapPath(`${set}-${name}`)), PATIENT);
+  });
+
+  it.concurrent("recreates an object that was deleted before a relist, if the response to its write comes after that", async (context) => {
+    const set = fresh("late");
+    const [drifted, ...deleted] = ["drifted", "changed", "added", "ensured"].map((name) => `${set}-${name}`) as [
+      string,
+      string,
+      string,
+      string,
+    ];
+    const through = await proxy();
+    const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "3600" };
+    const files = { "a.yaml": file(configMap(drifted), configMap(deleted[0])) };
+    const keelson = start(context, through, { set, env, files, kubectlOptions: "--request-timeout=120s" });
+    await keelson.converged(admin(), 2);
+    const broken = through.addFault(WATCH, { kind: "respond", status: 410 });
+    through.cutWatches();
+    await eventually("it asks for a list", () => broken.hits > 2, PATIENT);
+    let respond = (): void => {};
+    const until = new Promise<void>((resolve) => {
+      respond = resolve;
+    });
+    through.addFault({ method: "PATCH", path: /-(changed|added)$/, times: 2 }, { kind: "late", until });
+    through.addFault({ method: "POST", path: /\/default\/configmaps$/, times: 1 }, { kind: "late", until });
+
+    const written = [configMap(deleted[0], "2"), configMap(deleted[1], "2"), ensured(configMap(deleted[2], "2"))];
+    keelson.write("a.yaml", file(configMap(drifted), ...written));
+    const isWritten = async (name: string) => (await admin().get(configMapPath(name)))?.data.a === "2";
+    for (const name of deleted) {
+      await eventually(`${name} is written`, () => isWritten(name), PATIENT);
+      await admin().delete(configMapPath(name));
+    }
+    await admin().patch(configMapPath(drifted), { data: { a: "drift" } });
+    broken.remove();
+    await eventually("the relist shows the drift", () => isAsDeclared(drifted), PATIENT);
+    respond();
+
+    for (const name of deleted) await eventually(`${name} is recreated`, () => isWritten(name), PATIENT);
   });
 
   it.concurrent.for(Object.keys(OBSTACLES))(

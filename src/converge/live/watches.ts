@@ -50,6 +50,8 @@ export class Watches {
   #signal: AbortSignal | undefined;
   /** resourceVersion at which a watch told that an object went: the answer to an earlier request of ours may come later. */
   readonly #gone: Map<string, ResourceVersion> = new Map();
+  /** The last list of each kind, and when it ended on the monotonic clock: a response may come later than that, too. */
+  readonly #lists: Map<string, { readonly resourceVersion: ResourceVersion; readonly endedAt: number }> = new Map();
   #wasSynced = false;
 
   constructor(cluster: Cluster, objects: Objects, listener: WatchesListener) {
@@ -127,10 +129,13 @@ export class Watches {
   }
 
   /**
-   * Takes in an object's state from an answer to a request of ours, unless a watch already told a newer one. `applied`: the
-   * digest that was applied, where this state is what came of it.
+   * Takes in an object's state from the response to a request of ours, unless a watch has reported a newer one or its deletion.
+   * `applied`: the digest that was applied, if this state is the result. `sentAt`: when a write started, on the monotonic clock.
    */
-  put(record: LiveRecord, applied?: Digest): void {
+  put(
+    record: LiveRecord,
+    { applied, sentAt }: { readonly applied?: Digest | undefined; readonly sentAt?: number } = {},
+  ): void {
     const { key } = record;
     const row = this.#objects.get(key);
     const known = row?.live;
@@ -138,8 +143,10 @@ export class Watches {
     if (applied !== undefined && isSameState(record, known) && row?.decision.kind === "converged") return;
     const baseline = applied === undefined ? undefined : baselineOf(record, applied);
     const newest = known?.resourceVersion ?? this.#gone.get(key);
-    if (newest !== undefined && isOlder(record.resourceVersion, newest)) {
+    const isUnlisted = known === undefined && sentAt !== undefined && this.#isOlderThanList(record, sentAt);
+    if (isUnlisted || (newest !== undefined && isOlder(record.resourceVersion, newest))) {
       if (baseline !== undefined) this.#objects.setBaseline(key, baseline);
+      else if (isUnlisted) this.#objects.reconsider(key);
       return;
     }
     const live = known?.isSelected === true && !record.isSelected ? { ...record, isSelected: true } : record;
@@ -172,6 +179,12 @@ export class Watches {
   ): LiveRecord {
     const scoped = { resource, metadataOnly: options.metadataOnly };
     return this.#observe(object, { scoped, servedVersions: options.servedVersions, isSelected: false });
+  }
+
+  /** A list that ended during the request would have had this state, unless the object was deleted. No event reports that. */
+  #isOlderThanList({ ref, resourceVersion, isSelected }: LiveRecord, sentAt: number): boolean {
+    const list = this.#lists.get(groupKindKey(ref));
+    return isSelected && list !== undefined && list.endedAt > sentAt && isOlder(resourceVersion, list.resourceVersion);
   }
 
   #placeOf(resource: ApiResource): { readonly namespace?: string } {
@@ -345,6 +358,7 @@ export class Watches {
         groupKindKey(other.scoped.resource) === kind
       )
         return;
+    this.#lists.set(kind, { resourceVersion: listedAt, endedAt: this.#cluster.clock.monotonic() });
     const newer: LiveRecord[] = [];
     for (const { key, live, source } of [...this.#objects.all]) {
       if (live === undefined || source !== "" || !live.isSelected || groupKindKey(live.ref) !== kind) continue;
