@@ -191,7 +191,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     );
   });
 
-  it("moves no resourceVersion in a second pass, and applies only what the server stores with other text", async () => {
+  it("moves no resourceVersion in a second pass, and applies only what the server has rejected", async () => {
     const before = await live(ours);
     const from = (await ours.requests({ user: "keelson" })).length;
 
@@ -206,7 +206,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
       .filter(({ verb, name }) => verb === "patch" && name !== "keelson-status")
       .map(({ name }) => name);
     // The refused webhook configuration is tried again, as long as the pass lasts.
-    expect([...new Set(patches)].sort()).toEqual(["cloud-pvl-admission.k8s.io", "gcp-critical-pods"]);
+    expect([...new Set(patches)].sort()).toEqual(["cloud-pvl-admission.k8s.io"]);
   });
 
   it("plans exactly the steps that an apply then executes, and as problems those that the API server refuses", async () => {

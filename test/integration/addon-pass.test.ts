@@ -167,7 +167,10 @@ describeWithApiServer(
       await admin.delete("/api/v1/namespaces/keelson-system/configmaps/keelson-status-searched");
       directory.replace(reconciled(configMap("searched")));
       const lists = async (since: number): Promise<readonly string[]> =>
-        (await requests()).slice(since).flatMap(({ verb, resource }) => (verb === "list" ? [resource] : []));
+        // Without WatchList, the watch of one of Keelson's own ConfigMaps starts with a list by name.
+        (await requests())
+          .slice(since)
+          .flatMap(({ verb, resource, name }) => (verb === "list" && name === "" ? [resource] : []));
 
       const found = await directory.apply();
       const before = (await requests()).length;
