@@ -3,8 +3,14 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 /** In a fresh clone vitest knows no durations and starts large files first. These take long for their size. */
 const LONG_FILES = [
   "integration/helm-differential",
-  "model/versions",
   "images/images",
+  "model/versions",
+  "model/upgrades",
+  "model/model",
+  "model/lifecycle",
+  "model/rolling-upgrade",
+  "model/restored",
+  "conformance/differential",
   "e2e/documentation",
   "e2e/operate",
   "e2e/history",
@@ -16,18 +22,13 @@ const LONG_FILES = [
   "faults/rolling-upgrade",
   "faults/sriov-drain",
   "integration/lifecycle-charts",
-  "model/model",
-  "model/rolling-upgrade",
-  "model/upgrades",
-  "model/lifecycle",
-  "model/restored",
   "faults/local",
 ];
 
 function rank({ moduleId }: TestSpecification): number {
-  if (moduleId.endsWith(".nightly.test.ts")) return -1;
   const index = LONG_FILES.findIndex((name) => moduleId.endsWith(`/test/${name}.test.ts`));
-  return index < 0 ? LONG_FILES.length : index;
+  if (index >= 0) return index;
+  return LONG_FILES.length + (moduleId.endsWith(".nightly.test.ts") ? 0 : 1);
 }
 
 /** Starts long files first, so that a run does not end with one busy worker. */
