@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { systemClock } from "../../src/async/index.ts";
 import { writeConfirmation } from "../../src/controllers/addon/index.ts";
 import { decodeState } from "../../src/controllers/addon/state/saved-state.ts";
 import type { KubeObject } from "../../src/object/index.ts";
@@ -541,6 +542,22 @@ describeWithApiServer(
       const daemon = await startDaemon(plane(), { set: "src", source });
 
       await expect(daemon.ended).rejects.toThrow("a fault of ours");
+    });
+
+    it("leaves no writer running after a stop whose last writes have failed", async () => {
+      const daemon = await startDaemon(plane(), {
+        set: "leftover",
+        files: { "a.yaml": file(reconciled(configMap("leftover"))) },
+      });
+      // The status of this write is still due.
+      await eventually("it is created", () => admin.get(pathOf(configMap("leftover"))));
+      await daemon.kill();
+      const timers = vi.spyOn(systemClock, "after");
+      onTestFinished(() => timers.mockRestore());
+
+      await pause(2_000);
+
+      expect(timers.mock.calls.length).toBeLessThan(5);
     });
 
     it("says in health what it waits for", async () => {

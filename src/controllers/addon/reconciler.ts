@@ -234,8 +234,9 @@ export class AddonController {
     if (this.#running === undefined) return;
     const { loop, lost } = this.#running;
     this.#clients.begin(term);
-    // Where another instance takes the set over, this one ends as if the lead was lost.
-    const { controller: writing, unlink } = linkedController(term.signal);
+    // If another instance takes the set over, this term ends as if leadership was lost. The link stays after a graceful stop
+    // has ended this function: the term's signal fires later, and ends the writers that it has started.
+    const { controller: writing } = linkedController(term.signal);
     const ours = { ...term, signal: writing.signal, stopping: AbortSignal.any([term.stopping, writing.signal]) };
     try {
       const claim = await this.#claimSet(loop, writing, ours.stopping);
@@ -249,7 +250,6 @@ export class AddonController {
       this.#isLeading = false;
       // Whoever has lost the set must not write over the status of the one who acts.
       if (isKeelsonError(writing.signal.reason, "NotLeader", "AnotherInstance")) this.#claim = undefined;
-      unlink();
     }
   }
 
