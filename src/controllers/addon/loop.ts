@@ -209,7 +209,7 @@ export class AddonLoop {
   /** Something that the status shows may have changed. A set that uses no feature of the loop does not wake it. */
   changed(): void {
     const { revisions, applySet, packages, pipeline, dependencies, rollback, versions, records } = this.parts;
-    this.#writer?.changed();
+    this.#writer?.changed(rollback.isUnstored);
     revisions?.changed();
     applySet?.changed();
     this.#options.listener.engine.onStatus();
@@ -313,8 +313,9 @@ export class AddonLoop {
     };
     const report = (options?: Pick<StatusInput, "isUrgentOnly">): StatusReport => this.status(options);
     const onReport = (each: StatusReport): void => listener.onReport?.(each);
+    const onStored = ({ healthy }: SavedState): void => this.parts.rollback.onStored(healthy);
     return new StatusWriter(
-      { clock, names, intervalMs, report, state: () => this.parts.state, onReport, onError },
+      { clock, names, intervalMs, report, state: () => this.parts.state, onReport, onStored, onError },
       stored,
     );
   }

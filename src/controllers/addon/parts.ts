@@ -375,7 +375,7 @@ export class SetParts {
       needed: () => [
         ...[...this.records.pins.values()].map(({ pin }) => pin.revision),
         ...this.records.activeRevisions.map(([, revision]) => revision),
-        ...[...this.healthy.values()].map(({ revision }) => revision),
+        ...this.rollback.revisions,
       ],
     });
   }

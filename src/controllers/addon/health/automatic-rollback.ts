@@ -73,9 +73,12 @@ export class AutomaticRollback {
   #versions: { readonly of: DesiredSet; readonly byAddon: ReadonlyMap<string, Digest> } | undefined;
   #reports: readonly UpgradeReport[] = [];
   #checked: { readonly at: number; readonly outage: string | undefined } | undefined;
+  /** The healthy versions that a successor would find. Nothing that a rollback to them needs is deleted. */
+  #stored: ReadonlyMap<string, HealthyVersion>;
 
   constructor(ports: AutomaticRollbackPorts) {
     this.#ports = ports;
+    this.#stored = new Map(ports.healthy);
   }
 
   /** Whether it is switched on for any add-on, or was. */
@@ -86,7 +89,17 @@ export class AutomaticRollback {
 
   /** Whether a version is healthy, but not yet for long enough to be recorded. */
   get isStabilizing(): boolean {
-    return [...this.#timers.values()].some(({ isHealthy }) => isHealthy);
+    return this.isUnstored || [...this.#timers.values()].some(({ isHealthy }) => isHealthy);
+  }
+
+  /** Whether an upgrade has become healthy, and the saved state does not say so yet. */
+  get isUnstored(): boolean {
+    return [...this.#stored.keys()].some((addon) => this.#isUnstored(addon));
+  }
+
+  /** The revisions that this process or a successor may roll back to. */
+  get revisions(): readonly number[] {
+    return [...this.#ports.healthy.values(), ...this.#stored.values()].map(({ revision }) => revision);
   }
 
   /** Whether {@link update} has to be called again even if nothing else happens. */
@@ -104,16 +117,24 @@ export class AutomaticRollback {
     const { healthy } = this.#ports;
     healthy.clear();
     for (const [addon, version] of stored) healthy.set(addon, version);
+    this.#stored = new Map(stored);
     this.#timers.clear();
     this.#checked = undefined;
   }
 
-  /** Objects that an upgrade has removed stay until it is healthy. `undefined` stands for any add-on that is not a package. */
+  /** The saved state was written with these versions. */
+  onStored(stored: SavedState["healthy"]): void {
+    const wasUnstored = this.isUnstored;
+    this.#stored = new Map(stored);
+    if (wasUnstored) this.#ports.onChange();
+  }
+
+  /** Objects that an upgrade has removed stay until it is stored as healthy. `undefined` stands for any add-on that is not a package. */
   waitOf(of: string | undefined): RemovalWait | undefined {
     const { pipeline, healthy } = this.#ports;
     const isPlain = (addon: string): boolean => pipeline.current?.packages.some(({ name }) => name === addon) !== true;
     const suspects = of === undefined ? [...healthy.keys()].filter(isPlain) : [of];
-    const addon = suspects.find((name) => this.#isUpgraded(name));
+    const addon = suspects.find((name) => this.#isUpgraded(name) || this.#isUnstored(name));
     if (addon === undefined) return undefined;
     const report = this.#reports.find((each) => each.addon === addon);
     return {
@@ -282,6 +303,11 @@ export class AutomaticRollback {
     const healthy = this.#ports.healthy.get(addon);
     if (healthy === undefined || this.#limitOf(addon) === 0 || this.#isPinned(addon)) return false;
     return (this.#versionOf(addon) ?? healthy.version) !== healthy.version;
+  }
+
+  #isUnstored(addon: string): boolean {
+    const [stored, healthy] = [this.#stored.get(addon), this.#ports.healthy.get(addon)];
+    return stored !== undefined && healthy !== undefined && stored.version !== healthy.version;
   }
 
   #isPinned(addon: string): boolean {

@@ -1,12 +1,11 @@
 import type { Clock } from "../../../async/index.ts";
 import { Burst, type ReconcileOutcome, type Term } from "../../../controller/index.ts";
-import type { EngineState } from "../../../converge/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import { digestOfJson } from "../../../object/index.ts";
 import type { SetNames } from "../state/identity.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "../state/own-config-map.ts";
 import { withinInterval } from "../state/retry.ts";
-import { decodeState, encodeState, STATE_KEY, STATUS_KEY } from "../state/saved-state.ts";
+import { decodeState, encodeState, type SavedState, STATE_KEY, STATUS_KEY } from "../state/saved-state.ts";
 import { type StatusInput, statusContent, urgentContent } from "./status.ts";
 import type { StatusReport } from "./status-reports.ts";
 
@@ -18,7 +17,9 @@ export interface StatusWriterOptions {
   readonly names: SetNames;
   /** Computes what there is to say now; with `isUrgentOnly` no more than what is worth a write at once. */
   readonly report: (options?: Pick<StatusInput, "isUrgentOnly">) => StatusReport;
-  readonly state: () => EngineState;
+  readonly state: () => SavedState;
+  /** The ConfigMap has this state now. */
+  readonly onStored?: (state: SavedState) => void;
   readonly onError: (error: KeelsonError) => void;
   /** Told of each report that is computed. */
   readonly onReport?: (report: StatusReport) => void;
@@ -66,9 +67,9 @@ export class StatusWriter {
     this.#burst.begin(term);
   }
 
-  /** Something may have changed. */
-  changed(): void {
-    this.#burst.changed(this.#isUnderWay ? UNDER_WAY_MS : TOGETHER_MS);
+  /** Something may have changed. `isAwaited`: a step waits until it is stored. */
+  changed(isAwaited = false): void {
+    this.#burst.changed(this.#isUnderWay && !isAwaited ? UNDER_WAY_MS : TOGETHER_MS);
   }
 
   /** Writes what is due now. Rejects where that fails. */
@@ -92,18 +93,20 @@ export class StatusWriter {
     await this.flush(term);
   }
 
-  async #write(now: StatusReport, state: EngineState, { client, signal }: Term): Promise<void> {
+  async #write(now: StatusReport, state: SavedState, { client, signal }: Term): Promise<void> {
     const { names, clock } = this.#options;
     this.#options.onReport?.(now);
     this.#isUnderWay = now.phase === "progressing" || now.phase === "starting";
     const encoded = encodeState(state);
     const content = digestOfJson(`${statusContent(now)} ${encoded}`);
-    if (content === this.#written) return;
-    const data = { [STATUS_KEY]: textOf(now), [STATE_KEY]: encoded };
-    await writeOwn(client, names.statusConfigMap, { data, manager: `${names.manager}-status`, signal });
-    this.#written = content;
-    this.#urgent = `${urgentContent(now)} ${encoded}`;
-    this.#writtenAt = clock.monotonic();
+    if (content !== this.#written) {
+      const data = { [STATUS_KEY]: textOf(now), [STATE_KEY]: encoded };
+      await writeOwn(client, names.statusConfigMap, { data, manager: `${names.manager}-status`, signal });
+      this.#written = content;
+      this.#urgent = `${urgentContent(now)} ${encoded}`;
+      this.#writtenAt = clock.monotonic();
+    }
+    this.#options.onStored?.(state);
   }
 }
 
