@@ -100,7 +100,7 @@ export class Release {
     });
     if (needsAdoption) {
       await this.#until("the take-over is refused", (status) => status.includes("keelson adopt"));
-      await runCli(["adopt", "helm/r", "--set", this.#namespace], { operations, environment: this.#environment });
+      await this.#keelson("adopt", "helm/r", "-n", this.#namespace);
     }
     if (values.fail !== "")
       return this.#until(
@@ -109,10 +109,11 @@ export class Release {
       );
     await eventually(
       "the values are applied",
-      async () =>
-        (await this.#list("v1", "configmaps")).some(
-          ({ metadata }) => metadata.name === "marker" && metadata.labels.step === values.step,
-        ),
+      async () => {
+        const all = await this.#list("v1", "configmaps");
+        if (all.some(({ metadata }) => metadata.name === "marker" && metadata.labels.step === values.step)) return true;
+        throw new TypeError(this.#daemon?.log.slice(-8).join("\n"));
+      },
       SLOW,
     );
     await this.#keelson("wait", "--timeout=80s");
