@@ -13,16 +13,12 @@ const LONG_FILES = [
   "conformance/differential",
   "e2e/documentation",
   "e2e/operate",
-  "e2e/history",
   "e2e/sriov-guide",
   "faults/answers",
-  "faults/controllers",
   "faults/outages",
   "faults/leadership",
-  "faults/rolling-upgrade",
   "faults/sriov-drain",
   "integration/lifecycle-charts",
-  "faults/local",
 ];
 
 function rank({ moduleId }: TestSpecification): number {
