@@ -122,6 +122,33 @@ describeWithControlPlane("the precedence rules of prune", (plane) => {
       await gone(configMap("next-old"));
     });
 
+    it.each(["runs", "is stopped"])(
+      "keeps holding it if the successor's file is emptied while the daemon %s",
+      async (when) => {
+        const set = `emptied-${when.length}`;
+        let daemon = await installed(set, { "old.yaml": addon(configMap(`${set}-old`)) });
+        const restart = async () => {
+          await daemon.stop();
+          return startDaemon(plane(), { set, directory: daemon.path });
+        };
+        const isHeld = () =>
+          daemon.log.some((line) => /-old is not pruned: .*new\.yaml exists but declares nothing/.test(line));
+        daemon.write("new.yaml", addon(rejected(`${set}-new`)));
+        daemon.remove("old.yaml");
+        await daemon.holding(`${set}-old`, /not a key/);
+
+        if (when !== "runs") await daemon.stop();
+        daemon.write("new.yaml", "");
+        if (when !== "runs") daemon = await restart();
+        await eventually("it is still held", isHeld);
+        daemon = await restart();
+        await eventually("it is held after another restart", isHeld);
+        daemon.remove("new.yaml");
+
+        await gone(configMap(`${set}-old`));
+      },
+    );
+
     it("ignores an older failure, also after a restart, and a failed update in another file", async () => {
       const files = Object.fromEntries(
         ["a", "b", "c"].map((name) => [`${name}.yaml`, addon(configMap(`older-${name}`))]),

@@ -203,7 +203,8 @@ export class SetParts {
   /** What has to survive a restart. */
   get state(): SavedState {
     const state = this.engine.state();
-    const left = [...state.missing.missing, ...(state.finished ?? [])].filter(
+    const unapplied = state.changes?.unapplied.map(([key]) => ({ key })) ?? [];
+    const left = [...state.missing.missing, ...(state.finished ?? []), ...unapplied].filter(
       ({ key }) => !this.engine.desired.objects.has(key),
     );
     return {

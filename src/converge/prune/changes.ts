@@ -44,6 +44,11 @@ export class Changes {
     return known?.digest === digest ? known.change : this.#current;
   }
 
+  /** What earlier changes had not applied when this one began. */
+  get earlier(): ReadonlyMap<string, { readonly digest: Digest; readonly change: number }> {
+    return this.#unapplied;
+  }
+
   /** Equal situations have equal states; undefined if nothing is unfinished. */
   state({ removed, unapplied }: Unfinished): ChangesState | undefined {
     if (removed.length + unapplied.length === 0) return undefined;

@@ -333,7 +333,7 @@ export class RemovalJudge {
     const { objects, source } = this.#ports;
     return source === undefined
       ? []
-      : unappliedOf(objects.open, { ...objects.desired, policies: this.#policies }, this.#changes);
+      : unappliedOf(objects.open, { ...objects.desired, policies: this.#policies }, this.#changes, source);
   }
 
   get #policies(): RemovalPolicies {

@@ -1,11 +1,12 @@
 import type { Digest } from "../../object/index.ts";
-import { compareText, describeRef } from "../../object/index.ts";
+import { compareText, describeRef, parseRefKey } from "../../object/index.ts";
 import type { ObjectFacts } from "../decide.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { NotedFailure } from "../failures.ts";
 import { takenAddress } from "../live/service-addresses.ts";
 import type { Decision } from "../step.ts";
 import type { Changes } from "./changes.ts";
+import type { RemovalEvidence } from "./removal-source.ts";
 
 /** An object or package of the source that is not applied yet. Removals that came with it wait for it. */
 export interface Unapplied {
@@ -34,12 +35,18 @@ interface OpenObject extends Pick<ObjectFacts, "desired" | "live" | "wasThere"> 
   readonly failure: NotedFailure | undefined;
 }
 
+const PACKAGE = "package ";
 const URGENCY: readonly Unapplied["state"][] = ["failed", "waiting", "soon"];
 
 /** What is not applied yet, failures first. Drift does not count: it is no part of a change. Pure. */
-export function unappliedOf(open: Iterable<OpenObject>, set: DesiredSet, changes: Changes): readonly Unapplied[] {
+export function unappliedOf(
+  open: Iterable<OpenObject>,
+  set: DesiredSet,
+  changes: Changes,
+  source?: RemovalEvidence,
+): readonly Unapplied[] {
   const unserved = new Set(set.remarks.filter(({ code }) => code === "NoMatch").map(({ key }) => key));
-  const found = delayedOf(set, changes);
+  const found = [...delayedOf(set, changes), ...hiddenOf(set, changes, source)];
   for (const row of open) {
     const { desired, live, wasThere } = row;
     if (desired === undefined || (live === undefined ? wasThere : live.applied === desired.digest)) continue;
@@ -61,7 +68,7 @@ export function unappliedOf(open: Iterable<OpenObject>, set: DesiredSet, changes
   }
   for (const { addon, ...version } of set.policies?.pending ?? []) {
     // The key is stored with its change.
-    const key = `package ${addon}`;
+    const key = PACKAGE + addon;
     found.push({ ...version, key, change: changes.thatBrought(key, version.digest), file: undefined, package: addon });
   }
   return found.sort((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state) || compareText(a.key, b.key));
@@ -78,6 +85,24 @@ function progressOf(
   if (decision.kind === "paused") return ["failed", "is paused"];
   if (decision.kind === "blocked") return [isUnserved ? "failed" : "waiting", `is not applied: ${decision.detail}`];
   return ["soon", "is being applied"];
+}
+
+/** An object that was never applied has not left the change just because its file is empty or unreadable now. */
+function hiddenOf(
+  { objects, delayed }: DesiredSet,
+  changes: Changes,
+  source: RemovalEvidence | undefined,
+): Unapplied[] {
+  return [...changes.earlier].flatMap(([key, version]): Unapplied[] => {
+    if (key.startsWith(PACKAGE) || objects.has(key) || delayed?.has(key)) return [];
+    const ref = parseRefKey(key);
+    const doubt = source?.doubtOf(ref, ["was empty", "other source"]);
+    if (doubt === undefined) return [];
+    const reason = `${describeRef(ref)} is not applied: ${doubt}`;
+    return [
+      { ...version, key, isNew: true, file: source?.fileOf?.(ref) ?? "", package: undefined, state: "failed", reason },
+    ];
+  });
 }
 
 function delayedOf({ delayed, objects }: DesiredSet, changes: Changes): Unapplied[] {
