@@ -180,7 +180,12 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
 
       await page.getByText("20 of 25 add-ons ready").waitFor();
       const groups = await page.getByRole("list", { name: "Add-ons by state" }).getByRole("listitem").allTextContents();
-      expect(groups.sort()).toEqual(["1 rolled backingress", "1 waitingweb", "3 faileddatabase, dns, legacy"]);
+      expect(groups.sort()).toEqual([
+        "1 prune heldlegacy",
+        "1 rolled backingress",
+        "1 waitingweb",
+        "2 faileddatabase, dns",
+      ]);
       expect(await page.locator(".fact", { hasText: "In sync" }).textContent()).not.toContain("All");
     });
 

@@ -183,11 +183,11 @@ describeWithApiServer("what leaves the directory", (plane) => {
     await first.converged();
     const uid = await uidOf(dns);
     first.write("dns.yaml", "a: [");
-    await held(first, "dns.yaml cannot be read");
+    await held(first, "dns.yaml has an error");
     await first.stop();
 
     const second = await start("mended", { directory: first.path, prune: { settleMs: 4_000 } });
-    await held(second, "dns.yaml cannot be read");
+    await held(second, "dns.yaml has an error");
     second.remove("dns.yaml");
     await eventually("it is held no more", () => second.controller.view()?.engine.status().waiting.length === 1);
     second.write("dns.yaml", file(dns));

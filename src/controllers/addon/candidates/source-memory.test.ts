@@ -91,13 +91,13 @@ describe("an object that is missing", () => {
   it.each([
     ["its file is empty", { ...rest, "dns.yaml": "" }, "dns.yaml exists but declares nothing"],
     ["its file is empty as another breaks", { ...rest, "dns.yaml": "", "other.yaml": "a: [" }, "dns.yaml exists but"],
-    ["its file breaks with another", { ...rest, "a.yaml": "a: [", "dns.yaml": "a: [" }, "dns.yaml cannot be read"],
+    ["its file breaks with another", { ...rest, "a.yaml": "a: [", "dns.yaml": "a: [" }, "dns.yaml has an error"],
     ["its file holds comments alone", { ...rest, "dns.yaml": "# soon\n" }, "declares nothing"],
-    ["its file cannot be read", { ...rest, "dns.yaml": "a: [" }, "dns.yaml cannot be read"],
+    ["its file cannot be read", { ...rest, "dns.yaml": "a: [" }, "dns.yaml has an error"],
     [
       "another file broke as it left",
       { "other.yaml": "a: [", "more.yaml": manifest("Service", "x") },
-      "other.yaml cannot be read",
+      "other.yaml has an error",
     ],
     ["the directory declares nothing", {}, "missing or empty"],
   ])("is held where %s", async (_, files, reason) => {
