@@ -133,7 +133,7 @@ export function readinessIn({
   jobBackoff,
 }: Pick<ObjectFacts, "live" | "jobBackoff"> & { readonly decision: Decision }): ReadinessKind | "NotFound" | undefined {
   if (jobBackoff !== undefined) return "Failed";
-  if (live !== undefined) return live.readiness;
-  // A Job that has done its work may be gone.
-  return decision.kind === "converged" ? "Current" : "NotFound";
+  // The TTL of a Job that has succeeded may be deleting it, or have deleted it.
+  if (decision.kind === "converged" && (live === undefined || live.expires === 0)) return "Current";
+  return live === undefined ? "NotFound" : live.readiness;
 }
