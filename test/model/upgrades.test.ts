@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { parseControl } from "../../src/controllers/addon/index.ts";
-import type { KubeObject } from "../../src/object/index.ts";
+import type { KubeObject, ObjectRef } from "../../src/object/index.ts";
 import { folderOf, writeFiles } from "../../src/render/packages.case.ts";
 import { withOverrides } from "../../src/source/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
@@ -111,7 +111,7 @@ describeWithControlPlane("random upgrades", (plane) => {
   /** `uids` has the uid of each ConfigMap of a healthy release: an early prune would recreate it. */
   async function check(model: Model, daemon: Daemon, uids: Map<string, string | undefined>) {
     const { set, base, tags, healthyTag, liveTag, live, wanted } = model;
-    const { pins = [], dependencies = [], upgrades = [] } = daemon.controller.view()?.status() ?? {};
+    const { pins = [], dependencies = [], upgrades = [], revision } = daemon.controller.view()?.status() ?? {};
     expect(pins.map(({ automatic }) => automatic)).toEqual(base === "rolled back" ? [true] : []);
     expect(upgrades.map(({ suspended }) => suspended)).toEqual(
       base === "resumed" ? [expect.stringContaining("once")] : [],
@@ -127,6 +127,13 @@ describeWithControlPlane("random upgrades", (plane) => {
     ).toHaveLength(tags.filter((tag) => tag.startsWith("bad")).length);
     expect(await cluster.tag(set)).toBe(liveTag);
     expect((await cluster.admin.find(pathOf(configMap(set)))).data).toEqual(live);
+    // A successor finds the applied version of a waiting object only in a revision, so the next kill must not precede it.
+    const newest = await cluster.keelson(set, "show", String(revision), "-o", "json");
+    const { contents } = JSON.parse(newest.out);
+    const app = contents.find(
+      ({ object }: { object: ObjectRef }) => object.kind === "ConfigMap" && object.name === set,
+    );
+    expect(app?.manifest.data, "the newest revision").toEqual(live);
     for (const tag of tags) {
       const uid = (await cluster.admin.get(pathOf(configMap(`${set}-${tag}`))))?.metadata.uid;
       expect(uid !== undefined, `the ConfigMap of ${tag} exists`).toBe(tag === healthyTag || tag === liveTag);
