@@ -1,8 +1,9 @@
 import type { EngineStatus } from "../../../converge/index.ts";
 import { isHeld } from "../../../converge/index.ts";
-import { addonOf, type ManifestObject, versionOfObjects } from "../../../manifest/index.ts";
+import { versionOfObjects } from "../../../manifest/index.ts";
 import { compareText, equalJson } from "../../../object/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
+import { rowsByAddon } from "../health/addon-rows.ts";
 import type { UpgradeReport } from "../health/automatic-rollback.ts";
 import type { DependencyReport } from "../health/dependencies.ts";
 import { addonNamed } from "../state/addon.ts";
@@ -54,7 +55,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
   for (const name of delayed) add(name, outOfSync("progressing"));
   for (const [name, part] of [...unmanagedParts(input), ...emptyParts(input)]) add(name, part);
   for (const [name, own] of parts) if (decisions.of(name).stage === "control-error") own.push(outOfSync("failed"));
-  const manifests = manifestsByAddon(known);
+  const rows = rowsByAddon(known);
   return [...parts]
     .sort(([a], [b]) => compareText(a, b))
     .map(([name, own]): AddonStatus => {
@@ -67,7 +68,8 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
       const { warnings = [] } = packages.find((each) => each.name === name) ?? {};
       const held = own.filter((part) => part.isHeld).length;
       const active = versionOf(name, input, asDeclared);
-      const version = active.chart?.version ?? versionOfObjects(manifests.get(name) ?? []);
+      const manifests = (rows.get(name) ?? []).map(({ desired }) => desired.manifest);
+      const version = active.chart?.version ?? versionOfObjects(manifests);
       return {
         ...addonNamed(name, packages),
         state,
@@ -82,16 +84,6 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         ...(warnings.length === 0 ? {} : { warnings }),
       };
     });
-}
-
-function manifestsByAddon({ objects }: KnownObjects): ReadonlyMap<string, readonly ManifestObject[]> {
-  const groups = new Map<string, ManifestObject[]>();
-  for (const { desired } of objects) {
-    if (desired === undefined) continue;
-    const name = addonOf(desired.manifest);
-    if (groups.get(name)?.push(desired.manifest) === undefined) groups.set(name, [desired.manifest]);
-  }
-  return groups;
 }
 
 /** Which version of an add-on is active, and why. */
