@@ -7,6 +7,7 @@ import { formatAge } from "./format-age.ts";
 import { printFieldChange } from "./print-field-change.ts";
 import { printPins } from "./print-hold.ts";
 import type { Paint } from "./print-report.ts";
+import { shellQuote } from "./shell-quote.ts";
 import {
   countOf,
   formatPlace,
@@ -16,6 +17,7 @@ import {
   joinSections,
   type TableRow,
 } from "./table.ts";
+import { wrapText } from "./wrap-text.ts";
 
 const HEADINGS = ["REVISION", "TIME", "OBJECTS", "ADDED", "CHANGED", "REMOVED", "RESULT", "CAUSE"];
 
@@ -25,7 +27,15 @@ export function printHistory(report: HistoryReport, paint: Paint): string {
   if (revisions.length === 0) return "No revisions yet: the first is stored after the directory has been applied.\n";
   const pinned = printPins(report, paint);
   const rows = report.addon === undefined ? rowsOfSet(report) : rowsOfAddon(report);
-  return joinSections([formatTable(rows), pinned]);
+  return joinSections([formatTable(rows), pinned, printFailure(report, paint)]);
+}
+
+function printFailure({ addon = "", failure }: HistoryReport, paint: Paint): string {
+  if (failure === undefined) return "";
+  const title =
+    failure.version === undefined ? `${addon} has failed:` : `The upgrade to ${failure.version} has failed:`;
+  const details = formatTable([["For details:", `keelson status ${shellQuote(addon)}`]], 2);
+  return `${paint.removed(escapeControls(title))}\n${wrapText(failure.message, { columns: 120, indent: 2 })}${details}`;
 }
 
 function rowsOfSet({ revisions }: HistoryReport): readonly TableRow[] {

@@ -267,6 +267,8 @@ export interface HistoryReport {
   /** If set, only the revisions that changed this add-on or that it is pinned to are listed, and only its objects are counted. */
   readonly addon?: string;
   readonly revisions: readonly (RevisionSummary & { readonly outcome?: AddonOutcome; readonly version?: string })[];
+  /** The add-on's files, render or hooks fail now. `version` is that of a chart which did not become active. */
+  readonly failure?: { readonly message: string; readonly version?: string };
   readonly pins?: readonly PinReport[];
   readonly hold?: PinReport;
 }
