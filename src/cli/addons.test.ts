@@ -106,6 +106,19 @@ describe("one add-on", () => {
     expect(out).toMatch(/To review and confirm: +keelson prune cni\n +To keep the objects: +restore their files/);
   });
 
+  it("names the add-on that its prune waits for", async () => {
+    const { root, run } = await cluster();
+    writeFiles(root, {
+      "net/release.yaml": unlabelled("renamed"),
+      "late.yaml": `${labelled("late")}  annotations: {keelson.dev/after: db}\n`,
+      "db/keelson.yaml": descriptorOf("db, namespace: default"),
+      "db/release.yaml": JSON.stringify({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "db" } }),
+    });
+    await run("apply -R -f DIR --timeout 500ms");
+
+    expect((await run("status cni")).out).toMatch(/will be deleted later.*To see why: +keelson status late\.yaml\n/s);
+  });
+
   it.skipIf(LACKS_PROGRAMS)("is named if its values change, and with the version that fails to render", async () => {
     const { root, run, json, apply } = await cluster();
     const app = (template: string, version: string, v: string): Files => ({
@@ -126,6 +139,13 @@ describe("one add-on", () => {
     expect((await run("status")).out).toContain("app: failed; tiny 1.0.0 is still active, not 2.0.0");
     expect((await run("history")).out).toMatch(/applied; app failed +UP.YAML changed\n$/);
     expect((await run("history UP")).out).not.toContain("app failed");
+    expect((await run("history app")).out).toMatch(
+      /1\.0\.0 +active.*The upgrade to 2\.0\.0 has failed:\n.*: no\b.*For details: +keelson status app\n$/s,
+    );
+    expect(await json("history UP")).not.toHaveProperty("failure");
+
+    await apply(app(template, "2.0.1", "b"));
+    expect(await json("history app")).not.toHaveProperty("failure");
   });
 
   it("is not blamed for the oldest revision, once its own has expired", async () => {

@@ -78,7 +78,8 @@ export function nextSteps(addon: AddonStatus, own: StatusReport, directory: stri
   const { problems, pins = [], dependencies = [], pauses = [], upgrades = [] } = own;
   const name = shellQuote(addon.name);
   const isRejected = own.objects.some(({ state }) => state === "failed") && (own.held.changes ?? []).length === 0;
-  const awaited = new Set(dependencies.flatMap(({ after }) => after));
+  const awaited = new Set([...dependencies, ...own.objects].flatMap(({ after }) => after ?? []));
+  awaited.delete(addon.name);
   const steps: readonly (readonly [boolean, ...NextStep])[] = [
     [problems.length > 0 || isRejected, "To check a fix", `keelson plan ${shellQuote(directory)} ${name}`],
     [addon.stage === "failed" && addon.chart !== undefined, "To retry as it is", `keelson refresh ${name}`],

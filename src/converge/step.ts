@@ -153,6 +153,8 @@ export interface Waiting {
   readonly untilMs: number;
   /** What it waits for, in words; undefined: only for the source to settle. */
   readonly reason?: string | undefined;
+  /** The add-on whose change has to be applied first. */
+  readonly after?: string | undefined;
 }
 
 /** When (monotonic) something that stays is to be judged again though nothing has changed; undefined: not by itself. */

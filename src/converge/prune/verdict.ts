@@ -56,8 +56,8 @@ export type Verdict =
       /** See `Kept.untilMs`. */
       readonly untilMs?: number;
     }
-  /** `reason`: for what, where that is more than time. */
-  | { readonly kind: "wait"; readonly untilMs: number; readonly reason?: string };
+  /** See `Waiting`. */
+  | { readonly kind: "wait"; readonly untilMs: number; readonly reason?: string; readonly after?: string | undefined };
 
 /** One rule of the prune table. */
 export interface PruneFilter {
@@ -84,14 +84,15 @@ export function unappliedFor(live: LiveRecord, context: PruneContext): readonly 
 
 /** The verdict on a removal that has to wait for something that is not applied yet. */
 export function awaiting(
-  { state, reason, isDelayed }: Unapplied,
+  { state, reason, isDelayed, file, package: of }: Unapplied,
   { key }: LiveRecord,
   { missing, now }: PruneContext,
 ): Verdict {
   if (state === "soon") return { kind: "wait", untilMs: now + SOON_MS };
   const full = `it may be replaced by a change that is not complete: ${reason}`;
   const isStuck = state === "failed" || (isDelayed === true && now - missing.of(key).sinceMs > DEADLOCK_MS);
-  return isStuck ? keep(full, true) : { kind: "wait", untilMs: now + LATER_MS, reason: full };
+  const after = of ?? (file === undefined ? undefined : addonOfFile(file));
+  return isStuck ? keep(full, true) : { kind: "wait", untilMs: now + LATER_MS, reason: full, after };
 }
 
 /** The removal policy of the add-on that declared an object last. */

@@ -180,12 +180,18 @@ const UNAPPLIED: Readonly<Record<string, string>> = {
   waiting: "is waiting",
 };
 
-function unappliedObjects({ own }: CauseInput): readonly Cause[] {
-  return own.objects.flatMap(({ object, state, message, since, file, line }): readonly Cause[] => {
+function unappliedObjects({ addon, own }: CauseInput): readonly Cause[] {
+  return own.objects.flatMap(({ object, state, message, since, file, line, after = addon.name }): readonly Cause[] => {
     if (UNAPPLIED[state] === undefined) return [];
     const title = `${describeRef(object)} ${UNAPPLIED[state]}`;
     const place = file === undefined ? {} : { file, line: line ?? 0 };
-    return [{ kind: "object", title, detail: message, key: refKey(object), ...place, ...(since && { since }) }];
+    const wait = after !== addon.name && {
+      remedy: `Keelson prunes it when the change of ${after} is applied. Fix that first.`,
+      awaited: [after],
+    };
+    return [
+      { kind: "object", title, detail: message, key: refKey(object), ...place, ...(since && { since }), ...wait },
+    ];
   });
 }
 

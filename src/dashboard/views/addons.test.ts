@@ -51,6 +51,18 @@ describe("the state of an add-on", () => {
   });
 });
 
+it.each([
+  ["cni", ["cni"]],
+  ["dns", undefined],
+])("links a prune that waits for %s to that add-on, unless it is its own", (after, awaited) => {
+  const object = { group: "", kind: "ConfigMap", namespace: "default", name: "a" };
+  const objects = [{ addon: "dns", object, state: "waiting", message: "it will be deleted later", after }];
+
+  const [dns] = addonsOf(inputOf({ addons: [addon("dns", { state: "progressing" })], objects }));
+
+  expect(dns?.causes.map((cause) => cause.awaited)).toEqual([awaited]);
+});
+
 describe("a folder of manifests", () => {
   it("has its files with their problems and pauses, and commands that a shell takes", () => {
     const [name, file] = ["it's/", "it's/a.yaml"];

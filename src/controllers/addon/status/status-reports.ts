@@ -146,6 +146,8 @@ export interface StatusObject extends Place {
   readonly since?: string;
   /** RFC 3339; when it is tried again. Absent: when the object or its file changes. */
   readonly retry?: string;
+  /** The add-on whose change has to be applied before this object is pruned. */
+  readonly after?: string;
 }
 
 /** Something that was done to an object. */

@@ -243,12 +243,13 @@ function* troubledObjects({ engine, now, overview }: StatusInput): Iterable<Stat
   }
   for (const [key, detail] of engine.blocked)
     yield { object: parseRefKey(key), state: "waiting", message: detail, ...placeOf(key) };
-  for (const { live, reason } of engine.waiting)
+  for (const { live, reason, after } of engine.waiting)
     if (reason !== undefined)
       yield {
         object: live.ref,
         state: "waiting",
         message: `it was removed from the set and will be deleted later: ${reason}`,
+        ...(after !== undefined && { after }),
         ...placeOf(live.key),
       };
   for (const { step, until } of engine.paused) {
