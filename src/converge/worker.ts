@@ -245,15 +245,16 @@ export class Worker {
 
   /** Reads the object that moved under us, so that the next decision is about what it is now. */
   async #lookAgain(step: Step, signal: AbortSignal): Promise<void> {
-    const { client } = this.#cluster;
+    const { client, clock } = this.#cluster;
     const { watches, objects } = this.#ports;
     const ref = refOfStep(step);
     try {
       const resource = "desired" in step ? step.desired.resource : await client.discovery.preferred(ref, signal);
       if (resource === undefined) return;
       const servedVersions = await client.discovery.versions(ref, signal);
+      const sentAt = clock.monotonic();
       const object = await client.get(resource, targetOf(ref), { signal });
-      watches.put(watches.observeRead(object, resource, { servedVersions, metadataOnly: false }));
+      watches.putRead(object, resource, { servedVersions, metadataOnly: false, sentAt });
     } catch (error) {
       if (isKeelsonError(error, "NotFound") && "live" in step) objects.drop(step.key, step.live.uid);
     }

@@ -9,6 +9,11 @@ const GONE = {
   object: { kind: "Status", apiVersion: "v1", status: "Failure", code: 410, reason: "Expired", message: "too old" },
 };
 
+const END_OF_STALE_LIST = {
+  type: "BOOKMARK",
+  object: { metadata: { resourceVersion: "1", annotations: { "k8s.io/initial-events-end": "true" } } },
+};
+
 /** What a watch of ConfigMaps may run into when it is opened again. */
 const OBSTACLES: Readonly<Record<string, FaultAction>> = {
   "410 as an event (the history was compacted)": { kind: "respond", status: 200, body: `${JSON.stringify(GONE)}\n` },
@@ -104,6 +109,48 @@ export function watchCases({ admin, proxy, start }: ProxiedBed): void {
     respond();
 
     for (const name of deleted) await eventually(`${name} is recreated`, () => isWritten(name), PATIENT);
+  });
+
+  it.concurrent("recreates an object that it read by name while its watch was broken, and that was deleted before the relist", async (context) => {
+    const set = fresh("read");
+    const names = [`${set}-prompt`, `${set}-late`];
+    const through = await proxy();
+    const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "3600" };
+    const files = { "a.yaml": file(...names.map((name) => configMap(name))) };
+    const keelson = start(context, through, { set, env, files, kubectlOptions: "--request-timeout=120s" });
+    await keelson.converged(admin(), 2);
+    // An object that has drifted before is read when a list lacks it, instead of being applied at once.
+    for (const name of names) {
+      await admin().patch(configMapPath(name), { data: { a: "drift" } });
+      await keelson.says(new RegExp(`${name} configured: drift`));
+    }
+    let respond = (): void => {};
+    const until = new Promise<void>((resolve) => {
+      respond = resolve;
+    });
+    const reads = [
+      through.addFault({ method: "GET", path: /-prompt$/ }, { kind: "delay", ms: 0 }),
+      through.addFault({ method: "GET", path: /-late$/, times: 1 }, { kind: "late", until }),
+    ];
+    const emptyList = through.addFault(
+      { ...WATCH, query: /sendInitialEvents=true/ },
+      { kind: "respond", status: 200, body: `${JSON.stringify(END_OF_STALE_LIST)}\n` },
+    );
+    const broken = through.addFault(WATCH, { kind: "respond", status: 410 });
+    through.cutWatches();
+    await eventually("both are read", () => reads.every(({ hits }) => hits > 0), PATIENT);
+    emptyList.remove();
+    const refused = broken.hits;
+    await eventually("it asks for a list", () => broken.hits > refused + 1, PATIENT);
+
+    for (const name of names) await admin().delete(configMapPath(name));
+    broken.remove();
+
+    await eventually("the first is recreated", () => admin().get(configMapPath(`${set}-prompt`)), PATIENT);
+    await admin().patch(configMapPath(`${set}-prompt`), { data: { a: "drift" } });
+    await eventually("the watch is back", () => isAsDeclared(`${set}-prompt`), PATIENT);
+    respond();
+    await eventually("the second is recreated", () => admin().get(configMapPath(`${set}-late`)), PATIENT);
   });
 
   it.concurrent.for(Object.keys(OBSTACLES))(

@@ -146,9 +146,9 @@ async function getEach(cluster: Cluster, group: ServedGroup): Promise<void> {
   const { watches, objects, unknown, resource, servedVersions, signal } = group;
   for (const desired of unknown) {
     const known = objects.get(desired.key)?.live;
+    const sentAt = cluster.clock.monotonic();
     const object = await cluster.client.get(resource, targetOf(desired.ref), { signal }).catch(absent);
-    if (object !== undefined)
-      watches.put(watches.observeRead(object, resource, { servedVersions, metadataOnly: false }));
+    if (object !== undefined) watches.putRead(object, resource, { servedVersions, metadataOnly: false, sentAt });
     // Where the kind cannot be watched, nothing else tells that an object went.
     else if (known !== undefined) objects.drop(known.key, known.uid);
   }
@@ -161,13 +161,14 @@ async function list(cluster: Cluster, group: ServedGroup): Promise<boolean> {
   // At the start metadata is enough to adopt by; an object that is looked at again and again has to be compared.
   const metadataOnly = ![...wanted.values()].some((known) => known !== undefined);
   const selection = { namespace: unknown[0]?.ref.namespace, metadataOnly, signal };
+  const sentAt = cluster.clock.monotonic();
   try {
     for await (const page of cluster.client.list(resource, selection)) {
       for (const object of page.objects) {
         const name = object.metadata.name ?? "";
         if (!wanted.has(name)) continue;
         wanted.delete(name);
-        watches.put(watches.observeRead(object, resource, { servedVersions, metadataOnly }));
+        watches.putRead(object, resource, { servedVersions, metadataOnly, sentAt });
       }
     }
   } catch (error) {

@@ -17,7 +17,7 @@ export interface LiveRecord {
   readonly ref: ObjectRef;
   readonly uid: Uid;
   readonly resourceVersion: ResourceVersion;
-  /** Found by a selector of the set (else it was looked up by name). */
+  /** A selector of the set finds it. Otherwise only a read or a watch by name does. */
   readonly isSelected: boolean;
   /** Label keys that put it in the pruned class; empty: not of the class. */
   readonly classLabels: readonly string[];

@@ -130,7 +130,7 @@ export class Watches {
 
   /**
    * Takes in an object's state from the response to a request of ours, unless a watch has reported a newer one or its deletion.
-   * `applied`: the digest that was applied, if this state is the result. `sentAt`: when a write started, on the monotonic clock.
+   * `applied`: the digest that was applied, if this state is the result. `sentAt`: when the request started, on the monotonic clock.
    */
   put(
     record: LiveRecord,
@@ -171,14 +171,16 @@ export class Watches {
     return known.holdsDesired && known.isSelected && row?.desired === desired ? known : undefined;
   }
 
-  /** Reduces an object that was read outside a watch. */
-  observeRead(
+  /** Takes in an object that was read outside a watch. See {@link put} for `sentAt`. */
+  putRead(
     object: KubeObject,
     resource: ApiResource,
-    options: { readonly servedVersions: readonly string[]; readonly metadataOnly: boolean },
-  ): LiveRecord {
-    const scoped = { resource, metadataOnly: options.metadataOnly };
-    return this.#observe(object, { scoped, servedVersions: options.servedVersions, isSelected: false });
+    read: { readonly servedVersions: readonly string[]; readonly metadataOnly: boolean; readonly sentAt: number },
+  ): void {
+    const { servedVersions, metadataOnly, sentAt } = read;
+    // A selector finds an object with these labels, so a later list without it means that it was deleted.
+    const isSelected = this.#cluster.identity.classLabels(object.metadata.labels ?? {}).length > 0;
+    this.put(this.#observe(object, { scoped: { resource, metadataOnly }, servedVersions, isSelected }), { sentAt });
   }
 
   /** A list that ended during the request would have had this state, unless the object was deleted. No event reports that. */
