@@ -1,12 +1,11 @@
-import { versionDigest } from "../controllers/addon/index.ts";
 import { isKeelsonError } from "../errors/index.ts";
 import type { IndexEntry, RevisionSummary } from "../history/index.ts";
 import { addonOfEntry, compareSets } from "../history/index.ts";
-import { parseRefKey } from "../object/index.ts";
 import { findAddon, requireAddon, versionInRevision } from "./addon-name.ts";
 import { type HistoryPorts, storeOf } from "./history-ports.ts";
 import type { AddonOutcome, HistoryReport } from "./reports.ts";
 import { findStatus } from "./stored-status.ts";
+import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
 /** A revision with only the objects of one add-on. */
 interface Stored {
@@ -22,7 +21,7 @@ export async function historyOfAddon(
 ): Promise<HistoryReport> {
   const { addon, stored } = await readAddon(ports, all, text);
   const revisions: HistoryReport["revisions"][number][] = [];
-  for (const row of rowsOf(stored, pinned(addon))) {
+  for (const row of rowsOf(stored, addon, pinned(addon))) {
     const version = await readVersion(ports, row, addon);
     revisions.push({ ...row, ...(version && { version }) });
   }
@@ -62,10 +61,8 @@ async function readAddon(
   return { addon, stored };
 }
 
-function rowsOf(stored: readonly Stored[], pinned: number | undefined): HistoryReport["revisions"] {
-  const versions: readonly (string | undefined)[] = stored.map(({ members }) =>
-    versionDigest([...members].map(([key, { mode, digest }]) => ({ kind: parseRefKey(key).kind, mode, digest }))),
-  );
+function rowsOf(stored: readonly Stored[], addon: string, pinned: number | undefined): HistoryReport["revisions"] {
+  const versions: readonly (string | undefined)[] = stored.map(({ members }) => storedVersionOf(addon, members));
   const counts = stored.map(({ members }, at) => {
     const { added, changed, removed } = compareSets(stored[at - 1]?.members ?? new Map(), members);
     return { objects: members.size, added: added.length, changed: changed.length, removed: removed.length };
@@ -95,9 +92,4 @@ async function readVersion(ports: HistoryPorts, summary: RevisionSummary, addon:
   if (Object.hasOwn(charts, addon)) return charts[addon]?.version;
   const revision = await storeOf(ports).load(number, ports.signal).catch(ifUnreadable);
   return revision && versionInRevision(revision, addon);
-}
-
-/** A revision that is damaged, or has just expired, must not hide the others. */
-function ifUnreadable(error: unknown): undefined {
-  if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
 }

@@ -1,9 +1,8 @@
 import type { Settings } from "../config/index.ts";
 import type { PinReport } from "../controllers/addon/index.ts";
-import { namesOf, pinReport, versionDigest, writePin } from "../controllers/addon/index.ts";
+import { namesOf, pinReport, writePin } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
-import { addonOfEntry, unservedKinds } from "../history/index.ts";
-import { parseRefKey } from "../object/index.ts";
+import { unservedKinds } from "../history/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
 import { addonsOfRevision, requireAddon, revisionOfAddon, versionInRevision } from "./addon-name.ts";
@@ -12,6 +11,7 @@ import type { HistoryPorts, Request } from "./history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
 import { isAlreadyActive } from "./imported-revision.ts";
 import { rejectOlderDaemon } from "./stored-status.ts";
+import { storedVersionOf } from "./stored-version.ts";
 
 /** What to roll back, and to which revision. */
 export interface RollbackTarget {
@@ -42,12 +42,8 @@ export async function findPreviousRevision(ports: HistoryPorts, text: string): P
     const message = `${addon} was already rolled back to revision ${pin.revision}: fix its files, or name an older revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message);
   }
-  const versionIn = async (revision: number): Promise<string> => {
-    const own = [...(await storeOf(ports).members(revision, ports.signal))].filter(
-      ([, entry]) => addonOfEntry(entry) === addon,
-    );
-    return versionDigest(own.map(([key, { mode, digest }]) => ({ kind: parseRefKey(key).kind, mode, digest })));
-  };
+  const versionIn = async (revision: number): Promise<string> =>
+    storedVersionOf(addon, await storeOf(ports).members(revision, ports.signal));
   // The last of these is the active version.
   const versions = revisions.filter(({ added, changed, removed }) => added + changed + removed > 0);
   const earlier = versions.filter(({ revision }) => revision <= (pin?.revision ?? revision)).slice(0, -1);
