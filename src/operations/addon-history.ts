@@ -1,10 +1,9 @@
-import { isKeelsonError } from "../errors/index.ts";
 import type { IndexEntry, RevisionSummary } from "../history/index.ts";
 import { addonOfEntry, compareSets } from "../history/index.ts";
 import { findAddon, requireAddon, versionInRevision } from "./addon-name.ts";
 import { type HistoryPorts, storeOf } from "./history-ports.ts";
 import type { AddonOutcome, HistoryReport } from "./reports.ts";
-import { findStatus } from "./stored-status.ts";
+import { findStatusIfReadable } from "./stored-status.ts";
 import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
 /** A revision with only the objects of one add-on. */
@@ -30,11 +29,8 @@ export async function historyOfAddon(
 
 /** Why the add-on's stage is `failed` now. A failure alone stores no revision, so only the status has it. */
 export async function failureOfAddon(ports: HistoryPorts, addon: string): Promise<HistoryReport["failure"]> {
-  const stored = await findStatus(ports).catch((error: unknown) => {
-    // Permission to read the revisions is enough for their history.
-    if (!isKeelsonError(error, "Forbidden", "InvalidManifest")) throw error;
-  });
-  const { stage, message = "", nextChart } = stored?.report?.addons?.find(({ name }) => name === addon) ?? {};
+  const { report } = await findStatusIfReadable(ports);
+  const { stage, message = "", nextChart } = report?.addons?.find(({ name }) => name === addon) ?? {};
   return stage === "failed" ? { message, ...(nextChart && { version: nextChart.version }) } : undefined;
 }
 

@@ -30,6 +30,16 @@ export async function findStatus({ client, set, signal }: SetPorts): Promise<Sto
   return { names, report: undefined, isOlder: false };
 }
 
+/** Treats a forbidden or invalid status as absent, for commands that must work without permission to read it. */
+export async function findStatusIfReadable(ports: SetPorts): Promise<StoredStatus> {
+  try {
+    return await findStatus(ports);
+  } catch (error) {
+    if (!isKeelsonError(error, "Forbidden", "InvalidManifest")) throw error;
+    return { names: namesOf(ports.set), report: undefined, isOlder: false };
+  }
+}
+
 /** Parses a status of any release. The first had neither `asDeclared` nor `healthy`. */
 export function parseStatus(text: string, { statusConfigMap }: SetNames): StatusReport {
   try {
@@ -49,11 +59,7 @@ export function parseStatus(text: string, { statusConfigMap }: SetNames): Status
 /** Throws `AnotherInstance` if a daemon of the first release runs: it would not see anything that this release writes for it. */
 export async function rejectOlderDaemon(ports: SetPorts): Promise<void> {
   const { client, signal } = ports;
-  const { names, report, isOlder } = await findStatus(ports).catch((error: unknown): StoredStatus => {
-    // Permission to write the control ConfigMap is enough for a request.
-    if (!isKeelsonError(error, "Forbidden", "InvalidManifest")) throw error;
-    return { names: namesOf(ports.set), report: undefined, isOlder: false };
-  });
+  const { names, report, isOlder } = await findStatusIfReadable(ports);
   if (
     !isOlder ||
     report?.leader === undefined ||

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { decodeState, namesOf, STATE_KEY, type StatusReport } from "../../src/controllers/addon/index.ts";
 import type { Addon, Overview, Revisions } from "../../src/dashboard/index.ts";
 import { chartOf, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
@@ -168,7 +168,8 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
 
     it("have the states of keelson status", async () => {
       // The dashboard reads the daemon's memory, and the command reads the ConfigMap that the daemon writes a moment later.
-      await vi.waitFor(
+      await eventually(
+        "the dashboard and keelson status agree",
         async () => {
           const shown = await daemon.get<readonly Addon[]>("/addons");
           const { addons = [] } = JSON.parse(daemon.run("status", "-o", "json")) as StatusReport;
@@ -176,8 +177,9 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
           expect([shown.length, addons.length]).toEqual([25, 25]);
           expect(shown.map(({ status }) => status)).toEqual(expect.arrayContaining([...addons]));
           expect(shown.find(({ path }) => path === "ingress")?.state).toBe("failed");
+          return true;
         },
-        { timeout: 30_000, interval: 500 },
+        { timeoutMs: 30_000, intervalMs: 500 },
       );
     });
 
