@@ -43,6 +43,7 @@ describe("upgradeRules", () => {
 
   it.each([
     [{ ...packaged("a: b"), "a.yaml": waitingFor("calcio") }, [/^a.yaml:2: .*no add-on "calcio": did you mean calico/]],
+    [{ "app-b.yaml": waitingFor("app-a") }, [/no add-on "app-a": name a package/]],
     [{ "a.yaml": waitingFor("") }, [/names no add-on/]],
     [{ "a.yaml": waitingFor("b"), "b.yaml": object(), "b/c.yaml": object() }, [/ambiguous: use b.yaml or b\//]],
     [{ "a.yaml": waitingFor("a") }, [/cycle a.yaml -> a.yaml/]],

@@ -141,16 +141,17 @@ function dependencyOf({ value, ...subject }: Annotated, names: ReadonlySet<strin
   const errors = written.length === 0 ? ["it names no add-on: list add-ons, separated by commas, or remove it"] : [];
   const after = written.map((text) => {
     const [name, ...others] = matchingAddons(text, names);
-    if (name === undefined) errors.push(describeUnknown(text, names));
+    if (name === undefined) errors.push(describeUnknown(text, names, subject.addon));
     if (others.length > 0) errors.push(`${JSON.stringify(text)} is ambiguous: use ${[name, ...others].join(" or ")}`);
     return name ?? text;
   });
   return { ...subject, after, error: errors[0] };
 }
 
-function describeUnknown(text: string, names: ReadonlySet<string>): string {
+function describeUnknown(text: string, names: ReadonlySet<string>, dependent: string): string {
   const near = [...names].find(
-    (name) => editDistance(shortAddonName(name), shortAddonName(text)) <= Math.min(2, text.length / 3),
+    (name) =>
+      name !== dependent && editDistance(shortAddonName(name), shortAddonName(text)) <= Math.min(2, text.length / 3),
   );
   const advice =
     near === undefined
