@@ -116,7 +116,10 @@ export interface Kept {
   readonly kind: "kept";
   readonly live: LiveRecord;
   readonly filter: string;
+  /** The reason of `filter`, followed by those of the other rules that a confirmation would override. */
   readonly reason: string;
+  /** The reason of `filter` alone, if there are others. */
+  readonly ownReason?: string;
   /** `prune --confirm` may release it. */
   readonly isConfirmable: boolean;
   /** It is not deleted by itself, whatever the source says: it is listed for as long as it is there, and no trouble. */

@@ -18,6 +18,7 @@ import type { Reachability } from "./live/reachability.ts";
 import type { Watches } from "./live/watches.ts";
 import type { ObjectRow, Objects } from "./objects.ts";
 import { isNeeded } from "./prune/dependents.ts";
+import { isConfirmable } from "./prune/other-holds.ts";
 import type { RemovalJudge } from "./prune/removal-judge.ts";
 import { identityFor } from "./set.ts";
 import { boundStep, describeReason, lookAgainAt, refOfStep, type Step } from "./step.ts";
@@ -119,6 +120,8 @@ export class Worker {
     if (decision.kind !== "candidate" || !watches.isSynced) return undefined;
     let removal = judge.removalOf(key);
     if (removal?.kind === "step" || isNeeded(removal)) removal = await judge.lastWordOn(key, term);
+    // Not awaited: a slow list must not occupy the workers that revert drift.
+    if (isConfirmable(removal)) void judge.explainHold(key, term).catch(whenStopped);
     const again = lookAgainAt(removal);
     if (again !== undefined) queue.add(key, again);
     // A wait that has a reason is reported, and no longer delays the revision.

@@ -233,6 +233,17 @@ describeWithControlPlane("the precedence rules of prune", (plane) => {
       await gone(configMap("use-a"));
     });
 
+    it("names the Pod template too if an empty file holds the configuration first", async () => {
+      const daemon = await installed("both", {
+        "a.yaml": addon(configMap("both-a")),
+        "b.yaml": addon(workload("both", { volumes: [{ name: "a", configMap: { name: "both-a" } }] })),
+      });
+
+      daemon.write("a.yaml", "");
+
+      await daemon.holding("both-a", /declares nothing.*; the Pod template of Deployment default\/both names it$/);
+    });
+
     it("holds an operator while a user's custom resource has a finalizer", async () => {
       const daemon = await installed("fin", { "a.yaml": addon(gadgets("fin.example.test"), workload("fin")) });
       await createGadget("fin.example.test", { metadata: { name: "theirs", finalizers: ["example.test/cleanup"] } });

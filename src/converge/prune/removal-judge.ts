@@ -15,8 +15,9 @@ import { isNeeded } from "./dependents.ts";
 import { asGoing, goingOf } from "./going.ts";
 import { MissingTracker } from "./missing.ts";
 import type { findNeeds, Need } from "./needs.ts";
-import { NeedsCache } from "./needs-cache.ts";
+import { NeedsCache, type NeedsCachePorts } from "./needs-cache.ts";
 import { Obstacles } from "./obstacles.ts";
+import { isConfirmable } from "./other-holds.ts";
 import type { RemovalSource } from "./removal-source.ts";
 import { judgeRemovals, type PausedUntil, type RemovalContext } from "./removals.ts";
 import { isMounted } from "./rollouts.ts";
@@ -78,6 +79,8 @@ export class RemovalJudge {
   readonly #obstacles: Obstacles;
   readonly #changes: Changes = new Changes();
   readonly #needs: NeedsCache;
+  /** Read separately, so that a failure to explain a hold delays no deletion. */
+  readonly #needsOfHeld: NeedsCache;
   /** See `RemovalEvidence.changeBegan`; undefined before the first set. */
   #changeBegan: number | undefined;
   #isOn = true;
@@ -99,13 +102,22 @@ export class RemovalJudge {
     this.#passedOver = new Set(state?.passedOver);
     this.#obstacles = new Obstacles(ports.clock);
     this.#changes.begin(state?.changes);
-    this.#needs = new NeedsCache({
+    const needsPorts: NeedsCachePorts = {
       clock: ports.clock,
       find: async (going, signal) => ports.findNeeds?.({ objects: setObjects(ports.objects), going }, signal) ?? [],
       onChange: () => {
         this.#forget();
         ports.onChange?.();
       },
+    };
+    this.#needs = new NeedsCache(needsPorts);
+    this.#needsOfHeld = new NeedsCache({
+      ...needsPorts,
+      find: (held, signal) =>
+        needsPorts.find(held, signal).catch((error: unknown) => {
+          if (!isKeelsonError(error) || error.code === "Aborted") throw error;
+          return this.#needsOfHeld.needs;
+        }),
     });
   }
 
@@ -164,6 +176,12 @@ export class RemovalJudge {
         .map(({ live }) => live),
       signal,
     );
+    for (const { key } of this.#confirmable()) await this.explainHold(key, signal);
+  }
+
+  /** Reads what still needs an object that a user can confirm, so that the reason of its hold names that too. */
+  explainHold(key: string, signal: AbortSignal): Promise<void> {
+    return this.#needsOfHeld.cover(key, () => this.#confirmable(), signal);
   }
 
   /** Another set is about to be desired. */
@@ -181,13 +199,13 @@ export class RemovalJudge {
       this.#changes.begin(this.#changes.state({ removed, unapplied: this.#unapplied() }));
     }
     this.#changeBegan = source?.changeBegan;
-    this.#needs.invalidate();
+    this.#invalidateNeeds();
     this.#forget();
   }
 
   /** A step has failed or succeeded: removals that wait for it are judged again, once for a burst of steps. */
   onExecuted(step: Step): void {
-    if ("desired" in step) this.#needs.invalidate();
+    if ("desired" in step) this.#invalidateNeeds();
     if (this.#isDue || !this.#awaitsSteps) return;
     this.#isDue = true;
     this.#ports.clock.after(TOGETHER_MS, () => {
@@ -365,6 +383,15 @@ export class RemovalJudge {
     return this.#ports.prune.allKinds || this.#isListed(ref);
   }
 
+  #confirmable(): readonly LiveRecord[] {
+    return [...this.judge().values()].filter(isConfirmable).map(({ live }) => live);
+  }
+
+  #invalidateNeeds(): void {
+    this.#needs.invalidate();
+    this.#needsOfHeld.invalidate();
+  }
+
   #forget(): void {
     this.#judgement = undefined;
   }
@@ -375,6 +402,7 @@ export class RemovalJudge {
     if (objects.candidates.size > 0)
       for (const { desired, live } of objects.all) if (desired !== undefined && live !== undefined) uids.add(live.uid);
     const isExecuting = this.#ports.isExecuting?.() ?? false;
+    const exists = ({ by }: Need): boolean => objects.get(by)?.live !== undefined;
     return {
       desired: objects.desired,
       missing: this.#missing,
@@ -390,7 +418,8 @@ export class RemovalJudge {
       isExecuting,
       unappliedSince: this.#unappliedSince(isExecuting),
       changeOf: (key) => this.#changes.thatRemoved(key),
-      needs: this.#needs.needs.filter(({ by }) => objects.get(by)?.live !== undefined),
+      needs: this.#needs.needs.filter(exists),
+      needsOfHeld: this.#needsOfHeld.needs.filter(exists),
       needsUntil: this.#needs.until,
       errorOf: (key) => {
         const failure = objects.get(key)?.failure;

@@ -8,14 +8,14 @@ import { holdAdoptedPackages, holdBackends, holdConfiguration, holdOperators, lo
 import { goingOf } from "./going.ts";
 import { isCustomResource } from "./needs.ts";
 import { definedGroup, operatorsAmong } from "./operators.ts";
+import { addOtherHolds, type OtherHoldsContext } from "./other-holds.ts";
 import { judgePrune } from "./prune-filters.ts";
 import { holdRelocated } from "./relocated.ts";
-import type { OrderContext } from "./removal-order.ts";
 import { awaitDependents, isDeletedBefore } from "./removal-order.ts";
-import { lastAddonOf, lastFileOf, policyOf } from "./verdict.ts";
+import { lastAddonOf, lastFileOf } from "./verdict.ts";
 
 /** What the removal of a whole batch depends on. */
-export interface RemovalContext extends OrderContext {
+export interface RemovalContext extends OtherHoldsContext {
   /** See {@link PausedUntil}. */
   readonly pausedUntil?: PausedUntil | undefined;
   /** `--prune-limit`: how many deletes there may be at once; undefined: any number. */
@@ -60,6 +60,7 @@ export function judgeRemovals(candidates: Iterable<LiveRecord>, context: Removal
   holdConfiguration(removals, context);
   holdPassedOver(removals, context);
   holdAround(removals, context);
+  addOtherHolds(removals, context);
   annotateKept(removals, context);
   return removals;
 }
@@ -88,13 +89,8 @@ function annotateKept(removals: Map<string, Removal>, context: RemovalContext): 
   for (const [key, removal] of removals) {
     if (removal.kind !== "kept") continue;
     const isForeign = removal.isConfirmable && !removal.live.hasApplyEntry;
-    // Confirming any hold of a package runs its delete hooks, so each one has to mention them.
-    const hold = removal.isConfirmable ? policyOf(removal.live, context).hold : undefined;
     removals.set(key, {
       ...removal,
-      ...(hold?.waitsFor === undefined || hold.reason === removal.reason
-        ? {}
-        : { reason: `${removal.reason}; ${hold.reason}` }),
       addon: lastAddonOf(removal.live, context),
       ...(isForeign ? { isLeftOver: true, isForeign } : {}),
     });

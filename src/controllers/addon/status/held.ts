@@ -18,8 +18,8 @@ function listOf(objects: readonly Kept[]): HeldList | undefined {
 }
 
 /** Confirming a Namespace also confirms the contents that its reason names. */
-function toConfirm({ live, filter, reason }: Kept): readonly string[] {
-  return filter === "holds-others" ? [live.key, live.uid, reason] : [live.key, live.uid];
+function toConfirm({ live, filter, reason, ownReason = reason }: Kept): readonly string[] {
+  return filter === "holds-others" ? [live.key, live.uid, ownReason] : [live.key, live.uid];
 }
 
 /** The set's own objects, and those that it never applied. */
