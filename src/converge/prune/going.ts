@@ -7,6 +7,11 @@ export interface Going {
   readonly isDelete: boolean;
 }
 
+/** The deletion of an object that was removed from the source. */
+export function deletionOf(live: LiveRecord): Removal {
+  return { kind: "step", step: { kind: "delete", key: live.key, live, reason: { kind: "left" } } };
+}
+
 /** The object of a removal, if it is to be deleted sooner or later. */
 export function asGoing(removal: Removal | undefined): Going | undefined {
   if (removal?.kind === "waiting") return { live: removal.live, isDelete: false };

@@ -1,8 +1,8 @@
-// The first rule that matches holds an object, but a confirmation overrides all of them. So a hold names every reason. Pure.
+// The first rule that matches holds an object, but a confirmation overrides later rules too. So a hold names their reasons. Pure.
 
-import type { LiveRecord } from "../live/record.ts";
 import type { Kept, Removal } from "../step.ts";
 import { holdBackends, holdConfiguration, holdOperators } from "./dependents.ts";
+import { deletionOf } from "./going.ts";
 import type { Need } from "./needs.ts";
 import { PRUNE_FILTERS } from "./prune-filters.ts";
 import { holdRelocated } from "./relocated.ts";
@@ -62,8 +62,4 @@ function laterHolds(
     if (verdict.isHidden !== true && verdict.isLeftOver !== true) reasons.push(verdict.reason);
   }
   return { reasons, isDeletable: true };
-}
-
-function deletionOf(live: LiveRecord): Removal {
-  return { kind: "step", step: { kind: "delete", key: live.key, live, reason: { kind: "left" } } };
 }

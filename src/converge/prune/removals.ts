@@ -5,7 +5,7 @@ import type { Kept, Reason, Removal, Waiting } from "../step.ts";
 import { describePause } from "../step.ts";
 import { isContainer } from "./contents.ts";
 import { holdAdoptedPackages, holdBackends, holdConfiguration, holdOperators, losingBackends } from "./dependents.ts";
-import { goingOf } from "./going.ts";
+import { deletionOf, goingOf } from "./going.ts";
 import { isCustomResource } from "./needs.ts";
 import { definedGroup, operatorsAmong } from "./operators.ts";
 import { addOtherHolds, type OtherHoldsContext } from "./other-holds.ts";
@@ -121,7 +121,7 @@ function judgeOne(live: LiveRecord, context: RemovalContext): Removal {
     const reason: Reason = why === undefined ? { kind: "protected" } : { kind: "not-ours", why };
     return { kind: "step", step: { kind: "release", key, live, reason } };
   }
-  return { kind: "step", step: { kind: "delete", key, live, reason: { kind: "left" } } };
+  return deletionOf(live);
 }
 
 /** Whoever waits is looked at again so often. */
