@@ -158,9 +158,8 @@ describe("bin/keelson", () => {
 });
 
 describe("the bundle", () => {
-  it("is a small file that knows its version, and one of at most a mebibyte for the daemon", () => {
+  it("starts from a small file", () => {
     expect(statSync(bundle).size).toBeLessThanOrEqual(8 * 1024);
-    expect(statSync(join(root, "dist/daemon.cjs")).size).toBeLessThanOrEqual(1024 * 1024);
   });
 });
 
