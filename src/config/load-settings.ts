@@ -6,13 +6,13 @@ import { type KubectlFlagInput, parseKubectlFlags } from "./settings-kubectl.ts"
 import { SETTINGS } from "./settings-table.ts";
 import { parseDuration } from "./settings-values.ts";
 
-/** Where settings come from. */
+/** The inputs from which settings are read. */
 export interface SettingsSource {
-  /** Settings that this command does not take keep their defaults, whatever the environment says. */
+  /** Settings that this command does not take keep their defaults, even if their variable is set. */
   readonly command: SettingsCommand;
-  /** By flag (`--interval`): its text, or true for a switch. */
+  /** The value of each flag (such as `--interval`), or true for a boolean flag. */
   readonly flags: ReadonlyMap<string, string | true>;
-  /** kubectl's global flags of the command line. */
+  /** kubectl's global flags that were given on the command line. */
   readonly kubectlFlags?: readonly KubectlFlagInput[];
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly facts: Facts;
@@ -32,7 +32,7 @@ export function loadSettings(source: SettingsSource): Settings {
   return { ...settings, kubectl: { ...settings.kubectl, ...parseKubectlFlags(source.kubectlFlags ?? []) } };
 }
 
-/** A duration that is no setting, in milliseconds. Throws `InvalidFlag` with the flag and its text. */
+/** Parses a duration flag that is not in the settings table, in milliseconds. Throws `InvalidFlag`. */
 export function durationMs(flag: string, text: string): number {
   const parsed = parseDuration(text);
   if (parsed.kind === "ok") return parsed.value;

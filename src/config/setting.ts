@@ -14,36 +14,36 @@ export type SettingsCommand =
   | "sriov"
   | "sriov-webhook";
 
-/** What the machine says where no flag and no variable does. */
+/** Properties of the machine from which defaults are computed. */
 export interface Facts {
   readonly hostname: string;
   /** The user's home directory. */
   readonly home: string;
-  /** $XDG_STATE_HOME, where set. */
+  /** $XDG_STATE_HOME, if set. */
   readonly stateHome?: string | undefined;
 }
 
-/** One setting: how it is given, what it accepts, what it is without. */
+/** The definition of one setting: its flag and variables, its accepted values and its default. */
 export interface Setting<T> {
-  /** Long flag; absent where only the environment sets it. */
+  /** Long flag; absent if only a variable can set it. */
   readonly flag?: string;
-  /** Placeholder of the flag's value; absent: a switch. */
+  /** Placeholder for the flag's value; absent for a boolean flag. */
   readonly value?: string;
-  /** The value is a list with commas, and the flag may be repeated. */
+  /** The value is a comma-separated list, and the flag may be repeated. */
   readonly isList?: boolean;
-  /** Words that the value is one of, for completion. */
+  /** The allowed values, for shell completion. */
   readonly words?: readonly string[];
   /** Variables; the first that is set wins. */
   readonly environment: readonly string[];
   readonly commands: readonly SettingsCommand[];
   readonly parse: (text: string) => Parsed<T>;
-  /** The default as it would be given; where there is a {@link fallback}, in words. */
+  /** The default as a user would type it. If there is a {@link fallback}, a description of the default instead. */
   readonly default: string;
-  /** Says the default where no text can. */
+  /** Computes a default that cannot be written as a fixed string. */
   readonly fallback?: (facts: Facts, command: SettingsCommand) => T;
-  /** What is accepted, for the message about a malformed value. */
+  /** Describes the accepted values, for the error about a malformed value. */
   readonly accepts: string;
   readonly help: string;
-  /** Whether the value may hold a credential and must not be shown. */
+  /** Whether the value may contain a credential and must not be shown. */
   readonly secret?: boolean;
 }

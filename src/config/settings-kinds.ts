@@ -1,13 +1,13 @@
 import type { Setting, SettingsCommand } from "./setting.ts";
 import * as values from "./settings-values.ts";
 
-// What several settings share.
+// Command lists and value types that several settings share.
 
-/** What is accepted, and how it is read. */
+/** A value type: its parser and the description of what it accepts. */
 type Kind<T> = Pick<Setting<T>, "parse" | "accepts">;
 
 export const PASS: readonly SettingsCommand[] = ["run", "plan", "apply"];
-/** What decides about the rights that a daemon needs. */
+/** The commands that take prune settings. `rbac` needs them, because they affect the daemon's permissions. */
 export const PRUNING: readonly SettingsCommand[] = [...PASS, "rbac"];
 export const CLUSTER: readonly SettingsCommand[] = [...PASS, "status", "prune", "history"];
 export const LEADING: readonly SettingsCommand[] = ["run", "apply"];
@@ -33,7 +33,7 @@ export const DURATION: Kind<number> = {
   accepts: "a duration such as 250ms, 2s, 1m30s",
 };
 
-/** One of these words, as written. */
+/** Accepts exactly one of these words (case-sensitive). */
 export function oneOf<T extends string>(words: readonly T[]): Kind<T> & Pick<Setting<T>, "words"> {
   return { parse: values.parseChoice(words), accepts: words.join(", "), words };
 }

@@ -3,7 +3,7 @@ import type { KubeconfigFlags } from "../kube/index.ts";
 import { malformed, ok, type Parsed, parseSeconds, parseSwitch } from "./settings-values.ts";
 import { splitShellWords } from "./shell-words.ts";
 
-/** One flag as given: its long name without dashes, and its text. */
+/** One flag from the command line: its long name without dashes, and its value. */
 export interface KubectlFlagInput {
   readonly name: string;
   readonly value: string;
@@ -15,7 +15,7 @@ export interface KubectlFlagSpec {
   readonly name: string;
   /** One letter without dash. */
   readonly short?: string;
-  /** Placeholder of the value; absent: a switch. */
+  /** Placeholder for the value; absent for a boolean flag. */
   readonly value?: string;
   readonly help: string;
   /** Whether the value must not be shown. */
@@ -30,7 +30,7 @@ const text =
   (flags, value) =>
     value === "" ? malformed("a value is needed") : ok({ ...flags, [key]: value });
 
-/** Every flag of kubectl that is understood, in KUBECTL_OPTS and on the command line. */
+/** The kubectl flags that Keelson supports, in KUBECTL_OPTS and on the command line. */
 export const KUBECTL_FLAGS: readonly KubectlFlagSpec[] = [
   { name: "kubeconfig", value: "PATH", help: "kubeconfig file", set: text("kubeconfig") },
   { name: "context", value: "NAME", help: "context of the kubeconfig", set: text("context") },
@@ -89,7 +89,9 @@ export const KUBECTL_FLAGS: readonly KubectlFlagSpec[] = [
   },
 ];
 
-/** Flags of kubectl that have no meaning here and do no harm: in KUBECTL_OPTS they are skipped. With a value unless said. */
+/**
+ * Harmless kubectl flags that do not apply to Keelson and are skipped in KUBECTL_OPTS, and whether each takes a value.
+ */
 const IGNORED: ReadonlyMap<string, "value" | "switch"> = new Map([
   ["--cache-dir", "value"],
   ["--kuberc", "value"],
@@ -107,7 +109,7 @@ const IGNORED: ReadonlyMap<string, "value" | "switch"> = new Map([
   ["--warnings-as-errors", "switch"],
 ]);
 
-/** KUBECTL_OPTS: words split as a shell does, then flags as kubectl reads them. */
+/** Parses KUBECTL_OPTS: splits it into words like a shell, then reads the flags like kubectl. */
 export function parseKubectlOptions(options: string): Parsed<KubeconfigFlags> {
   const words = splitShellWords(options);
   if (words.kind === "malformed") return words;
@@ -121,7 +123,7 @@ export function parseKubectlOptions(options: string): Parsed<KubeconfigFlags> {
   return ok(flags);
 }
 
-/** Flags of the command line. Throws `InvalidFlag` with the flag and its value. */
+/** Parses the kubectl flags of the command line. Throws `InvalidFlag` with the flag and its value. */
 export function parseKubectlFlags(inputs: readonly KubectlFlagInput[]): KubeconfigFlags {
   let flags: KubeconfigFlags = {};
   for (const { name, value } of inputs) {
@@ -136,7 +138,7 @@ export function parseKubectlFlags(inputs: readonly KubectlFlagInput[]): Kubeconf
   return flags;
 }
 
-/** Reads one flag; takes its value from `rest` where it is a word of its own. */
+/** Reads one flag. If its value is the next word, removes that word from `rest`. */
 function readFlag(flags: KubeconfigFlags, word: string, rest: string[]): Parsed<KubeconfigFlags> {
   const given = splitFlag(word);
   if (given === undefined) return malformed("contains an argument that is not a flag");
@@ -147,7 +149,7 @@ function readFlag(flags: KubeconfigFlags, word: string, rest: string[]): Parsed<
     return ok(flags);
   }
   if (spec === undefined) return malformed(`unknown flag ${label}`);
-  // As in kubectl, a switch takes a value only behind "=".
+  // As in kubectl, a boolean flag takes a value only after "=".
   const text = value ?? (spec.value === undefined ? "true" : rest.shift());
   if (text === undefined) return malformed(`${label} needs a value`);
   const next = spec.set(flags, text);

@@ -18,7 +18,7 @@ export const OVERRIDES: Setting<readonly string[]> = {
   help: "directory of partial objects that are merged into the add-ons; repeatable, and the later one wins",
 };
 
-/** A comma is part of a path that exists with it. */
+/** Splits at commas, unless the comma is part of an existing path. */
 function parseDirectories(text: string): Parsed<readonly string[]> {
   const parts = text.split(",");
   const paths: string[] = [];
@@ -30,7 +30,7 @@ function parseDirectories(text: string): Parsed<readonly string[]> {
   return paths.includes("") ? malformed("an empty path") : ok(paths);
 }
 
-/** Undefined: the one that the cluster remembers. Empty: none. */
+/** Undefined selects the environment that is stored in the cluster. An empty list selects none. */
 export const ENVIRONMENT: Setting<readonly string[] | undefined> = {
   flag: "--environment",
   value: "ENVIRONMENT",

@@ -1,7 +1,7 @@
 import { type GroupVersionKind, groupKindKey } from "../object/index.ts";
 import { malformed, ok, type Parsed } from "./settings-values.ts";
 
-/** What the original prunes where nothing else is said. */
+/** The kinds that kube-addon-manager prunes by default. */
 export const DEFAULT_PRUNE_LIST: readonly string[] = [
   "core/v1/ConfigMap",
   "core/v1/Endpoints",
@@ -25,7 +25,7 @@ const GROUP = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
 const VERSION = /^[a-z](?:[a-z0-9-]*[a-z0-9])?$/;
 const KIND = /^[A-Za-z][A-Za-z0-9]*$/;
 
-/** Blank-separated `group/version/Kind`, `core` for the empty group. The malformed entry is named. */
+/** Parses whitespace-separated `group/version/Kind` entries, with `core` for the empty group. */
 export function parsePruneList(text: string): Parsed<readonly GroupVersionKind[]> {
   const kinds: GroupVersionKind[] = [];
   for (const entry of text.split(/\s+/).filter((part) => part !== "")) {
@@ -41,7 +41,7 @@ export function defaultPruneList(): readonly GroupVersionKind[] {
   return DEFAULT_PRUNE_LIST.flatMap((entry) => parseEntry(entry) ?? []);
 }
 
-/** Both lists as one, each group-kind once: an object's identity does not depend on its version. */
+/** Merges both lists, with each group and kind once, because an object's identity does not depend on its version. */
 export function prunableKinds(settings: {
   readonly pruneList: readonly GroupVersionKind[];
   readonly extraPrune: readonly GroupVersionKind[];

@@ -15,7 +15,7 @@ function section(heading: string): string {
   return page.slice(start, end < 0 ? undefined : end);
 }
 
-/** The page, with these as the rows of the table below a heading. */
+/** Returns the page with the rows of the table below `heading` replaced. */
 function withRows(text: string, heading: string, rows: readonly string[]): string {
   const start = text.indexOf("\n|---|", text.indexOf(`\n## ${heading}\n`)) + 1;
   const first = text.indexOf("\n", start) + 1;

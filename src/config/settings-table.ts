@@ -37,8 +37,8 @@ const ALL: readonly SettingsCommand[] = [
 const CONTROLLERS: readonly values.ControllerName[] = ["addon", "sriov", "sriov-operator-config"];
 
 /**
- * Every setting, in the order of the documentation. From its row follow flag, variable and default, the help, the field of
- * `Settings` and the line of `docs/reference/configuration.md`. Durations are milliseconds.
+ * Every setting, in the order of the documentation. Each row defines the flag, variables, default and help text, the
+ * field of `Settings`, and a line of `docs/reference/configuration.md`. Durations are in milliseconds.
  */
 export class SettingsTable {
   readonly addonPath: Setting<string> = {
@@ -53,7 +53,7 @@ export class SettingsTable {
   readonly verifyKeys: Setting<readonly string[]> = VERIFY_KEYS;
   readonly overrides: Setting<readonly string[]> = OVERRIDES;
   readonly environment: Setting<readonly string[] | undefined> = ENVIRONMENT;
-  /** Between full passes; a pass's own time is taken off the wait. At least 1000. */
+  /** Time from the start of one full pass to the start of the next. At least 1000. */
   readonly intervalMs: Setting<number> = {
     flag: "--interval",
     value: "SECONDS",
@@ -75,7 +75,7 @@ export class SettingsTable {
     accepts: `${TRUTH}, lease`,
     help: "true: lead on the node whose kube-controller-manager leads; lease: use a separate Lease; false: no election",
   };
-  /** What the Lease's holderIdentity is compared with. */
+  /** Compared with the Lease's holderIdentity. */
   readonly hostname: Setting<string> = {
     flag: "--hostname",
     value: "NAME",
@@ -116,14 +116,14 @@ export class SettingsTable {
     ...SWITCH,
     help: "prune every kind that Keelson applied",
   };
-  /** Above it a prune is held as a whole; undefined: no limit. */
+  /** A larger prune is held entirely. Undefined means no limit. */
   readonly pruneLimit: Setting<values.PruneLimit | undefined> = {
     flag: "--prune-limit",
     value: "LIMIT",
     environment: ["KEELSON_PRUNE_LIMIT"],
     commands: PASS,
     parse: values.parsePruneLimit,
-    // More than any real add-on has: a net for what nobody thought of, which no normal release touches.
+    // Larger than any real add-on, so it catches unforeseen mass deletions without affecting normal releases.
     default: "250",
     accepts: "a count such as 10, a percentage such as 25%, or off",
     help: "hold the whole prune if it would delete more objects than this",
@@ -150,7 +150,7 @@ export class SettingsTable {
     help: "kubectl's global flags, split as a shell does; each can also be given by itself",
     secret: true,
   };
-  /** KUBECTL_BIN, which is ignored; undefined where it is not set. */
+  /** KUBECTL_BIN, which is ignored; undefined if it is not set. */
   readonly kubectlBin: Setting<string | undefined> = {
     environment: ["KUBECTL_BIN"],
     commands: ["run"],
@@ -205,7 +205,7 @@ export class SettingsTable {
     accepts: "any text",
     help: "a stable name for the directory, for pipelines whose checkout path changes",
   };
-  /** Name of the set, "" for the only one. */
+  /** The set's name; "" for the default set. */
   readonly set: Setting<string> = {
     flag: "--set",
     value: "NAME",
@@ -266,7 +266,7 @@ export class SettingsTable {
   readonly registryConfig: Setting<string | undefined> = REGISTRY_CONFIG;
   readonly registryCa: Setting<string | undefined> = REGISTRY_CA;
   readonly registryPlainHttp: Setting<boolean> = REGISTRY_PLAIN_HTTP;
-  /** Where health and metrics are served; undefined: nowhere. */
+  /** The address of the health and metrics endpoints; undefined disables them. */
   readonly httpAddress: Setting<values.HttpAddress | undefined> = {
     flag: "--http-address",
     value: "HOST:PORT",
@@ -277,7 +277,9 @@ export class SettingsTable {
     accepts: "HOST:PORT, [IPv6]:PORT, :PORT, or off",
     help: "address of probes, /metrics and the dashboard; TLS and RBAC apply unless it is loopback; a busy port is a warning",
   };
-  /** Certificate for HTTPS, PEM; undefined: none on loopback, one of our own elsewhere. */
+  /**
+   * PEM certificate for HTTPS. If undefined, loopback uses plain HTTP and other addresses a self-signed certificate.
+   */
   readonly httpTlsCert: Setting<string | undefined> = {
     flag: "--http-tls-cert",
     value: "FILE",
@@ -296,7 +298,7 @@ export class SettingsTable {
     default: "none",
     help: "key of that certificate (PEM)",
   };
-  /** What people call the cluster; "": nothing in particular. */
+  /** The cluster's display name; "" if it is not set. */
   readonly clusterName: Setting<string> = {
     flag: "--cluster-name",
     value: "NAME",
@@ -347,7 +349,7 @@ export class SettingsTable {
     accepts: `a comma-separated list of ${CONTROLLERS.join(", ")}`,
     help: "what to run; sriov: the whole SR-IOV operator, sriov-operator-config: only the controller that deploys its operands",
   };
-  /** Folder of the SR-IOV operator's templates; undefined: those that come with the program. */
+  /** Folder of the SR-IOV operator's templates; undefined selects the built-in templates. */
   readonly sriovManifests: Setting<string | undefined> = {
     flag: "--manifests",
     value: "DIR",
@@ -388,10 +390,10 @@ export class SettingsTable {
   };
 }
 
-/** The one table. */
+/** The definitions of all settings. */
 export const SETTINGS: SettingsTable = new SettingsTable();
 
-/** An override of blanks only counts as none, as in the original's shell. */
+/** A whitespace-only override counts as unset, as in kube-addon-manager's shell script. */
 function parseOverride(text: string): ReturnType<typeof parsePruneList> {
   const parsed = parsePruneList(text);
   return parsed.kind === "ok" && parsed.value.length === 0 ? values.ok(defaultPruneList()) : parsed;

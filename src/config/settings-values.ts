@@ -1,34 +1,34 @@
 import { millisecondsOf } from "../async/index.ts";
-/** What a parser makes of a text. */
+/** The result of parsing a setting's value. */
 export type Parsed<T> =
   | { readonly kind: "ok"; readonly value: T }
   | { readonly kind: "malformed"; readonly why: string };
 
-/** Who acts: with the controller manager's Lease, with a Lease of our own, or always. */
+/** How the leader is chosen: by kube-controller-manager's Lease, by Keelson's own Lease, or without an election. */
 export type LeaderElectMode = "follow" | "lease" | "always";
 
-/** What becomes of left-overs of the original addon manager. */
+/** How to treat objects that kube-addon-manager left behind. */
 export type LegacyPruneMode = "hold" | "auto" | "ignore";
 
-/** The controllers that `keelson run` knows. */
+/** The controllers that `keelson run` can run. */
 export type ControllerName = "addon" | "sriov" | "sriov-operator-config";
 
-/** Where a server listens. */
+/** A server's listen address. */
 export interface HttpAddress {
   readonly host: string;
   /** 0: any free port. */
   readonly port: number;
 }
 
-/** The largest prune that runs unasked: a number of objects, or a share of the prunable ones in percent. */
+/** The largest prune that needs no confirmation: a number of objects, or a percentage of the prunable objects. */
 export type PruneLimit =
   | { readonly kind: "count"; readonly count: number }
   | { readonly kind: "percent"; readonly percent: number };
 
 const SECONDS = /^\d+(?:\.\d+)?$/;
-/** A timer holds 31 bits of milliseconds: 24.8 days. */
+/** Node's timers are limited to 31 bits of milliseconds: 24.8 days. */
 const MAX_DURATION_MS = 24 * 24 * 3_600_000;
-/** RFC 1123 label, as Kubernetes checks names that become part of other names. */
+/** An RFC 1123 label, which Kubernetes requires of names that become part of other names. */
 const DNS_LABEL = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 
 export function ok<T>(value: T): Parsed<T> {
@@ -39,17 +39,17 @@ export function malformed<T>(why: string): Parsed<T> {
   return { kind: "malformed", why };
 }
 
-/** Any text but the empty one. */
+/** Accepts any non-empty string. */
 export function parseText(text: string): Parsed<string> {
   return text === "" ? malformed("empty") : ok(text);
 }
 
-/** A name without blanks. */
+/** Accepts a name without whitespace. */
 export function parseWord(text: string): Parsed<string> {
   return /^\S+$/.test(text) ? ok(text) : malformed(text === "" ? "empty" : "contains a space");
 }
 
-/** One of `words`, as written. */
+/** Accepts exactly one of `words` (case-sensitive). */
 export function parseChoice<T extends string>(words: readonly T[]): (text: string) => Parsed<T> {
   return (text) => {
     const word = words.find((candidate) => candidate === text);
@@ -57,7 +57,7 @@ export function parseChoice<T extends string>(words: readonly T[]): (text: strin
   };
 }
 
-/** Words of `words`, separated by commas; at least one, each once. */
+/** Accepts a non-empty, comma-separated list of `words`, and drops duplicates. */
 export function parseChoices<T extends string>(words: readonly T[]): (text: string) => Parsed<readonly T[]> {
   return (text) => {
     const chosen: T[] = [];
@@ -70,7 +70,7 @@ export function parseChoices<T extends string>(words: readonly T[]): (text: stri
   };
 }
 
-/** A truth value, in any case. */
+/** Parses a boolean (case-insensitive). */
 export function parseSwitch(text: string): Parsed<boolean> {
   if (/^(?:true|1|yes|on)$/i.test(text)) return ok(true);
   if (/^(?:false|0|no|off)$/i.test(text)) return ok(false);
@@ -90,13 +90,13 @@ export function parseSeconds(text: string): Parsed<number> {
   return parseDuration(SECONDS.test(text) ? `${text}s` : text);
 }
 
-/** The time between passes. The original goes on at once where it is 0; Keelson takes at least a second. */
+/** Parses the time between passes. With 0, kube-addon-manager does not wait; Keelson waits at least one second. */
 export function parseInterval(text: string): Parsed<number> {
   const parsed = parseSeconds(text.trim());
   return parsed.kind === "ok" ? ok(Math.max(parsed.value, 1000)) : parsed;
 }
 
-/** `HOST:PORT`, `[IPv6]:PORT`, `:PORT` for every address; `off` is undefined. */
+/** Parses `HOST:PORT`, `[IPv6]:PORT`, or `:PORT` for all addresses. `off` gives undefined. */
 export function parseHttpAddress(text: string): Parsed<HttpAddress | undefined> {
   if (text === "off") return ok(undefined);
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:[\]\s/]*)):(\d{1,5})$/.exec(text);
@@ -106,7 +106,7 @@ export function parseHttpAddress(text: string): Parsed<HttpAddress | undefined> 
   return ok({ host: match[1] ?? (match[2] === "" || match[2] === undefined ? "::" : match[2]), port });
 }
 
-/** `10` objects, or `25%` of the prunable ones; `off` is undefined. */
+/** Parses a count (`10`) or a percentage of the prunable objects (`25%`). `off` gives undefined. */
 export function parsePruneLimit(text: string): Parsed<PruneLimit | undefined> {
   if (text === "off") return ok(undefined);
   const match = /^(\d{1,9})(%?)$/.exec(text);
@@ -116,13 +116,13 @@ export function parsePruneLimit(text: string): Parsed<PruneLimit | undefined> {
   return amount > 100 ? malformed("more than 100 %") : ok({ kind: "percent", percent: amount });
 }
 
-/** How many revisions are kept. */
+/** Parses the number of revisions to keep. */
 export function parseRevisions(text: string): Parsed<number> {
   if (!/^\d{1,4}$/.test(text)) return malformed("not a number up to 1000");
   return Number(text) > 1000 ? malformed("more than 1000") : ok(Number(text));
 }
 
-/** The name of a namespace. */
+/** Accepts a valid namespace name. */
 export function parseNamespace(text: string): Parsed<string> {
   return DNS_LABEL.test(text) ? ok(text) : malformed("not a namespace name");
 }
@@ -132,7 +132,7 @@ export function parseSetName(text: string): Parsed<string> {
   return DNS_LABEL.test(text) ? ok(text) : malformed("not a DNS label");
 }
 
-/** The original ran the value as a command, so that `true` and `false` were all it took. */
+/** kube-addon-manager ran the value as a shell command, so it accepted only `true` and `false`. */
 export function parseLeaderElect(text: string): Parsed<LeaderElectMode> {
   if (text === "") return ok("follow");
   if (text.toLowerCase() === "lease") return ok("lease");
@@ -140,7 +140,7 @@ export function parseLeaderElect(text: string): Parsed<LeaderElectMode> {
   return parsed.kind === "ok" ? ok(parsed.value ? "follow" : "always") : parsed;
 }
 
-/** Whether the SR-IOV controller holds a Lease of its own. */
+/** Parses whether the SR-IOV controller uses a Lease for leader election. */
 export function parseSriovLeaderElect(text: string): Parsed<"lease" | "always"> {
   if (text.toLowerCase() === "lease") return ok("lease");
   const parsed = parseSwitch(text);

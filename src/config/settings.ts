@@ -1,7 +1,7 @@
 import type { Setting } from "./setting.ts";
 import type { SettingsTable } from "./settings-table.ts";
 
-/** Every setting, parsed: what the rows of {@link SettingsTable} say. Durations are milliseconds. */
+/** The parsed value of every setting in {@link SettingsTable}. Durations are in milliseconds. */
 export type Settings = {
   readonly [K in keyof SettingsTable]: SettingsTable[K] extends Setting<infer T> ? T : never;
 };

@@ -1,11 +1,11 @@
 import { malformed, ok, type Parsed } from "./settings-values.ts";
 
-/** The next piece of a shell line: blanks, '…', "…", an escaped character, or a run of plain ones. */
+/** The next token of a shell line: whitespace, '…', "…", an escaped character, or a run of plain characters. */
 const PIECE = /(\s+)|'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|\\([\s\S])|([^\s'"\\]+)/y;
-/** Inside double quotes a backslash only escapes what would be special there. */
+/** Inside double quotes, a backslash escapes only these characters. */
 const ESCAPED_IN_QUOTES = /\\(["\\$`])/g;
 
-/** Splits a line as a POSIX shell does, without expansions: blanks separate words, quotes and backslashes join. */
+/** Splits a line into words like a POSIX shell, with quotes and backslashes but without expansions. */
 export function splitShellWords(line: string): Parsed<readonly string[]> {
   const words: string[] = [];
   let word: string | undefined;
