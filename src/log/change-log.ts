@@ -2,12 +2,12 @@ import type { LogFields, LogLevel } from "./line.ts";
 import type { Logger } from "./logger.ts";
 import { messageText } from "./text-format.ts";
 
-/** Keys that are remembered; beyond, the oldest is forgotten (and would be logged again). */
+/** Above this many keys, the oldest is forgotten, and its message would be logged again. */
 const MAX_KEYS = 10_000;
 
-/** One thing to say about the state of `key`. */
+/** A log message about the state of `key`. */
 export interface ChangeReport {
-  /** What the line is about: `lease`, `dns.yaml:12`, `ConfigMap kube-system/dns`. */
+  /** The subject of the message: `lease`, `dns.yaml:12`, `ConfigMap kube-system/dns`. */
   readonly key: string;
   readonly level: LogLevel;
   readonly message: string;
@@ -15,9 +15,8 @@ export interface ChangeReport {
 }
 
 /**
- * Says each thing once until it changes: a problem that is seen in every pass is logged when it begins and when it
- * reads differently, not every minute. Level and message decide what is equal; fields that have no place in the message do
- * not, as they may hold counts.
+ * Logs each message once until it changes, so that a problem that every pass finds is not logged every minute. Reports
+ * are compared by level and formatted message. Other fields are ignored, because they may contain changing counts.
  */
 export class ChangeLog {
   readonly #log: Logger;
@@ -27,7 +26,7 @@ export class ChangeLog {
     this.#log = log;
   }
 
-  /** Logs the report unless the last one of its key said the same; returns whether it was logged. */
+  /** Logs the report unless it equals the last one for its key. Returns whether it was logged. */
   report(report: ChangeReport): boolean {
     const { key, level, message, fields } = report;
     const text = `${level} ${messageText(message, fields ?? {})}`;
@@ -39,7 +38,7 @@ export class ChangeLog {
     return true;
   }
 
-  /** The problem of `key` is over: the next report of it is logged. Returns whether there was one. */
+  /** Marks the problem of `key` as resolved, so that its next report is logged. Returns whether there was one. */
   clear(key: string): boolean {
     return this.#said.delete(key);
   }

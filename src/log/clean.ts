@@ -1,48 +1,50 @@
 import { isKeelsonError, messageOf } from "../errors/index.ts";
 import type { LogFields } from "./line.ts";
 
-/** Longest text of a message or one value, in UTF-16 units; what is beyond is cut and counted. */
+/** The maximum length of a message or value, in UTF-16 units. Longer text is truncated. */
 const MAX_TEXT = 4096;
-/** Deepest nesting and widest list or map that is written; logs are read by people. */
+/** The maximum nesting depth, and entries per list or map, so that lines stay readable. */
 const MAX_DEPTH = 6;
 const MAX_ENTRIES = 100;
 
 const MASK = "[redacted]";
 
-/** Fields that hold credentials or a Secret's content, whatever object they appear in. */
+/** Names of fields that contain credentials or Secret data, in any object. */
 const SECRET_NAMES: ReadonlySet<string> = new Set(["token", "password", "authorization", "data", "stringdata"]);
-/** The same behind a prefix: `bearerToken`, `access_token`, `client-key-data`. */
+/** Such names with a prefix: `bearerToken`, `access_token`, `client-key-data`. */
 const SECRET_SUFFIX = /(?:token|password|secret|key-data|keydata)$/;
-/** Credentials inside running text: an Authorization header, or a flag of kubectl. */
+/** Credentials in free text: an Authorization header, or a kubectl flag. */
 const SECRET_IN_TEXT = /(\bbearer\s+|--(?:token|password)[=\s]\s*)[^\s"']+/giu;
 
 /**
- * Characters that move a terminal's cursor, start an escape sequence, forge a new line, or turn the reading direction:
- * C0, DEL, C1, line and paragraph separators, bidirectional controls, byte order marks.
+ * Characters that can move a terminal's cursor, start an escape sequence, forge a new line, or change the text
+ * direction: C0, DEL, C1, line and paragraph separators, bidirectional controls and byte order marks.
  */
 const UNSAFE = /[\p{Cc}\u2028\u2029\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/gu;
 
 /** User and password in front of a host: `https://user:password@host`. */
 const USER_IN_URL = /(:\/\/)[^/\s@"']+@/g;
 
-/** `text` without the credentials that running text may hold: headers, flags of kubectl, users of URLs. */
+/** Masks credentials in free text: in headers, kubectl flags and URLs. */
 export function withoutCredentials(text: string): string {
   return text.replace(SECRET_IN_TEXT, `$1${MASK}`).replace(USER_IN_URL, `$1${MASK}@`);
 }
 
-/** `text` fit for a log line: no control characters, no credentials, at most 4 KiB. */
+/** Makes `text` safe to log: escapes control characters, masks credentials, and truncates it at 4 KiB. */
 export function cleanText(text: string): string {
-  // Cut first: a hostile value may be hundreds of megabytes, and escaping makes text longer.
+  // Truncate first: a hostile value may have hundreds of megabytes, and escaping makes it longer.
   const cut = text.length > MAX_TEXT ? `${wellFormedPrefix(text)}… (${text.length} characters)` : text;
   return escapeControls(withoutCredentials(cut));
 }
 
-/** `text` with every character visible that could move a cursor, colour a terminal, forge a line or turn the reading. */
+/** Escapes every character that could move a cursor, colour a terminal, forge a line or change the text direction. */
 export function escapeControls(text: string): string {
   return text.replace(UNSAFE, escapeCharacter);
 }
 
-/** A copy of `fields` fit for a log line: clean texts, secrets masked, bounded depth and width, no cycles, no bigint. */
+/**
+ * Copies `fields` for logging: cleans strings, masks secrets, limits depth and width, and removes cycles and bigints.
+ */
 export function cleanFields(fields: LogFields): LogFields {
   return cleanEntries(fields, 0);
 }
@@ -79,7 +81,7 @@ function cleanValue(value: unknown, depth: number): unknown {
 function cleanObject(value: object, depth: number): unknown {
   if (value instanceof Error) return cleanError(value);
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? "invalid date" : value.toISOString();
-  // Depth bounds cycles too.
+  // The depth limit also ends cycles.
   if (depth >= MAX_DEPTH) return "…";
   if (value instanceof Map || value instanceof Set) return cleanObject([...value], depth);
   if (!Array.isArray(value)) return cleanEntries(Object.fromEntries(Object.entries(value)), depth + 1);
@@ -87,7 +89,7 @@ function cleanObject(value: object, depth: number): unknown {
   return value.length > MAX_ENTRIES ? [...items, `… (${value.length} items)`] : items;
 }
 
-/** A stack is only of use where the fault is our own. */
+/** Only internal errors keep their stack trace. */
 function cleanError(error: Error): unknown {
   const message = cleanText(messageOf(error));
   if (!isKeelsonError(error)) return message;

@@ -10,7 +10,7 @@ import { rotatingFileSink } from "./rotating-file.ts";
 
 const build = fileURLToPath(new URL("./descriptor-sink.ts", import.meta.url));
 
-/** A named pipe and a reader that reads when told: everything that is there now. */
+/** Creates a named pipe, and a function that reads everything that is currently in it. */
 function namedPipe(): { readonly path: string; readonly read: () => string } {
   const directory = mkdtempSync(join(tmpdir(), "keelson-pipe-"));
   const path = join(directory, "pipe");
@@ -65,7 +65,7 @@ describe("descriptorSink", () => {
   it("does not wait for a pipe that nobody reads: a burst is kept, what is beyond is dropped", async () => {
     const { path, read } = namedPipe();
     const clock = new ManualClock();
-    // Blocking, as a shell hands it over: a write that waited would never return.
+    // Opened in blocking mode, as a shell does. A blocking write would never return.
     const sink = descriptorSink(openSync(path, "w"), clock);
     const lines = numbered(3_000);
 
@@ -97,7 +97,7 @@ describe("descriptorSink", () => {
   });
 
   it("outlives the reader of its pipe", async () => {
-    // The child writes to its stdout, whose reading end is closed, and then tells through its exit code that it lives.
+    // The child writes to its stdout, whose reading end is closed. Its exit code shows that it survived.
     const script = `
       const { build } = await import(${JSON.stringify(import.meta.resolve("esbuild"))});
       const { outputFiles } = await build({ entryPoints: [${JSON.stringify(build)}], bundle: true, write: false, format: "esm", platform: "node" });

@@ -2,17 +2,18 @@ import { closeSync, constants, fstatSync, openSync, writeSync } from "node:fs";
 import { type Clock, systemClock } from "../async/index.ts";
 import { errorCode, type LineSink } from "./sink.ts";
 
-/** How much waits for a reader that is behind, in bytes; what comes on top is dropped. */
+/** The number of bytes buffered for a slow reader. Further lines are dropped. */
 const MAX_WAITING = 1 << 20;
-/** How often a reader that is behind is offered the rest while no line comes. */
+/** The interval at which buffered lines are retried while no new line arrives. */
 const OFFER_MS = 50;
-/** What a reader gets at the end to take the rest. */
+/** The retries on close, which give a slow reader a last chance. */
 const LAST_OFFERS = 20;
 const LAST_OFFER_MS = 5;
 
 /**
- * A sink on an open file descriptor (1 for stdout). Nobody waits for its reader: what a pipe does not take waits in
- * memory, up to 1 MiB. A reader that went away (EPIPE) ends it for good; a full disk drops lines until there is room.
+ * A non-blocking sink on an open file descriptor (1 for stdout). If a pipe is full, up to 1 MiB is buffered in memory.
+ * If the reader closes the pipe (EPIPE), the sink stops permanently. On a full disk, lines are dropped until there is
+ * space.
  */
 export function descriptorSink(descriptor: number, clock: Clock = systemClock): LineSink {
   return new DescriptorSink(descriptor, clock);
@@ -52,7 +53,7 @@ class DescriptorSink implements LineSink {
     this.#end();
   }
 
-  /** Writes until nothing waits or the reader is behind; false where what waits is lost. */
+  /** Writes until the buffer is empty or the pipe is full. Returns false if buffered lines were lost. */
   #flush(): boolean {
     this.#cancelOffer?.();
     this.#cancelOffer = undefined;
@@ -88,9 +89,9 @@ class DescriptorSink implements LineSink {
 }
 
 /**
- * A pipe or terminal opened anew, so that writing to it never blocks, whoever else holds it; undefined where that cannot
- * be (no /proc, a socket) or must not be (a file would be written from its start). Node.js makes the sockets of stdout and
- * stderr non-blocking itself.
+ * Reopens a pipe or terminal in non-blocking mode, independently of other processes that share it. Returns undefined if
+ * that is impossible (no /proc, or a socket) or harmful (a file would be overwritten from its start). Node.js already
+ * makes sockets on stdout and stderr non-blocking.
  */
 function reopened(descriptor: number): number | undefined {
   try {
@@ -103,7 +104,7 @@ function reopened(descriptor: number): number | undefined {
   }
 }
 
-/** Blocks the thread; only for the last lines of a process that ends. */
+/** Blocks the thread. Only for flushing the last lines before the process exits. */
 function pause(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }

@@ -1,14 +1,14 @@
 /**
  * # log: structured logging
  *
- * Lines in the original addon manager's shape (`INFO: == … ==`, `WRN:`, `ERR:`), or JSON for machines, written at once to
- * a descriptor or a file that rotates by size.
+ * Writes lines in kube-addon-manager's format (`INFO: == … ==`, `WRN:`, `ERR:`) or as JSON, synchronously, to a file
+ * descriptor or to a file that is rotated by size.
  *
- * Invariants: logging never throws, never waits and never ends the process (closed pipe, one that nobody reads, full
- * disk): lines are lost then, and counted; no control character, escape sequence or credential reaches a line; one call is
- * one line.
+ * Invariants: logging never throws, blocks or ends the process (if a pipe is closed or full, or the disk is full, lines
+ * are dropped and counted); no control character, escape sequence or credential reaches a line; one call writes one
+ * line.
  *
- * It does not decide what is worth saying, except for {@link ChangeLog}, which says a thing once until it changes.
+ * It does not decide what to log, except that {@link ChangeLog} suppresses repeated messages.
  */
 export { ChangeLog, type ChangeReport } from "./change-log.ts";
 export { escapeControls, withoutCredentials } from "./clean.ts";

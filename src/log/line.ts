@@ -1,11 +1,11 @@
-/** How grave a line is. */
+/** The severity of a log line. */
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
-/** Every level, least grave first. */
+/** All levels, least severe first. */
 export const LOG_LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
-/** How lines are written: `text` in the original addon manager's shape, `json` as one object a line. */
+/** `text` is kube-addon-manager's format, and `json` is one object per line. */
 export type LogFormat = "text" | "json";
 
-/** Values that go with a message; `undefined` ones are left out, errors are reduced to code and message. */
+/** The structured fields of a message. `undefined` values are omitted, and errors are reduced to code and message. */
 export type LogFields = { readonly [name: string]: unknown };

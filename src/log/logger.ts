@@ -6,8 +6,8 @@ import { type LineSink, lossNotingSink } from "./sink.ts";
 import { formatTextLine } from "./text-format.ts";
 
 /**
- * Writes one line per call, synchronously, and never throws. A message is constant, so that JSON lines can be grouped by it;
- * what changes is a field, with a place in the message where the text should read well: `{object} deleted`.
+ * Writes one line per call, synchronously, and never throws. Keep the message constant, so that JSON lines can be
+ * grouped by it. Pass variable parts as fields, which the message can include through placeholders: `{object} deleted`.
  */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;
@@ -18,23 +18,22 @@ export interface Logger {
   child(fields: LogFields): Logger;
 }
 
-/** What {@link createLogger} needs. */
+/** Options of {@link createLogger}. */
 export interface LoggerOptions {
-  /** Where lines go. */
   readonly sink: LineSink;
   /** Default `text`. */
   readonly format?: LogFormat;
-  /** The least grave level that is written; default `info`. */
+  /** The minimum level that is written; default `info`. */
   readonly level?: LogLevel;
   /** Whether text lines begin with the time; JSON lines always have it. Default false. */
   readonly isTimed?: boolean;
-  /** Default the system clock. */
+  /** Defaults to the system clock. */
   readonly clock?: Clock;
 }
 
 type WriteLine = (level: LogLevel, message: string, fields: LogFields) => void;
 
-/** A logger on `sink`. */
+/** Creates a logger that writes to `sink`. */
 export function createLogger(options: LoggerOptions): Logger {
   return loggerOver(lineWriter(options), LOG_LEVELS.indexOf(options.level ?? "info"), {});
 }

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 
 /**
- * Makes a folder and those above it. Not by `recursive: true`: Node.js 20 never comes back where the file system refuses a
+ * Creates a folder and its parents. Avoids `recursive: true`, with which Node.js 20 hangs if the file system rejects a
  * new folder with ENOENT, as /proc does.
  */
 export function makeFolder(path: string): void {

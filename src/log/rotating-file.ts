@@ -5,26 +5,26 @@ import { KeelsonError, messageOf } from "../errors/index.ts";
 import { makeFolder } from "./make-folder.ts";
 import type { LineSink } from "./sink.ts";
 
-/** What {@link rotatingFileSink} needs. */
+/** Options of {@link rotatingFileSink}. */
 export interface RotatingFileOptions {
   readonly path: string;
   /** Size in bytes at which the file becomes `PATH.1`; default 10 MiB. */
   readonly maxBytes?: number;
-  /** Files kept in all, the current one included; default 3. */
+  /** The number of files to keep, including the current one; default 3. */
   readonly files?: number;
-  /** Default the system clock. */
+  /** Defaults to the system clock. */
   readonly clock?: Clock;
 }
 
-/** Of a named pipe, which would otherwise be waited for; files are always ready. */
+/** O_NONBLOCK prevents blocking if the path is a named pipe. It has no effect on regular files. */
 const OPEN_FLAGS = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NONBLOCK;
 
-/** How often the path is looked at, to follow an outside rotation (logrotate's rename). */
+/** How often the path is checked for an external rotation, such as logrotate's rename. */
 const LOOK_INTERVAL_MS = 1000;
 
 /**
- * A sink that appends to a file and rotates it by size: PATH, PATH.1, PATH.2. Throws `Unreadable` where the file cannot
- * be opened at first; later failures drop lines and are counted, as a full disk must not stop the work.
+ * A sink that appends to a file and rotates it by size: PATH, PATH.1, PATH.2. Throws `Unreadable` if the file cannot be
+ * opened initially. Later failures only drop and count lines, because a full disk must not stop reconciliation.
  */
 export function rotatingFileSink(options: RotatingFileOptions): LineSink {
   const file = new RotatingFile(options);
@@ -41,7 +41,7 @@ export function rotatingFileSink(options: RotatingFileOptions): LineSink {
 
 class RotatingFile implements LineSink {
   readonly #path: string;
-  /** How much is written before the next rotation. */
+  /** The file size at which to rotate. */
   readonly #maxBytes: number;
   readonly #files: number;
   readonly #clock: Clock;
@@ -74,7 +74,7 @@ class RotatingFile implements LineSink {
       this.#append(line);
       return true;
     } catch {
-      // Opening afresh with the next line heals a descriptor of a file system that went away.
+      // Reopen the file for the next line, in case the descriptor's file system was unmounted.
       this.#release();
       return false;
     }
@@ -100,13 +100,13 @@ class RotatingFile implements LineSink {
       for (let n = this.#files - 1; n > 1; n -= 1) rename(`${this.#path}.${n - 1}`, `${this.#path}.${n}`);
       rename(this.#path, `${this.#path}.1`);
     } catch {
-      // A log file that is a mount point of its own (a pod's hostPath of type File) cannot be renamed: go on in it.
+      // A log file that is a mount point (a hostPath volume of type File) cannot be renamed, so keep appending to it.
       this.#rotateAt = this.#size + this.#maxBytes;
     }
     this.open();
   }
 
-  /** Opens the path anew where an outside rotation has moved or removed the file that is open. */
+  /** Makes the next write reopen the path if an external rotation has moved or removed the open file. */
   #followRename(): void {
     const now = this.#clock.monotonic();
     if (this.#descriptor === undefined || now - this.#lookedAt < LOOK_INTERVAL_MS) return;
@@ -129,7 +129,7 @@ class RotatingFile implements LineSink {
   }
 }
 
-/** Writes all of `text`; a short write goes on where it stopped. Throws the system's error. */
+/** Writes all of `text`, continuing after short writes. Throws system errors. */
 function writeAll(descriptor: number, text: string): void {
   const bytes = Buffer.from(text);
   for (let written = 0; written < bytes.length; ) written += writeSync(descriptor, bytes, written);

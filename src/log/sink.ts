@@ -1,15 +1,15 @@
-/** Where log lines go. */
+/** A destination for log lines. */
 export interface LineSink {
   /**
-   * Takes one line, newline included, and tells whether it was taken. Never waits and never throws: a log that cannot be
-   * written must not stop the work.
+   * Writes one line, including its newline, and returns whether it was accepted. Never blocks or throws, because a log
+   * failure must not stop reconciliation.
    */
   write(line: string): boolean;
-  /** Writes what still waits, as far as that goes at once, and frees what the sink holds; later lines are dropped. */
+  /** Flushes as much as possible without blocking, and releases the sink's resources. Later lines are dropped. */
   close(): void;
 }
 
-/** `sink`, but the first line that gets through after lost ones is preceded by `note(how many)`. */
+/** Wraps `sink`, so that the first successful write after dropped lines is preceded by `note(count)`. */
 export function lossNotingSink(sink: LineSink, note: (lost: number) => string): LineSink {
   let lost = 0;
   return {

@@ -1,25 +1,28 @@
 import type { LogFields, LogLevel } from "./line.ts";
 
-/** Printed by the original without the `== … ==` around it; people grep for the exact line. */
+/** kube-addon-manager prints this without the surrounding `== … ==`, and users grep for the exact line. */
 export const NOT_LEADER_MESSAGE = "Not elected leader, going back to sleep.";
 
 const BARE_MESSAGES: ReadonlySet<string> = new Set([NOT_LEADER_MESSAGE]);
 
-/** The original's names of the levels (it has no debug lines). */
+/** kube-addon-manager's level prefixes. It has no debug level. */
 const PREFIX: Readonly<Record<LogLevel, string>> = { debug: "DBG", info: "INFO", warn: "WRN", error: "ERR" };
 
-/** Values that need no quotes to be read back. */
+/** Values that are unambiguous without quotes. */
 const PLAIN = /^[\p{L}\p{N}._/:@,+~*%#()[\]-]+$/u;
 
-/** A field's place within a message. */
+/** A field placeholder in a message. */
 const PLACE = /\{(\w+)\}/g;
 
-/** A message with the fields that it names in their places: `{object} deleted` reads `ConfigMap default/dns deleted`. */
+/** Substitutes fields into a message: `{object} deleted` becomes `ConfigMap default/dns deleted`. */
 export function messageText(message: string, fields: LogFields): string {
   return message.replace(PLACE, (place, name: string) => (Object.hasOwn(fields, name) ? textOf(fields[name]) : place));
 }
 
-/** One line in the original's shape, with fields that have no place in the message as `key=value` before the closing `==`; cleaned text is expected. */
+/**
+ * Formats one line like kube-addon-manager. Fields without a placeholder are appended as `key=value` before the closing
+ * `==`. The message and the fields must already be cleaned.
+ */
 export function formatTextLine(level: LogLevel, message: string, fields: LogFields): string {
   if (BARE_MESSAGES.has(message)) return `${PREFIX[level]}: ${message}\n`;
   const others = Object.entries(fields).filter(([name]) => !message.includes(`{${name}}`));
@@ -27,13 +30,13 @@ export function formatTextLine(level: LogLevel, message: string, fields: LogFiel
   return `${PREFIX[level]}: == ${messageText(message, fields)}${pairs.join("")} ==\n`;
 }
 
-/** The original's first line. `startedMs` is wall-clock time. */
+/** kube-addon-manager's first log line. `startedMs` is wall-clock time. */
 export function startMessage(startedMs: number, intervalMs: number): string {
   const time = new Date(startedMs).toISOString().replace(/\.\d+Z$/, "+00:00");
   return `Kubernetes addon manager started at ${time} with ADDON_CHECK_INTERVAL_SEC=${intervalMs / 1000}`;
 }
 
-/** Errors read as their message, whether they are cleaned or not. */
+/** An error is shown as its message, whether or not it has been cleaned. */
 function textOf(value: unknown): string {
   if (typeof value === "string") return value;
   const message = typeof value === "object" && value !== null && "message" in value ? value.message : undefined;
@@ -45,7 +48,7 @@ function formatValue(value: unknown): string {
   return JSON.stringify(value);
 }
 
-/** Cleaning has escaped control characters already, so backslashes stay as they are: only quotes need care. */
+/** Cleaning has already escaped control characters, so leave backslashes alone and escape only quotes. */
 function quote(value: string): string {
   return `"${value.replaceAll('"', '\\"')}"`;
 }
