@@ -8,7 +8,7 @@ export const ACTION_NAMES: readonly ActionName[] = ["rollback", "resume", "pause
 const MAX_TEXT = 1000;
 const LONGEST_PAUSE_MS = 31 * 24 * 3_600_000;
 
-/** Reads what a client sent; undefined where it is no action. */
+/** Parses a client's request. Returns undefined if it is not a valid action. */
 export function parseActionRequest(body: unknown): ActionRequest | undefined {
   if (!isJsonObject(body)) return undefined;
   // A malformed add-on must not widen the action to the whole set.
@@ -40,7 +40,7 @@ export function parseActionRequest(body: unknown): ActionRequest | undefined {
   }
 }
 
-/** Reads an order of the action `name`; undefined where it is none, or one of another action. */
+/** Parses the POST body for the action `name`. Returns undefined if it is invalid or is for another action. */
 export function parseActionOrder(name: ActionName, body: unknown): ActionOrder | undefined {
   if (!isJsonObject(body) || !isText(body.digest)) return undefined;
   const request = parseActionRequest(body.request);

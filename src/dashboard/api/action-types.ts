@@ -1,7 +1,7 @@
-// What the routes under `/api/v1/actions` take and return. The pages (`ui/`) share it.
+// Request and response types of the routes under `/api/v1/actions`. Shared with `ui/`.
 import type { FieldChangeView, ObjectName, PauseTargetView, RemovalReasonView } from "./types.ts";
 
-/** What a person asks for. `forMs` is milliseconds. */
+/** An action that a user requests. `forMs` is in milliseconds. */
 export type ActionRequest =
   | { readonly kind: "rollback"; readonly revision: number; readonly addon?: string; readonly reason?: string }
   | { readonly kind: "resume"; readonly addon?: string }
@@ -21,20 +21,20 @@ export interface PlannedStep {
   readonly changes: readonly FieldChangeView[];
 }
 
-/** What an action would do; shown before it is done. */
+/** The effects of an action, shown to the user before it runs. */
 export interface ActionPreview {
   /** One sentence. */
   readonly summary: string;
   /** The first 200. */
   readonly steps: readonly PlannedStep[];
   readonly more: number;
-  /** Things to think of: what goes with a deleted object, what waits. */
+  /** Side effects to consider, such as data that is deleted with an object, or changes that will wait. */
   readonly warnings: readonly string[];
   /** For a prune: why its objects are held. They are shown instead of the steps. */
   readonly reasons?: readonly RemovalReasonView[];
-  /** Why it cannot be done; absent where it can. */
+  /** Why the action is not possible; absent if it is. */
   readonly refused?: string;
-  /** Names what was shown: doing something else than that is refused. */
+  /** Identifies this preview. The action is rejected if its effects no longer match the digest. */
   readonly digest: string;
 }
 
@@ -44,14 +44,14 @@ export interface ActionOrder {
   readonly digest: string;
 }
 
-/** What became of it. */
+/** The result of an action. */
 export interface ActionResult {
   readonly message: string;
 }
 
-/** Who asks, and what they may do. */
+/** The authenticated user. */
 export interface Me {
   readonly user: string;
-  /** Actions that this user has the right to. */
+  /** The actions that this user is authorized to run. */
   readonly may: readonly ActionName[];
 }

@@ -1,4 +1,4 @@
-// What the routes `addons` and `addon` return, and what the overview says about add-ons. The pages (`ui/`) share it.
+// Response types of the routes `addons` and `addon`. Shared with `ui/`.
 import type { ActionRequest } from "./action-types.ts";
 import type {
   AddonFile,
@@ -15,11 +15,11 @@ import type {
 
 /** A package, top-level folder or top-level file; `path` is its name. `state` and `message` follow from `status`. */
 export interface Addon extends AddonFile {
-  /** As `keelson status -o json` has it. */
+  /** The same entry as in `keelson status -o json`. */
   readonly status: AddonStatusView;
-  /** By path; the add-on itself if it is a file. */
+  /** Sorted by path. If the add-on is a single file, only that file. */
   readonly files: readonly AddonFile[];
-  /** Of a package: `coredns 1.46.2 (app 1.13.1)`. */
+  /** Only for a package: `coredns 1.46.2 (app 1.13.1)`. */
   readonly chart?: string;
   readonly warnings?: readonly string[];
   readonly lastChange?: string;
@@ -30,13 +30,13 @@ export interface Addon extends AddonFile {
 /** One reason why an add-on is not in sync and ready, and what to do about it. */
 export interface Cause extends CauseText {
   readonly remedy?: string;
-  /** Command lines that help. */
+  /** Commands that help to diagnose or fix it. */
   readonly commands?: readonly { readonly purpose: string; readonly command: string }[];
   /** The remedy, if the dashboard can carry it out. */
   readonly action?: { readonly label: string; readonly request: ActionRequest };
   /** The add-ons that it waits for. */
   readonly awaited?: readonly string[];
-  /** The object that it is about. */
+  /** The key of the affected object. */
   readonly key?: string;
 }
 
@@ -45,9 +45,9 @@ export interface AddonDetail extends Addon {
   readonly source: SourceView;
   /** Its own pin, or that of the set. */
   readonly pin?: HoldView;
-  /** Those that need attention first; at most 500. */
+  /** Its objects, at most 500. Objects that need attention come first. */
   readonly rows: readonly (ObjectRowView & { readonly hasPods: boolean })[];
-  /** Of its newest render, in the order in which they run. */
+  /** The hooks of its newest render, in execution order. */
   readonly hooks: readonly HookView[];
   /** The overrides of its descriptor. They may contain secrets, so only the paths of their fields are shown. */
   readonly descriptorOverrides: readonly {
@@ -57,15 +57,15 @@ export interface AddonDetail extends Addon {
   }[];
   /** The values that the source gives to its chart, masked; at most 500. Absent if it has no chart. */
   readonly values?: readonly { readonly path: string; readonly value: string; readonly source: string }[];
-  /** What its pending version changes, as far as that is rendered; at most 100 objects with 50 fields each. */
+  /** The changes in its pending version, if that is rendered yet; at most 100 objects with 50 fields each. */
   readonly pending?: readonly PendingView[];
-  /** What those limits have left out. */
+  /** How many entries those limits omitted. */
   readonly leftOut?: { readonly values: number; readonly pending: number };
   /** At most 200 fields. */
   readonly overridden: readonly (OverriddenView & { readonly key: string; readonly object: ObjectName })[];
   /** The add-on, all that it depends on and all that depend on it; empty if there are none. */
   readonly graph: readonly DependencyNode[];
-  /** Its digest confirms this add-on alone. */
+  /** Its held prunes. The digest confirms deletions for this add-on only. */
   readonly held: HeldList;
 }
 
@@ -77,7 +77,7 @@ export interface PendingView {
   readonly moreFields: number;
 }
 
-/** What an add-on is made from. */
+/** The source of an add-on. */
 export interface SourceView {
   /** The directory or artifact of the set. */
   readonly root: string;
@@ -93,7 +93,7 @@ export interface SourceView {
 
 /** One hook of a chart, for one event. */
 export interface HookView extends ObjectName {
-  /** `pods?key=` takes it if `hasPods` is set. */
+  /** Can be passed to `pods?key=` if `hasPods` is set. */
   readonly key: string;
   readonly hasPods: boolean;
   /** `pre-upgrade` */

@@ -3,15 +3,15 @@ import type { ReplyStream } from "../../http/index.ts";
 import type { DashboardSource } from "./ports.ts";
 import type { LiveEvent, ObjectRowView, TimelineEntry } from "./types.ts";
 
-/** A page takes twelve seconds of silence for a dead line. */
+/** The UI treats twelve seconds of silence as a lost connection. */
 const HEARTBEAT_MS = 4_000;
-/** Changes come in bursts: rows and overview are told together, this long after the first. */
+/** Changes come in bursts, so rows and overview are sent in one batch, this long after the first change. */
 const TOGETHER_MS = 250;
-/** Telling all that changed takes at most a tenth of the time. */
+/** Computing and sending updates takes at most a tenth of the time. */
 const SHARE = 10;
-/** More rows than this are fetched as a list. */
+/** If more rows than this have changed, the client reloads the whole list. */
 const MAX_ROWS = 1_000;
-/** What a page that does not read may pile up before it is sent away; it comes back and asks for everything. */
+/** A client with more unsent bytes than this is disconnected. It then reconnects and reloads everything. */
 const MAX_BACKLOG_BYTES = 4 << 20;
 
 interface Page {
@@ -21,15 +21,15 @@ interface Page {
 }
 
 /**
- * Tells open pages what happens, by server-sent events: an entry of the timeline at once, rows and overview a moment
- * later and together. Without an open page nothing is computed, remembered or asked.
+ * Sends updates to open pages as server-sent events. Timeline entries are sent immediately; rows and overview are
+ * batched. While no page is open, it computes, stores and requests nothing.
  */
 export class LiveHub {
   readonly #source: DashboardSource;
   readonly #clock: Clock;
   readonly #pages: Set<Page> = new Set();
   #unsubscribe: () => void = () => {};
-  /** What the pages know. */
+  /** The rows as last sent to the pages. */
   #told: Map<string, ObjectRowView> = new Map();
   #cancelTurn: (() => void) | undefined;
   #tookMs = 0;
@@ -39,7 +39,7 @@ export class LiveHub {
     this.#clock = clock;
   }
 
-  /** Writes events to one page until it goes. */
+  /** Writes events to one page until it disconnects. */
   async stream(out: ReplyStream): Promise<void> {
     const page: Page = { backlog: [], bytes: 0, wake: new Signal() };
     if (this.#pages.size === 0) this.#open();
@@ -55,7 +55,7 @@ export class LiveHub {
     }
   }
 
-  /** Pages that are open. */
+  /** The number of open pages. */
   get size(): number {
     return this.#pages.size;
   }
@@ -127,7 +127,7 @@ export class LiveHub {
 }
 
 function push(page: Page, event: LiveEvent): void {
-  // It is sent away as soon as its last write has ended.
+  // The page is disconnected as soon as its current write ends.
   if (page.bytes > MAX_BACKLOG_BYTES) return;
   const { kind, ...data } = event;
   const text = `event: ${kind}\ndata: ${JSON.stringify(data)}\n\n`;

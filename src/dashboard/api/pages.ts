@@ -10,12 +10,12 @@ const TYPES: Readonly<Record<string, string>> = {
   ".svg": "image/svg+xml",
 };
 const PACKED = ".gz";
-/** The build puts a digest into the names of scripts and styles: such a file never changes. */
+/** The build puts a content hash in the names of scripts and styles, so they can be cached forever. */
 const HASHED = /-[\w-]{8,}\.(?:js|css)$/;
 
 /**
- * The pages, as the build left them in `folder`: `/`, and files below `/assets/`. Only files that are there now are ever
- * opened, by the names that the folder gave. They hold nothing of a cluster and are open to everybody.
+ * Serves the built UI from `folder`: `/` and the files below `/assets/`. Routes come from listing the folder now, so a
+ * request path is never used to open a file. The files contain no cluster data and need no authentication.
  */
 export function pageRoutes(folder: string | undefined): readonly Route[] {
   const assets = folder === undefined ? [] : listed(join(folder, "assets"));
@@ -42,7 +42,7 @@ export function pageRoutes(folder: string | undefined): readonly Route[] {
   ];
 }
 
-/** Whether a client takes gzip. */
+/** Whether the client accepts gzip. */
 export function acceptsGzip(acceptEncoding: string | undefined): boolean {
   return /(?:^|[\s,])gzip(?!\s*;\s*q=0(?:[.]0*)?(?:,|$))/.test(acceptEncoding ?? "");
 }

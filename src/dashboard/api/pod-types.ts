@@ -1,35 +1,35 @@
 /**
- * The Pods of a workload as data, for the page of one object. Imports nothing, as `types.ts`. Everything was read with the
- * rights of the person who asks.
+ * Types for a workload's Pods, shown on the object page. Has no imports, so that `ui/` can share it. All of this data
+ * is read with the requesting user's RBAC permissions.
  */
 
-/** Why a workload does not run: its Pods, what was said of them, and the last words of a container. */
+/** Diagnostics for a workload: its Pods, their Events, and a container's last log lines. */
 export interface WorkloadPods {
-  /** What needs a look first; at most 12. */
+  /** At most 12. Pods that need attention come first. */
   readonly pods: readonly PodView[];
-  /** Pods that were left out. */
+  /** The number of omitted Pods. */
   readonly more: number;
-  /** Why they do not run, in one line; absent where they do, or nobody knows. */
+  /** Why the Pods are not running, in one line; absent if they are running or the cause is unknown. */
   readonly why?: string;
-  /** Of the Pod that needs a look most and of the workload; newest first, at most 8. */
+  /** Events of the workload and of its least healthy Pod; newest first, at most 8. */
   readonly events: readonly EventView[];
   readonly log?: LogView;
-  /** What this person may not read, or what did not answer, with the reason. */
+  /** The data that could not be read (forbidden, or the request failed), each with the reason. */
   readonly unreadable: readonly string[];
 }
 
 /** One Pod. */
 export interface PodView {
   readonly name: string;
-  /** "" while it has none. */
+  /** "" until the Pod is scheduled. */
   readonly node: string;
   readonly created?: string;
   readonly isReady: boolean;
-  /** `Running`, `ImagePullBackOff`, `Unschedulable`: one word for how it stands. */
+  /** A one-word status, such as `Running`, `ImagePullBackOff` or `Unschedulable`. */
   readonly status: string;
-  /** Why; absent where there is nothing to say. */
+  /** Explains the status, if there is an explanation. */
   readonly message?: string;
-  /** Containers, and how many of them are ready. */
+  /** The number of containers; `ready` counts the ready ones. */
   readonly containers: number;
   readonly ready: number;
   readonly restarts: number;
@@ -50,7 +50,7 @@ export interface EventView {
 export interface LogView {
   readonly pod: string;
   readonly container: string;
-  /** Whether this is the run before: the container has been restarted since. */
+  /** Whether this log is from the previous run of a restarted container. */
   readonly isPrevious: boolean;
   readonly text: string;
 }

@@ -4,22 +4,22 @@ import type { WorkloadPods } from "./pod-types.ts";
 import type { SriovStatus } from "./sriov-types.ts";
 import type { ObjectDetail, ObjectRowView, Overview, RevisionDiff, Revisions, TimelineEntry } from "./types.ts";
 
-/** Who is told that something happened. Called synchronously; must not throw. */
+/** Receives change notifications. Called synchronously; must not throw. */
 export interface DashboardListener {
-  /** Something happened to an object, or was asked for by a person. */
+  /** Called for each new timeline entry: an event of an object, or a user's action. */
   onEntry(entry: TimelineEntry): void;
-  /** Something that overview, files or rows show may have changed. */
+  /** Called when the overview, the files or the rows may have changed. */
   onStatus(): void;
 }
 
-/** Who wants to see what Keelson may not show everybody. */
+/** A user who requests data that requires their own RBAC permissions. */
 export interface Viewer {
-  /** A token that the cluster knows; the API server decides what it may read. */
+  /** The user's bearer token. The API server decides what it may read. */
   readonly token: string;
   readonly signal: AbortSignal;
 }
 
-/** What the dashboard shows: read from memory, except where a signal is taken. */
+/** The dashboard's data. Methods that take an abort signal query the cluster; the others read from memory. */
 export interface DashboardSource {
   overview(): Overview;
   addons(): readonly Addon[];
@@ -27,29 +27,32 @@ export interface DashboardSource {
   addon(name: string): AddonDetail;
   /** All objects; the order does not matter. */
   rows(): readonly ObjectRowView[];
-  /** Reads the live object. Rejects with `NotFound` where neither directory nor cluster knows the key. */
+  /** Reads the live object. Rejects with `NotFound` if the key is in neither the source nor the cluster. */
   object(key: string, signal: AbortSignal): Promise<ObjectDetail>;
-  /** Reads the Pods of a workload or hook, with the viewer's own rights. Rejects with `Forbidden` where those do not suffice. */
+  /**
+   * Reads the Pods of a workload or hook with the viewer's permissions. Rejects with `Forbidden` if they are
+   * insufficient.
+   */
   pods(key: string, viewer: Viewer): Promise<WorkloadPods>;
-  /** The SR-IOV operator's policies and nodes. Rejects with `NotFound` where that does not run here. */
+  /** The SR-IOV operator's policies and nodes. Rejects with `NotFound` if this process does not run the operator. */
   sriov(): Promise<SriovStatus>;
   revisions(signal: AbortSignal, addon?: string): Promise<Revisions>;
-  /** Rejects with `NotFound` where one of them is not kept. */
+  /** Rejects with `NotFound` if either revision is not stored. */
   diff(from: number, to: number, signal: AbortSignal, addon?: string): Promise<RevisionDiff>;
-  /** Tells `listener` from now on; the returned function ends that. */
+  /** Subscribes `listener`, and returns a function that unsubscribes it. */
   subscribe(listener: DashboardListener): () => void;
 }
 
-/** Who asks for an action. */
+/** The user who requests an action. */
 export interface Actor {
   readonly user: string;
   readonly signal: AbortSignal;
 }
 
-/** What can be done from the dashboard. The right to it has been checked; whether it makes sense has not. */
+/** The dashboard's actions. The caller has authorized the user, but has not checked that the action is possible. */
 export interface DashboardActions {
-  /** What an action would do, and why not where it cannot be done. Writes nothing. */
+  /** Returns the effects of an action, or why it is not possible. Writes nothing. */
   preview(request: ActionRequest, actor: Actor): Promise<Omit<ActionPreview, "digest">>;
-  /** Does it, and journals who asked. Rejects with `Refused` or `NotFound` where it cannot be done. */
+  /** Runs the action and journals the user. Rejects with `Refused` or `NotFound` if it is not possible. */
   act(request: ActionRequest, actor: Actor): Promise<ActionResult>;
 }

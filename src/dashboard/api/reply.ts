@@ -7,11 +7,11 @@ import { acceptsGzip } from "./pages.ts";
 import type { ErrorView } from "./types.ts";
 
 const pack = promisify(gzip);
-/** Smaller answers gain nothing. */
+/** Smaller responses are not worth compressing. */
 const WORTH_PACKING = 2_000;
 const MAX_MESSAGE = 2_000;
 
-/** A value as JSON, packed where it is long and the client takes that. */
+/** A JSON response, compressed if it is long and the client accepts gzip. */
 export async function jsonAnswer(
   request: Pick<RouteRequest, "header">,
   value: unknown,
@@ -25,18 +25,18 @@ export async function jsonAnswer(
   return { status, contentType, headers: { "content-encoding": "gzip", vary: "accept-encoding" }, body };
 }
 
-/** An answer that is no success. */
+/** An error response. */
 export function errorAnswer(status: number, message: string): Reply {
   const error: ErrorView = { error: escapeControls(message.slice(0, MAX_MESSAGE)) };
   return { status, contentType: "application/json; charset=utf-8", body: JSON.stringify(error) };
 }
 
-/** Status codes of errors; every other is 400 where the user can do something about it, else 502. */
+/** HTTP status by error code. Other errors give 400 if the user can fix them, and otherwise 502. */
 type Statuses = Readonly<Partial<Record<ErrorCode, number>>>;
 
 const STATUSES: Statuses = { NotFound: 404, Refused: 409 };
 
-/** The answer of `work`; what a user can understand of a failure is told, faults of ours are thrown on. */
+/** Responds with the result of `work`. Expected errors become error responses; internal errors are rethrown. */
 export async function answering(request: RouteRequest, work: () => unknown, more: Statuses = {}): Promise<Reply> {
   try {
     return await jsonAnswer(request, await work());

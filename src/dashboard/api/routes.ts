@@ -10,23 +10,23 @@ import { pageRoutes } from "./pages.ts";
 import type { Actor, DashboardActions, DashboardSource } from "./ports.ts";
 import { answering, errorAnswer } from "./reply.ts";
 
-/** Where the API stands. */
+/** The path prefix of the API. */
 const API_PATH = "/api/v1";
 
 /** What {@link dashboardRoutes} serves. */
 export interface DashboardRoutesOptions {
   readonly source: DashboardSource;
   readonly actions: DashboardActions;
-  /** The folder of the built pages; undefined where the program came without. */
+  /** The folder of the built UI; undefined if this build has none. */
   readonly pages: string | undefined;
-  /** Default the system clock. */
+  /** Defaults to the system clock. */
   readonly clock?: Clock;
 }
 
 /**
- * The dashboard: pages at `/`, JSON and server-sent events below `/api/v1`. An action is a POST that carries the header
- * `x-keelson-action: 1`, to a path of its own, so that the right to it can be given apart, and with the digest of the
- * preview that the person saw: anything else than what was shown is refused.
+ * The dashboard's routes: the UI at `/`, and JSON and server-sent events below `/api/v1`. An action is a POST with the
+ * header `x-keelson-action: 1`. Each action has its own path, so that it can be authorized separately. The body carries
+ * the digest of the preview that the user saw, and the action is rejected if that preview is out of date.
  */
 export function dashboardRoutes(options: DashboardRoutesOptions): readonly Route[] {
   return [...pageRoutes(options.pages), ...readRoutes(options), ...actionRoutes(options.actions)];
@@ -63,17 +63,19 @@ function readRoutes({ source, clock = systemClock }: DashboardRoutesOptions): re
   ];
 }
 
-/** Never with the daemon's rights, which are nearly all: whoever has given no token is asked for one, also on loopback. */
+/**
+ * Requires the user's token, even on loopback. It never uses the daemon's permissions, which allow almost everything.
+ */
 function podsAnswer(source: DashboardSource, request: RouteRequest): Reply | Promise<Reply> {
   const { query, signal } = request;
   const token = bearerToken(request.header("authorization"));
   if (token === undefined) return errorAnswer(401, "Pods, Events and logs are read with your own RBAC permissions.");
-  // The rights that are missing are the viewer's own.
+  // `Forbidden` refers to the viewer's permissions here, so it is passed on as 403.
   return answering(request, () => source.pods(query.get("key") ?? "", { token, signal }), { Forbidden: 403 });
 }
 
 function actionRoutes(actions: DashboardActions): readonly Route[] {
-  // Whoever may read may see what would happen.
+  // Previews need only read access.
   const preview: Route = {
     path: `${API_PATH}/preview`,
     respond: (request) => {
@@ -106,7 +108,9 @@ function actionRoute(name: ActionName, actions: DashboardActions): Route {
 
 const MOVED = "the preview is out of date: nothing was done; review it again";
 
-/** No form can set a header, and a script of another origin may not without asking first, which is always refused. */
+/**
+ * CSRF protection: a form cannot set a header, and a cross-origin script needs a preflight, which is always rejected.
+ */
 function unlessForeign(request: RouteRequest, answer: () => Promise<Reply>): Reply | Promise<Reply> {
   return request.header("x-keelson-action") === "1"
     ? answer()

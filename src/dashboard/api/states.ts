@@ -58,8 +58,8 @@ type AddonFacts = Pick<AddonStatusView, "state" | "stage" | "held"> &
   Partial<Pick<AddonStatusView, "objects" | "converged" | "ready">>;
 
 /**
- * An add-on's stage if the source's version is not simply active, else its state. The colour is always that of the state.
- * A state or stage of a newer release is shown as it is.
+ * The label is the add-on's stage, or its state if the stage is `current`. The colour always follows the state. Unknown
+ * states and stages, from a newer release, are shown verbatim.
  */
 export function lookOfAddon({ state, stage = "current", held = 0, objects, converged, ready }: AddonFacts): Look {
   const look = ADDON_STATES[state] ?? { tone: "quiet", label: state };

@@ -1,9 +1,9 @@
 /**
- * The dashboard's API as data: what the JSON routes under `/api/v1` answer and take. Imports nothing, so that the pages
- * (`ui/`) share it. Times are RFC 3339 texts; values of Secrets are masked before they get here.
+ * Request and response types of the JSON routes under `/api/v1`. Has no imports, so that `ui/` can share it. Times are
+ * RFC 3339 strings. Secret values are already masked.
  */
 
-/** What names one object; `namespace` is "" for cluster-scoped objects, `group` "" for the core. */
+/** Identifies one object. `namespace` is "" for cluster-scoped objects, and `group` is "" for the core group. */
 export interface ObjectName {
   readonly group: string;
   readonly kind: string;
@@ -11,16 +11,22 @@ export interface ObjectName {
   readonly name: string;
 }
 
-/** One word for the whole set; `unhealthy`: as declared, and not healthy; `converged`: both. */
+/** The state of the whole set. `unhealthy` means in sync but not healthy; `converged` means in sync and healthy. */
 export type PhaseView = "starting" | "waiting" | "progressing" | "degraded" | "unhealthy" | "converged" | "paused";
 
 /**
- * How an object stands to its manifest: as declared; about to be written; failed; waiting for something else; two
- * managers pull at it; not repaired on request; its prune waits for a person; kept by a rule; to be deleted soon.
+ * An object's sync state. The less obvious ones:
+ * - `converged`: in sync.
+ * - `blocked`: waits for something else.
+ * - `fighting`: has a field manager conflict.
+ * - `paused`: a user has paused its reconciliation.
+ * - `held`: its prune needs confirmation.
+ * - `kept`: a prune rule protects it.
+ * - `leaving`: will be deleted soon.
  */
 export type ObjectState = (typeof OBJECT_STATES)[number];
 
-/** From what needs a person to what does not. */
+/** Ordered by urgency, most urgent first. */
 export const OBJECT_STATES = [
   "failed",
   "fighting",
@@ -33,59 +39,59 @@ export const OBJECT_STATES = [
   "converged",
 ] as const;
 
-/** What the cluster made of the object (kstatus); `Unknown` where nothing has told yet. */
+/** The object's readiness, as in kstatus. `Unknown` until it has been observed. */
 export type ReadinessView = "Current" | "InProgress" | "Failed" | "Terminating" | "NotFound" | "Unknown";
 
 /** One row of the objects page. */
 export interface ObjectRowView extends ObjectName {
   /** Identifies the object in this API. */
   readonly key: string;
-  /** `Reconcile` or `EnsureExists`; absent where the object is not in the directory. */
+  /** `Reconcile` or `EnsureExists`; absent if the object is not in the source. */
   readonly mode?: string;
   readonly state: ObjectState;
   readonly readiness: ReadinessView;
-  /** Why the state or the readiness is what it is; absent where there is nothing to say. */
+  /** Explains the state or the readiness, if there is an explanation. */
   readonly message?: string;
   /** `calico`, `dns/` or `web.yaml`. */
   readonly addon?: string;
   /** Path relative to the directory. */
   readonly file?: string;
-  /** From 1. */
+  /** 1-based. */
   readonly line?: number;
 }
 
-/** An object that needs a look. */
+/** An object that needs attention. */
 export interface AttentionRow extends ObjectRowView {
-  /** Whether it is of a kind that runs Pods: they say why it is not ready (`pods?key=`). */
+  /** Whether its kind runs Pods. If so, `pods?key=` shows why it is not ready. */
   readonly hasPods: boolean;
-  /** Since when it cannot be written; absent where that is not the matter, or not known. */
+  /** Since when writes to it have failed; absent if they have not, or if the time is unknown. */
   readonly since?: string;
 }
 
-/** Something wrong with the files or the settings. */
+/** An error in the files or the settings. */
 export interface ProblemView {
   readonly addon?: string;
-  /** "" where no file is meant. */
+  /** "" if the problem is not in a file. */
   readonly file: string;
-  /** From 1; 0 where the whole file is meant. */
+  /** 1-based; 0 for the whole file. */
   readonly line: number;
   readonly message: string;
 }
 
-/** An object that prune leaves alone. */
+/** An object that was removed from the source but is not pruned. */
 export interface HeldObjectView extends ObjectName {
   readonly key: string;
   readonly uid: string;
   readonly reason: string;
-  /** Whether a confirmation releases it. */
+  /** Whether a confirmation would delete it. */
   readonly confirmable: boolean;
-  /** It is no trouble: nothing would delete it by itself. */
+  /** Informational only: Keelson would never delete it without a confirmation. */
   readonly leftOver?: true;
   /** Keelson never applied it. */
   readonly foreign?: true;
 }
 
-/** What prune holds; `digest` names exactly the confirmable objects and is absent where there is none. */
+/** The held prunes. `digest` identifies exactly the confirmable objects, and is absent if there are none. */
 export interface HeldList {
   readonly digest?: string;
   /** Confirms the foreign objects; `digest` covers them only if there are no others. */
@@ -96,7 +102,7 @@ export interface HeldList {
   /** Why the set's own objects, and those that Keelson never applied, are not deleted. */
   readonly reasons?: readonly RemovalReasonView[];
   readonly foreignReasons?: readonly RemovalReasonView[];
-  /** All that are confirmable; `objects` may be cut. */
+  /** The total number of confirmable objects; `objects` may be truncated. */
   readonly confirmable: number;
 }
 
@@ -114,46 +120,46 @@ export interface RemovalReasonView {
   }[];
 }
 
-/** One field that differs; `before` is absent where it was added, `after` where it was removed. */
+/** One field that differs. `before` is absent if the field was added, and `after` if it was removed. */
 export interface FieldChangeView {
   readonly path: string;
   readonly before?: string;
   readonly after?: string;
-  /** The field manager that set the other value, where that is known. */
+  /** The field manager that set the other value, if known. */
   readonly manager?: string;
 }
 
-/** Something that happened to an object, or that a person asked for. */
+/** An event of an object, or a user's action. */
 export interface TimelineEntry {
-  /** Grows; unique within one run of the daemon. What happens again keeps its number, and takes the place of before. */
+  /** Increasing, and unique within one run of the daemon. A repeated event keeps its id and replaces the old entry. */
   readonly id: number;
   readonly at: string;
-  /** How often it has happened, and since when; absent where it happened once. */
+  /** How often it has happened, and since when; absent if it happened once. */
   readonly repeated?: { readonly times: number; readonly since: string };
-  /** The object; absent for what concerns the whole set. */
+  /** The object; absent if the entry is about the whole set. */
   readonly key?: string;
   readonly object?: ObjectName;
   /**
-   * - `drift`: somebody else changed it, and it was put back.
-   * - `write`: it was written for another reason (file, revision, missing …).
-   * - `failed`: a write was refused.
-   * - `action`: a person asked for something.
+   * - `drift`: another client changed the object, and Keelson reverted the change.
+   * - `write`: it was written for another reason, such as a changed file or a missing object.
+   * - `failed`: a write was rejected.
+   * - `action`: a user requested an action.
    */
   readonly kind: "drift" | "write" | "failed" | "action";
   /** `created`, `configured`, `deleted`, `released`, `failed`; the action's name for an action. */
   readonly outcome: string;
-  /** Why, in words. */
+  /** A human-readable reason. */
   readonly reason: string;
-  /** Who: field managers of a drift, the user of an action. */
+  /** The field managers that caused the drift, or the user who requested the action. */
   readonly authors: readonly string[];
   readonly changes: readonly FieldChangeView[];
   readonly file?: string;
   readonly line?: number;
-  /** Milliseconds from first request to last answer. */
+  /** Milliseconds from the first request to the last response. */
   readonly ms?: number;
 }
 
-/** What drift is not repaired of, until when. */
+/** A pause: drift of the target is not reverted until the given time. */
 export interface PauseView {
   readonly target: PauseTargetView;
   readonly until: string;
@@ -167,7 +173,7 @@ export type PauseTargetView =
   | { readonly kind: "object"; readonly key: string }
   | { readonly kind: "file"; readonly file: string };
 
-/** The set stays at a revision; changes of the directory wait. */
+/** A pin: the set or add-on stays at a revision, and changes in the source are not applied. */
 export interface HoldView {
   /** Absent if the whole set is pinned. */
   readonly addon?: string;
@@ -175,22 +181,22 @@ export interface HoldView {
   readonly since?: string;
   readonly by?: string;
   readonly reason?: string;
-  /** Objects that differ between the directory and the revision; absent where that is not known. */
+  /** The number of objects that differ between the source and the revision; absent if unknown. */
   readonly waiting?: number;
   /** Keelson rolled an unhealthy upgrade back. */
   readonly automatic?: true;
 }
 
-/** Who acts. */
+/** The state of leader election. */
 export interface LeaderView {
-  /** Whether this instance does. */
+  /** This instance's role. */
   readonly kind: "leading" | "following" | "unknown";
-  /** `holderIdentity`; absent where nobody holds the lead. */
+  /** The Lease's `holderIdentity`; absent if there is no leader. */
   readonly holder?: string;
   readonly reason?: string;
 }
 
-/** How many objects there are, by state; `ready` by readiness. */
+/** Object counts by state. `ready` and `notReady` count by readiness. */
 export interface Counts {
   readonly desired: number;
   readonly converged: number;
@@ -199,7 +205,7 @@ export interface Counts {
   readonly blocked: number;
   readonly fighting: number;
   readonly paused: number;
-  /** Held until a person decides. */
+  /** Prunes that wait for a confirmation. */
   readonly held: number;
   /** Kept by a rule, not confirmable. */
   readonly kept: number;
@@ -207,11 +213,11 @@ export interface Counts {
   readonly notReady: number;
 }
 
-/** Which cluster this is. */
+/** Identifies the cluster. */
 export interface ClusterName {
-  /** What people call it; "" where nobody has said. */
+  /** The display name; "" if it is not set. */
   readonly name: string;
-  /** Of the daemon's kubeconfig; "" where it has none. */
+  /** The context of the daemon's kubeconfig; "" if there is none. */
   readonly context: string;
   /** URL of the API server, as the daemon reaches it. */
   readonly server: string;
@@ -229,26 +235,26 @@ export interface ArtifactView {
 /** The overview page. */
 export interface Overview {
   readonly cluster: ClusterName;
-  /** What runs here and has pages. */
+  /** The controllers that run in this process and have dashboard pages. */
   readonly controllers: readonly ("addon" | "sriov")[];
   readonly version: string;
-  /** Name of the set, "" for the only one. */
+  /** The set's name; "" for the default set. */
   readonly set: string;
-  /** The directory it reads. */
+  /** The source directory. */
   readonly path: string;
   readonly artifact?: ArtifactView;
   readonly instance: string;
   readonly now: string;
   readonly phase: PhaseView;
-  /** Every object is as declared, no file is broken, no delete is held. */
+  /** Every object is in sync, no file is invalid, and no prune is held. */
   readonly asDeclared: boolean;
-  /** Every declared object is ready: the cluster has done what it asks for. */
+  /** Every declared object is ready. */
   readonly healthy: boolean;
-  /** Since when the phase is what it is, as far as this instance knows. */
+  /** When this instance first observed the current phase. */
   readonly since: string;
   readonly isReachable: boolean;
   readonly leader: LeaderView;
-  /** The newest revision; absent where none is kept. */
+  /** The newest revision; absent if none is stored. */
   readonly revision?: Pick<RevisionView, "revision"> & Partial<RevisionView>;
   readonly hold?: HoldView;
   readonly pins?: readonly HoldView[];
@@ -264,7 +270,7 @@ export interface Overview {
   readonly recent: readonly TimelineEntry[];
 }
 
-/** What a chart's Chart.yaml says. */
+/** Fields of a chart's Chart.yaml. */
 export interface ChartView {
   readonly name: string;
   readonly version: string;
@@ -285,7 +291,7 @@ export interface AddonStatusView {
   readonly ready: number;
   /** The revision that its active version comes from, if that is not the source. */
   readonly revision?: number;
-  /** Of its chart, or as its manifests show it. */
+  /** The chart's version, or else the version found in its manifests. */
   readonly version?: string;
   /** How many of its prunes are held. */
   readonly held?: number;
@@ -301,7 +307,7 @@ export interface CauseText {
   /** The error or reason; may be empty. */
   readonly detail: string;
   readonly file?: string;
-  /** From 1; 0 if the whole file is meant. */
+  /** 1-based; 0 for the whole file. */
   readonly line?: number;
   readonly since?: string;
 }
@@ -334,22 +340,22 @@ export interface Look {
   readonly label: string;
 }
 
-/** One file of the directory, or several together. */
+/** The status of one source file, or of a group of files. */
 export interface AddonFile {
   /** Relative to the directory; `dns/` for a folder. */
   readonly path: string;
   readonly objects: number;
-  /** Its state in the status, in the words of objects: `failed`, `pending` or `converged`. */
+  /** Its state in the status, mapped to an object state: `failed`, `pending` or `converged`. */
   readonly state: ObjectState;
   readonly readiness: ReadinessView;
-  /** How many of its objects are in a state. */
+  /** The number of its objects in each state. */
   readonly states: Readonly<Partial<Record<ObjectState, number>>>;
-  /** Objects that are Current. */
+  /** The number of ready objects. */
   readonly ready: number;
-  /** The first thing that stands in the way. */
+  /** The first reason why it is not in sync and ready. */
   readonly message?: string;
   readonly problems: readonly ProblemView[];
-  /** Of the whole file. */
+  /** A pause that covers the whole file. */
   readonly pause?: PauseView;
 }
 
@@ -357,9 +363,9 @@ export interface AddonFile {
 export interface FieldView {
   /** `spec.template.spec.containers[name=dns].image` */
   readonly path: string;
-  /** The live value as JSON or text, cut where it is long. */
+  /** The live value as JSON or text, truncated if it is long. */
   readonly value: string;
-  /** Everybody who owns it; ourselves first. Empty: set by the API server (a default). */
+  /** Its field managers, with Keelson first. Empty if the API server defaulted the field. */
   readonly owners: readonly FieldOwnerView[];
   readonly isOurs: boolean;
 }
@@ -379,11 +385,11 @@ export interface FieldOwnerView {
   readonly isUs: boolean;
 }
 
-/** Where an object is declared, and what stands there. */
+/** An object's manifest and its location in the source. */
 export interface ManifestView {
   readonly file: string;
   readonly line: number;
-  /** The document as YAML, Secret values masked, cut where it is very long. */
+  /** The document as YAML, with Secret values masked, and truncated if it is very long. */
   readonly text: string;
 }
 
@@ -393,12 +399,12 @@ export interface ObjectDetail {
   readonly apiVersion?: string;
   readonly uid?: string;
   readonly created?: string;
-  /** Whether the object is in the cluster; `unknown` where it could not be read, with the reason. */
+  /** Whether the object is in the cluster. If it could not be read, this is `unknown` and `liveMessage` says why. */
   readonly live: "present" | "absent" | "unknown";
   readonly liveMessage?: string;
-  /** Leaves of the live object in the order of their paths; at most 2,000. */
+  /** The live object's leaf fields, sorted by path; at most 2,000. */
   readonly fields: readonly FieldView[];
-  /** Fields that were left out. */
+  /** The number of omitted fields. */
   readonly moreFields: number;
   readonly manifest?: ManifestView;
   /** The fields of the manifest that overrides change; absent if there are none. */
@@ -419,7 +425,7 @@ export interface RevisionView {
   readonly added: number;
   readonly changed: number;
   readonly removed: number;
-  /** `applied`, `partial`, …; absent where nothing was recorded. */
+  /** `applied`, `partial`, …; absent if no result was recorded. */
   readonly result?: string;
   readonly artifact?: ArtifactView;
   /** In the history of one add-on: the version of its chart. */
@@ -434,9 +440,9 @@ export interface Revisions {
   readonly revisions: readonly RevisionView[];
   readonly hold?: HoldView;
   readonly pins?: readonly HoldView[];
-  /** What a rollback goes back to by default: never a version that was rolled back automatically. */
+  /** The default target of a rollback. Never a version that was rolled back automatically. */
   readonly previous?: number;
-  /** Why there is none to show; absent where there is. */
+  /** Why the history is unavailable; absent if it is available. */
   readonly unavailable?: string;
 }
 
@@ -456,20 +462,20 @@ export interface RevisionDiff {
   readonly keptCrds?: readonly string[];
   /** In the preview of a rollback: the hooks that Helm would run. */
   readonly skippedHooks?: readonly string[];
-  /** Objects that were left out. */
+  /** The number of omitted objects. */
   readonly more: number;
 }
 
-/** Body of every answer that is no success. */
+/** The body of every error response. */
 export interface ErrorView {
   readonly error: string;
 }
 
-/** One server-sent event: `event:` is the kind, `data:` this as JSON. */
+/** One server-sent event. `event:` carries the kind, and `data:` the other fields as JSON. */
 export type LiveEvent =
   | { readonly kind: "hello"; readonly instance: string }
   | { readonly kind: "overview"; readonly overview: Overview }
   | { readonly kind: "rows"; readonly changed: readonly ObjectRowView[]; readonly removed: readonly string[] }
-  /** So much has changed that the list is to be fetched again. */
+  /** Too many rows have changed: the client must fetch the list again. */
   | { readonly kind: "reload" }
   | { readonly kind: "timeline"; readonly entry: TimelineEntry };

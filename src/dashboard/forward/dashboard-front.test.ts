@@ -8,7 +8,7 @@ import { startFront } from "./dashboard-front.ts";
 let stop = new AbortController();
 afterEach(() => stop.abort());
 
-/** A Pod that serves HTTPS with a certificate of its own, and tells what it was asked. */
+/** A fake Pod that serves HTTPS with a self-signed certificate and echoes each request. */
 async function startPod(): Promise<number> {
   const server = createServer(new SelfSignedCertificate(["pod"], systemClock).current(), async (request, response) => {
     let body = "";

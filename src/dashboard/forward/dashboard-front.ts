@@ -4,38 +4,41 @@ import { request as requestTls } from "node:https";
 import type { AddressInfo } from "node:net";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
 
-/** What stands behind: a forwarded port of a Pod. */
+/** The proxy's upstream: a port that is forwarded to a Pod. */
 export interface Forwarded {
   readonly port: number;
   readonly scheme: "http" | "https";
 }
 
-/** What the front serves, and for whom. */
+/** Options of the local proxy. */
 export interface FrontOptions {
-  /** On this machine; 0: any free one. */
+  /** The local port; 0 for any free port. */
   readonly port: number;
-  /** What the page's address says of the cluster. */
+  /** The kubeconfig context, which is put in the page's URL. */
   readonly context: string | undefined;
-  /** Given to the browser once, by {@link DashboardAddress.signIn}; undefined: whoever looks signs in there. */
+  /**
+   * Given to the browser once, through {@link DashboardAddress.signIn}. If undefined, the user signs in on the page.
+   */
   readonly token: string | undefined;
   readonly signal: AbortSignal;
 }
 
-/** Where the dashboard is for a browser of this machine. */
+/** The dashboard's URLs for a local browser. */
 export interface DashboardAddress {
   readonly url: string;
-  /** Signs the browser in that opens it first, and nobody after it. Absent without a token. */
+  /** A single-use URL that signs the browser in. Absent if there is no token. */
   readonly signIn?: string;
 }
 
 /**
- * Serves a forwarded dashboard as plain HTTP on this machine, until the signal fires. A Pod's certificate is of its own making
- * and no browser knows it; the tunnel to the Pod is the API server's, which has proved who it is.
+ * Serves a port-forwarded dashboard as plain HTTP on this machine until the signal aborts. Browsers would reject the
+ * Pod's self-signed certificate. It need not be verified, because the tunnel to the Pod goes through the authenticated
+ * API server.
  */
 export async function startFront(forwarded: Forwarded, options: FrontOptions): Promise<DashboardAddress> {
   const { context, token, signal } = options;
   const page = context === undefined ? "/" : `/?${new URLSearchParams({ context })}`;
-  // A token on a command line could be read by every process of this machine: the browser is given a path that works once.
+  // Every local process could read a token on the browser's command line, so the browser gets a single-use path.
   let once = token === undefined ? undefined : `/sign-in/${randomBytes(24).toString("base64url")}`;
   const server = createServer((request, response) => {
     if (once === undefined || request.url !== once) return pass(request, response, forwarded);

@@ -2,7 +2,7 @@ import { hostOf } from "../../controllers/addon/index.ts";
 import { isLoopbackName } from "../../loopback/index.ts";
 import { fieldOf, isJsonObject, type KubeObject } from "../../object/index.ts";
 
-/** Where a daemon serves its dashboard. */
+/** The Pod and port on which a daemon serves its dashboard. */
 export interface DashboardPod {
   readonly namespace: string;
   readonly name: string;
@@ -11,8 +11,8 @@ export interface DashboardPod {
 }
 
 /**
- * The Pod of the first of these leading instances (`HOST_…`) that has one among Keelson's. Port and scheme are those of its
- * readiness probe. Undefined if they all run outside the cluster. Pure.
+ * Returns the Pod of the first leader (`HOST_…`) that runs in one of `pods`, with the port and scheme of its readiness
+ * probe. Returns undefined if all leaders run outside the cluster. Pure.
  */
 export function dashboardPod(pods: readonly KubeObject[], leaders: readonly string[]): DashboardPod | undefined {
   const hosts = [...new Set(leaders.map(hostOf))];
@@ -47,7 +47,7 @@ export function directionsTo(
   return `${start} ${scheme}://127.0.0.1:${local}/ while this runs:\n  ssh -N -L ${local}:${bound}:${port} ${host}`;
 }
 
-/** A Deployment's Pod has the host's name, a static Pod runs on the node of that name. */
+/** In a Deployment, the hostname is the Pod's name. In a static Pod, it is the node's name. */
 function podOn(pods: readonly KubeObject[], host: string): KubeObject | undefined {
   return (
     pods.find(({ metadata }) => metadata.name === host) ?? pods.find(({ spec }) => fieldOf(spec, "nodeName") === host)

@@ -7,7 +7,7 @@ import { loadSettings } from "../../config/index.ts";
 import { silentLogger } from "../../log/index.ts";
 import { openDashboard } from "./open-dashboard.ts";
 
-/** Of Deployments: the Pod's name is the host's. */
+/** Pods of a Deployment, whose hostname is the Pod's name. */
 const POD = { labels: { "app.kubernetes.io/part-of": "keelson" } };
 const CONTAINER = { name: "c", image: "i", readinessProbe: { httpGet: { port: 10270 } } };
 
@@ -30,7 +30,7 @@ async function create(path: string, object: object): Promise<void> {
   expect(answer.status, await answer.text()).toBe(201);
 }
 
-/** A Keelson of this namespace that runs the SR-IOV operator and nothing else. */
+/** Creates a Keelson instance in this namespace that runs only the SR-IOV operator. */
 async function installSriov(namespace: string, pod: string): Promise<void> {
   await create("/api/v1/namespaces", { metadata: { name: namespace } });
   await create(`/api/v1/namespaces/${namespace}/pods`, {
@@ -43,7 +43,7 @@ async function installSriov(namespace: string, pod: string): Promise<void> {
   });
 }
 
-/** What kubectl was asked to forward. It has its place taken by a program that says that it does. */
+/** Runs the command with a fake kubectl that only reports success, and returns what it was asked to forward. */
 async function forwardedBy(options: { readonly isSriov: boolean; readonly flags?: string }): Promise<string> {
   const kubectl = join(directory, "kubectl");
   const asked = join(directory, "asked");

@@ -13,26 +13,28 @@ import type { DashboardAddress } from "./dashboard-front.ts";
 import { startFront } from "./dashboard-front.ts";
 import { type DashboardPod, dashboardPod, directionsTo } from "./dashboard-pod.ts";
 
-/** How the dashboard is reached from here. */
+/** Options of `keelson dashboard`. */
 export interface OpenDashboardOptions {
-  /** Local port; 0: any free one. */
+  /** The local port; 0 for any free port. */
   readonly port: number;
-  /** That of the SR-IOV operator, whoever keeps add-ons. */
+  /** Opens the SR-IOV operator's dashboard, even if there is an add-on leader. */
   readonly isSriov: boolean;
-  /** ServiceAccount to sign in as; undefined: as the kubeconfig's user, where that has a token. */
+  /** The ServiceAccount to sign in as. If undefined, the kubeconfig's token is used, if it has one. */
   readonly account: { readonly namespace: string; readonly name: string } | undefined;
   /** Called instead of `onReady` if there is no Pod to forward a port to. */
   readonly onDirections?: (text: string) => void;
-  /** Called once it answers. */
+  /** Called once the dashboard responds. */
   readonly onReady: (address: DashboardAddress) => void;
 }
 
 const PODS = defineResource("v1", "Pod", "pods");
 
-/** How long a token is asked for: a night's work. */
+/** The requested token lifetime: one shift. */
 const TOKEN_SECONDS = 8 * 3600;
 
-/** Leads a browser of this machine to the leader's dashboard, through a port that kubectl forwards, until `io.signal` fires. */
+/**
+ * Makes the leader's dashboard available to a local browser through `kubectl port-forward`, until `io.signal` aborts.
+ */
 export async function openDashboard(settings: Settings, options: OpenDashboardOptions, io: OperationIo): Promise<void> {
   const config = await loadCluster(settings, io);
   const { pod, token } = await withClient(settings, io, async (client) => {
@@ -62,9 +64,9 @@ export async function openDashboard(settings: Settings, options: OpenDashboardOp
 }
 
 /**
- * Who keeps the add-ons, then who runs the SR-IOV operator; the latter alone where `isSriov` says so.
+ * Returns the add-on leader and then the SR-IOV leader, or only the latter if `isSriov` is set.
  *
- * @throws KeelsonError NotFound where nobody does
+ * @throws KeelsonError NotFound if there is no leader
  */
 async function findLeaders(
   client: KubeClient,
@@ -75,7 +77,7 @@ async function findLeaders(
   const lease = kubeLease({ client, clock: systemClock, namespace, name: SRIOV_LEASE });
   const answers = await Promise.allSettled([
     isSriov ? undefined : readStatus(client, settings, io).then(({ instance }) => instance),
-    // A named set is one of add-ons.
+    // Named sets exist only for add-ons.
     settings.set === "" ? lease.get(io.signal).then((held) => held?.holderIdentity) : undefined,
   ]);
   const leaders = answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value ?? ""] : []));
@@ -96,7 +98,7 @@ async function keelsonPods(client: KubeClient, signal: AbortSignal): Promise<rea
   return pods;
 }
 
-/** Who somebody is stands in the kubeconfig, and never on a command line. */
+/** Passes only the flags that select a kubeconfig entry, so that credentials never appear on a command line. */
 function flagsOf({ kubeconfig, context, cluster, user }: KubeconfigFlags): readonly string[] {
   const flags = Object.entries({ kubeconfig, context, cluster, user });
   return flags.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]));

@@ -1,4 +1,4 @@
-// The add-ons of a status as the pages show them. Their states are computed in one place, for `keelson status` too.
+// Converts the add-ons of a status for the UI. Their states come from the status, so they match `keelson status`.
 import type { AddonStatus, AddonView, FileStatus, StatusReport } from "../../controllers/addon/index.ts";
 import { byUrgency } from "../../controllers/addon/index.ts";
 import { compareText } from "../../object/index.ts";
@@ -19,7 +19,7 @@ import { causesOf } from "./addon-causes.ts";
 import { controlOf } from "./control.ts";
 import { shortText } from "./texts.ts";
 
-/** What add-ons are shown from. */
+/** The data from which the add-on views are built. */
 export interface AddonsInput extends Pick<AddonView, "details"> {
   readonly status: StatusReport;
   readonly rows: readonly ObjectRowView[];
@@ -27,7 +27,7 @@ export interface AddonsInput extends Pick<AddonView, "details"> {
 
 /** From the worst to the best. */
 const READINESS: readonly ReadinessView[] = ["Failed", "NotFound", "Terminating", "InProgress", "Unknown", "Current"];
-/** The field `state` of this API has the words of objects. */
+/** The API's `state` field uses object states, so add-on states are mapped to them. */
 const OBJECT_STATE: Readonly<Record<AddonStatus["state"], ObjectState>> = {
   broken: "failed",
   failed: "failed",
@@ -94,7 +94,7 @@ export function summaryOf(input: Omit<AddonsInput, "rows">): AddonsSummary {
   );
   const troubled = notable.slice(0, MAX_TROUBLED).flatMap((status) => {
     const [cause] = causesFor(status, input);
-    // The overview lists objects by themselves.
+    // The overview has a separate list for single objects.
     return cause === undefined || cause.kind === "object" || status.state === "ready" ? [] : [{ status, cause }];
   });
   return { count: all.length, ready: all.filter(({ state }) => state === "ready").length, groups, troubled };

@@ -5,13 +5,13 @@ import { refKey } from "../../object/index.ts";
 import type { HoldView, PauseTargetView, PauseView } from "../api/types.ts";
 import { shortText } from "./texts.ts";
 
-/** What people have told the daemon and is in force. */
+/** The active pin and pauses. */
 export interface ControlView {
   readonly hold: HoldView | undefined;
   readonly pauses: readonly PauseView[];
 }
 
-/** Reads it from a status. */
+/** Extracts the pin and the pauses from a status. */
 export function controlOf({
   suspended,
   hold = suspended,
@@ -20,7 +20,7 @@ export function controlOf({
   return { hold: hold === undefined ? undefined : holdOf(hold), pauses: pauses.flatMap(pauseFrom) };
 }
 
-/** A hold as the pages show it. */
+/** Converts a pin for the UI. */
 export function holdOf({ addon, revision, since, by, reason, waiting, refused, automatic }: PinReport): HoldView {
   const why = refused ?? reason;
   return {
@@ -41,7 +41,7 @@ function pauseFrom({ addon, object, file, until, by, reason }: PauseReport): rea
   return file === undefined ? [] : [{ target: { kind: "file", file }, ...said }];
 }
 
-/** The pause that an object is under. */
+/** The pause that covers an object, if any. */
 export function pauseOf({ pauses }: ControlView, desired: DesiredObject): PauseView | undefined {
   return pauses.find(({ target }) => isTargeted(desired, target));
 }
@@ -52,7 +52,7 @@ export function isTargeted({ key, origin, manifest }: DesiredObject, target: Pau
   return target.kind === "file" ? target.file === origin.file : target.key === key;
 }
 
-/** A pause in words. */
+/** Describes a pause for users. */
 export function pauseWords({ by, until, reason }: PauseView): string {
   const who = by === undefined ? "" : ` by ${by}`;
   return `paused${who} until ${until}${reason === undefined || reason === "" ? "" : `: ${reason}`}`;

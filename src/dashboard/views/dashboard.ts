@@ -9,7 +9,7 @@ import { DashboardHistory } from "./history.ts";
 import { builtPages } from "./pages.ts";
 import { DashboardData, type DashboardPorts } from "./source.ts";
 
-/** What a dashboard is built from. */
+/** The dependencies of a dashboard. */
 export interface DashboardOptions extends Omit<DashboardPorts, "clock" | "history"> {
   readonly log: Logger;
   /** Namespace of the revisions. */
@@ -29,12 +29,12 @@ export class Dashboard {
     this.#data = new DashboardData({ ...options, clock: systemClock, history: this.#history });
   }
 
-  /** Tells the dashboard what the controller does. */
+  /** The observer to which the controller reports its activity. */
   get spectator(): Spectator {
     return this.#data;
   }
 
-  /** What is served. */
+  /** The dashboard's HTTP routes. */
   routes(): readonly Route[] {
     const { client, log, view, journal } = this.#options;
     const actions = new DashboardControls({

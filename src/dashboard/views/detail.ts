@@ -11,7 +11,7 @@ import { shortText, valueText } from "./texts.ts";
 const MAX_VALUE = 2_000;
 const MAX_MANIFEST = 60_000;
 
-/** What is known of an object from memory. */
+/** The data about an object that is already in memory. */
 export interface KnownObject {
   readonly row: ObjectRowView;
   readonly desired: DesiredObject | undefined;
@@ -20,7 +20,7 @@ export interface KnownObject {
   readonly pause: PauseView | undefined;
 }
 
-/** Reads the live object (one request) and puts it beside what is known of it. */
+/** Reads the live object with one request, and combines it with the data in memory. */
 export async function readDetail(
   known: KnownObject,
   from: { readonly client: KubeClient; readonly identity: SetIdentity; readonly signal: AbortSignal },
@@ -88,7 +88,7 @@ function fieldView({ path, value, owners }: OwnedField, { manager, packageManage
   };
 }
 
-/** The document as it is applied, Secrets masked: comments and order of the file are not kept. */
+/** The manifest as it is applied, with Secret values masked. The file's comments and key order are lost. */
 function manifestOf({ manifest, origin }: DesiredObject): ManifestView {
   const object = maskSecret(treeOf(manifest));
   return {
@@ -98,7 +98,7 @@ function manifestOf({ manifest, origin }: DesiredObject): ManifestView {
   };
 }
 
-/** js-yaml writes no big integers; numbers beyond 2^53 come out as they are written. */
+/** js-yaml cannot serialise a bigint, so integers beyond 2^53 are converted to strings. */
 function plain(value: unknown): unknown {
   if (typeof value === "bigint") return String(value);
   if (Array.isArray(value)) return value.map(plain);

@@ -14,10 +14,10 @@ import { holdOf } from "./control.ts";
 import { nameOf } from "./rows.ts";
 import { changeOf, shortText } from "./texts.ts";
 
-/** Where the revisions are. */
+/** Locates a set's revisions. */
 export interface HistoryPlace {
   readonly client: KubeClient;
-  /** Name of the set, "" for the only one. */
+  /** The set's name; "" for the default set. */
   readonly set: string;
   readonly revisionNamespace: string;
 }
@@ -28,7 +28,7 @@ const MAX_FIELDS = 40;
 /** The revisions of the set, read from the cluster while a page shows them. */
 export class DashboardHistory {
   readonly #place: HistoryPlace;
-  /** Of the newest revisions that were read. */
+  /** The newest revision that has been read. */
   #known: RevisionView | undefined;
   #isAsking = false;
 
@@ -36,7 +36,7 @@ export class DashboardHistory {
     this.#place = place;
   }
 
-  /** How the place is named elsewhere. */
+  /** The same location, in the form that the history functions take. */
   ports(signal: AbortSignal): HistoryPorts {
     return { ...this.#place, signal };
   }
@@ -80,7 +80,10 @@ export class DashboardHistory {
     return { ...rest, objects, more: changes.length - shown.length };
   }
 
-  /** What is known of the newest revision; the rest is looked up, and `onKnown` called. Asks nobody without a number. */
+  /**
+   * Returns the cached details of the newest revision. If they are not cached, returns only the number, fetches them
+   * and calls `onKnown`. Sends no request if `revision` is undefined.
+   */
   newest(revision: number | undefined, onKnown: () => void): Overviewed | undefined {
     if (revision === undefined) return undefined;
     if (this.#known?.revision === revision) return this.#known;

@@ -23,13 +23,13 @@ import { reasonViews } from "./removal-reasons.ts";
 import { nameOf } from "./rows.ts";
 import { shortText } from "./texts.ts";
 
-/** What an overview is made from. */
+/** The data from which the overview is built. */
 export interface OverviewInput {
   readonly cluster: ClusterName;
   readonly controllers: Overview["controllers"];
   readonly version: string;
   readonly now: number;
-  /** Since when the phase is what it is; wall clock, milliseconds. */
+  /** When the current phase began; wall clock, milliseconds. */
   readonly since: number;
   readonly view: AddonView;
   readonly status: StatusReport;
@@ -54,7 +54,7 @@ const PHASES: ReadonlySet<string> = new Set<PhaseView>([
   "paused",
 ]);
 
-/** How things stand, for the overview page. Pure. */
+/** Builds the data of the overview page. Pure. */
 export function overviewOf(input: OverviewInput): Overview {
   const { view, status, rows, control, revision } = input;
   const { hold, pauses } = control;
@@ -101,12 +101,12 @@ function attentionOf(rows: readonly ObjectRowView[], { objects }: StatusReport):
   });
 }
 
-/** A declared object that the cluster has not made ready; of what is not known nothing is said. */
+/** Whether a declared object is known not to be ready. */
 function isUnhealthy({ mode, readiness }: ObjectRowView): boolean {
   return mode !== undefined && readiness !== "Current" && readiness !== "Unknown";
 }
 
-/** The phase of a status; one that this program does not know counts as one that needs a look. */
+/** The phase of a status. An unknown phase is shown as `degraded`. */
 export function phaseOf({ phase }: Pick<StatusReport, "phase">): PhaseView {
   return PHASES.has(phase) ? (phase as PhaseView) : "degraded";
 }

@@ -3,8 +3,8 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /**
- * The folder of the built pages: beside the bundle, or in `dist/` where the sources run; undefined where the program
- * came without. `from` is the URL of a module.
+ * Finds the folder of the built UI: next to the bundle, or in `dist/` when running from source. Returns undefined if
+ * this build has none. `from` is the URL of a module.
  */
 export function builtPages(from: string = import.meta.url): string | undefined {
   const here = dirname(fileURLToPath(from));

@@ -3,14 +3,14 @@ import { type PodTrouble, podTrouble } from "../../readiness/index.ts";
 import type { EventView, PodView } from "../api/pod-types.ts";
 import { shortText } from "./texts.ts";
 
-/** A Pod as the page shows it, and what is the matter with it. */
+/** A Pod, its view for the UI, and its problem, if any. */
 export interface ProjectedPod {
   readonly pod: KubeObject;
   readonly view: PodView;
   readonly trouble: PodTrouble | undefined;
 }
 
-/** What a Pod's status says. Pure. */
+/** Summarises a Pod's status. Pure. */
 export function projectPod(pod: KubeObject): ProjectedPod {
   const { metadata, spec, status } = pod;
   const containers = listOf(status, "containerStatuses");
@@ -37,7 +37,7 @@ export function projectPod(pod: KubeObject): ProjectedPod {
   };
 }
 
-/** An Event of either API; the newer one counts in a series. Pure. */
+/** Converts an Event of core/v1 or events.k8s.io/v1. The latter keeps its count in `series`. Pure. */
 export function eventView(event: KubeObject): EventView {
   const series = fieldOf(event, "series");
   const { kind, name } = subjectOf(event);

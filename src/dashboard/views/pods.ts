@@ -13,10 +13,10 @@ const LOG_LINES = 30;
 const HOOK_IS_ABSENT = "The hook is not in the cluster: it has not run, or its delete policy or TTL has removed it.";
 
 /**
- * Looks from a workload to the cause: its Pods, the Events of the one that needs a look most, and the end of its failing
- * container's log. At most six requests, each of bounded size. What may not be read is said, and the rest shown.
+ * Diagnoses a workload: reads its Pods, the Events of the least healthy Pod, and the last log lines of its failing
+ * container. Sends at most six requests, each of bounded size. Parts that cannot be read are listed in `unreadable`.
  *
- * @throws KeelsonError Forbidden where not even the workload or its Pods may be read
+ * @throws KeelsonError Forbidden if the user may not read the workload or its Pods
  */
 export async function readPods(
   client: KubeClient,
@@ -43,7 +43,7 @@ export async function readPods(
     orSay("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
     worst === undefined ? undefined : orSay("log", readLog(client, worst, { signal, isHook })),
   ]);
-  // Only what is missing is added: told twice, a cause is no clearer.
+  // Add only the evidence that is still missing, so that the cause is not stated twice.
   const next = nextEvidence({ workload, pods })?.kind;
   const more = next === "events" ? { events } : next === "log" ? { log: log?.text } : {};
   const why = whyUnready({ workload, pods, ...more });
@@ -64,7 +64,7 @@ function byUrgency({ view: a }: ProjectedPod, { view: b }: ProjectedPod): number
   return Number(a.isReady) - Number(b.isReady) || b.restarts - a.restarts || (a.name < b.name ? -1 : 1);
 }
 
-/** Of the Pod and of the workload, newest first; where there is no Pod, its newest ReplicaSet says why it could make none. */
+/** The Events of the Pod and the workload, newest first. Without a Pod, the newest ReplicaSet's Events explain why. */
 async function readEvents(
   client: KubeClient,
   of: { readonly workload: KubeObject; readonly pod: KubeObject | undefined },
@@ -104,7 +104,7 @@ async function readLog(
     const text = await readLogEnd(client, { pod, container, isPrevious, lines: LOG_LINES, signal });
     return { pod: view.name, container, isPrevious, text };
   } catch (error) {
-    // A container that its node has forgotten has no log: that is no fault to tell of.
+    // The node has already removed this container and its log, which is not worth reporting.
     if (isKeelsonError(error, "BadRequest")) return undefined;
     throw error;
   }

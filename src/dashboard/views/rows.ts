@@ -14,10 +14,10 @@ import { type ObjectRef, parseRefKey } from "../../object/index.ts";
 import type { ObjectName, ObjectRowView, ObjectState } from "../api/types.ts";
 import { shortText } from "./texts.ts";
 
-/** Whether something is paused; the words say by whom and why. */
+/** Returns who paused an object and why, or undefined if it is not paused. */
 export type PauseOf = (desired: DesiredObject) => string | undefined;
 
-/** One row for each desired object, and for each live one of the class that nobody asks for. */
+/** One row for each desired object, and for each managed live object that is no longer desired. */
 export function rowsOf(engine: Pick<Engine, "objects" | "standingOf">, pauseOf: PauseOf): readonly ObjectRowView[] {
   const rows: ObjectRowView[] = [];
   const left: ObjectRowView[] = [];
@@ -83,7 +83,7 @@ function pendingAs(step: (Standing & { readonly kind: "pending" })["step"]): Sho
   return { state: isLeaving ? "leaving" : "pending", message: `${step.kind}: ${describeReason(step.reason)}` };
 }
 
-/** A reference as the API names objects. */
+/** Converts an object reference to the API's format. */
 export function nameOf({ group, kind, namespace, name }: ObjectRef): ObjectName {
   return { group, kind, namespace, name };
 }

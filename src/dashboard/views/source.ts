@@ -28,38 +28,38 @@ import { nameOf, rowsOf } from "./rows.ts";
 import { SriovLook } from "./sriov-look.ts";
 import { entryOfChange, type NewEntry, Timeline } from "./timeline.ts";
 
-/** What a dashboard looks at. */
+/** The dashboard's data sources. */
 export interface DashboardPorts {
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly cluster: ClusterName;
   readonly controllers: Overview["controllers"];
-  /** Where the SR-IOV operator works; undefined where it does not run here. */
+  /** The SR-IOV operator's namespace; undefined if this process does not run the operator. */
   readonly sriovNamespace: string | undefined;
   /** The SR-IOV operator behaves as upstream's builds after 1.6. */
   readonly isSriovPost16?: boolean;
   readonly version: string;
-  /** The directory, and this instance: shown while nothing else is known. */
+  /** `path`, `instance` and `set` are shown before the first status exists. */
   readonly path: string;
   readonly instance: string;
   readonly set: string;
-  /** Whether the API server answered the last request. */
+  /** Whether the API server responded to the last request. */
   readonly health: { readonly isAnswering: boolean };
-  /** A client that has the rights of a token, and no others. */
+  /** Creates a client that authenticates only with the given token. */
   readonly clientOf: (token: string) => KubeClient;
-  /** A look into the controller; undefined before the cluster has answered. */
+  /** Returns the add-on controller's state; undefined until the cluster has responded. */
   readonly view: () => AddonView | undefined;
   readonly history: DashboardHistory;
 }
 
 const RECENT = 12;
 const OF_ONE_OBJECT = 100;
-/** A page gives up after twenty seconds. */
+/** The UI times out after twenty seconds. */
 const PODS_MS = 15_000;
 
 /**
- * Looks on while the add-on controller works. What it remembers is the timeline and since when the phase is what it is;
- * everything else is worked out when a page asks.
+ * Observes the add-on controller. It stores only the timeline and the start time of the current phase; everything else
+ * is computed on request.
  */
 export class DashboardData implements DashboardSource, Spectator {
   readonly #ports: DashboardPorts;
@@ -92,7 +92,7 @@ export class DashboardData implements DashboardSource, Spectator {
     this.#since = this.#ports.clock.now();
   }
 
-  /** Adds to the timeline and tells open pages. */
+  /** Adds an entry to the timeline and notifies open pages. */
   note(entry: NewEntry): void {
     const numbered = this.#timeline.add(entry);
     for (const listener of this.#listeners) listener.onEntry(numbered);
@@ -194,7 +194,7 @@ export class DashboardData implements DashboardSource, Spectator {
     return controlOf(view.status());
   }
 
-  /** Before the cluster has answered. */
+  /** The overview that is shown until the cluster has responded. */
   #startingOverview(): Overview {
     const { cluster, controllers, version, path, instance, set, clock, health } = this.#ports;
     const none = { desired: 0, converged: 0, pending: 0, failed: 0, blocked: 0, fighting: 0 };

@@ -7,7 +7,7 @@ import {
 } from "../../controllers/sriov/policies/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 
-/** However many pages are open, the cluster is looked at once in this time. */
+/** The cluster is queried at most once in this interval, however many pages are open. */
 const FRESH_MS = 10_000;
 const WITHIN_MS = 15_000;
 
@@ -16,7 +16,7 @@ interface SriovOperator {
   readonly isPost16: boolean | undefined;
 }
 
-/** The look of `keelson sriov status`, for pages. Without one it asks nothing. */
+/** Provides the report of `keelson sriov status` to the UI. Queries the cluster only on request. */
 export class SriovLook {
   readonly #client: KubeClient;
   readonly #operator: SriovOperator;
@@ -29,11 +29,11 @@ export class SriovLook {
     this.#clock = clock;
   }
 
-  /** Rejects with `NotFound` where there is no SriovOperatorConfig. */
+  /** Rejects with `NotFound` if there is no SriovOperatorConfig. */
   status(): Promise<SriovStatusReport> {
     const now = this.#clock.monotonic();
     if (this.#last !== undefined && now - this.#last.at < FRESH_MS) return this.#last.report;
-    // Not with the signal of the page that asks first: others may wait for the same look.
+    // Do not use the first request's signal, because other requests may share this result.
     const signal = AbortSignal.timeout(WITHIN_MS);
     const { namespace, isPost16 } = this.#operator;
     const report = surveyPolicies(this.#client, namespace, { signal, isPost16 }).then(async (survey) =>

@@ -3,7 +3,7 @@ import type { FieldChangeView } from "../api/types.ts";
 const MAX_MESSAGE = 500;
 const MAX_VALUE = 400;
 
-/** A message of bounded length: an error of the API server may repeat a whole object. */
+/** Truncates a message. An API server error can contain a whole object. */
 export function shortText(text: string, limit: number = MAX_MESSAGE): string {
   return text.length > limit ? `${text.slice(0, limit)}… (${text.length} characters)` : text;
 }
@@ -17,7 +17,7 @@ function bigintAsText(_key: string, value: unknown): unknown {
   return typeof value === "bigint" ? String(value) : value;
 }
 
-/** One change of a field; undefined values are absent ones. */
+/** Converts one field change for the UI. An undefined value means that the field is absent. */
 export function changeOf(change: {
   readonly path: string;
   readonly before: unknown;

@@ -4,29 +4,29 @@ import type { FieldChangeView, TimelineEntry } from "../api/types.ts";
 import { nameOf } from "./rows.ts";
 import { changeOf, shortText } from "./texts.ts";
 
-/** What is kept: whichever is reached first. */
+/** The timeline is limited by both entries and bytes. */
 const MAX_ENTRIES = 2_000;
 const MAX_BYTES = 2 << 20;
 const MAX_FIELDS = 12;
-/** Of an entry without its texts. */
+/** The estimated size of an entry without its strings. */
 const ENTRY_BYTES = 300;
 
-/** What is told of something that happens. */
+/** A timeline entry that has no id yet. */
 export type NewEntry = Omit<TimelineEntry, "id" | "repeated">;
 
 /**
- * What happened lately, in memory: bounded in entries and in bytes, oldest first out. The same repair or failure again is one
- * entry with a number, so that one object that somebody edits for ever hides nothing else.
+ * Recent events, in memory. The oldest are dropped at the entry or byte limit. Repeats of the same drift or failure are
+ * merged into one entry with a count, so that one constantly edited object cannot crowd out the others.
  */
 export class Timeline {
   /** Oldest first. */
   readonly #entries: Set<TimelineEntry> = new Set();
-  /** The newest entry of each object: a first convergence asks for it thousands of times. */
+  /** The newest entry of each object. The first sync looks it up thousands of times. */
   readonly #newest: Map<string | undefined, TimelineEntry> = new Map();
   #bytes = 0;
   #last = 0;
 
-  /** Takes an entry in and gives it its number. */
+  /** Adds an entry and assigns its id. */
   add(entry: NewEntry): TimelineEntry {
     const numbered = this.#repetitionOf(entry) ?? { ...entry, id: this.#nextId() };
     this.#entries.add(numbered);
@@ -39,7 +39,7 @@ export class Timeline {
     return numbered;
   }
 
-  /** Takes what is repeated out, and answers what stands for both. */
+  /** If `entry` repeats the object's previous entry, removes that one and returns the merged entry. */
   #repetitionOf(entry: NewEntry): TimelineEntry | undefined {
     const before = this.#newest.get(entry.key);
     if (before === undefined || !isRepeated(before, entry)) return undefined;
@@ -59,7 +59,7 @@ export class Timeline {
     return this.#last;
   }
 
-  /** The newest entries, newest first; of one object where a key is given. */
+  /** The newest entries, newest first. With a key, only those of that object. */
   newest(limit: number, key?: string): readonly TimelineEntry[] {
     const found = [...this.#entries].filter((entry) => key === undefined || entry.key === key);
     return found.reverse().slice(0, limit);
@@ -83,7 +83,7 @@ function sizeOf({ reason, changes }: TimelineEntry): number {
   return bytes;
 }
 
-/** The entry of an executed step; undefined where nothing was done. */
+/** The entry for an executed step; undefined if the step changed nothing. */
 export function entryOfChange(change: Change): NewEntry | undefined {
   const { outcome, error, key, ref, reason, remarks, origin, ms, at, step } = change;
   if (outcome === "unchanged" || outcome === "skipped") return undefined;
@@ -106,7 +106,7 @@ export function entryOfChange(change: Change): NewEntry | undefined {
   };
 }
 
-/** What the write changed; of a drift: what somebody else had made of our fields, and what they are again. */
+/** The fields that the write changed. For drift, `before` is the other client's value and `after` the restored one. */
 function changesOf({ fields }: Change): readonly FieldChangeView[] {
   return fields
     .slice(0, MAX_FIELDS)
