@@ -11,7 +11,7 @@ import { Ago } from "../parts/time.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 
-/** What the set was, when and why it changed, and the way back. */
+/** The revision history: when and why the set changed, with rollback. */
 export function HistoryPage(): JSX.Element {
   const addon = useAddon();
   const { state, again } = useRevisions();
@@ -33,7 +33,7 @@ export function HistoryPage(): JSX.Element {
   );
 }
 
-/** The same as a part of an add-on's page. */
+/** The history section of an add-on's page. */
 export function AddonHistory(): JSX.Element {
   const { state, again } = useRevisions();
   return (
@@ -62,7 +62,7 @@ function useAddon(): string {
   return params.get(page === "addon" ? "name" : "addon") ?? "";
 }
 
-/** Revisions are read from the cluster: again when there is another one or another hold, not at every change. */
+/** Reading revisions queries the cluster, so refetch them only when the newest revision or a pin changes. */
 function versionOf(overview: Loaded<Overview>): number {
   if (overview.kind !== "ready") return 0;
   const { revision, hold, pins = [] } = overview.value;
@@ -87,7 +87,8 @@ function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
   const asked = Number(store.route.value.params.get("revision") ?? newest.revision);
   const chosen = revisions.find(({ revision }) => revision === asked) ?? newest;
   const inForce = newest.revision;
-  // From the active revision, the button leads to the server's default. Any other has been chosen by the user.
+  // For the active revision, the button rolls back to the server's default target. Otherwise it uses the selected
+  // revision.
   const back = chosen === newest ? history.previous : chosen.revision;
   const before = revisions[revisions.indexOf(chosen) + 1];
   return (

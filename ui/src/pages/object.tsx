@@ -15,7 +15,7 @@ import { useStore } from "../store.ts";
 import { Overrides } from "./overrides.tsx";
 import { Pods } from "./pods.tsx";
 
-/** One object: what happened to it, who owns its fields, what the file says. */
+/** One object: its timeline, its field managers and its manifest. */
 export function ObjectPage(): JSX.Element {
   const store = useStore();
   const key = store.route.value.params.get("key") ?? "";

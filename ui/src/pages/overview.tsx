@@ -12,7 +12,7 @@ import { Timeline } from "../parts/timeline.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 
-/** How things stand, in one look. */
+/** The state of the set at a glance. */
 export function OverviewPage(): JSX.Element {
   const { overview } = useStore();
   return (

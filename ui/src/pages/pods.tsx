@@ -8,10 +8,10 @@ import { Status } from "../parts/status.tsx";
 import { Ago } from "../parts/time.tsx";
 import { useStore } from "../store.ts";
 
-/** Asked again so often while somebody looks: Pods change without an event of ours. */
+/** The polling interval while Pods are shown. The daemon sends no events for Pod changes. */
 const AGAIN_MS = 15_000;
 
-/** From a workload to the cause: its Pods, their Events, and a container's last log lines. */
+/** Diagnostics for a workload: its Pods, their Events, and a container's last log lines. */
 export function Pods({ subject }: { readonly subject: string }): JSX.Element {
   return (
     <Panel title="Pods">
@@ -20,7 +20,7 @@ export function Pods({ subject }: { readonly subject: string }): JSX.Element {
   );
 }
 
-/** The same without a frame, for a workload or hook in a tree. */
+/** Like {@link Pods} without the panel, for a workload or hook in a tree. */
 export function PodList({ subject }: { readonly subject: string }): JSX.Element {
   const { api, dialog, me } = useStore();
   // Another user has other permissions, so the Pods are read again.

@@ -15,7 +15,7 @@ const PROBLEMS: Readonly<Record<NonNullable<SriovNode["problem"]>, Look>> = {
   no_nics: { tone: "warn", label: "No NIC" },
 };
 
-/** The SR-IOV operator: what policies ask of nodes, what is there, who is drained and who waits. */
+/** The SR-IOV page: each node's requested and actual VFs, and which nodes are draining or waiting. */
 export function SriovPage(): JSX.Element {
   const store = useStore();
   const { state, again } = useLoaded("sriov", () => store.api.sriov(), Math.floor(store.now.value / AGAIN_MS));
@@ -59,7 +59,7 @@ function SriovOf({ status }: { readonly status: SriovStatus }): JSX.Element {
   );
 }
 
-/** Trouble first, then who is drained or waits, then who is done. */
+/** Failed nodes first, then nodes that are draining or waiting, then finished nodes. */
 function rankOf({ sync, note, problem, vfsAsked, vfsThere }: SriovNode): number {
   if (problem === "failed" || problem === "out_of_sync") return 0;
   return note !== "" || sync !== "Succeeded" || vfsAsked !== vfsThere ? 1 : 2;

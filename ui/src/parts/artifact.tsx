@@ -2,7 +2,10 @@ import type { JSX } from "preact";
 import type { ArtifactView } from "../../../src/dashboard/api/types.ts";
 import { oneLine } from "../format.ts";
 
-/** An OCI artifact on one line, with the whole digest in its tooltip. Its publisher wrote the other texts, so none is a link. */
+/**
+ * An OCI artifact on one line, with the full digest as a tooltip. The other texts come from its publisher, so they are
+ * not links.
+ */
 export function Artifact({ artifact }: { readonly artifact: ArtifactView }): JSX.Element {
   const { digest, revision, source } = artifact;
   return (

@@ -3,7 +3,7 @@ import type { FieldChangeView } from "../../../src/dashboard/api/types.ts";
 import { oneLine } from "../format.ts";
 import { Path } from "./path.tsx";
 
-/** Field changes, before and after one under the other; the signs say the same as the colours. */
+/** Field changes, with the old value above the new one. Plus and minus signs repeat what the colours show. */
 export function Changes({
   changes,
   limit = 20,

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 
-/** Shapes that tell states apart without colour, and a few signs. Drawn on a grid of 16. */
+/** Icons on a 16 by 16 grid. Each state has its own shape, so that it can be recognised without colour. */
 const PATHS = {
   good: "M8 1.500a6.500 6.500 0 1 0 0 13 6.500 6.500 0 0 0 0-13ZM5 8.200l2.100 2.100L11.200 6",
   busy: "M14 8a6 6 0 1 1-3-5.200M8 4.800V8l2.200 1.400",
@@ -24,10 +24,9 @@ const PATHS = {
   file: "M4 1.800h5l3.500 3.500v9H4v-12.500ZM9 1.800v3.500h3.500",
 } as const;
 
-/** Names of the signs. */
 export type IconName = keyof typeof PATHS;
 
-/** A sign; always beside a text that says the same, so that it is hidden from screen readers. */
+/** An icon. It always accompanies text with the same meaning, so it is hidden from screen readers. */
 export function Icon({ name, size = 16 }: { readonly name: IconName; readonly size?: number }): JSX.Element {
   return (
     <svg class="icon" width={size} height={size} viewBox="0 0 16 16" aria-hidden="true" focusable="false">

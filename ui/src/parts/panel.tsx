@@ -22,7 +22,7 @@ export function Panel(props: {
   );
 }
 
-/** Where there is nothing to show. */
+/** The placeholder for an empty list or section. */
 export function Empty(props: {
   readonly title: string;
   readonly icon?: IconName;
@@ -37,7 +37,7 @@ export function Empty(props: {
   );
 }
 
-/** Where something could not be fetched. */
+/** The message for data that could not be fetched. */
 export function Failure(props: {
   readonly state: Loaded<unknown> & { readonly kind: "failed" };
   readonly again?: () => void;
@@ -71,7 +71,7 @@ export function Failure(props: {
   );
 }
 
-/** Where something is on its way: grey bars in the shape of what will come. */
+/** Grey placeholder bars, shown while data loads. */
 export function Skeleton({ rows = 4 }: { readonly rows?: number }): JSX.Element {
   return (
     <div class="skeleton" role="status" aria-label="Loading">
@@ -82,7 +82,7 @@ export function Skeleton({ rows = 4 }: { readonly rows?: number }): JSX.Element 
   );
 }
 
-/** What has been loaded, or what stands in for it. */
+/** Renders loaded data, or else a skeleton or an error. */
 export function Ready<T>(props: {
   readonly state: Loaded<T>;
   readonly again?: () => void;

@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 import { Fragment } from "preact";
 import { oneLine } from "../format.ts";
 
-/** A field's path; a long one breaks before its steps rather than within their names. */
+/** A field path. A long one wraps between its segments instead of inside them. */
 export function Path({ path }: { readonly path: string }): JSX.Element {
   const steps = oneLine(path, 300).split(/(?=[.[])/);
   return (

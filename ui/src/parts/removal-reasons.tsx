@@ -10,7 +10,10 @@ const TONES: Readonly<Record<RemovalReasonView["outcomes"][number]["outcome"], T
   stays: "quiet",
 };
 
-/** Why removed objects are not deleted: each reason once, with its objects below it. In a dialog, they are `isConfirming`. */
+/**
+ * Why removed objects are not deleted: each reason once, with its objects below it. A confirmation dialog sets
+ * `isConfirming`.
+ */
 export function RemovalReasons({
   reasons,
   isConfirming = false,

@@ -15,7 +15,7 @@ const NAV: readonly (readonly [Route["page"], string, IconName, "addon" | "sriov
   ["sriov", "SR-IOV", "card", "sriov"],
 ];
 
-/** What stands around every page. */
+/** The layout around every page. */
 export function Shell({ children }: { readonly children: ComponentChildren }): JSX.Element {
   return (
     <div class="shell">
@@ -66,7 +66,7 @@ function BrandState(props: { readonly phase: keyof typeof PHASES; readonly set: 
   );
 }
 
-/** On every page: nobody should act on one cluster and think of another. */
+/** The cluster's name is on every page, so that users do not act on the wrong cluster. */
 function Cluster(): JSX.Element | null {
   const cluster = useStore().cluster.value;
   if (cluster === undefined) return null;
@@ -159,7 +159,7 @@ function ThemeChoice(): JSX.Element {
   );
 }
 
-/** Says that what is shown may be old, and since when. */
+/** Warns that the data may be out of date, and since when. */
 function ConnectionBanner(): JSX.Element {
   const store = useStore();
   const state = store.connection.value;

@@ -5,7 +5,7 @@ import { Icon } from "./icon.tsx";
 
 export { type Look, PHASES, READINESS, STATES, type Tone } from "../../../src/dashboard/api/states.ts";
 
-/** How an object is shown where there is room for one word: what the matter is, with its manifest or with itself. */
+/** An object's single status label: its readiness if it is in sync, and otherwise its sync state. */
 export function lookOfRow({ state, readiness }: Pick<ObjectRowView, "state" | "readiness">): Look {
   return state === "converged" && readiness !== "Unknown" ? READINESS[readiness] : STATES[state];
 }
@@ -31,7 +31,7 @@ function capital(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** A state: shape, colour and word together. */
+/** A state, shown as icon, colour and label. */
 export function Status({ look, small = false }: { readonly look: Look; readonly small?: boolean }): JSX.Element {
   return (
     <span class={`status tone-${look.tone}${small ? " status-small" : ""}`}>

@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 import { ago, fullTime } from "../format.ts";
 import { useStore } from "../store.ts";
 
-/** How long ago something was; the full time on pointing at it. */
+/** A relative time, with the full time as a tooltip. */
 export function Ago({ at }: { readonly at: string }): JSX.Element {
   const { now } = useStore();
   return (

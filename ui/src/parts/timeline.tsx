@@ -6,7 +6,7 @@ import { Changes } from "./changes.tsx";
 import { lookOfEntry, Status } from "./status.tsx";
 import { Ago } from "./time.tsx";
 
-/** What happened, newest first. `isOfOne`: the object is known from the page around it. */
+/** Timeline entries, newest first. With `isOfOne`, all are about one object, so its name is omitted. */
 export function Timeline(props: {
   readonly entries: readonly TimelineEntry[];
   readonly isOfOne?: boolean;
@@ -20,7 +20,7 @@ export function Timeline(props: {
   );
 }
 
-/** `× 11`: the same again and again. */
+/** The repeat count of an entry: `× 11`. */
 function Times({ repeated }: { readonly repeated: NonNullable<TimelineEntry["repeated"]> }): JSX.Element {
   const { times, since } = repeated;
   return (

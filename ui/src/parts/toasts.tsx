@@ -3,7 +3,7 @@ import { oneLine, readable } from "../format.ts";
 import { useStore } from "../store.ts";
 import { Icon } from "./icon.tsx";
 
-/** Words about what was just done. */
+/** Short notifications about the results of actions. */
 export function Toasts(): JSX.Element {
   const store = useStore();
   return (
