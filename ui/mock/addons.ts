@@ -1,4 +1,4 @@
-// Made-up add-ons, five of them in trouble.
+// Mock add-ons, five of which have problems.
 import type { Addon, AddonDetail, Cause } from "../../src/dashboard/api/addon-types.ts";
 import { lookOfAddon } from "../../src/dashboard/api/states.ts";
 import type { AddonStatusView, AddonsSummary, ObjectRowView } from "../../src/dashboard/api/types.ts";

@@ -3,7 +3,7 @@ import type { Plugin } from "vite";
 import { MOCK_ADDONS, mockAddon } from "./addons.ts";
 import { MOCK_REVISIONS, MOCK_SRIOV, mockDetail, mockDiff, mockOverview, mockRows, mockTimeline } from "./world.ts";
 
-/** `npx vite ui` serves the pages with a made-up cluster behind them; KEELSON_API=http://… uses a daemon's API instead. */
+/** `npx vite ui` serves the UI with a mock API. Set KEELSON_API=http://… to use a daemon's API instead. */
 export function mockApi(): Plugin {
   const daemon = process.env.KEELSON_API;
   return {

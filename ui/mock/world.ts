@@ -39,7 +39,7 @@ const MESSAGES: Readonly<Partial<Record<ObjectState, string>>> = {
 };
 const ago = (minutes: number): string => new Date(Date.now() - minutes * 60_000).toISOString();
 
-/** A made-up cluster for working on the pages without one. */
+/** Mock objects, for developing the UI without a cluster. */
 export function mockRows(size: number): readonly ObjectRowView[] {
   return Array.from({ length: size }, (_, index): ObjectRowView => {
     const [kind = "ConfigMap", group = ""] = KINDS[index % KINDS.length] ?? [];

@@ -30,7 +30,7 @@ const TITLES: Readonly<Record<Route["page"], string>> = {
 export function App(): JSX.Element {
   const { route, dialog, cluster, controllers } = useStore();
   const { params } = route.value;
-  // Where the SR-IOV operator runs alone, its page is the first.
+  // If only the SR-IOV operator runs, its page is the start page.
   const page = route.value.page === "overview" && !controllers.value.includes("addon") ? "sriov" : route.value.page;
   const names = [(page === "addon" && params.get("name")) || TITLES[page], cluster.value?.title, "Keelson"];
   document.title = names.filter((name) => name !== undefined).join(" · ");
@@ -71,7 +71,7 @@ function pageOf(page: Route["page"]): JSX.Element {
   }
 }
 
-/** Whoever cannot see that the page has changed is told: the focus moves, as with a page of its own. */
+/** Moves the focus after a navigation, as a page load would, so that screen readers announce the new page. */
 function useFocusOnNavigation(page: Route["page"], subject: string): void {
   const isFirst = useRef(true);
   useEffect(() => {

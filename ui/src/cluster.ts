@@ -1,19 +1,19 @@
 import type { ClusterName } from "../../src/dashboard/api/types.ts";
 import { oneLine } from "./format.ts";
 
-/** How the reader's own kubeconfig calls the cluster: `keelson dashboard` puts it into the address. */
+/** The user's kubeconfig context, which `keelson dashboard` puts in the URL. */
 export function givenContext(search: string): string {
   return new URLSearchParams(search).get("context") ?? "";
 }
 
-/** The cluster in the reader's words, the rest to tell it from others. */
+/** The cluster's display name, and further details that distinguish it from other clusters. */
 export interface ClusterWords {
   readonly title: string;
-  /** Context and API server, as far as the title does not say them. */
+  /** The context and the API server, unless the title already shows them. */
   readonly more: readonly string[];
 }
 
-/** What people call it, else a context, else the host of its API server. */
+/** The title is the configured cluster name, else a context, else the API server's host. */
 export function clusterWords(cluster: ClusterName, given: string): ClusterWords {
   const host = cluster.server.replace(/^https?:\/\//, "");
   const context = given === "" ? cluster.context : given;

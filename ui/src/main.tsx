@@ -18,7 +18,10 @@ if (root !== null) {
   );
 }
 
-/** `keelson dashboard` signs its reader in by the part of the address that no server sees; it is gone before anything is shown. */
+/**
+ * `keelson dashboard` passes the token in the URL fragment, which is never sent to a server. Remove it before
+ * rendering.
+ */
 function takeToken(): void {
   const token = new URLSearchParams(location.hash.slice(1)).get("token");
   if (token === null) return;

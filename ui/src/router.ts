@@ -1,6 +1,6 @@
 import { type Signal, signal } from "@preact/signals";
 
-/** A page, with what the address says of it. */
+/** A page and its URL parameters. */
 export interface Route {
   readonly page: "overview" | "addons" | "addon" | "objects" | "object" | "history" | "sriov" | "unknown";
   readonly params: URLSearchParams;
@@ -16,7 +16,7 @@ const PAGES: Readonly<Record<string, Route["page"]>> = {
   sriov: "sriov",
 };
 
-/** Reads `#/objects?kind=Pod`. Unknown paths are a page of their own. */
+/** Parses `#/objects?kind=Pod`. An unknown path gives the page `unknown`. */
 export function parseRoute(hash: string): Route {
   const [path = "", query = ""] = hash.replace(/^#\/?/, "").split("?", 2);
   return {
@@ -25,14 +25,14 @@ export function parseRoute(hash: string): Route {
   };
 }
 
-/** The address of a page; empty values are left out. */
+/** The URL of a page. Empty parameters are omitted. */
 export function hrefOf(page: Route["page"], params: Readonly<Record<string, string>> = {}): string {
   const query = new URLSearchParams(Object.entries(params).filter(([, value]) => value !== "")).toString();
   const path = page === "overview" ? "" : page;
   return `#/${path}${query === "" ? "" : `?${query}`}`;
 }
 
-/** Follows the address bar; ends with the page. */
+/** A signal that follows the URL for the lifetime of the page. */
 export function followRoute(): Signal<Route> {
   const route = signal(parseRoute(location.hash));
   addEventListener("hashchange", () => {
@@ -41,7 +41,7 @@ export function followRoute(): Signal<Route> {
   return route;
 }
 
-/** Puts parameters of the current page into the address without a step of history: filters while they are typed. */
+/** Updates the URL parameters without adding a history entry, for filters that change while the user types. */
 export function replaceParams(route: Signal<Route>, params: Readonly<Record<string, string>>): void {
   const hash = hrefOf(route.value.page, params);
   history.replaceState(null, "", hash);

@@ -12,14 +12,14 @@ import { followRoute, type Route } from "./router.ts";
 
 type Rows = ReadonlyMap<string, ObjectRowView>;
 
-/** A word at the edge of the page. */
+/** A short notification at the edge of the page. */
 export interface Toast {
   readonly id: number;
   readonly tone: "good" | "bad";
   readonly text: string;
 }
 
-/** What the dialog on top of the page is about. */
+/** The open modal dialog. */
 export type Dialog =
   | { readonly kind: "action"; readonly request: ActionRequest }
   | { readonly kind: "sign-in"; readonly next?: Dialog | undefined };
@@ -27,7 +27,7 @@ export type Dialog =
 const TICK_MS = 5_000;
 const TOAST_MS = 8_000;
 
-/** Everything that the pages show, kept current by the stream of events. */
+/** The UI's shared state, kept up to date by the event stream. */
 export class Store {
   readonly api: Api;
   readonly route: Signal<Route> = followRoute();
@@ -35,21 +35,21 @@ export class Store {
   readonly overview: Signal<Loaded<Overview>> = signal({ kind: "loading" });
   readonly rows: Signal<Loaded<Rows>> = signal({ kind: "loading" });
   readonly me: Signal<Me | undefined> = signal(undefined);
-  /** Which cluster this is, in the reader's words; undefined before the daemon has said. */
+  /** The cluster's display name; undefined until the first overview arrives. */
   readonly cluster: ReadonlySignal<ClusterWords | undefined> = computed(() => {
     const state = this.overview.value;
     return state.kind === "ready" ? clusterWords(state.value.cluster, givenContext(location.search)) : undefined;
   });
-  /** What runs here; the add-ons until the daemon has said. */
+  /** The daemon's controllers. Assumes the add-on controller until the first overview arrives. */
   readonly controllers: ReadonlySignal<Overview["controllers"]> = computed(() => {
     const state = this.overview.value;
     return state.kind === "ready" ? state.value.controllers : ["addon"];
   });
-  /** Grows with whatever may change the answer of a page's query. */
+  /** Incremented whenever pages should refetch their data. */
   readonly version: Signal<number> = signal(0);
-  /** The newest entry; what happens to an object is shown while it happens. */
+  /** The newest timeline entry, so that pages can show an object's events live. */
   readonly latest: Signal<TimelineEntry | undefined> = signal(undefined);
-  /** The server's time, as far as this page knows: for "4 min ago". */
+  /** The estimated server time, for relative times such as "4 min ago". */
   readonly now: Signal<number> = signal(Date.now());
   readonly toasts: Signal<readonly Toast[]> = signal([]);
   readonly dialog: Signal<Dialog | undefined> = signal(undefined);
@@ -71,7 +71,7 @@ export class Store {
     });
   }
 
-  /** Starts to follow the daemon; runs as long as the page. */
+  /** Connects to the daemon, for the lifetime of the page. */
   start(): void {
     void this.#connection.run(new AbortController().signal);
     this.#askWho();
@@ -86,19 +86,19 @@ export class Store {
     });
   }
 
-  /** The objects, fetched when first wanted. */
+  /** Fetches the object rows on first use. */
   wantRows(): void {
     if (this.#rowsWanted) return;
     this.#rowsWanted = true;
     this.#fetchRows();
   }
 
-  /** Tries again now. */
+  /** Reconnects immediately. */
   reconnect(): void {
     this.#connection.retry();
   }
 
-  /** Signs in with a token, or out; everything is asked again. */
+  /** Signs in with a token, or signs out, and refetches everything. */
   signIn(token: string | undefined): void {
     this.api.setToken(token);
     this.me.value = undefined;
@@ -147,7 +147,7 @@ export class Store {
   #onState(state: ConnectionState): void {
     const isBack = state.kind === "live" && this.connection.value.kind === "lost";
     this.connection.value = state;
-    // What happened while nobody listened is asked for.
+    // Reload, because events were missed while disconnected.
     if (isBack) this.#onReload();
   }
 
@@ -190,7 +190,7 @@ export class Store {
     this.rows.value = { kind: "ready", value: rows };
   }
 
-  /** The overview comes a little later: what just happened is shown at once. */
+  /** Adds the entry to the overview immediately, because the next overview arrives a little later. */
   #onEntry(entry: TimelineEntry): void {
     const before = this.overview.value;
     if (before.kind !== "ready") return;
@@ -204,7 +204,7 @@ export class Store {
     this.#askWho();
   }
 
-  /** A burst of events makes one new query of a page. */
+  /** Debounced, so that a burst of events causes only one refetch. */
   #grow(): void {
     if (this.#versionDue) return;
     this.#versionDue = true;
@@ -234,7 +234,7 @@ function sleep(ms: number, signal: AbortSignal): Promise<void> {
 /** The store that the pages share. */
 export const StoreContext: Context<Store | undefined> = createContext<Store | undefined>(undefined);
 
-/** Thrown where a component stands outside of the application: a fault of ours. */
+/** An internal error: a component was rendered outside the store's provider. */
 class MissingStore extends Error {
   override readonly name = "MissingStore";
 }

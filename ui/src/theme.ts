@@ -1,9 +1,9 @@
-/** `system` follows the reader's machine. */
+/** `system` follows the operating system's setting. */
 export type Theme = "system" | "light" | "dark";
 
 const KEY = "keelson-theme";
 
-/** What the reader chose last. */
+/** The theme that the user last chose. */
 export function storedTheme(): Theme {
   const text = localStorage.getItem(KEY);
   return text === "light" || text === "dark" ? text : "system";

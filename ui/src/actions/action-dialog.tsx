@@ -13,7 +13,7 @@ import { useStore } from "../store.ts";
 import { Dialog } from "./dialog.tsx";
 import { wordsOf } from "./words.ts";
 
-/** Asks, shows what will happen, and does it: exactly what was shown, or nothing. */
+/** Previews an action, asks for confirmation, and runs it. The server rejects it if the preview is out of date. */
 export function ActionDialog({ request: first }: { readonly request: ActionRequest }): JSX.Element {
   const store = useStore();
   const request = useSignal<ActionRequest>(first);
@@ -71,7 +71,7 @@ export function ActionDialog({ request: first }: { readonly request: ActionReque
   );
 }
 
-/** A reason changes nothing of what will happen: it is not asked anew for each letter. */
+/** The reason does not affect the preview. Omit it, so that typing does not refetch the preview. */
 function forPreview(request: ActionRequest): ActionRequest {
   if (request.kind !== "pause" && request.kind !== "rollback") return request;
   const { reason: _reason, ...rest } = request;

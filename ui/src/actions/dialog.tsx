@@ -3,7 +3,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { Icon } from "../parts/icon.tsx";
 import { useStore } from "../store.ts";
 
-/** A dialog on top of the page: the browser keeps the focus inside and gives it back, Escape closes. */
+/** A modal dialog. The browser traps and restores the focus, and closes it on Escape. */
 export function Dialog({
   title,
   children,
@@ -18,7 +18,7 @@ export function Dialog({
     const open = element.current;
     if (open !== null && !open.open) open.showModal();
     return () => {
-      // Another dialog may have come in its place: the end of this one must not close that.
+      // Another dialog may have replaced this one, and this one's close event must not close it.
       isGone.current = true;
       open?.close();
     };

@@ -1,14 +1,14 @@
 import type { ActionPreview, ActionRequest } from "../../../src/dashboard/api/action-types.ts";
 import { oneLine } from "../format.ts";
 
-/** How an action is called: the dialog's title, its button, and whether it can destroy something. */
+/** An action's dialog title and button label, and whether it is destructive. */
 export interface ActionWords {
   readonly title: string;
   readonly verb: string;
   readonly isDangerous: boolean;
 }
 
-/** The words for an action. */
+/** The labels for an action. */
 export function wordsOf(request: ActionRequest, preview?: ActionPreview): ActionWords {
   switch (request.kind) {
     case "rollback":

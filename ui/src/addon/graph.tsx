@@ -13,12 +13,12 @@ const [STEP_X, STEP_Y] = [WIDTH + 48, HEIGHT + 16];
 const MAX_LETTERS = 18;
 const ABSENT: Look = { tone: "bad", label: "No such add-on" };
 
-/** The add-on between those that it waits for and those that wait for it. */
+/** A graph of the add-on with its dependencies and dependents. */
 export function Dependencies({ addon }: { readonly addon: AddonDetail }): JSX.Element | null {
   const nodes = layOut(addon.graph);
   const frame = useRef<HTMLDivElement>(null);
   const left = (nodes.find(({ name }) => name === addon.path)?.column ?? 0) * STEP_X;
-  // On a narrow screen the add-on itself is in the middle.
+  // On a narrow screen, scroll so that this add-on is centred.
   useEffect(() => {
     frame.current?.scrollTo({ left: left - (frame.current.clientWidth - WIDTH) / 2 });
   }, [left]);
@@ -28,7 +28,7 @@ export function Dependencies({ addon }: { readonly addon: AddonDetail }): JSX.El
   return (
     <Panel title="Dependencies" aside={<span class="muted">Each add-on waits for those that point to it</span>}>
       <div class="graph" ref={frame}>
-        {/* biome-ignore lint/a11y/noSvgWithoutTitle: it is no image but a group of links, each with its own name */}
+        {/* biome-ignore lint/a11y/noSvgWithoutTitle: this is a group of named links, not an image */}
         <svg width={width} height={height} viewBox={`-2 -2 ${width} ${height}`}>
           {nodes.flatMap((to) =>
             nodes

@@ -6,7 +6,9 @@ export interface Placed extends DependencyNode {
   readonly row: number;
 }
 
-/** Puts each add-on to the right of all that it waits for. A cycle, which is an error in the files, is cut at one edge. */
+/**
+ * Places each add-on to the right of all its dependencies. A cycle, which is an error in the files, is cut at one edge.
+ */
 export function layOut(nodes: readonly DependencyNode[]): readonly Placed[] {
   const columns = new Map<string, number>();
   const columnOf = (name: string): number => {

@@ -3,7 +3,7 @@ import { Fragment } from "preact";
 import { oneLine } from "../format.ts";
 import { hrefOf } from "../router.ts";
 
-/** An add-on's name that leads to its page. */
+/** A link to an add-on's page. */
 export function AddonLink(props: { readonly name: string; readonly class?: string }): JSX.Element {
   return (
     <a class={props.class} href={hrefOf("addon", { name: props.name })}>
@@ -12,7 +12,7 @@ export function AddonLink(props: { readonly name: string; readonly class?: strin
   );
 }
 
-/** Several of them, with commas. */
+/** A comma-separated list of add-on links. */
 export function AddonLinks({ names }: { readonly names: readonly string[] }): JSX.Element {
   return (
     <>

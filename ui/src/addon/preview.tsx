@@ -50,7 +50,7 @@ export function ChartValues({ addon: { values, leftOut } }: { readonly addon: Ad
   );
 }
 
-/** What the pending version changes in the active one. */
+/** The differences between the pending version and the active one. */
 export function PendingChanges({
   addon: { pending = [], leftOut },
 }: {

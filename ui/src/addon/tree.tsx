@@ -9,7 +9,7 @@ import { hrefOf } from "../router.ts";
 
 type Row = AddonDetail["rows"][number];
 
-/** Each open workload costs requests: only the first few that are not ready open by themselves. */
+/** Each expanded workload costs requests, so only the first few unready ones expand automatically. */
 const OPENED = 3;
 
 /** An add-on's objects by kind, and below each workload its Pods. */
@@ -114,7 +114,7 @@ export function Hooks({ hooks }: Pick<AddonDetail, "hooks">): JSX.Element | null
   );
 }
 
-/** Its children are only mounted, and so only fetched, while it is open. A click overrules `isOpen` from then on. */
+/** A collapsible node whose children are mounted, and so fetched, only while it is open. A click overrides `isOpen`. */
 function Branch(props: {
   readonly isOpen: boolean;
   readonly label: ComponentChildren;

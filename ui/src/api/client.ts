@@ -17,10 +17,10 @@ import type {
 } from "../../../src/dashboard/api/types.ts";
 import { StreamRefused } from "../live/connection.ts";
 
-/** Why a request has no answer to show. */
+/** Why a request failed. */
 export type FailureKind = "offline" | "unauthenticated" | "forbidden" | "absent" | "failed";
 
-/** A request that failed, with words for the reader. */
+/** A failed request, with a message for the user. */
 export class ApiFailure extends Error {
   override readonly name = "ApiFailure";
   readonly kind: FailureKind;
@@ -36,15 +36,15 @@ const TOKEN_KEY = "keelson-token";
 const TIMEOUT_MS = 20_000;
 
 /**
- * The daemon's API. A token, where the reader has given one, is kept for this browser tab alone and sent as a bearer
- * token; never as a cookie, so that no other page can act in the reader's name.
+ * The daemon's API. The user's token is kept only for this browser tab. It is sent as a bearer token and never as a
+ * cookie, so that other sites cannot act as the user.
  */
 export class Api {
   get token(): string | undefined {
     return sessionStorage.getItem(TOKEN_KEY) ?? undefined;
   }
 
-  /** Signs in with a token, or out. */
+  /** Signs in with a token, or signs out if it is undefined. */
   setToken(token: string | undefined): void {
     if (token === undefined) sessionStorage.removeItem(TOKEN_KEY);
     else sessionStorage.setItem(TOKEN_KEY, token);
@@ -68,7 +68,7 @@ export class Api {
   object(key: string): Promise<ObjectDetail> {
     return this.#get("/object", { key });
   }
-  /** What runs of a workload, and why not. Takes a token. */
+  /** A workload's Pods, and why they are not running. Requires a token. */
   pods(key: string): Promise<WorkloadPods> {
     return this.#get("/pods", { key });
   }
@@ -82,7 +82,7 @@ export class Api {
   diff(from: number, to: number, addon: string): Promise<RevisionDiff> {
     return this.#get("/diff", { from: String(from), to: String(to), addon });
   }
-  /** What an action would do. Does nothing. */
+  /** Previews an action without running it. */
   preview(request: ActionRequest): Promise<ActionPreview> {
     return this.#get("/preview", { request: JSON.stringify(request) });
   }
@@ -90,7 +90,7 @@ export class Api {
     return this.#post(`/actions/${order.request.kind}`, order);
   }
 
-  /** The stream of events. */
+  /** Opens the stream of server-sent events. */
   async events(signal: AbortSignal): Promise<AsyncIterable<string>> {
     const response = await fetch(`${BASE}/events`, {
       headers: this.#headers("text/event-stream"),
@@ -114,7 +114,7 @@ export class Api {
     const headers = {
       ...this.#headers("application/json"),
       "Content-Type": "application/json",
-      // No form and no foreign page can send this without asking the server first.
+      // CSRF protection: a form cannot send this header, and another origin would need a preflight.
       "X-Keelson-Action": "1",
     };
     return this.#ask(`${BASE}${path}`, { method: "POST", headers, body: JSON.stringify(body) });

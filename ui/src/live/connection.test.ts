@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { Connection, type ConnectionPorts, type ConnectionState, SILENCE_MS, StreamRefused } from "./connection.ts";
 import type { StreamEvent } from "./event-stream.ts";
 
-/** A line that the test speaks into. */
+/** A fake stream that the test writes to. */
 class Line implements AsyncIterable<string> {
   #say: (said: IteratorResult<string>) => void = () => {};
   #fail: (error: unknown) => void = () => {};

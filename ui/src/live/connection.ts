@@ -1,16 +1,16 @@
 import { EventStreamParser, type StreamEvent } from "./event-stream.ts";
 
-/** How the page is connected; `since` is when that began (milliseconds since the epoch). */
+/** The connection's state. `since` is when that state began, in milliseconds since the epoch. */
 export type ConnectionState =
   | { readonly kind: "connecting"; readonly since: number }
   | { readonly kind: "live"; readonly since: number }
   | { readonly kind: "lost"; readonly since: number; readonly reason: string; readonly retryAt: number }
-  /** The server wants to know who asks: nothing is tried until {@link Connection.retry}. */
+  /** The server rejected the user. There are no further attempts until {@link Connection.retry}. */
   | { readonly kind: "refused"; readonly since: number; readonly reason: string };
 
-/** What a connection works with; time and the network are handed in. */
+/** The connection's dependencies. The clock and the network are injected for tests. */
 export interface ConnectionPorts {
-  /** Opens the stream. Rejects with a {@link StreamRefused} where the server wants another user. */
+  /** Opens the stream. Rejects with {@link StreamRefused} if the server rejects the user. */
   open(signal: AbortSignal): Promise<AsyncIterable<string>>;
   onEvent(event: StreamEvent): void;
   onState(state: ConnectionState): void;
@@ -21,19 +21,19 @@ export interface ConnectionPorts {
   random(): number;
 }
 
-/** The server answered that this user may not, or that it knows no user. */
+/** The server responded with 401 or 403. */
 export class StreamRefused extends Error {
   override readonly name = "StreamRefused";
 }
 
-/** The server says something at least every five seconds: silence of this length means that the line is dead. */
+/** The server sends data at least every five seconds, so this much silence means that the connection is lost. */
 export const SILENCE_MS = 12_000;
 const FIRST_DELAY_MS = 500;
 const LONGEST_DELAY_MS = 10_000;
 
 /**
- * Keeps one stream of server-sent events open for as long as it runs: a stream that ends is opened again at once, one
- * that cannot be opened after a pause that doubles up to ten seconds. What is lost is told.
+ * Keeps one stream of server-sent events open. A stream that ends is reopened immediately. A failed attempt is retried
+ * with a back-off that doubles up to ten seconds, and is reported through `onState`.
  */
 export class Connection {
   readonly #ports: ConnectionPorts;
@@ -51,19 +51,19 @@ export class Connection {
     while (!signal.aborted) {
       const failure = await this.#once(signal);
       if (signal.aborted) return;
-      // A stream that ended in good order (the server limits how long one may last) is no loss yet.
+      // The server limits a stream's duration, so a normal end is not a lost connection.
       if (failure === undefined) continue;
       await this.#pause(failure, signal);
     }
   }
 
-  /** Tries again now: the network is back, the page is looked at again, somebody has signed in. */
+  /** Retries now. Called when the network returns, the tab becomes visible, or the user signs in. */
   retry(): void {
     this.#failures = 0;
     this.#wake();
   }
 
-  /** Undefined where the stream had told something before it ended. */
+  /** Makes one connection attempt. Returns undefined if the stream delivered data before it ended. */
   async #once(signal: AbortSignal): Promise<Error | undefined> {
     const attempt = new AbortController();
     const stop = (): void => attempt.abort();
@@ -107,7 +107,7 @@ export class Connection {
     signal.removeEventListener("abort", end);
   }
 
-  /** The beginning of a state that goes on is kept. */
+  /** Changes the state. If its kind stays the same, `since` is kept. */
   #become(state: ConnectionState): void {
     const before = this.#state;
     if (before.kind === "live" && state.kind === "live") return;
@@ -116,7 +116,7 @@ export class Connection {
   }
 }
 
-/** Ends an attempt that has been silent for too long: a connection may be dead without anybody having said so. */
+/** Aborts a stream that has been silent for too long, because a connection can die without an error. */
 class Watchdog {
   readonly #ports: ConnectionPorts;
   readonly #attempt: AbortController;

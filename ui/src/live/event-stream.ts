@@ -1,16 +1,16 @@
 /** One server-sent event. */
 export interface StreamEvent {
-  /** `message` where the stream names none. */
+  /** `message` if the stream gives no event name. */
   readonly event: string;
   readonly data: string;
 }
 
-/** An event may be a whole list of changed rows, but no more. */
+/** Large enough for an event with a whole list of changed rows. */
 const MAX_BUFFER = 32 << 20;
 
 /**
- * Reads server-sent events (HTML, section 9.2) from text that comes in pieces. EventSource is not used because it cannot
- * carry a bearer token.
+ * Parses server-sent events (HTML, section 9.2) from chunks of text. EventSource is not used because it cannot send a
+ * bearer token.
  */
 export class EventStreamParser {
   #rest = "";

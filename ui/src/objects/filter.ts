@@ -1,6 +1,6 @@
 import { OBJECT_STATES, type ObjectRowView, type ObjectState } from "../../../src/dashboard/api/types.ts";
 
-/** What the objects page shows; an empty text filters nothing. */
+/** The filters of the objects page. An empty string matches everything. */
 export interface Filter {
   /** Words that must all occur in kind, namespace, name, file or message. */
   readonly text: string;
@@ -16,7 +16,7 @@ export interface Filter {
 const RANK: ReadonlyMap<ObjectState, number> = new Map(OBJECT_STATES.map((state, rank) => [state, rank]));
 const TROUBLE: ReadonlySet<ObjectState> = new Set(["failed", "fighting", "blocked", "held"]);
 
-/** How soon somebody should look at a state: 0 is first. */
+/** The urgency of a state; 0 is the most urgent. */
 export function rankOf(state: ObjectState): number {
   return RANK.get(state) ?? 0;
 }
@@ -26,7 +26,7 @@ export function kindKey({ kind, group }: Pick<ObjectRowView, "kind" | "group">):
   return group === "" ? kind : `${kind}.${group}`;
 }
 
-/** The rows that a filter lets through, what needs a look first, then by namespace, kind and name. */
+/** The matching rows, sorted by urgency and then by namespace, kind and name. */
 export function filterRows(rows: Iterable<ObjectRowView>, filter: Filter): readonly ObjectRowView[] {
   const words = filter.text
     .toLowerCase()
@@ -76,7 +76,7 @@ function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** The choices of a filter with how often each occurs, in order. */
+/** The sorted values of a filter, each with its number of rows. */
 export function choicesOf(
   rows: Iterable<ObjectRowView>,
   choice: (row: ObjectRowView) => string,

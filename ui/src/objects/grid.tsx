@@ -8,16 +8,15 @@ import { hrefOf } from "../router.ts";
 import { listWindow, rowAfterKey, scrollToRow } from "./window.ts";
 
 const OVERSCAN = 8;
-/** As `--row-height` of the style sheet says, wide and narrow. */
+/** Must match `--row-height` in the style sheet, for wide and narrow screens. */
 const WIDE_ROW = 44;
 const NARROW_ROW = 76;
 const NARROW = "(max-width: 760px)";
 
 /**
- * Ten thousand rows of which only what is seen is drawn: elements with the roles of a grid, because a table cannot leave
- * out rows, and one
- * stop of the tab key with `aria-activedescendant`, because rows come and go under the focus. Arrows, Page Up and Down, Home and End
- * (or j and k) move, Enter opens.
+ * A virtualised list that renders only the visible rows, so it handles ten thousand. It uses ARIA grid roles, because a
+ * table cannot omit rows. It is a single tab stop with `aria-activedescendant`, because the focused row may be
+ * unmounted. The arrow keys (or j and k), Page Up, Page Down, Home and End move the selection, and Enter opens it.
  */
 export function ObjectGrid({ rows }: { readonly rows: readonly ObjectRowView[] }): JSX.Element {
   const scroller = useRef<HTMLDivElement>(null);
@@ -31,7 +30,7 @@ export function ObjectGrid({ rows }: { readonly rows: readonly ObjectRowView[] }
   const at = Math.min(active.value, Math.max(0, rows.length - 1));
   const geometry = { rowHeight: rowHeight.value, scrollTop: scrollTop.value, viewport: viewport.value };
   const shown = listWindow({ ...geometry, rows: rows.length, overscan: OVERSCAN });
-  // Through the style object: the content security policy forbids style attributes.
+  // Set through the style object, because the content security policy forbids style attributes.
   useLayoutEffect(() => {
     if (canvas.current !== null) canvas.current.style.height = `${shown.height}px`;
     if (slice.current !== null) slice.current.style.transform = `translateY(${shown.offset}px)`;

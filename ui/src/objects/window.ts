@@ -1,16 +1,16 @@
-/** Which part of a long list is drawn. Lengths are pixels. */
+/** The rendered part of a long list. Lengths are in pixels. */
 export interface ListWindow {
   /** First drawn row. */
   readonly from: number;
   /** One after the last drawn row. */
   readonly to: number;
-  /** Of the first drawn row from the top of the list. */
+  /** The distance of the first rendered row from the top of the list. */
   readonly offset: number;
-  /** Of the whole list. */
+  /** The height of the whole list. */
   readonly height: number;
 }
 
-/** What a window is computed from. */
+/** The measurements from which a window is computed. */
 export interface ListGeometry {
   readonly rows: number;
   readonly rowHeight: number;
@@ -20,7 +20,7 @@ export interface ListGeometry {
   readonly overscan: number;
 }
 
-/** The window of a list with rows of one height. Never larger than what is seen and twice the overscan. */
+/** The window of a list with fixed-height rows. It has at most the visible rows plus twice the overscan. */
 export function listWindow({ rows, rowHeight, scrollTop, viewport, overscan }: ListGeometry): ListWindow {
   const height = rows * rowHeight;
   const top = Math.max(0, Math.min(scrollTop, Math.max(0, height - viewport)));
@@ -29,7 +29,7 @@ export function listWindow({ rows, rowHeight, scrollTop, viewport, overscan }: L
   return { from, to, offset: from * rowHeight, height };
 }
 
-/** Where to scroll so that a row is seen whole; the present place where it already is. `header` covers the top. */
+/** The scroll position that makes a row fully visible; the current position if it already is. */
 export function scrollToRow(row: number, geometry: Omit<ListGeometry, "overscan" | "rows">): number {
   const { rowHeight, scrollTop, viewport } = geometry;
   const top = row * rowHeight;
@@ -38,7 +38,7 @@ export function scrollToRow(row: number, geometry: Omit<ListGeometry, "overscan"
   return scrollTop;
 }
 
-/** The row that a key leads to; undefined where the key is not one that moves. */
+/** The row that a key moves the selection to; undefined if it is not a navigation key. */
 export function rowAfterKey(
   key: string,
   at: number,

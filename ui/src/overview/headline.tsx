@@ -7,7 +7,7 @@ import { PHASES, Status, type Tone } from "../parts/status.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 
-/** What is the matter, in words that can be read across a room, and the two facts behind them. */
+/** The set's state in large type, with the sync and health figures behind it. */
 export function Headline({ overview }: { readonly overview: Overview }): JSX.Element {
   const { now } = useStore();
   const { counts, phase, isReachable } = overview;
@@ -82,7 +82,10 @@ const DECLARED: readonly Part[] = [
 ];
 const HEALTHY: readonly Part[] = [["notReady", "warn", "not ready", "not-ready"]];
 
-/** A yes or no of the status, and the objects behind it. All objects may match while an add-on's new version fails or waits. */
+/**
+ * One yes-or-no field of the status, with its object counts. All objects may match while an add-on's new version fails
+ * or waits.
+ */
 function Fact(props: {
   readonly label: string;
   readonly number: number;
@@ -115,7 +118,7 @@ function Fact(props: {
       </p>
       <svg class="bar" viewBox="0 0 1000 6" preserveAspectRatio="none" aria-hidden="true" focusable="false">
         <rect width="1000" height="6" />
-        {/* One of ten thousand that is missing is still seen. */}
+        {/* Cap the bar, so that even one missing object in ten thousand leaves a visible gap. */}
         {(isTrue || !isWhole) && (
           <rect class="fill-good" width={isTrue ? 1000 : Math.min(980, (number / all) * 1000)} height="6" />
         )}

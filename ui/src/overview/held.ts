@@ -1,6 +1,6 @@
 import type { HeldObjectView } from "../../../src/dashboard/api/types.ts";
 
-/** Whether a delete waits for a person: what is left over does not, though somebody may confirm it. */
+/** Whether a prune waits for a user. A leftover object can be confirmed too, but does not need attention. */
 export function isHeld({ confirmable, leftOver }: HeldObjectView): boolean {
   return confirmable && leftOver !== true;
 }

@@ -7,7 +7,7 @@ import { STATES, Status } from "../parts/status.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 
-/** What is not repaired for a while, and who asked for that. */
+/** The active pauses, and who requested them. */
 export function Pauses({ pauses }: { readonly pauses: readonly PauseView[] }): JSX.Element {
   const store = useStore();
   return (

@@ -13,12 +13,12 @@ import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 import { HeldPrunes } from "./held-prunes.tsx";
 
-/** Workloads that are asked about for their cause at once; the others say it on their own page. */
+/** The number of workloads whose cause is fetched for the overview. The others show it on their own page. */
 const ASKED = 5;
 const AGAIN_MS = 30_000;
 const SHOWN = 100;
 
-/** What needs a look: what it is, why, and where it is declared. */
+/** Everything that needs attention, each with the reason and the place where it is declared. */
 export function Trouble({ overview }: { readonly overview: Overview }): JSX.Element {
   const { attention, held, addons, asDeclared, healthy, pauses } = overview;
   const troubled = addons?.troubled ?? [];
@@ -74,7 +74,7 @@ function TroubledAddon({ status, cause }: AddonsSummary["troubled"][number]): JS
   );
 }
 
-/** As declared, and does not run: what its Pods say is the cause. */
+/** Whether a workload is in sync but not ready, so that the cause must be read from its Pods. */
 function asksForCause({ hasPods, state, readiness }: AttentionRow): boolean {
   return hasPods && state === "converged" && readiness !== "Current";
 }
@@ -102,7 +102,7 @@ function TroubledObject({ row, isAsked }: { readonly row: AttentionRow; readonly
   );
 }
 
-/** Why its Pods do not run, for who may know it. */
+/** Why a workload's Pods are not running. Requires a signed-in user. */
 function Cause({ subject }: { readonly subject: string }): JSX.Element | null {
   const store = useStore();
   if (store.api.token === undefined) {
