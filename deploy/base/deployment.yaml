@@ -84,7 +84,8 @@ spec:
               mountPath: /tmp
       volumes:
         - name: addons
-          # Made by `keelson configmaps DIR`. Without them Keelson waits for the directory, and deletes nothing.
+          # Created by `keelson configmaps DIR`. If they are missing, Keelson waits for the directory and deletes
+          # nothing.
           projected:
             sources:
               - configMap: { name: keelson-addons, optional: true }

@@ -1,4 +1,5 @@
-# Whoever may write ConfigMaps or Secrets here decides what Keelson applies, with all of its permissions.
+# Anyone who can write ConfigMaps or Secrets in this namespace controls what Keelson applies, with all of its
+# permissions.
 apiVersion: v1
 kind: Namespace
 metadata:

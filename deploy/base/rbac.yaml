@@ -1,4 +1,5 @@
-# The default role: add-ons may be of any kind, roles among them. `keelson rbac DIR` prints what one directory needs.
+# The default role allows everything, because add-ons can contain any kind, including roles. `keelson rbac DIR` prints a
+# least-privilege role for one directory.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,4 +1,4 @@
-# A network of InfiniBand virtual functions: becomes a NetworkAttachmentDefinition.
+# A network of InfiniBand virtual functions. The operator generates a NetworkAttachmentDefinition from it.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

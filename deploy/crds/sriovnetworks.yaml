@@ -1,4 +1,4 @@
-# A network of virtual functions: becomes a NetworkAttachmentDefinition, by which Pods ask for an interface.
+# A network of virtual functions. The operator generates the NetworkAttachmentDefinition that Pods refer to.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,4 +1,5 @@
-# Alert rules for Keelson, as Prometheus reads them from a file (rule_files). The same as an object: prometheusrule.yaml.
+# Alert rules for Keelson, as a Prometheus rule file (rule_files). prometheusrule.yaml has the same rules as a
+# PrometheusRule.
 groups:
   - name: keelson
     rules:

@@ -1,4 +1,4 @@
-# The rules of keelson.rules.yaml for the Prometheus operator. A test keeps both alike.
+# The rules of keelson.rules.yaml for the Prometheus operator. A test checks that both files match.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:

@@ -1,6 +1,6 @@
-# How Prometheus scrapes Keelson in a pod that serves beyond loopback (--http-address :10270): a part of its
-# scrape_configs, and the permission that its ServiceAccount needs. On loopback (the static pod) a Prometheus agent on the same host
-# scrapes http://127.0.0.1:10270/metrics without any of this.
+# Lets Prometheus scrape a Keelson Pod that listens beyond loopback (--http-address :10270): an entry for
+# scrape_configs, and the permission that Prometheus's ServiceAccount needs. The static Pod listens on loopback and
+# needs neither: a Prometheus agent on the same host scrapes http://127.0.0.1:10270/metrics.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -34,7 +34,7 @@ data:
         scheme: https
         authorization:
           credentials_file: /var/run/secrets/kubernetes.io/serviceaccount/token
-        # Name the authority instead where --http-tls-cert is given.
+        # If --http-tls-cert is set, configure its CA here instead.
         tls_config:
           insecure_skip_verify: true
         kubernetes_sd_configs:

@@ -1,9 +1,11 @@
-# For the upstream operator's Deployment, so that Keelson's config controller can run beside it: an empty folder hides
-# the templates of upstream's own config controller, which then renders and writes nothing. Its other controllers keep running.
+# A patch for the upstream operator's Deployment, so that Keelson's config controller can run alongside it. An empty
+# volume hides the templates of upstream's config controller, which then renders and writes nothing. Upstream's other
+# controllers keep running.
 #
-#   kubectl -n sriov-network-operator patch deployment sriov-network-operator --patch-file deploy/sriov/beside-the-original.yaml
+# kubectl -n sriov-network-operator patch deployment sriov-network-operator --patch-file
+#   deploy/sriov/beside-the-original.yaml
 #
-# The container has the Deployment's name; with Helm both may have the release's name before it: change it below.
+# The container has the same name as the Deployment. If Helm prefixed both with the release name, change the name below.
 spec:
   template:
     spec:

@@ -1,5 +1,5 @@
-# Certificates of the webhooks and of the metrics exporter, by cert-manager. Each has the name of the Secret that it fills:
-# cert-manager finds the webhooks' CA by it.
+# cert-manager issues the certificates of the webhooks and the metrics exporter. Each Certificate has the same name as
+# its Secret, because cert-manager uses that name to find the webhooks' CA.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:

@@ -28,7 +28,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get]
-  # It restarts the device plugin of its node.
+  # The config daemon restarts the device plugin on its node.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch, delete]

@@ -1,5 +1,6 @@
-# The whole SR-IOV operator: two replicas with the Lease keelson-sriov, one is the leader. The variables are the operator's
-# (docs/reference/sriov.md); the operands' images are those of their projects, Keelson's is that of a release's archive.
+# The complete SR-IOV operator: two replicas that elect a leader with the Lease keelson-sriov. The environment variables
+# are described in docs/reference/sriov.md. The operands use their upstream images, and Keelson's image has the name
+# that it has in the release archive.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,5 +1,6 @@
-# For Keelson's Deployment, while it takes over from the upstream operator: it renders upstream's own templates, so that
-# no DaemonSet changes and nothing restarts on the nodes. Name the image that the upstream operator runs.
+# A patch for Keelson's Deployment during the migration from the upstream operator. Keelson then renders upstream's
+# templates, so no DaemonSet changes and nothing restarts on the nodes. Set the image below to the one that the upstream
+# operator runs.
 #
 #   kubectl -n sriov-network-operator patch deployment keelson-sriov --patch-file deploy/sriov/original-templates.yaml
 spec:

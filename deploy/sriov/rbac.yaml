@@ -1,5 +1,5 @@
-# Permissions of `keelson run --controllers sriov`. It writes the roles of the operands, so it needs escalate and bind on
-# roles; MachineConfigs are read by name alone.
+# Permissions of `keelson run --controllers sriov`. It creates the operands' roles, so it needs escalate and bind on
+# roles. It reads MachineConfigs only by name.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -25,18 +25,18 @@ rules:
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworknodepolicies]
     verbs: [list, watch]
-  # Input of the config daemons; a condition reports what blocks a drain.
+  # Node states configure the config daemons. A condition in their status reports what blocks a drain.
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworknodestates]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworknodestates/status, sriovnetworknodepolicies/status]
     verbs: [patch]
-  # Finalizers, and the last namespace of a network's NetworkAttachmentDefinition.
+  # To set finalizers, and to record the last namespace of a network's NetworkAttachmentDefinition.
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworks, sriovibnetworks, ovsnetworks, sriovnetworkpoolconfigs]
     verbs: [list, watch, patch]
-  # The device plugin reads its configuration when it starts.
+  # To restart the device plugin, which reads its configuration only at startup.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch, delete]
@@ -99,7 +99,7 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [list, watch]
-  # Drains: nodes are cordoned, Pods evicted, those of DaemonSets left.
+  # To drain: cordon the node and evict its Pods, except those of DaemonSets.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get, list, watch, patch]
@@ -109,7 +109,7 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
-  # The dashboard names those that block a drain.
+  # The dashboard shows which PodDisruptionBudgets block a drain.
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list]

@@ -1,8 +1,10 @@
-# Keelson in the place of kube-addon-manager: a static pod on each control-plane node. Put it in the kubelet's staticPodPath
-# (usually /etc/kubernetes/manifests). The instance on the node of the leading controller manager acts, the others wait.
+# Keelson as a replacement for kube-addon-manager: a static Pod on each control-plane node. Put this file in the
+# kubelet's staticPodPath (usually /etc/kubernetes/manifests). The instance on the same node as the leading
+# kube-controller-manager is the leader; the others are on standby.
 #
-# A static pod cannot use a ServiceAccount: the kubeconfig of KUBECTL_OPTS authenticates it. `keelson kubeconfig` creates one with
-# least privilege (docs/guides/operations.md). It has a folder of its own, so that a renewed one is seen in the container.
+# A static Pod cannot use a ServiceAccount, so it authenticates with the kubeconfig in KUBECTL_OPTS.
+# `keelson kubeconfig` creates one with least privilege (docs/guides/operations.md). The kubeconfig is mounted as a
+# directory, so that the container sees the new file after a renewal.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -53,7 +55,7 @@ spec:
       readinessProbe:
         httpGet: { host: 127.0.0.1, port: 10270, path: /readyz }
         periodSeconds: 2
-      # Only the folders that it needs: their parent contains the cluster's keys.
+      # Mount only these directories, because their parent contains the cluster's private keys.
       volumeMounts:
         - name: kubeconfig
           mountPath: /etc/kubernetes/addon-manager

@@ -65,12 +65,13 @@ podAnnotations: {}
 # -- For example to copy a Docker credential helper into a volume. They run as the Pod's user, 65532.
 initContainers: []
 extraVolumes: []
-# -- Of the container keelson.
+# -- Volume mounts for the keelson container.
 extraVolumeMounts: []
 podDisruptionBudget: true
 # -- A Service for metrics and dashboard.
 service: true
-# -- A PodMonitor for the Prometheus operator, with a ServiceAccount that may read metrics; labels are for its selector.
+# -- Create a PodMonitor for the Prometheus operator, and a ServiceAccount that may read metrics. Set podMonitorLabels
+# to match Prometheus's podMonitorSelector.
 podMonitor: false
 podMonitorLabels: {}
 # -- With kubeconfigSecret: a Secret whose key `token` is a token of the workload cluster that may get /metrics.

@@ -1,4 +1,4 @@
-# A network of ports of an Open vSwitch bridge: becomes a NetworkAttachmentDefinition.
+# A network of Open vSwitch bridge ports. The operator generates a NetworkAttachmentDefinition from it.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

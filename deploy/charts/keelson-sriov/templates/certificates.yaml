@@ -1,6 +1,6 @@
 {{- if eq .Values.certificates "cert-manager" }}
-# Certificates of the webhooks and of the metrics exporter, by cert-manager. Each has the name of the Secret that it fills:
-# cert-manager finds the webhooks' CA by it.
+# cert-manager issues the certificates of the webhooks and the metrics exporter. Each Certificate has the same name as
+# its Secret, because cert-manager uses that name to find the webhooks' CA.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -54,7 +54,7 @@ spec:
     name: keelson-sriov
 {{- end }}
 {{- if eq .Values.certificates "self-made" }}
-{{- /* Made once: an upgrade keeps them. `bundle` is what Keelson reads the webhooks' CA from. */}}
+{{- /* Generated once and kept on upgrades. Keelson reads the webhooks' CA from `bundle`. */}}
 {{- $services := dict "network-resources-injector-cert" "network-resources-injector-service" "operator-webhook-cert" "operator-webhook-service" "metrics-exporter-cert" "sriov-network-metrics-exporter-service" }}
 {{- range $secret, $service := $services }}
 {{- $name := printf "%s.%s.svc" $service $.Release.Namespace }}

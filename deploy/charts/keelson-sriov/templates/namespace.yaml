@@ -1,6 +1,7 @@
 {{- /*
-The config daemon and the device plugin are privileged, so label the namespace that --create-namespace creates.
-An existing namespace is not the release's to change, Helm 3 would create it twice, and `helm template` cannot tell.
+The config daemon and the device plugin are privileged, so label the namespace that --create-namespace creates. Skipped
+if the namespace exists (the release does not own it), with Helm 3 (which would create it twice), and with
+`helm template` (which cannot look it up).
 */}}
 {{- if and (not (hasPrefix "v3." .Capabilities.HelmVersion.Version)) (lookup "v1" "Namespace" "" "kube-system") (not (lookup "v1" "Namespace" "" .Release.Namespace)) }}
 apiVersion: v1

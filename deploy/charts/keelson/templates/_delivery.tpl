@@ -1,4 +1,4 @@
-{{/* A misspelt verifyKeys would switch the signature check off without a word. */}}
+{{/* Rejects unknown keys: a misspelt verifyKeys would silently disable signature verification. */}}
 {{- define "keelson.checkDelivery" -}}
 {{- $artifact := .Values.artifact | default dict -}}
 {{- range $key, $_ := omit $artifact "reference" "verifyKeys" "pullSecret" "ca" "plainHttp" -}}

@@ -3,7 +3,10 @@ app.kubernetes.io/name: {{ include "keelson.name" . }}
 app.kubernetes.io/part-of: keelson
 {{- end -}}
 
-{{/* Labels or annotations. --set makes a boolean of true and a number of digits, which the API server rejects. */}}
+{{/*
+Quotes label and annotation values. --set parses `true` and digits as a boolean and a number, which the API server
+rejects.
+*/}}
 {{- define "keelson.strings" -}}
 {{- range $key, $value := . }}
 {{- if not (kindIs "invalid" $value) }}

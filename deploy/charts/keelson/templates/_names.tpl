@@ -30,8 +30,9 @@
 {{- end -}}
 
 {{/*
-The namespace of manifests that name none. In keelson-system the program decides. Elsewhere it would use the Pod's namespace,
-so a new release passes `default`, and an upgrade keeps that. `helm template` cannot tell the two apart and passes nothing.
+The namespace for manifests that have none. In keelson-system the program chooses it. In any other namespace the program
+would use the Pod's, so a new release passes `default`, and upgrades keep that flag. `helm template` cannot distinguish
+an install from an upgrade, and passes nothing.
 */}}
 {{- define "keelson.defaultNamespace" -}}
 {{- if .Values.defaultNamespace -}}

@@ -185,7 +185,7 @@ spec:
         - name: trust
           configMap: {name: {{ include "keelson.name" . }}-trust}
         {{- end }}
-        {{- /* Optional, so that a Pod without its Secret still starts, reports the error and repairs drift. */}}
+        {{- /* Optional, so that a Pod without its Secret still starts, reports the error and reverts drift. */}}
         {{- with $artifact.pullSecret }}
         - name: registry
           secret: {secretName: {{ . | quote }}, optional: true}
