@@ -29,7 +29,7 @@ export class ChartOutput {
   /** By the text of their file. Helm copies these files to its output, and they are most of a large chart. */
   readonly #crds: Map<string, readonly ManifestObject[]> = new Map();
 
-  /** @param origin what origins call the chart's folder */
+  /** @param origin the path of the chart's folder in object origins */
   constructor(origin: string, descriptor: Descriptor, { root, limits }: Workspace) {
     this.#folder = join(root, "output");
     this.#origin = origin;
@@ -66,7 +66,7 @@ export class ChartOutput {
           `the chart renders more than ${this.#maxBytes / 2 ** 20} MiB: split it`,
         );
       objects.push(await this.#parse(readFileSync(join(this.#folder, path), "utf8"), path.slice(path.indexOf("/"))));
-      // Drift repair runs in between.
+      // Yield, so that drift can be reverted during a long parse.
       await setImmediate();
     }
     return objects.flat();

@@ -1,6 +1,6 @@
 import { type JsonObject, stringifyJson } from "../object/index.ts";
 
-/** Files that no template is executed from. */
+/** Chart files that are never executed as templates. */
 const NOT_TEMPLATES = /^(?:charts\/[^/]+\/)*(?:crds\/|Chart\.yaml$|values\.schema\.json$)|\.md$|NOTES\.txt$/;
 /** A use of the served APIs: the literal argument of `Has`, or `Has` with another argument, or any other use. */
 const API_USE = /\bAPIVersions(\.Has\b(?:\s+"([^"]*)")?)?/g;
@@ -8,8 +8,8 @@ const API_USE = /\bAPIVersions(\.Has\b(?:\s+"([^"]*)")?)?/g;
 const API_LOOKUP = /\{\{[^}]*\blookup\s+(?:"api(?:extensions|registration)\.|[$.(])/;
 
 /**
- * What a chart may ask of the cluster and the release, judged by its text. Every answer errs towards true. Values and other
- * files count, because `tpl` can execute them.
+ * Finds out from a chart's text whether it may read the cluster or the release. If in doubt, it returns true. Values
+ * and other files are searched too, because `tpl` can execute them.
  */
 export class ChartText {
   readonly #texts: readonly Buffer[];

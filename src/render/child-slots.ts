@@ -3,7 +3,10 @@ import { type Clock, Limiter } from "../async/index.ts";
 /** A render takes up to two seconds of CPU time. One that takes longer may hang. */
 const SLOW_MS = 3_000;
 
-/** Runs one child process at a time, and a second one beside a slow one, so that a chart that hangs delays no other. */
+/**
+ * Runs one child process at a time. A second one may start if the first is slow, so that a hanging chart delays no
+ * other.
+ */
 export class ChildSlots {
   readonly #clock: Clock;
   readonly #all: Limiter = new Limiter(2);

@@ -13,8 +13,8 @@ import {
 } from "../object/index.ts";
 
 /**
- * Where two renders of a package differ, without any value: `Secret db: data.password`, `Service web: added`. The differences
- * between two renders of the same input are the generated fields.
+ * Lists the differences between two renders of a package, without values: `Secret db: data.password`,
+ * `Service web: added`. Fields that differ between two renders of the same input are generated.
  */
 export function differences(before: readonly ManifestObject[], after: readonly ManifestObject[]): readonly string[] {
   const [earlier, later] = [byIdentity(before), byIdentity(after)];
@@ -38,7 +38,9 @@ export function withGenerated(
   });
 }
 
-/** What an automatic render may change if generated values must stay: new `apiVersion`s, and apart from them new objects. */
+/**
+ * The changes that an automatic render may make without replacing generated values: new `apiVersion`s and new objects.
+ */
 export function withAdditions(
   objects: readonly ManifestObject[],
   rendered: readonly ManifestObject[],
@@ -65,7 +67,7 @@ function common(value: unknown, other: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, common(part, fieldOf(other, key))]));
 }
 
-/** Helm applies an object as often as a chart renders it, so the last one counts. */
+/** If a chart renders an object twice, Helm applies both, so the last one wins. */
 export function lastOfEach(objects: readonly ManifestObject[]): readonly ManifestObject[] {
   return [...byIdentity(objects).values()];
 }
@@ -89,7 +91,10 @@ function changedFields(before: ManifestObject | undefined, after: ManifestObject
   );
 }
 
-/** Which fields are masked depends on the release of Keelson and on where the values come from, and is no change of a chart. */
+/**
+ * Removes the mask annotation. It depends on Keelson's version and on the source of the values, so it is not a chart
+ * change.
+ */
 function withoutMasks(object: KubeObject): KubeObject {
   const { [MASKED_ANNOTATION]: masked, ...annotations } = object.metadata.annotations ?? {};
   const { annotations: _, ...metadata } = object.metadata;

@@ -7,7 +7,7 @@ import type { RenderSettings } from "./workspace.ts";
 const IN_MEMORY: readonly number[] = [0x01021994, 0x858458f6];
 
 /**
- * Settings whose temporary folder is in memory, for a render with decrypted files. Only Linux can tell.
+ * Returns settings with a memory-backed temporary folder, for a render with decrypted files. Only enforced on Linux.
  *
  * @throws KeelsonError Refused if there is no such folder
  */

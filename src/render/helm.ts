@@ -28,7 +28,7 @@ export interface ChartContext {
   readonly isUpgrade?: boolean;
 }
 
-/** A package of a chart. */
+/** A package whose source is a chart. */
 interface ChartPackage {
   readonly folder: string;
   readonly descriptor: Descriptor;
@@ -36,7 +36,7 @@ interface ChartPackage {
   readonly chart: string;
 }
 
-/** What Helm makes of a chart. */
+/** The result of rendering a chart with Helm. */
 export interface RenderedChart {
   /** Hooks and the contents of `crds/` included. */
   readonly objects: readonly ManifestObject[];
@@ -46,21 +46,23 @@ export interface RenderedChart {
   readonly traits: ChartTraits;
 }
 
-/** What a chart's render depends on, beside its input. */
+/** The dependencies of a chart's render other than its input. */
 export interface ChartTraits {
   /** It may render differently for another version or other APIs. */
   readonly readsCluster: boolean;
   /** This render has called `lookup`. */
   readonly looksUp: boolean;
   readonly usesRevision: boolean;
-  /** The APIs of its `crds/` that it has seen before the cluster serves them. */
+  /** The APIs from its `crds/` that it was shown before the cluster served them. */
   readonly promised: readonly CustomApi[];
 }
 
 /** A chart as Helm loads it. */
 export interface LoadedChart {
   readonly chart: ChartVersion;
-  /** What origins call the chart's folder. For an archive that is the chart's name, which an upgrade leaves alone. */
+  /**
+   * The chart folder's path in object origins. For an archive this is the chart's name, which upgrades do not change.
+   */
   readonly base: string;
   /** By their path in the chart. */
   readonly files: ReadonlyMap<string, Uint8Array>;
@@ -141,7 +143,10 @@ export async function loadChart({ chart: written, tree }: ChartPackage, workspac
   return { chart: chartVersionOf(files.get("Chart.yaml")), base: path, files };
 }
 
-/** Writes the chart and its values, and returns Helm's arguments. Values go through a file, as every process sees arguments. */
+/**
+ * Writes the chart and its values, and returns Helm's arguments. Values go in a file, because arguments are visible to
+ * all processes.
+ */
 async function placeInput(
   {
     descriptor,

@@ -28,7 +28,7 @@ const secret = fc.oneof(
   fc.string({ unit: character, minLength: 60, maxLength: 200 }),
   fc.integer({ min: 0 }),
 );
-/** Each step keeps all of a text, in another form. */
+/** Each step encodes a text without losing information. */
 const STEPS = [
   ...["b64enc", "b32enc", "quote", "squote", "toJson", "toYaml", "urlquery", "html", "js", "upper", "swapcase"],
   ...["sha256sum", "nindent 4", 'wrapWith 3 "\\n"', 'printf "%x"', 'printf "u:%s@h"', 'splitList "" | join "-"'],
@@ -40,7 +40,7 @@ describe.skipIf(LACKS_PROGRAMS)("a chart with secret values", () => {
   it("shows none of them, however its templates fold, quote, join and encode them", { timeout: 600_000 }, () =>
     fc.assert(
       fc.asyncProperty(fc.array(field, { minLength: 60, maxLength: 60 }), async (fields) => {
-        // Each value has an object of its own, so that one that is found cannot hide one that is not.
+        // Each value has its own object, so that one masked value cannot hide another that was missed.
         const documents = fields.map(({ steps }, at) => {
           const pipeline = [`index .Values.all ${at}`, "toString", ...steps, "toJson"].join(" | ");
           return `---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: c${at}}, data: {open: visible, v: {{ ${pipeline} }} } }\n`;

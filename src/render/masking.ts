@@ -13,17 +13,20 @@ import {
 } from "../object/index.ts";
 import { isFromCrds } from "../source/index.ts";
 
-/** What tells the secret fields of a render. */
+/** The evidence from which a render's secret fields are found. */
 export interface MaskingEvidence {
   /** The secret inputs. */
   readonly values: readonly string[];
-  /** The render with stand-ins for them. Empty if it failed, and undefined if no program can have transformed them. */
+  /**
+   * The objects of a second render with placeholders for the secret inputs. Empty if that render failed, and undefined
+   * if no program can have transformed the inputs.
+   */
   readonly twins: readonly ManifestObject[] | undefined;
 }
 
 /**
- * Annotates each object with its secret fields: those that contain a value in a known form, and those in which it differs
- * from its twin. A generated field differs too, and nothing shows that it is free of secrets, so it is masked.
+ * Annotates each object with its secret fields: those that contain a secret in a known encoding, and those that differ
+ * in the placeholder render. Generated fields differ too. They are masked, because they may also contain secrets.
  */
 export function withMaskedFields(
   objects: readonly ManifestObject[],
@@ -47,7 +50,10 @@ export function withMaskedFields(
   });
 }
 
-/** A message without the words that may encode a secret: those that the twin's message lacks, unless they are plain or a place. */
+/**
+ * Masks the words of an error message that may encode a secret: those missing from the placeholder render's message,
+ * except for ordinary words and file positions.
+ */
 export function withoutDifferingWords(message: string, twin: string): string {
   const shared = new Set(twin.split(" "));
   const isHarmless = (word: string): boolean =>
@@ -64,7 +70,7 @@ function searchFor(values: readonly string[]): (text: string) => boolean {
     whole.has(text) || contains(text) || (/^[\w+/=\n]+$/.test(text) && contains(`${Buffer.from(text, "base64")}`));
 }
 
-/** Pairs by name, and what is left by file and order. A wrong pair only masks more. */
+/** Pairs objects by name, and the remaining ones by file and order. A wrong pair only masks more fields. */
 function pairsOf(
   objects: readonly ManifestObject[],
   twins: readonly ManifestObject[],

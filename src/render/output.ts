@@ -5,23 +5,23 @@ import { fieldOf } from "../object/index.ts";
 import { type PackageFiles, pathInPackage } from "../source/index.ts";
 import { withEmptyStrings } from "./string-maps.ts";
 
-/** How long parsing may keep drift repair waiting. */
+/** How long parsing may block the event loop, and so delay reverting drift. */
 const SLICE_MS = 10;
 
 /** How a program's output is read. */
 interface OutputOptions {
   readonly interner?: Interner;
-  /** Helm's output is read as Helm sends it: of two equal keys the last counts, and `null` in a map of strings is "". */
+  /** Parse as Helm does: of duplicate keys the last wins, and `null` in a map of strings becomes "". */
   readonly isHelm?: boolean;
-  /** Whether a document is left out instead of failing the render if it is no usable object. */
+  /** Whether a document that is not a valid object is skipped instead of failing the render. */
   readonly isOptional?: (value: unknown) => boolean;
 }
 
 /**
- * Parses a program's output, and lets drift repair run between documents. A line of the output is no line of `file`, so
- * every object is at line 1.
+ * Parses a program's output, and yields to the event loop between documents. Output lines do not correspond to lines of
+ * `file`, so every object is reported at line 1.
  *
- * @throws KeelsonError for the first document that is no usable object
+ * @throws KeelsonError for the first document that is not a valid object
  */
 export async function parseOutput(
   text: string,
@@ -47,7 +47,7 @@ export async function parseOutput(
   return parsed;
 }
 
-/** The events of an object's `helm.sh/hook` annotation; undefined if it is no hook. */
+/** The events in an object's `helm.sh/hook` annotation; undefined if it is not a hook. */
 export function hookEventsOf(object: unknown): readonly string[] | undefined {
   const written = fieldOf(fieldOf(fieldOf(object, "metadata"), "annotations"), "helm.sh/hook");
   return typeof written === "string" ? written.split(",").map((event) => event.trim().toLowerCase()) : undefined;

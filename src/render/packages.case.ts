@@ -35,7 +35,7 @@ export function writeFiles(root: string, files: Files): void {
   }
 }
 
-/** A folder with these files, until the test ends. */
+/** Creates a folder with these files, which is removed when the test ends. */
 export function folderOf(files: Files = {}): string {
   const root = mkdtempSync(join(tmpdir(), "keelson-packages-"));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));

@@ -5,9 +5,11 @@ import { DESCRIPTOR_FILE, type Descriptor, type PackageFiles, type PackagePatch 
 import { contentOf, parseOutput } from "./output.ts";
 import type { Workspace } from "./workspace.ts";
 
-/** A top-level field that follows each object through kustomize: which one it was, and which patches selected it. */
+/**
+ * A temporary top-level field that tracks each object through kustomize: its index, and the patches that selected it.
+ */
 const TRACE = "keelsonTrace";
-/** Stands for `null`, which a strategic merge would remove from anywhere in its target. */
+/** A placeholder for `null`, which a strategic merge would remove from anywhere in its target. */
 const NULL = "keelson.dev/null";
 
 /** One document of an entry of `spec.patches`. */
@@ -54,7 +56,7 @@ export async function applyPatches(
       patched.push(...(await parseOutput(stringifyJson(restored), origin.file)).map((each) => ({ ...each, origin })));
     }
   }
-  // A deleted object takes its trace with it.
+  // A deleted object leaves no trace field that would show the match.
   const mayHaveDeleted = ({ content }: TargetedPatch): boolean =>
     fieldOf(content, "$patch") === "delete" && patched.length < objects.length;
   const unused = patches.filter((patch, at) => !matched.has(`patch${at}`) && !mayHaveDeleted(patch));
@@ -150,8 +152,8 @@ function withTrace({ initial, body }: ManifestObject, at: number, namespace: str
 }
 
 /**
- * Protects what kustomize would change although no patch names it: `null`, and a list of ports in which only some name their
- * protocol. It drops 53/UDP if 53/TCP omits it.
+ * Protects two things that kustomize changes even without a patch: `null` values, and port lists in which only some
+ * entries have a protocol (it drops 53/UDP if 53/TCP omits the protocol).
  */
 function guarded(value: unknown, field?: string): unknown {
   if (isJsonObject(value))
@@ -177,7 +179,7 @@ function unguarded(value: unknown): unknown {
   );
 }
 
-/** Takes the default back, because only the cluster knows whether the kind is namespaced. */
+/** Removes the defaulted namespace again, because only the cluster knows whether the kind is namespaced. */
 function withoutNamespace(object: JsonObject, defaulted: string): JsonObject {
   if (!isJsonObject(object.metadata)) return object;
   const { namespace, ...metadata } = object.metadata;

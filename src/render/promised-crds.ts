@@ -12,7 +12,7 @@ export interface CustomApi {
   readonly namespaced: boolean;
 }
 
-/** What the CRDs among these objects serve. */
+/** The APIs that the CRDs among these objects serve. */
 export function customApisOf(objects: readonly ManifestObject[]): readonly CustomApi[] {
   return objects
     .filter(({ kind }) => kind === "CustomResourceDefinition")

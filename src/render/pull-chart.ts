@@ -75,7 +75,10 @@ export async function ociArchive(chart: string, workspace: Workspace): Promise<U
   return archive;
 }
 
-/** Helm has an empty home here and knows no wildcard hosts, so Keelson finds the credentials and runs their helper. */
+/**
+ * Helm runs with an empty home and does not support wildcard hosts, so Keelson finds the credentials and runs their
+ * helper.
+ */
 async function pullWithLogins(chart: string, workspace: Workspace): Promise<Uint8Array> {
   const { settings, signal } = workspace;
   const helm = (args: readonly string[]): Promise<string> => workspace.run("helm", args);
@@ -126,7 +129,7 @@ async function pull(
     ([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]),
   );
   await helm(["pull", ...flags, "--", chart]).catch((error: unknown) => {
-    // As in container runtimes, only a registry on this machine may go without TLS.
+    // As in container runtimes, only a registry on loopback may be used without TLS.
     if (!LOOPBACK_REGISTRY.test(chart)) throw error;
     return helm(["pull", ...flags, "--plain-http", "--", chart]);
   });

@@ -38,11 +38,13 @@ const MAX_MESSAGE = 1500;
 const ALL_MASKED =
   "all values of its objects are masked, because it does not render with other text in place of its secret values";
 
-/** What a package renders to. */
+/** The output of rendering a package. */
 export interface Rendered extends Partial<RenderedChart> {
   /** Empty only for a chart that has hooks. */
   readonly objects: readonly ManifestObject[];
-  /** The install, upgrade and delete hooks of a chart, also with `hooks: Skip`: that can change without a render. */
+  /**
+   * A chart's install, upgrade and delete hooks. Kept even with `hooks: Skip`, which can change without a new render.
+   */
   readonly hooks: readonly ManifestObject[];
   /** The rollback hooks of a chart, which never run: `pre-rollback Job undo`. */
   readonly rollbackHooks?: readonly string[];
@@ -82,7 +84,9 @@ export class Renderer {
     return this.masked(rendered, found, { ...context, signal });
   }
 
-  /** What a package makes of text that Helm has rendered earlier, such as a release's manifest. Patches and images apply. */
+  /**
+   * Builds a render from text that Helm rendered earlier, such as a release's manifest. Patches and images are applied.
+   */
   async fromManifest(found: ValidPackage, manifest: string, context: MaskingContext): Promise<Rendered> {
     const rendered = await this.#run(found, context.signal, async (own, workspace) =>
       finish(await parseHelmOutput(manifest, `${own.folder}/${DESCRIPTOR_FILE}`, own), own, workspace),
@@ -90,7 +94,9 @@ export class Renderer {
     return this.masked(rendered, found, context);
   }
 
-  /** A render of this package, with the fields that depend on its secret inputs masked. Without any, it is the same render. */
+  /**
+   * Masks the fields of a render that depend on the package's secret inputs. Without such inputs, returns it unchanged.
+   */
   async masked<T extends Pick<Rendered, "objects" | "hooks"> & { readonly warnings?: readonly string[] | undefined }>(
     rendered: T,
     found: ValidPackage,
@@ -137,8 +143,8 @@ export class Renderer {
   }
 
   /**
-   * The render with stand-ins for the secret inputs, or its error message. Neither may be stored or shown. Undefined if no input
-   * is secret, or if there are only patches, which copy their values.
+   * Renders with placeholders for the secret inputs, and returns the result or its error message. Neither may be stored
+   * or shown. Returns undefined if no input is secret, or if there are only patches, which copy values verbatim.
    */
   async #twin(found: ValidPackage, context: ChartContext, signal: AbortSignal): Promise<Rendered | string | undefined> {
     const { chart, kustomize } = found.descriptor.spec;
@@ -227,13 +233,16 @@ function withSources(error: KeelsonError, unmasked: string, found: ValidPackage)
   return sources === "" ? error : new KeelsonError(error.code, `${error.message} (${sources})`);
 }
 
-/** The new error has no cause, which would contain the values. The folder's random name would make each retry a new message. */
+/**
+ * The new error has no `cause`, which would contain the values. The random folder name is removed, so that retries give
+ * the same message.
+ */
 function maskedError(error: unknown, { root, secrets }: Workspace, values: readonly string[]): KeelsonError {
   const text = secrets
     .mask(maskText(messageOf(error).replaceAll(`${root}/package/`, "").replaceAll(root, "."), values))
     .replace(/\.\/values\/\d+\//g, "")
     .replace(/\s+/g, " ");
-  // The place is at the start of a long message, and the cause at its end.
+  // Cut the middle: a long message has the position at its start and the cause at its end.
   const message =
     text.length > MAX_MESSAGE ? `${text.slice(0, MAX_MESSAGE / 2)} ... ${text.slice(-MAX_MESSAGE / 2)}` : text;
   return new KeelsonError(isKeelsonError(error) ? error.code : "Unreadable", message);

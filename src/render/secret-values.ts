@@ -5,7 +5,9 @@ const SENSITIVE_KEY = /pass|secret|token|key|credential|auth|cert/i;
 const MIN_SENSITIVE = 3;
 const MIN_OTHER = 6;
 
-/** Values that a program may quote in an error message. Any chart value may end up in a Secret, so all of them count. */
+/**
+ * Values that a program may quote in an error message. Includes all chart values, because any may end up in a Secret.
+ */
 export class SecretValues {
   readonly #texts: Set<string> = new Set();
 

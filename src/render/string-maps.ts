@@ -2,7 +2,7 @@ import { isJsonObject } from "../object/index.ts";
 
 /** The fields of built-in kinds that map names to strings, wherever they occur. */
 const ANYWHERE = ["labels", "annotations", "matchLabels", "nodeSelector", "volumeAttributes"];
-/** The same for fields whose name has another meaning in other kinds. */
+/** Fields that are string maps only in these kinds. */
 const BY_KIND: ReadonlyMap<unknown, readonly string[]> = new Map([
   ["ConfigMap", ["data", "binaryData"]],
   ["Secret", ["data", "stringData"]],

@@ -31,7 +31,7 @@ interface WorkspaceSettings extends RenderSettings {
 }
 
 const PREFIX = ".keelson-workspace-";
-/** No render takes so long: the folder's process was killed. */
+/** A folder older than this belongs to a process that was killed, because no render takes that long. */
 const ABANDONED_MS = 10 * 60_000;
 const INHERITED = /^(?:PATH|SSL_CERT_(?:FILE|DIR)|(?:HTTPS?|NO)_PROXY)$/i;
 
