@@ -1,31 +1,31 @@
 import type { ManifestSnapshot } from "../manifest/index.ts";
 
-/** What happens beside snapshots while a source is watched. */
+/** Receives the snapshots and warnings of a watched source. */
 export interface SourceListener {
-  /** A new snapshot; called only where it differs from the one before. Must not throw. */
+  /** Called with each snapshot that differs from the previous one. Must not throw. */
   onSnapshot(snapshot: ManifestSnapshot): void;
-  /** Something about watching itself, once each: file notifications are exhausted, polling is used instead. */
+  /** Called once for each problem with the watch itself, such as a fallback to polling when inotify watches run out. */
   onWarning(message: string): void;
 }
 
 /**
- * Where desired objects come from: a directory of manifests, or an OCI artifact. Every source yields the
- * same snapshots, so that nothing above knows which one it is.
+ * The origin of the desired objects: a directory of manifests, or an OCI artifact. Both yield the same kind of
+ * snapshot, so higher layers need not know which one is used.
  */
 export interface Source {
-  /** Reads everything now. Never fails for what it finds: faults are in the snapshot. Rejects with `Aborted` alone. */
+  /** Reads everything now. Errors in the content are reported in the snapshot. Rejects only with `Aborted`. */
   load(signal: AbortSignal): Promise<ManifestSnapshot>;
   /**
-   * Looks at everything now, and waits for nothing: for who is about to do what cannot be undone. Files that are being
-   * written are in `unsettled`. A watch gets the same snapshot where it is a new one.
+   * Scans everything now, without waiting for files to settle. Use it before an irreversible step. Files that are being
+   * written are listed in `unsettled`. If the snapshot is new, an active watch receives it too.
    */
   look(signal: AbortSignal): Promise<ManifestSnapshot>;
   /**
-   * Loads, hands over the first snapshot, and then one for each change, until `signal` fires; resolves then, with all
-   * watchers and timers gone. One watch at a time.
+   * Delivers the first snapshot and then one for each change. When `signal` aborts, it stops all watchers and timers
+   * and resolves. Only one watch may run at a time.
    */
   watch(listener: SourceListener, signal: AbortSignal): Promise<void>;
-  /** Looks at everything again soon, without waiting for a notification (SIGHUP). */
+  /** Schedules a full scan without waiting for a file notification (SIGHUP). */
   rescan(): void;
   /** Later snapshots have the files of these environments, and of no others. At first none is selected. */
   select?(environments: readonly string[]): void;

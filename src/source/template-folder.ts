@@ -7,17 +7,19 @@ import { buildProblem, contentDigest, loadText, MAX_FILE_BYTES } from "../manife
 import { stringifyJson } from "../object/index.ts";
 import { compareBytes } from "./directory/build-snapshot.ts";
 
-/** How templates are read. The defaults are those of operators that render their manifests. */
+/** Template options. The defaults match those of operators that render their manifests from templates. */
 export interface RenderOptions {
-  /** Go's own functions only, or sprig's, `getOr`, `isSet`, `toYaml` and `include` besides; default `sprig`. */
+  /**
+   * `builtin` has only Go's functions. `sprig`, the default, adds sprig's and `getOr`, `isSet`, `toYaml` and `include`.
+   */
   readonly functions?: "builtin" | "sprig";
-  /** What a variable that is not there means; default `error`. */
+  /** How a missing variable is handled; default `error`. */
   readonly missingKey?: MissingKey;
 }
 
-/** What a folder of templates renders to. A broken file is a problem, and hides no other. */
+/** The output of a folder of templates. An invalid file becomes a problem and does not affect the other files. */
 export interface RenderedFolder {
-  /** Files in lexical order. `origin.line` counts in the rendered text. */
+  /** In lexical file order. `origin.line` refers to the rendered text. */
   readonly objects: readonly ManifestObject[];
   readonly problems: readonly Problem[];
 }
@@ -34,15 +36,15 @@ interface ParsedFile {
 }
 
 /**
- * A folder of Go templates, rendered as the SR-IOV operator's `RenderDir` does: `.yml`, `.yaml` and `.json` files in
- * every folder below, in lexical order; blank results and empty documents are skipped, documents without a kind are
- * faults. Files are read at each rendering, parsed when they have changed.
+ * A folder of Go templates, rendered like the SR-IOV operator's `RenderDir`: all `.yml`, `.yaml` and `.json` files,
+ * recursively and in lexical order. Blank output and empty documents are skipped, and a document without a kind is an
+ * error. Files are read on every render, but parsed again only if they have changed.
  */
 export class TemplateFolder {
   readonly root: string;
   readonly #options: RenderOptions;
   readonly #parsed: Map<string, ParsedFile> = new Map();
-  /** What each folder last rendered to: the same files and values render to the same. */
+  /** The last output of each folder, which is reused while its files and values are unchanged. */
   readonly #rendered: Map<string, { readonly key: string; readonly rendered: RenderedFolder }> = new Map();
 
   constructor(root: string, options: RenderOptions = {}) {
@@ -63,12 +65,12 @@ export class TemplateFolder {
     return rendered;
   }
 
-  /** The rendered text of one file, as it is. */
+  /** Renders one file to text, without parsing the output. */
   renderText(file: string, data: TemplateData): RenderedText {
     return renderFile(this.#parse(file), data);
   }
 
-  /** What is wrong with the templates themselves, without rendering them. */
+  /** Reports syntax errors in the templates without rendering them. */
   lint(folder = ""): readonly Problem[] {
     const found = filesOf(this.root, folder);
     if ("code" in found) return [found];
@@ -136,7 +138,10 @@ function readTemplate(path: string, file: string): string | Problem {
   }
 }
 
-/** In the order of Go's filepath.Walk. What starts with `..` is a ConfigMap volume's own layout. */
+/**
+ * Lists files in the order of Go's filepath.Walk. Skips names that start with `..`, which are internal to ConfigMap
+ * volumes.
+ */
 function filesOf(root: string, folder: string): readonly string[] | Problem {
   try {
     if (!statSync(join(root, folder)).isDirectory()) return [folder];
@@ -162,7 +167,7 @@ function unreadable(file: string, error: unknown): Problem {
   return buildProblem({ code: "Unreadable", message, file, holds: true, digest: "unreadable" });
 }
 
-/** Go's text stands in the message; the line is that of the template. */
+/** The message has Go's error text, and the line refers to the template. */
 function templateProblem(file: string, error: unknown): Problem {
   if (!isKeelsonError(error)) throw error;
   const line = Number(/:(\d+)$/.exec(error.object ?? "")?.[1]);
@@ -176,7 +181,7 @@ function templateProblem(file: string, error: unknown): Problem {
   });
 }
 
-/** A fault of the text that a template rendered to: its line counts there, and that has to be said. */
+/** Marks a problem whose line refers to the rendered text, not to the template. */
 function ofRenderedText(problem: Problem): Problem {
   return { ...problem, message: `in the rendered output: ${problem.message}` };
 }

@@ -10,7 +10,7 @@ import type { Unpacked } from "./unpack.ts";
 
 /** Settings of an {@link ArtifactSource}. */
 export interface ArtifactSourceOptions extends PullerOptions {
-  /** Between two checks of the tag, on average. */
+  /** The average time between two checks of the tag. */
   readonly intervalMs: number;
   /** How the artifact's files are read. */
   readonly files: Omit<DirectorySourceOptions, "root">;
@@ -28,7 +28,7 @@ export class ArtifactSource implements Source {
   readonly #checks: Limiter = new Limiter(1);
   readonly #reads: Limiter = new Limiter(1);
   readonly #wake: Signal = new Signal();
-  /** What {@link #files} reads. It changes only between two of its passes. */
+  /** The artifact that {@link #files} reads. It is replaced only between two scans. */
   #shown: Unpacked | undefined;
   #last: { readonly key: string; readonly snapshot: ManifestSnapshot } | undefined;
   #watch: { readonly listener: SourceListener; delivered: number } | undefined;

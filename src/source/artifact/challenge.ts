@@ -1,4 +1,4 @@
-/** What a server asks for in `WWW-Authenticate`. */
+/** The authentication scheme that a server requests in `WWW-Authenticate`. */
 export type Challenge =
   | { readonly kind: "basic" }
   | { readonly kind: "bearer"; readonly realm: string; readonly service: string; readonly scope: string };

@@ -1,12 +1,12 @@
 import { execFile } from "node:child_process";
 import { abortError } from "../../async/index.ts";
 
-/** One question to a Docker credential helper. */
+/** One call of a Docker credential helper. */
 export interface HelperCall {
   /** The value of `credsStore`, or of an entry of `credHelpers`. */
   readonly name: string;
   readonly server: string;
-  /** The helper gets all of it: cloud identities arrive in variables. */
+  /** Passed to the helper in full, because cloud identities are configured through variables. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Default: 30,000. */
   readonly timeoutMs?: number | undefined;

@@ -12,7 +12,7 @@ export interface Credentials {
   readonly basic?: string | undefined;
   /** An OAuth 2 refresh token. */
   readonly identityToken?: string | undefined;
-  /** A bearer token that the registry takes as it is. */
+  /** A bearer token that is sent to the registry directly. */
   readonly registryToken?: string | undefined;
 }
 
@@ -23,7 +23,7 @@ export interface CredentialSource extends Pick<HelperCall, "environment" | "time
   readonly reference: Pick<ArtifactReference, "host" | "repository">;
 }
 
-/** What a Docker config has for one repository. */
+/** The credentials that a Docker config has for one repository. */
 export interface FoundCredentials {
   /** In the order in which they are tried; never empty. */
   readonly candidates: readonly Credentials[];

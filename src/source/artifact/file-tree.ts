@@ -1,14 +1,13 @@
 import { FileError, type FileStat, type FileSystem } from "../directory/file-system.ts";
 import { invalid, LIMITS, tooManyEntries } from "./manifest.ts";
 
-/** The content of a file. */
 export interface Content {
   readonly size: number;
   readonly digest: string;
   read(limit: number): Uint8Array;
 }
 
-/** What is at a path. */
+/** A file, link or directory of an artifact. */
 export type Member =
   | { readonly kind: "file"; readonly content: Content }
   | { readonly kind: "link"; readonly target: string }
@@ -20,7 +19,7 @@ type Node = Member & {
   readonly children: Map<string, Node>;
 };
 
-/** Where {@link fileSystemOf} shows a tree. */
+/** The path at which {@link fileSystemOf} exposes a tree. */
 export const TREE_ROOT = "/artifact";
 
 const MAX_PATH = 1024;
@@ -64,7 +63,7 @@ export class FileTree {
     }
   }
 
-  /** What is at a path below {@link TREE_ROOT}. */
+  /** Looks up a path below {@link TREE_ROOT}. */
   find(path: string, isFollowing = true): Node | undefined {
     if (!`${path}/`.startsWith(`${TREE_ROOT}/`)) return undefined;
     const found = this.#resolve(path.slice(TREE_ROOT.length), isFollowing);

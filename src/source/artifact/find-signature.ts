@@ -10,7 +10,7 @@ const SIGNATURE = "dev.cosignproject.cosign/signature";
 /** An index may give a bundle's type as `empty`, which is that of its config. */
 const LIKELY = /sigstore|cosign|empty|^$/;
 
-/** Most telling first. */
+/** Most informative first. */
 const REASONS: readonly (readonly [Verdict, string])[] = [
   ["attestation", "it has an attestation, but no signature by a key of --verify-key"],
   ["other artifact", "its signature was made for another artifact"],

@@ -37,7 +37,7 @@ export class Connections {
     const sent = new Promise<IncomingMessage>((resolve, reject) => {
       let response: IncomingMessage | undefined;
       const outgoing = request(options, (incoming) => {
-        // The reader of the body gets the error; a body that nobody reads must not end the process.
+        // The body's reader gets the error. Without this handler, an error on an unread body would end the process.
         response = incoming.on("error", () => {});
         resolve(incoming);
       });
@@ -75,7 +75,7 @@ export async function bodyOf(response: IncomingMessage, limit: number): Promise<
   return Buffer.concat(chunks);
 }
 
-/** A failure that a later check may not have. */
+/** A temporary failure. */
 export function unavailable(message: string, retryAfterMs?: number): KeelsonError {
   return new KeelsonError("RegistryUnavailable", message, retryAfterMs === undefined ? {} : { retryAfterMs });
 }

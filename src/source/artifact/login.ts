@@ -23,7 +23,7 @@ const ANONYMOUS: Grant = { header: undefined, expiresAt: Number.POSITIVE_INFINIT
 const NO_CREDENTIALS: FoundCredentials = { candidates: [{}] };
 const MAX_SCOPES = 8;
 
-/** Authenticates the requests to one host. It keeps what was accepted, and reads the credentials again after a refusal. */
+/** Authenticates the requests to one host. It keeps accepted credentials, and reloads them after a rejection. */
 export class Login {
   readonly #options: LoginOptions;
   readonly #transport: Transport;
@@ -31,9 +31,9 @@ export class Login {
   #scopes: readonly string[];
   #grant: Grant = ANONYMOUS;
   #found: FoundCredentials = NO_CREDENTIALS;
-  /** What the last attempt to log in has sent. */
+  /** The secrets sent in the last login attempt, to be removed from messages. */
   #secrets: readonly string[] = [];
-  /** Some registries respond with 404 to a stranger. That is ruled out once per check. */
+  /** Some registries respond with 404 to anonymous requests, so a 404 triggers one login attempt per check. */
   #mayBeHidden = true;
 
   constructor(options: LoginOptions, transport: Transport) {
@@ -42,12 +42,12 @@ export class Login {
     this.#scopes = [`repository:${options.reference.repository}:pull`];
   }
 
-  /** A check has ended. */
+  /** Resets the state at the end of a check. */
   rest(): void {
     this.#mayBeHidden = true;
   }
 
-  /** Sends a request, and logs in if that is needed. The reply is a refusal only if all credentials were refused. */
+  /** Sends a request, and logs in if needed. Returns a 401 or 403 only if all credentials were rejected. */
   async send(request: Request, signal: AbortSignal): Promise<Reply> {
     const isRegistry = this.#transport.isRegistry(request.url);
     const mayBeHidden = this.#mayBeHidden;
@@ -65,7 +65,7 @@ export class Login {
     return this.#challenge === undefined ? reply : this.#logIn(request, reply, signal);
   }
 
-  /** The error for a response that is no success, with the server's reason and what to do. */
+  /** Builds the error for a failed response, with the server's reason and what to do. */
   errorOf(reply: Reply, server: string): KeelsonError {
     const { status, body, retryAfterMs } = reply;
     const said = this.describe({ status, body });
@@ -89,7 +89,7 @@ export class Login {
       if (!(outcome instanceof Error || isRefusal(outcome) || outcome === refusal)) return outcome;
       outcomes.push(outcome);
     }
-    // A response of the registry comes first: it may refuse only this request, such as a HEAD.
+    // Prefer a registry response to a token error: the registry may reject only this request, such as a HEAD.
     const reply = outcomes.find((each): each is Reply => !(each instanceof Error));
     if (reply === undefined) throw outcomes[0];
     return reply;
@@ -107,18 +107,19 @@ export class Login {
       if (refusal && this.#challenge?.kind === "basic" && grant.header === this.#grant.header) return refusal;
       const reply = await this.#sendWith(grant, request, signal);
       if (!isRefusal(reply)) this.#grant = grant;
-      // The refusal of a token may name another scope.
+      // The response that rejects a token may ask for another scope.
       if (!isRefusal(reply) || isLast || !this.#learn(reply, grant)) return reply;
     }
   }
 
-  /** Takes the challenge of a refusal. True if it asks for something new. */
+  /** Records the challenge of a rejection. Returns true if it differs from the previous one. */
   #learn({ headers }: Reply, refused: Grant): boolean {
     const challenge = parseChallenge(headers["www-authenticate"]);
     const state = (): string => JSON.stringify([{ ...this.#challenge, scope: "" }, this.#scopes]);
     const before = state();
     this.#challenge = challenge ?? this.#challenge;
-    // As crane: the repository's own scope alone at first, then the challenge's in front, because some services read only one.
+    // Like crane, first request only the repository's scope. Then put the challenge's scope first, because some
+    // services read only one.
     if (challenge?.kind === "bearer" && challenge.scope !== "" && refused.header !== undefined)
       this.#scopes = [...new Set([challenge.scope, ...this.#scopes])].slice(0, MAX_SCOPES);
     return state() !== before;
@@ -135,7 +136,7 @@ export class Login {
     return parseChallenge(header) ?? { kind: "basic" };
   }
 
-  /** Returns an error if the token service refuses these credentials, and throws one if it fails. */
+  /** Returns an error if the token service rejects these credentials, and throws one if the service fails. */
   async #grantFor(credentials: Credentials, signal: AbortSignal): Promise<Grant | KeelsonError> {
     const [challenge, { basic, registryToken }] = [this.#challenge, credentials];
     if (registryToken !== undefined) return { ...ANONYMOUS, header: `Bearer ${registryToken}` };

@@ -41,7 +41,7 @@ const PUSH = "push the add-on directory with flux push artifact or oras push";
 /** Annotations go into the status, which has a size limit. */
 const MAX_ANNOTATION = 256;
 
-/** Undefined if the content is no manifest or index. */
+/** Undefined if the content is not a manifest or an index. */
 export function parseManifest(content: Buffer | undefined): OciManifest | undefined {
   const annotations = v.nullish(v.record(v.string(), v.string()), {});
   const descriptor = v.object({
@@ -62,7 +62,7 @@ export function parseManifest(content: Buffer | undefined): OciManifest | undefi
 }
 
 /**
- * What the manifest of an add-on directory says.
+ * Reads the OCI manifest of an add-on directory.
  *
  * @throws KeelsonError InvalidArtifact if it describes anything else, or exceeds a limit
  */

@@ -6,9 +6,9 @@ const MAX_REASON = 300;
 const MIN_SECRET = 4;
 
 /**
- * What the body of an error response says, as `HTTP 403: "…"`.
+ * Summarises an error response as `HTTP 403: "…"`.
  *
- * @param secrets are removed, because a server may repeat the request
+ * @param secrets are removed, because a server may echo the request
  */
 export function describeResponse(status: number, body: Buffer | undefined, secrets: readonly string[]): string {
   const said = secrets
@@ -20,7 +20,10 @@ export function describeResponse(status: number, body: Buffer | undefined, secre
   return `HTTP ${status}${shortened && `: "${shortened}"`}`;
 }
 
-/** Registries use the errors of the distribution specification, token services those of OAuth 2, storage XML and proxies HTML. */
+/**
+ * Extracts the reason. Registries use the distribution specification's errors, token services OAuth 2 errors, storage
+ * services XML, and proxies HTML.
+ */
 function reasonIn(body: string): string {
   if (/^\s*</.test(body)) return /<(?:Message|title)>([^<]*)</i.exec(body)?.[1] ?? "";
   if (!/^\s*[{[]/.test(body)) return body;

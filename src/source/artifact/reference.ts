@@ -1,6 +1,6 @@
 import { KeelsonError } from "../../errors/index.ts";
 
-/** Where an artifact is. */
+/** A parsed `oci://` reference. */
 export interface ArtifactReference {
   /** As the user wrote it. */
   readonly text: string;

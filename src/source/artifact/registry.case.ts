@@ -44,7 +44,7 @@ export class TestRegistry {
   intercept: Interceptor | undefined;
   readonly #server: Server = createServer((request, response) => this.#serve(request, response));
 
-  /** Starts one that ends with the test. */
+  /** Starts a registry that stops when the test ends. */
   static async start(): Promise<TestRegistry> {
     const registry = await new TestRegistry().listen();
     onTestFinished(() => registry.remove());

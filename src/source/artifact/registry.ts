@@ -20,7 +20,7 @@ export interface RegistryOptions extends LoginOptions, TransportOptions {
   readonly reference: ArtifactReference;
 }
 
-/** What a tag or digest names. */
+/** The manifest that a tag or digest resolves to. */
 export interface Resolved {
   readonly digest: string;
   /** Absent if the caller knows the digest. */
@@ -28,7 +28,7 @@ export interface Resolved {
 }
 
 const MAX_PAGES = 10;
-/** How long a registry whose HEAD is of no use gets a GET instead. A GET may count as a pull, so HEAD is tried again. */
+/** How long to use GET after a HEAD gave no usable result. A GET may count as a pull, so HEAD is retried afterwards. */
 const WITHOUT_HEAD_MS = 60 * 60_000;
 const INDEX = "application/vnd.oci.image.index.v1+json";
 const MANIFESTS = [
@@ -74,14 +74,14 @@ export class Registry {
     const byDigest = isNamed && isTag ? await this.manifest(named, signal) : undefined;
     if (byDigest !== undefined) return { digest: named, manifest: byDigest };
 
-    // As crane, fall back to a GET whatever was wrong with the HEAD. It also has the reason of an error.
+    // Like crane, fall back to a GET after any HEAD failure. Its body also has the reason for an error.
     const reply = await this.#get("manifests", version, signal);
     const manifest = this.#documentIn(reply, version);
     if (manifest === undefined) {
       const what = `${isTag ? "tag " : ""}${version} (${this.#login.describe(reply)})`;
       throw unavailable(`the registry has no ${what}: push it, or correct the reference`);
     }
-    // A refusal may only mean that the credentials were renewed between the two requests.
+    // A 401 or 403 may only mean that the credentials were renewed between the two requests.
     if (head !== undefined && !isTransient(head) && head.status !== 401 && head.status !== 403)
       this.#headFrom = clock.monotonic() + WITHOUT_HEAD_MS;
     const digest = digestOfContent(manifest);

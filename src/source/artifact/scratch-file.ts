@@ -6,7 +6,7 @@ import { FileError } from "../directory/file-system.ts";
 
 const CHUNK = 64 * 1024;
 
-/** An open file that is written at its end and read anywhere. Every method throws FileError. */
+/** An open file that supports appends and random reads. Every method throws FileError. */
 export class ScratchFile {
   readonly path: string;
   #descriptor: number | undefined;

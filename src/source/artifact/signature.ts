@@ -14,7 +14,7 @@ export interface Signature {
   readonly signature: string;
 }
 
-/** What a signature says about an artifact. */
+/** The result of checking one signature against an artifact. */
 export type Verdict = "valid" | "other key" | "other artifact" | "attestation";
 
 const IN_TOTO = "application/vnd.in-toto+json";

@@ -5,7 +5,7 @@ export interface TarEntry {
   readonly kind: "file" | "directory" | "link" | "hard link" | "other";
   /** As written. */
   readonly path: string;
-  /** Of a link. */
+  /** The link's target. */
   readonly target: string;
   /** Where its content is in the tar file. */
   readonly offset: number;
@@ -69,7 +69,7 @@ function headerAt(
   return { type, entry: { kind, path, target: textIn(header, 157, 100), offset, size } };
 }
 
-/** What a GNU or PAX header says about the next entry. */
+/** The attributes that a GNU or PAX header sets for the next entry. */
 function extensionsIn(type: string, content: Buffer): readonly (readonly [string, string])[] {
   if (type === "g") return [];
   if (type !== "x") return [[type === "L" ? "path" : "linkpath", textIn(content, 0, content.length)]];

@@ -4,7 +4,7 @@ import { goStruct, parseGoJson } from "./go-json.ts";
 import { unavailable } from "./http.ts";
 import { followRedirects, type Reply, type Transport } from "./transport.ts";
 
-/** What to ask a token service for. */
+/** The parameters of a token request. */
 export interface TokenRequest {
   readonly realm: string;
   readonly service: string;

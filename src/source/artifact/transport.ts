@@ -37,7 +37,7 @@ export const MAX_DOCUMENT_BYTES: number = 4 << 20;
 const MAX_REDIRECTS = 10;
 /** One more than go-containerregistry. A HEAD needs fewer, because a GET follows it. */
 const ATTEMPTS = { GET: 4, POST: 4, HEAD: 2 } as const;
-/** Those of go-containerregistry: 499 is from nginx, and 522 from Cloudflare. */
+/** The same as in go-containerregistry: 499 is from nginx, and 522 from Cloudflare. */
 const TRANSIENT_STATUS = [408, 429, 499, 500, 502, 503, 504, 522];
 const TRANSIENT_CODES = ["ECONNRESET", "ECONNABORTED", "EPIPE", "ETIMEDOUT", "EAI_AGAIN"];
 
@@ -104,7 +104,7 @@ export class Transport {
     }
   }
 
-  /** A registry behind a load balancer that ends TLS refers to itself with `http:`. */
+  /** A registry behind a TLS-terminating load balancer refers to itself with `http:`. */
   #checked(asked: URL): URL {
     const url = this.isRegistry(asked) ? new URL(this.#registry.origin + asked.pathname + asked.search) : asked;
     const mayBePlain = this.#options.isPlainHttp === true || (isLoopback(this.#registry) && isLoopback(url));
@@ -139,7 +139,7 @@ function isLoopback({ hostname }: URL): boolean {
   return isLoopbackName(hostname.replace(/^\[(.*)\]$/, "$1"));
 }
 
-/** What OpenSSL makes of an HTTP response to its handshake. */
+/** Recognises the errors that OpenSSL raises if a plain HTTP server responds to its handshake. */
 function isPlainServer(error: unknown): boolean {
   const codes = ["ERR_SSL_WRONG_VERSION_NUMBER", "ERR_SSL_PACKET_LENGTH_TOO_LONG", "EPROTO"];
   return codes.includes(String(fieldOf(error, "code")));

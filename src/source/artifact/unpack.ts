@@ -15,7 +15,7 @@ import { damaged, type TarEntry, tarEntries } from "./tar.ts";
 export interface Downloaded {
   readonly manifest: Buffer;
   readonly signature: Signature | undefined;
-  /** Has the layers one after the other, from {@link offset} on. */
+  /** Contains the concatenated layers, starting at {@link offset}. */
   readonly file: ScratchFile;
   readonly offset: number;
 }

@@ -6,7 +6,7 @@ import { FileError } from "../directory/file-system.ts";
 import { readChartArchive } from "./chart-archive.ts";
 import type { FoundPackage } from "./find-packages.ts";
 
-/** What a chart's Chart.yaml says. */
+/** Fields of a chart's Chart.yaml. */
 export interface ChartVersion {
   readonly name: string;
   readonly version: string;
@@ -39,7 +39,7 @@ export function chartOfPackage(found: FoundPackage): ChartVersion | undefined {
   }
 }
 
-/** An error is a result too, so that a damaged archive is read once. */
+/** Returns undefined instead of throwing, so that the result is cached and a damaged archive is read only once. */
 function ofArchive(bytes: Uint8Array): ChartVersion | undefined {
   try {
     return chartVersionOf(readChartArchive(bytes, "the chart").get("Chart.yaml"));

@@ -66,12 +66,12 @@ export type ParsedDescriptor =
       readonly descriptor: Descriptor;
       readonly lineOf: (path: readonly (string | number)[]) => number;
     }
-  /** `name` is the package's, if that much can be read. */
+  /** `name` is the package's name, if it could be read. */
   | { readonly kind: "invalid"; readonly errors: readonly DescriptorError[]; readonly name: string | undefined }
   /** It is empty, or a plain manifest that happens to have this file name. */
   | { readonly kind: "other" };
 
-/** What is wrong at one line of a descriptor. */
+/** An error at one line of a descriptor. */
 export interface DescriptorError {
   readonly line: number;
   readonly message: string;

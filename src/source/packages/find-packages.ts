@@ -12,7 +12,7 @@ import { DESCRIPTOR_ANNOTATIONS, needsPrograms, type ParsedDescriptor, parseDesc
 import { digestsOfManifests, digestsOfTree, type InputDigests } from "./input-digest.ts";
 import { unusablePaths } from "./named-paths.ts";
 
-/** A folder of the directory that is a package, with what its files say. */
+/** A package folder, with the result of reading its files. */
 export type FoundPackage = ValidPackage | InvalidPackage;
 
 /** A package that can be rendered. */
@@ -27,7 +27,10 @@ export interface ValidPackage extends InputDigests {
   readonly files: readonly SourceFile[];
   /** All of its files, if Helm or kustomize renders it. {@link files} is empty then. */
   readonly tree?: PackageFiles;
-  /** The parts of its chart's values that come from `valuesFrom` and from overrides. They only explain the descriptor. */
+  /**
+   * The parts of its chart's values that come from `valuesFrom` and from overrides. Only used to show each value's
+   * source.
+   */
   readonly clusterLayers?: readonly ValuesLayer[];
   readonly overrideLayers?: readonly ValuesLayer[];
 }
@@ -38,7 +41,7 @@ export type DescriptorAnnotations = Readonly<Record<string, { readonly value: st
 /** A package with an error in its descriptor or files. */
 export interface InvalidPackage {
   readonly kind: "invalid";
-  /** Undefined if neither the descriptor nor a stored render tells it. */
+  /** Undefined if neither the descriptor nor a stored render has the name. */
   readonly name: string | undefined;
   readonly folder: string;
   readonly input: Digest;
@@ -190,7 +193,7 @@ function describeLostDescriptor(name: string, { state }: ManifestSnapshot, file:
   return `the descriptor of package ${name} ${what}: restore it, or remove the whole folder to uninstall the package`;
 }
 
-/** A folder that cannot be listed, or whose parent cannot, may have any. */
+/** Whether a folder may contain files. Also true if the folder or a parent cannot be listed. */
 function mayHaveFiles({ state, nested, ignored, problems, unsettled }: ManifestSnapshot, folder: string): boolean {
   if (state.kind === "missing") return true;
   const paths = [...(nested?.keys() ?? []), ...ignored.map(({ file }) => file), ...unsettled];

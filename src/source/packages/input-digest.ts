@@ -1,4 +1,5 @@
-// The input digest covers what a render reads, and nothing else. It is stored: changing its form renders every package again.
+// The input digest covers exactly the data that a render reads. It is stored in clusters, so changing its format would
+// render every package again.
 
 import { posix } from "node:path";
 import { isKeelsonError } from "../../errors/index.ts";
@@ -15,9 +16,12 @@ import { kustomizationIn } from "./named-paths.ts";
 
 /** The two digests of a package's files. */
 export interface InputDigests {
-  /** Of what the render reads. Comments, line ends, other files, annotations, `mode` and `hooks` do not count. */
+  /**
+   * Covers the data that the render reads. Ignores comments, line endings, other files, annotations, `mode` and
+   * `hooks`.
+   */
   readonly input: Digest;
-  /** Of the descriptor and all bytes. Earlier releases store and compare only this one. */
+  /** Covers the descriptor and all bytes. Earlier releases store and compare only this digest. */
   readonly legacyInput: Digest;
 }
 
@@ -49,7 +53,7 @@ export function digestsOfTree(descriptor: Descriptor, tree: PackageFiles): Input
   }
 }
 
-/** The input digest of a package whose descriptor has its values from the cluster: the same wherever a value comes from. */
+/** The input digest of a package with its cluster values merged in. It does not depend on where a value comes from. */
 export function mergedInputOf(descriptor: Descriptor, tree: PackageFiles): Digest | undefined {
   try {
     return digestOf(inputsOf(descriptor, tree));
@@ -114,7 +118,7 @@ function digestOfYaml(source: Uint8Array | string): Digest {
   return digestOf(documents.map((document) => (document.kind === "value" ? document.value : document.text)));
 }
 
-/** Without a byte order mark and carriage returns, unless it is binary. */
+/** Ignores a byte order mark and carriage returns, unless the content is binary. */
 function digestOfText({ buffer, byteOffset, length }: Uint8Array): string {
   const bytes = Buffer.from(buffer, byteOffset, length);
   if ((bytes[0] !== 0xef && !bytes.includes("\r\n")) || bytes.includes(0)) return contentDigest(bytes);

@@ -1,4 +1,4 @@
-// What a chart was rendered from, in parts, so that a plan can say which of them change.
+// Separate digests for the parts of a chart's input, so that a plan can show which of them change.
 
 import { isKeelsonError } from "../../errors/index.ts";
 import { digestOf, formatPath } from "../../object/index.ts";
@@ -10,7 +10,7 @@ import { valueLeaves } from "./value-sources.ts";
 
 /** Digests of a chart's input. They are stored in a Secret, with its render. */
 export interface InputParts {
-  /** Of everything but the values. */
+  /** The digest of everything except the values. */
   readonly rest: string;
   /** A short digest of each value, by its path. */
   readonly values: readonly (readonly [path: string, digest: string])[];

@@ -5,7 +5,7 @@ import { fieldOf } from "../../object/index.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
 import { kustomizationIn, pathInPackage } from "./named-paths.ts";
 
-/** What kustomize downloads or clones. */
+/** Paths that kustomize would download or clone. */
 const REMOTE = /^(?:[a-z][a-z0-9+.-]*:\/\/|git::|[\w.-]+@[\w.-]+[:/]|github\.com[:/])/i;
 const PLUGINS = ["generators", "transformers", "validators"];
 /** The fields of a kustomization that name files or folders. */

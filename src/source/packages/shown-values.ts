@@ -19,7 +19,7 @@ const MASK = "***";
 const SENSITIVE_KEY =
   /pass(?:word|phrase|wd)?s?$|secrets?$|tokens?$|credentials?$|(?:api|access|secret|private|license|account|tls)[-_.]?key$|^auth$/i;
 const SENSITIVE_TEXT = /:\/\/[^/\s]*:[^/\s]*@|PRIVATE KEY-----/;
-/** A shorter text counts only if it is a whole field. */
+/** A shorter value matches only a whole field. */
 const MIN_PART = 4;
 
 /**

@@ -7,7 +7,7 @@ import { DESCRIPTOR_FILE } from "../directory/file-rules.ts";
 import { chartValues, type ValuesLayer } from "./chart-values.ts";
 import type { ValidPackage } from "./find-packages.ts";
 
-/** One of the merged values. A list is one value, because no merge enters it. Not masked. */
+/** One of the merged values, unmasked. A list is a single value, because lists are not merged. */
 export interface SourcedValue {
   readonly keys: readonly string[];
   readonly value: unknown;
@@ -16,7 +16,7 @@ export interface SourcedValue {
   readonly isConfidential: boolean;
 }
 
-/** The values of a tree that are not mappings with keys. */
+/** The leaves of a tree of values: everything except non-empty mappings. */
 export function valueLeaves(
   values: JsonObject,
   above: readonly string[] = [],
@@ -67,7 +67,9 @@ const NAMED_SOURCES = 5;
 /** The paths of values in Helm's errors: `at '/a/b'` for a schema, `<.Values.a.b>` for a template. */
 const NAMED_VALUES = /\bat '\/?([^']*)'(?:: additional propert(?:y|ies) ((?:'[^']*'(?:, )?)+))?|\.Values((?:\.\w+)+)/g;
 
-/** Where the values are set that an error of Helm names: `replicas is set in dns/values.yaml:3`. Empty if it names none. */
+/**
+ * Says where the values in a Helm error are set: `replicas is set in dns/values.yaml:3`. Empty if the error names none.
+ */
 export function describeValueSources(found: ValidPackage, message: string): string {
   const named = [...message.matchAll(NAMED_VALUES)].flatMap(([, pointer, extra, chain]) => {
     if (chain !== undefined) return [chain.slice(1).split(".")];

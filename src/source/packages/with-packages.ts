@@ -5,14 +5,14 @@ import { DESCRIPTOR_FILE } from "../directory/file-rules.ts";
 import type { DescriptorAnnotations, ValidPackage } from "./find-packages.ts";
 import { isInFolder } from "./find-packages.ts";
 
-/** What a package contributes to a snapshot in place of its files. */
+/** The content that replaces a package's files in a snapshot. */
 export interface PackageContent {
   readonly folder: string;
   readonly objects: readonly ManifestObject[];
   readonly problems: readonly Problem[];
   readonly warnings?: readonly string[] | undefined;
   readonly annotations?: DescriptorAnnotations | undefined;
-  /** Its zero-length templates. The objects that they had are held. */
+  /** Its zero-length templates. The prune of their former objects is held. */
   readonly blank?: readonly string[] | undefined;
 }
 

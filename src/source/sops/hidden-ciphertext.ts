@@ -1,8 +1,8 @@
 import { CIPHERTEXT_ANNOTATION, fieldOf, leavesOf } from "../../object/index.ts";
 
-/** A whole encrypted value. A policy or a manual that only mentions its start is none. */
+/** Matches a whole encrypted value, but not a policy or manual that only mentions the prefix. */
 const VALUE = /ENC\[AES256_GCM,data:[^,\s]*,iv:[^,\s]+,tag:/;
-/** Two parts of that start in base64, at each of the three offsets. A line break can cut only one of them. */
+/** Two pieces of the prefix in base64, at each of the three alignments. A line break can split only one of the two. */
 const ENCODED = ["ENC[AES256", "GCM,data:"].flatMap((text) =>
   [0, 1, 2].map((offset) => btoa("   ".slice(0, offset) + text).slice([0, 2, 3][offset], -4)),
 );

@@ -21,12 +21,12 @@ export interface Plaintext {
 }
 
 /**
- * What a file is read for. `input`: Helm or kustomize gets it as sops prints it. `manifest` and `override`: each object gets
- * the annotation that lists its decrypted fields.
+ * The purpose of a file. An `input` goes to Helm or kustomize as sops prints it. In a `manifest` or `override`, each
+ * object gets an annotation that lists its decrypted fields.
  */
 export type Use = "input" | "manifest" | "override";
 
-/** A document, and what it was before decryption. */
+/** A document before and after decryption. */
 interface Decrypted {
   readonly plain: Document;
   readonly stored: Document | undefined;
@@ -65,7 +65,7 @@ function confidentialIn({ plain, stored }: Decrypted): readonly unknown[] {
     .map(({ value }) => value);
 }
 
-/** sops encrypts these too by default. Other objects repeat them. */
+/** sops encrypts these fields by default too, but they are not secret: other objects refer to them. */
 const NOT_CONFIDENTIAL = /^(?:apiVersion|kind|metadata\.(?:name|namespace|labels\..*))$/;
 
 async function outputOf(
@@ -114,7 +114,10 @@ function decryptedLeaves(plain: unknown, stored: unknown, keys: readonly string[
   return Object.entries(plain).flatMap(([key, part]) => decryptedLeaves(part, fieldOf(stored, key), [...keys, key]));
 }
 
-/** Each document as JSON, on the line on which it starts in the encrypted file. That is the file which users open. */
+/**
+ * Writes each document as JSON on its starting line in the encrypted file, so that line numbers match the file users
+ * open.
+ */
 function marked(documents: readonly Decrypted[], use: Use): Uint8Array {
   if (documents.some(({ plain }) => plain.kind === "fault"))
     return Buffer.from(documents.map(({ plain }) => plain.text).join("\n---\n"));

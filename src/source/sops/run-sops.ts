@@ -8,7 +8,7 @@ import type { Format } from "./ciphertext.ts";
 export interface SopsOptions {
   /** A path, or a name to look up in PATH. Default: `sops`. */
   readonly program?: string | undefined;
-  /** sops gets the variables for its keys from it. */
+  /** The environment from which sops gets its key variables. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** If given, a file without a key is read with placeholders for its encrypted values, and reported here. Only for checks. */
   readonly onPlaceholders?: ((file: string) => void) | undefined;

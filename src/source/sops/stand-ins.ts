@@ -1,5 +1,6 @@
-// A package with other text in place of its secret values. What its render has in common with the real one does not depend
-// on them, however a template encodes them. Stand-ins are derived from the secrets, so they are as confidential.
+// Replaces a package's secret values with placeholders (stand-ins). Any field that is equal in the placeholder render
+// and the real render does not depend on a secret, however a template encodes it. Stand-ins are derived from the
+// secrets, so they are confidential too.
 
 import { contentDigest, readDocuments } from "../../manifest/index.ts";
 import { isJsonObject, type JsonObject, stringifyJson } from "../../object/index.ts";
@@ -9,7 +10,7 @@ import { contentOf } from "./ciphertext.ts";
 import { confidentialValues } from "./confidential-values.ts";
 import type { DecryptedFile } from "./load-decrypted.ts";
 
-/** A character becomes the next one of its ring, so hexadecimal, base64 and DNS names stay valid. */
+/** Each character is replaced by the next one in its group, so hexadecimal, base64 and DNS names stay valid. */
 const RINGS = ["123456789", "abcdef", "ghijklmnopqrstuvwxyz", "ABCDEF", "GHIJKLMNOPQRSTUVWXYZ"];
 
 /** A text of the same shape. Only separators stay, up to three in a row, because templates split URLs and lists at them. */

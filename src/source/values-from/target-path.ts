@@ -21,7 +21,7 @@ export interface Target {
   readonly value: unknown;
 }
 
-/** The values with one more. The other items of a list stay. */
+/** Sets one value at its path. The other items of a list are kept. */
 export function withTarget(values: JsonObject, { path, value }: Target): JsonObject {
   const set = (base: unknown, [step, ...rest]: readonly (string | number)[]): unknown => {
     if (step === undefined) return value;

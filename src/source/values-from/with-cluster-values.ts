@@ -6,7 +6,7 @@ import { mergedInputOf } from "../packages/input-digest.ts";
 import type { ValuesReference } from "./reference.ts";
 import { type Target, valueIn, withTarget } from "./target-path.ts";
 
-/** What is known of a ConfigMap or Secret. */
+/** The result of reading a ConfigMap or Secret. */
 export type ValuesObject =
   | { readonly kind: "found"; readonly data: ReadonlyMap<string, string> }
   | { readonly kind: "missing" }
@@ -22,11 +22,14 @@ export interface PackageWithValues extends ValidPackage {
   readonly confidential?: readonly string[];
   /** The optional references that are gone, and whose last values are used. */
   readonly kept?: readonly string[];
-  /** The input digest of an earlier release, if that gave Helm other values: it applied each `targetPath` in its turn, not last. */
+  /**
+   * The input digest that an earlier release computed, if it gave Helm other values. It applied each `targetPath` in
+   * list order instead of last.
+   */
   readonly formerInput?: Digest;
 }
 
-/** What one reference adds. */
+/** The values that one reference adds. */
 type Addition = { readonly values: JsonObject } | Target;
 
 /** The references of a package that is rendered. */
@@ -78,7 +81,7 @@ export function withClusterValues(
   }
   return {
     ...found,
-    // Which optional references were present counts too: the record has to learn their texts.
+    // The digest also covers which optional references exist, so that their texts get stored in the record.
     ...withAdditions(found, additions, Object.keys(optionalValues)),
     clusterLayers,
     optionalValues,
