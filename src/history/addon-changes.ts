@@ -1,4 +1,4 @@
-// What revisions say about single add-ons. An add-on's history is a question to the revisions, not a second store. Pure.
+// Derives each add-on's history from the set's revisions. It is not stored separately. Pure.
 import type { RevisionSummary } from "./revision.ts";
 import { addonOfEntry, type IndexEntry } from "./revision-index.ts";
 
@@ -20,7 +20,7 @@ export interface AddonChange {
 /** The add-ons that changed, or were renamed, between two revisions. */
 export type AddonChanges = ReadonlyMap<string, AddonChange>;
 
-/** Each add-on keeps so many versions, however often the others change. */
+/** The number of versions kept for each add-on, however often the other add-ons change. */
 const VERSIONS_PER_ADDON = 5;
 const SHOWN = 3;
 
@@ -52,7 +52,7 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
   return changes;
 }
 
-/** New names by former name: an add-on has ended, and a new one has an object of it. */
+/** Maps former names to new names. An add-on was renamed if it disappeared and a new add-on has one of its objects. */
 function renames(before: Members, after: Members): ReadonlyMap<string, string> {
   const [had, has] = [addonsOf(before), addonsOf(after)];
   const renamed = new Map<string, string>();
@@ -103,7 +103,10 @@ export function revisionsOfVersions(
   return new Set(changed.flatMap((own) => own.flatMap(({ since }) => since ?? []).slice(-VERSIONS_PER_ADDON)));
 }
 
-/** What a cause calls the source of an object. A chart's values and version change its objects more often than their template. */
+/**
+ * The name of an object's source in a revision's cause. For a chart this is the package, because its objects change
+ * more often through values or the version than through their template.
+ */
 export function sourceName({ file, package: of }: Pick<IndexEntry, "file" | "package">): string {
   return of?.isChart ? `package ${of.name}` : file;
 }
@@ -124,7 +127,7 @@ export function describeChange(
 /** The cause of a revision that has the objects of the one before. */
 export const NO_CHANGE = "files changed, objects did not";
 
-/** The first of some names, and how many more there are. */
+/** Lists the first few names, and counts the rest. */
 export function listed(names: readonly string[], unit = ""): string {
   const more = names.length - SHOWN;
   return `${names.slice(0, SHOWN).join(", ")}${more > 0 ? ` and ${more} more${unit}` : ""}`;

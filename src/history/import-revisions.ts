@@ -2,12 +2,12 @@ import { isKeelsonError } from "../errors/index.ts";
 import { inOwnNamespace, type KubeClient } from "../kube/index.ts";
 import { importedSecret, packSelector, revisionSelector, SECRETS } from "./revision-secrets.ts";
 
-/** Each may hold half a mebibyte. */
+/** The page size is small because each Secret can contain half a mebibyte. */
 const PAGE = 20;
 
 /**
- * Copies the revisions of a set from another namespace, marked as imported: whoever could write there may have made them. What
- * is there already stays. Answers how many objects were copied.
+ * Copies a set's revisions from another namespace. They are marked as imported, because anyone with write access to
+ * that namespace could have created them. Existing Secrets are kept. Returns the number of copied objects.
  */
 export async function importRevisions(
   client: KubeClient,
@@ -15,7 +15,7 @@ export async function importRevisions(
   signal: AbortSignal,
 ): Promise<number> {
   let copied = 0;
-  // A revision that is there must find its packs.
+  // Copy the packs first, so that no revision exists without its packs.
   for (const labelSelector of [packSelector(set), revisionSelector(set)]) {
     for await (const { objects } of client.list(SECRETS, { namespace: from, labelSelector, limit: PAGE, signal })) {
       for (const object of objects) {

@@ -1,17 +1,17 @@
 /**
- * # history: what was desired, and what was written
+ * # history: revisions and the audit journal
  *
- * - Revisions (`revision-store.ts`): each desired set that was applied, kept in the cluster as Secrets: an index for each
- *   revision, and packs of object bodies that revisions share. `revision-diff.ts` compares two of them.
- * - Journal (`journal.ts`): one line of JSON for each write that was made or refused, on the disk of the machine that
- *   wrote it; each line holds the hash of the one before it. `journal-reader.ts` searches, follows and verifies it.
+ * - Revisions (`revision-store.ts`): every desired set that was applied, stored in the cluster as Secrets. Each
+ *   revision has an index, and revisions share packs of object bodies. `revision-diff.ts` compares two revisions.
+ * - Journal (`journal.ts`): one JSON line for each successful or rejected write, on the writer's local disk. Each line
+ *   contains the hash of the previous line. `journal-reader.ts` searches, follows and verifies the journal.
  *
- * Invariants: a revision never changes once it is stored, and no number is given twice; no body is stored twice in a row;
- * what the journal cannot write never stops anything, and what it lost it says; values of Secrets leave this folder only
- * as manifests to be applied, and masked in everything that people read.
+ * Invariants: a stored revision is immutable, and its number is never reused; an unchanged body is not stored again; a
+ * journal failure never blocks anything, and lost lines are recorded as a gap; Secret values leave this folder only in
+ * manifests to be applied, and are masked in all output for users.
  *
- * It decides neither when a revision is due nor what becomes of one; and it does not know the engine: who hands in
- * entries has made them.
+ * It does not decide when a revision is stored or how it is used, and it does not know the engine: callers build the
+ * journal entries.
  */
 export {
   type AddonChange,

@@ -7,7 +7,7 @@ import { headPath, journalPath, MOST_FILES } from "./journal-file.ts";
 import { checkLine, type JournalLine, type JournalTail, parseLine, timeOfLine } from "./journal-line.ts";
 import { matchesPattern, type ObjectPattern } from "./object-pattern.ts";
 
-/** Where a journal is. */
+/** Locates a set's journal. */
 export interface JournalPlace {
   /** Candidates for the state directory: the first that has a journal of the set is read. */
   readonly directories: readonly string[];
@@ -58,7 +58,7 @@ function filterOf({ since, object }: JournalQuery): (text: string) => JournalLin
 /** An integrity error in a journal. */
 export interface JournalFault {
   readonly file: string;
-  /** From 1. */
+  /** 1-based. */
   readonly line: number;
   readonly message: string;
 }
@@ -71,7 +71,7 @@ export interface JournalCheck {
   /** The number of the oldest remaining line; older ones were rotated out. */
   readonly first: number;
   readonly last: number;
-  /** Gaps that were recorded as such, and how many lines they stand for. */
+  /** The number of gap lines; `lost` is the number of lines that they report as lost. */
   readonly gaps: number;
   readonly lost: number;
   /** Empty if no line is altered or missing. */

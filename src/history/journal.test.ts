@@ -206,7 +206,7 @@ describe("a disk that becomes full under the journal", () => {
     made.flush();
     const filler = join(directory, "filler");
     fill(filler);
-    // Room for some of the lines that come now.
+    // Free enough space for only some of the next lines.
     truncateSync(filler, statSync(filler).size - 4096);
 
     const names = Array.from({ length: 60 }, (_, at) => `object-${at}`);

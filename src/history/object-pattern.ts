@@ -1,17 +1,18 @@
 import type { ObjectRef } from "../object/index.ts";
 
-/** Which objects are meant, as a person writes it. */
+/** A user's pattern for selecting objects. */
 export interface ObjectPattern {
-  /** Lower case: kind or plural, with or without its group (`deployments.apps`); undefined: any. */
+  /** The lower-case kind or plural, optionally with its group (`deployments.apps`). Undefined matches any kind. */
   readonly kind: string | undefined;
-  /** undefined: any. */
+  /** Undefined matches any namespace. */
   readonly namespace: string | undefined;
   readonly name: string;
 }
 
 /**
- * Reads `NAME`, `KIND/NAME`, `KIND/NAMESPACE/NAME`, and the form of messages: `KIND NAME`, `KIND NAMESPACE/NAME`. An empty
- * namespace (`ClusterRole//admin`) is that of cluster-scoped objects. Undefined where it is none of these. Pure.
+ * Parses `NAME`, `KIND/NAME`, `KIND/NAMESPACE/NAME`, and the forms used in messages: `KIND NAME` and
+ * `KIND NAMESPACE/NAME`. An empty namespace (`ClusterRole//admin`) selects cluster-scoped objects. Returns undefined
+ * for any other text. Pure.
  */
 export function parseObjectPattern(text: string): ObjectPattern | undefined {
   const spaced = /^(\S+)\s+(\S+)$/.exec(text.trim());
@@ -22,15 +23,15 @@ export function parseObjectPattern(text: string): ObjectPattern | undefined {
   return { kind: kind === "" ? undefined : kind, namespace: parts.length > 2 ? parts[1] : undefined, name };
 }
 
-/** Whether an object is meant. Pure. */
+/** Whether an object matches the pattern. Pure. */
 export function matchesPattern(ref: ObjectRef, { kind, namespace, name }: ObjectPattern): boolean {
   if (ref.name !== name || (namespace !== undefined && namespace !== ref.namespace)) return false;
   return kind === undefined || kindNames(ref).some((each) => each === kind);
 }
 
 /**
- * Short names of the API server's own kinds, as `kubectl api-resources` lists them. The journal is read without a cluster;
- * those of custom resources are known to the API server alone.
+ * Short names of the built-in kinds, as in `kubectl api-resources`. The journal is read without a cluster, so the short
+ * names of custom resources are not available.
  */
 const SHORT_NAMES: Readonly<Record<string, string>> = {
   certificatesigningrequest: "csr",
@@ -62,7 +63,7 @@ const SHORT_NAMES: Readonly<Record<string, string>> = {
   storageclass: "sc",
 };
 
-/** The names that a kind goes by, in lower case: singular, plural and short, with and without its group. */
+/** All lower-case names of a kind: singular, plural and short, each with and without the group. */
 function kindNames({ kind, group }: ObjectRef): readonly string[] {
   const singular = kind.toLowerCase();
   const short = SHORT_NAMES[singular];

@@ -35,7 +35,7 @@ const CONTENT = v.pipe(
 export class OverrideStore {
   readonly #options: SecretStoreOptions;
   readonly #secrets: SecretStore;
-  /** Of the content that the Secret is known to have. */
+  /** The digest of the Secret's last known content. */
   #digest: string | undefined;
 
   constructor(options: SecretStoreOptions) {
@@ -62,7 +62,7 @@ export class OverrideStore {
     }
   }
 
-  /** Makes no request if the Secret has this content already, unless it may be lost. Calls must not overlap. */
+  /** Skips the request if the Secret already has this content, unless `isLost` is set. Calls must not overlap. */
   async save(
     { files, mounts, generation, environment }: StoredOverrides,
     signal: AbortSignal,

@@ -6,15 +6,15 @@ import type { ManifestObject } from "../manifest/index.ts";
 import type { Digest } from "../object/index.ts";
 
 /**
- * Bytes of one Secret's value: in base64, with its metadata and managedFields, far below the API server's limit of 1 MiB
- * of values and etcd's of 1.5 MiB for a request.
+ * The size of one Secret's value. Even in base64 and with metadata and managedFields, this stays well below the API
+ * server's limit of 1 MiB of data and etcd's limit of 1.5 MiB per request.
  */
 export const CHUNK_BYTES: number = 700 * 1024;
 
-/** Text of one pack before it is compressed: what is held in memory at once when a revision is read or written. */
+/** The uncompressed size of one pack. This bounds the memory that reading or writing a revision needs. */
 const PACK_CHARACTERS = 4 << 20;
 
-/** Guards against a Secret that somebody else has put there. */
+/** Limits decompression, in case another client has planted a Secret. */
 const MAX_TEXT_BYTES = 256 << 20;
 
 const compress = promisify(gzip);
@@ -23,14 +23,14 @@ const decompress = promisify(gunzip);
 /** Bodies by content digest. */
 export type Bodies = ReadonlyMap<Digest, string>;
 
-/** A compressed text, in pieces that each fit into a Secret. */
+/** A compressed text, split into chunks that each fit into a Secret. */
 export interface Pack {
-  /** First 20 hexadecimal digits of the SHA-256 of the text: equal content has an equal name. */
+  /** The first 20 hexadecimal digits of the text's SHA-256, so equal content gets the same name. */
   readonly name: string;
   readonly chunks: readonly Buffer[];
 }
 
-/** Compresses a text, away from the event loop. */
+/** Compresses a text without blocking the event loop. */
 export async function packText(text: string): Promise<Pack> {
   const compressed = await compress(text, { level: 6 });
   const chunks: Buffer[] = [];
@@ -38,7 +38,11 @@ export async function packText(text: string): Promise<Pack> {
   return { name: packName(text), chunks };
 }
 
-/** The inverse of {@link packText}. @throws KeelsonError Unreadable where pieces are damaged, or not of this pack */
+/**
+ * The inverse of {@link packText}.
+ *
+ * @throws KeelsonError Unreadable if a chunk is damaged or belongs to another pack
+ */
 export async function unpackText(pack: Pack): Promise<string> {
   const text = await decompress(Buffer.concat(pack.chunks), { maxOutputLength: MAX_TEXT_BYTES }).then(
     (bytes) => bytes.toString(),
@@ -55,7 +59,7 @@ function packName(text: string): string {
   return createHash("sha256").update(text).digest("hex").slice(0, 20);
 }
 
-/** Groups bodies so that each group is a pack of moderate size; in order of digests, so that equal sets give equal packs. */
+/** Splits bodies into groups of one pack each. Sorts by digest, so that equal sets produce equal packs. */
 export function groupBodies(bodies: Bodies): readonly Bodies[] {
   const groups: Map<Digest, string>[] = [];
   let room = 0;
@@ -72,12 +76,12 @@ export function groupBodies(bodies: Bodies): readonly Bodies[] {
   return groups;
 }
 
-/** One line for each body: its digest, a blank, the body. Bodies are JSON on one line. */
+/** Writes one line for each body: its digest, a space, and the body as single-line JSON. */
 export function writeBodies(bodies: Bodies): string {
   return [...bodies].map(([digest, body]) => `${digest} ${body}\n`).join("");
 }
 
-/** The inverse of {@link writeBodies}; only bodies that `isWanted`. */
+/** The inverse of {@link writeBodies}. Returns only the bodies for which `isWanted` is true. */
 export function readBodies(text: string, isWanted: (digest: Digest) => boolean): Bodies {
   const bodies = new Map<Digest, string>();
   for (const line of text.split("\n")) {
@@ -93,7 +97,7 @@ export function initialOf(digest: Digest): Digest {
   return `${digest}+initial`;
 }
 
-/** What is stored under an object's digest: its body, followed by a line with its ignored fields if it has any. */
+/** The text stored under an object's digest: its body, followed by a line with its ignored fields if it has any. */
 export function storedBody({ digest, body, initial }: ManifestObject): string {
   return initial === undefined ? body : `${body}\n${initialOf(digest)} ${initial}`;
 }

@@ -7,32 +7,32 @@ import type { PackRef } from "./revision-index.ts";
 /** Everything that is stored about one package. Each change is one write, so a new leader continues from any record. */
 export interface PackageRecord<R = Render> {
   readonly name: string;
-  /** The render that is reconciled, unless a revision runs in its place. */
+  /** The render that is reconciled, unless the add-on runs from a stored revision. */
   readonly active?: R | undefined;
   /** The render that waits for its pre hooks. */
   readonly next?: R | undefined;
   readonly run?: HookRun | undefined;
-  /** The renders of a chart that ran before `active`, oldest first. A revision that runs names one of them. */
+  /** The chart's renders that ran before `active`, oldest first. An active revision refers to one of them. */
   readonly earlier?: readonly EarlierRender[] | undefined;
   /** The last upgrades that were replaced before their objects were applied, oldest first. */
   readonly attempts?: readonly Attempt[] | undefined;
-  /** It is `Unmanaged`. Its objects are orphaned, also if its folder is removed before that has ended. */
+  /** The package is `Unmanaged`. Its objects are orphaned, even if its folder is removed before that has finished. */
   readonly isOrphaning?: boolean | undefined;
-  /** It was uninstalled. `active` stays for the passwords of the volumes that were left. */
+  /** The package was uninstalled. `active` is kept because it has the passwords for the remaining volumes. */
   readonly isUninstalled?: boolean | undefined;
   /** Keelson did not write its Secret: it comes from a backup, and may be older than the objects. Never stored. */
   readonly isRestored?: boolean | undefined;
   /** When a restored record was found to match the objects, in milliseconds since the epoch. */
   readonly verifiedAt?: number | undefined;
-  /** Its objects were applied, so that a change is an upgrade. */
+  /** Its objects have been applied, so the next change is an upgrade. */
   readonly isInstalled: boolean;
   /** The post hooks of the active render have not all run. */
   readonly owesHooks?: boolean | undefined;
   /** The active render is the manifest of a Helm release that Helm still lists. Nothing is applied yet. */
   readonly isMigrating?: boolean | undefined;
-  /** The time of the last `keelson refresh` that was followed. */
+  /** The time of the last `keelson refresh` that was carried out. */
   readonly refreshed?: number | undefined;
-  /** By input digest: the digest under which pins, revisions and nodes know the same merged input. */
+  /** Maps an input digest to the digest that pins, revisions and other nodes use for the same merged input. */
   readonly aliases?: Readonly<Record<Digest, Digest>> | undefined;
   /** The uid of the package's Namespace when its hooks last ran. */
   readonly namespaceUid?: string | undefined;
@@ -62,13 +62,13 @@ export interface HookRef {
   readonly name: string;
 }
 
-/** What a package rendered to. */
+/** The output of rendering a package. */
 export interface Render extends RenderDetails {
   readonly objects: readonly ManifestObject[];
   readonly hooks: readonly ManifestObject[];
 }
 
-/** What is known about a render, beside its objects. */
+/** A render's metadata, without its objects. */
 export interface RenderDetails {
   /** The package's folder, relative to the directory. */
   readonly folder: string;
@@ -76,15 +76,21 @@ export interface RenderDetails {
   readonly input: Digest;
   /** The digest of its input with all values merged, wherever they came from. Default: `input`. */
   readonly merged?: Digest | undefined;
-  /** Names it in revisions. It is the digest of its first objects, and outlasts changes that need no upgrade. */
+  /**
+   * Identifies the render in revisions. It is the digest of its original objects, and does not change with edits that
+   * need no upgrade.
+   */
   readonly id?: Digest | undefined;
   /** The digest of the secret values that its objects were masked for. */
   readonly secrets?: Digest | undefined;
   /** How many files its package had. */
   readonly files?: number | undefined;
-  /** Its hooks that had not ended when another input arrived. They continue if its own input returns. */
+  /** The progress of hooks that a new input interrupted. They continue if this render's input returns. */
   readonly progress?: HookRun | undefined;
-  /** The legacy digest of the files as they are now, for an older leader. Absent if an earlier release stored the render. */
+  /**
+   * The legacy digest of the current files, for a leader of an older release. Absent if such a release stored the
+   * render.
+   */
   readonly legacyInput?: Digest | undefined;
   /** `hooks: Skip` */
   readonly skipsHooks?: boolean | undefined;
@@ -93,33 +99,33 @@ export interface RenderDetails {
   readonly namespace: string;
   readonly warnings?: readonly string[] | undefined;
   readonly chart?: ChartVersion | undefined;
-  /** The chart's zero-length files, as origins name them. */
+  /** The chart's zero-length files, with the paths used in object origins. */
   readonly blank?: readonly string[] | undefined;
   /** The chart's rollback hooks, which never run: `pre-rollback Job undo`. */
   readonly rollbackHooks?: readonly string[] | undefined;
   readonly expiry?: Expiry | undefined;
   readonly isUpgrade?: boolean | undefined;
-  /** The cluster that the chart was last rendered for. Absent if the chart does not look at the cluster. */
+  /** The cluster that the chart was last rendered for. Absent if the chart does not read the cluster. */
   readonly capabilities?: Capabilities | undefined;
   /** The keys of its Secrets with generated values. Absent if it has no volumes, or if they are not known. */
   readonly generatedSecrets?: readonly string[] | undefined;
-  /** An automatic render has omitted objects. */
+  /** An automatic render dropped some objects, so their prune is held. */
   readonly holdsRemovals?: boolean | undefined;
   /** An automatic render was not applied, because it would have replaced generated values. */
   readonly needsRefresh?: boolean | undefined;
-  /** For plans. Absent if an earlier release has rendered it. */
+  /** Lets a plan show which inputs changed. Absent if an earlier release made the render. */
   readonly parts?: InputParts | undefined;
   /** The texts of its optional `valuesFrom`, which stay in use if their objects disappear. */
   readonly optionalValues?: Readonly<Record<string, string>> | undefined;
 }
 
-/** What a chart can see of a cluster through `.Capabilities`. */
+/** The cluster properties that a chart can read through `.Capabilities`. */
 export interface Capabilities {
   /** `1.34` */
   readonly version: string;
   /** A short hash of each served group, version and kind, separated by spaces. */
   readonly apis: string;
-  /** Those of `apis` that were not served yet, but that the chart's own CRDs add. */
+  /** The entries of `apis` that were not served yet, but that the chart's own CRDs add. */
   readonly promised?: string | undefined;
   /** Groups that discovery could not list. */
   readonly unavailable: readonly string[];
@@ -136,7 +142,7 @@ export interface HookRun {
   readonly done: number;
   /** When this attempt of the current hook began, in milliseconds since the epoch. Stored before its object is created. */
   readonly startedAt?: number | undefined;
-  /** What was last seen of the Pod of the current hook. */
+  /** The last observed state of the current hook's Pod. */
   readonly pod?: "started" | "unschedulable" | undefined;
   /** How often the current hook has failed. */
   readonly failures: number;

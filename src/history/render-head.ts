@@ -16,7 +16,7 @@ export type Head = PackageRecord<PackedRender>;
 /** The key of its content. */
 export const HEAD_KEY = "render.json";
 
-/** The API server stamps a new object and its managedFields one after the other. */
+/** A tolerance: the API server sets a new object's creationTimestamp and its managedFields times separately. */
 const STAMPED_WITHIN_MS = 5_000;
 
 const FLAG = v.optional(v.boolean());
@@ -95,7 +95,10 @@ export function parseHead(secret: KubeObject, manager: string): Head | undefined
   return isRestored(secret, manager) ? { ...head.output, isRestored: true } : head.output;
 }
 
-/** A restore drops managedFields, gives the content to another manager, or keeps entries that are older than the new object. */
+/**
+ * Detects a restore from backup, which drops managedFields, assigns the data to another field manager, or keeps entries
+ * that are older than the new object.
+ */
 function isRestored({ metadata: { managedFields = [], creationTimestamp } }: KubeObject, own: string): boolean {
   const entry = managedFields.find(
     ({ manager, fieldsV1 }) => manager === own && fieldOf(fieldsV1?.["f:data"], `f:${HEAD_KEY}`) !== undefined,

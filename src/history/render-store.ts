@@ -38,7 +38,7 @@ const ENTRY = v.pipe(
 export class RenderStore {
   readonly #options: SecretStoreOptions;
   readonly #secrets: SecretStore;
-  /** Collecting must not see a pack whose head is not written yet. */
+  /** Serialises writes, so that garbage collection never sees a pack whose head is not written yet. */
   readonly #writes: Limiter = new Limiter(1);
   /** The packs that heads point to, so that recording a hook's progress does not write them again. */
   #packs: WeakMap<Render["objects"], PackRef> = new WeakMap();
@@ -48,7 +48,7 @@ export class RenderStore {
     this.#secrets = new SecretStore(options);
   }
 
-  /** All records. A damaged head or render is left out: it counts as lost. */
+  /** Loads all records. A damaged head or render is omitted, and so treated as lost. */
   async load(inMemory: InMemory, signal: AbortSignal): Promise<readonly PackageRecord[]> {
     const unpack = (render: PackedRender | undefined): Promise<Render | undefined> | undefined =>
       render && this.#unpack(render, inMemory, signal).catch(ifUnreadable);
@@ -66,12 +66,17 @@ export class RenderStore {
     return this.#heads(signal);
   }
 
-  /** An earlier render with its objects; undefined if its pack is gone. An earlier release deletes it. */
+  /**
+   * Loads the objects of an earlier render. Returns undefined if its pack is gone; older releases delete such packs.
+   */
   open(render: EarlierRender, signal: AbortSignal): Promise<Render | undefined> {
     return this.#unpack(render, () => undefined, signal).catch(ifUnreadable);
   }
 
-  /** A stored render as an earlier one; undefined if it is not stored. The files that return bring their own values. */
+  /**
+   * Converts a stored render to an entry of `earlier`, or returns undefined if it is not stored. Details about the
+   * input are dropped, because the files provide them again if the source returns to this version.
+   */
   asEarlier({
     objects,
     hooks: _,
@@ -108,7 +113,7 @@ export class RenderStore {
     }, signal);
   }
 
-  /** Those of the records whose head or renders are no longer stored. The next {@link save} writes them in full. */
+  /** The records whose head or renders are no longer stored. The next {@link save} writes them in full. */
   lost(records: readonly PackageRecord[], signal: AbortSignal): Promise<readonly PackageRecord[]> {
     const { set } = this.#options;
     return this.#writes.run(async () => {

@@ -2,18 +2,18 @@ import { treeOf } from "../manifest/index.ts";
 import { type FieldChange, fieldDiff, type KubeObject, maskSecret, type ObjectRef, refKey } from "../object/index.ts";
 import { compareSets, type Revision, type RevisionObject, type SetMember } from "./revision.ts";
 
-/** One object that two revisions have differently. */
+/** One object that differs between two revisions. */
 export interface RevisionChange {
   readonly action: "added" | "changed" | "removed";
   readonly ref: ObjectRef;
-  /** Of the later revision; of the earlier one where the object was removed. */
+  /** From the later revision, or from the earlier one if the object was removed. */
   readonly file: string;
   readonly line: number;
-  /** Field by field, from the first revision to the second; values of Secrets are masked. Empty where only the mode differs. */
+  /** The changed fields, with Secret values masked. Empty if only the mode differs. */
   readonly fields: readonly FieldChange[];
 }
 
-/** What differs from `a` to `b`, by key of the object. Pure. */
+/** The differences from `a` to `b`, sorted by object key. Pure. */
 export function diffRevisions(a: Revision, b: Revision): readonly RevisionChange[] {
   const [before, after] = [byKey(a), byKey(b)];
   const { added, changed, removed } = compareSets(membersOf(before), membersOf(after));
@@ -25,7 +25,7 @@ export function diffRevisions(a: Revision, b: Revision): readonly RevisionChange
   return changes.flat().sort((one, other) => (refKey(one.ref) < refKey(other.ref) ? -1 : 1));
 }
 
-/** The object that a revision has, as a tree; values of a Secret are masked. */
+/** The parsed content of a revision's object, with Secret values masked. */
 export function contentOf(object: RevisionObject): KubeObject {
   return maskSecret(treeOf(object.manifest));
 }

@@ -5,7 +5,7 @@ import { addonOfFile } from "../manifest/index.ts";
 import type { Digest } from "../object/index.ts";
 import type { RevisionMode, SetMember } from "./revision.ts";
 
-/** Where a body is: a pack, and how many pieces that has. */
+/** Refers to a pack: its name and its number of chunks. */
 export interface PackRef {
   readonly name: string;
   readonly chunks: number;
@@ -17,7 +17,7 @@ export interface IndexEntry extends SetMember {
   readonly digest: Digest;
   readonly file: string;
   readonly line: number;
-  /** Place of its pack in {@link RevisionIndex.packs}. */
+  /** The index of its pack in {@link RevisionIndex.packs}. */
   readonly pack: number;
   readonly package?: PackageRef | undefined;
 }
@@ -25,7 +25,7 @@ export interface IndexEntry extends SetMember {
 /** Which objects a revision has, and where their bodies are. */
 export interface RevisionIndex {
   readonly packs: readonly PackRef[];
-  /** By key of the object. */
+  /** By object key. */
   readonly entries: ReadonlyMap<string, IndexEntry>;
 }
 
@@ -50,7 +50,7 @@ const ENTRY = v.tuple([
   v.optional(v.intersect([PACKAGE_REF, v.object({ isChart: v.optional(v.boolean()) })])),
 ]);
 
-/** A stored {@link PackageRef} for an object of a chart, or of any other source. */
+/** Restores a stored {@link PackageRef}, and marks whether the object comes from a chart. */
 export function markedAs({ name, namespace, mode }: Omit<PackageRef, "isChart">, isChart: boolean): PackageRef {
   return { name, namespace, mode, ...(isChart && { isChart }) };
 }
@@ -85,7 +85,10 @@ export function readIndex(text: string): RevisionIndex {
   }
 }
 
-/** Earlier releases wrote no `isChart`. A chart's objects are at line 1 of a template, which those of other sources are not. */
+/**
+ * Earlier releases did not store `isChart`, so it is inferred: only a chart has all its objects at line 1 of a
+ * template.
+ */
 function readEntries(lines: readonly string[]): ReadonlyMap<string, IndexEntry> {
   const rows = lines.map((text) => v.parse(ENTRY, JSON.parse(text)));
   const templated = new Set(rows.filter((row) => row[4].includes("/templates/")).map((row) => row[6]?.name));
@@ -93,7 +96,7 @@ function readEntries(lines: readonly string[]): ReadonlyMap<string, IndexEntry> 
   return new Map(
     rows.map(([key, letter, digest, pack, file, line, stored]) => {
       const mode = letter === "E" ? "EnsureExists" : "Reconcile";
-      // The release namespace that Keelson adds is no object of the chart.
+      // The release's Namespace, which Keelson adds, is not part of the chart.
       const isAdded = key.startsWith("Namespace/") && file.endsWith("/keelson.yaml");
       const of = stored && markedAs(stored, stored.isChart ?? (templated.has(stored.name) && !isAdded));
       return [key, { mode, digest, file, line, pack, package: of }];
@@ -101,7 +104,7 @@ function readEntries(lines: readonly string[]): ReadonlyMap<string, IndexEntry> 
   );
 }
 
-/** The objects of two indexes as one. */
+/** Merges two indexes. */
 export function joinIndexes(a: RevisionIndex, b: RevisionIndex): RevisionIndex {
   if (b.entries.size === 0) return a;
   const shifted = [...b.entries].map(([key, entry]) => [key, { ...entry, pack: entry.pack + a.packs.length }] as const);

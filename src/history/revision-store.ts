@@ -33,39 +33,39 @@ import {
 import type { SecretStoreOptions } from "./secret-store.ts";
 import { SecretStore } from "./secret-store.ts";
 
-/** Which set's revisions, and where they are. */
+/** Locates a set's revisions. */
 export type RevisionStoreOptions = SecretStoreOptions;
 
-/** What a new revision is made from. */
+/** The data for a new revision. */
 export interface RevisionDraft {
   /** {@link setDigest} of `objects`. */
   readonly digest: Digest;
   readonly objects: readonly RevisionObject[];
-  /** Why it came to be, given what differs from the revision before (undefined: there is none). */
+  /** Describes the cause, given the difference from the previous revision. `before` is undefined for the first one. */
   readonly cause: (difference: SetDifference, before: RevisionSummary | undefined) => string;
   /** Wall clock, milliseconds. */
   readonly now: number;
   readonly instance: string;
-  /** Objects that could not be applied. */
+  /** The number of objects that could not be applied. */
   readonly failed: number;
   readonly failedAddons?: readonly string[] | undefined;
-  /** apiVersions and kinds of it that are not served. */
+  /** Its apiVersions and kinds that the API server does not serve. */
   readonly unserved?: readonly string[] | undefined;
   readonly rollbackTo?: number | undefined;
   readonly source?: RevisionSource | undefined;
   readonly charts?: RevisionSummary["charts"] | undefined;
-  /** {@link layoutDigest} of `objects`. Default: a new layout alone makes no revision. */
+  /** {@link layoutDigest} of `objects`. If absent, a changed layout alone creates no revision. */
   readonly layout?: Digest;
   readonly details?: Pick<RevisionSummary, "renders" | "inputs" | "isUnfinished" | "limit">;
-  /** The add-on of each object that is paused or has failed, by key, if the cluster lacks its version. Default: none. */
+  /** The paused or failed objects whose version is not in the cluster: object key to add-on. Default: none. */
   readonly stuck?: ReadonlyMap<string, string>;
-  /** A rollback or resume led to it, so it continues no change of the source. */
+  /** A rollback or resume caused it, so it is not a further step of a source change. */
   readonly isRequested?: boolean;
   readonly artifact?: RevisionSummary["artifact"] | undefined;
   readonly journal?: RevisionSummary["journal"] | undefined;
 }
 
-/** From so many packs on, a new revision writes its objects anew: a set that changes bit by bit for years stays whole. */
+/** With this many packs, a new revision rewrites all its objects, so that years of small changes do not fragment it. */
 const MOST_PACKS = 100;
 const MAX_ATTEMPTS = 4;
 /** The summary is an annotation, whose size is limited. */
@@ -73,8 +73,8 @@ const MAX_UNAPPLIED = 1_000;
 const NOTHING: RevisionIndex = { packs: [], entries: new Map() };
 
 /**
- * The revisions of a set, as Secrets of the cluster: one for each revision, which lists its objects, and beside them packs
- * of object bodies. A body that the revision before has is not stored again.
+ * Stores a set's revisions as Secrets: one per revision that lists its objects, plus packs of object bodies. A body
+ * that the previous revision has is not stored again.
  */
 export class RevisionStore {
   readonly #secrets: SecretStore;
@@ -87,12 +87,18 @@ export class RevisionStore {
     this.#namespace = namespace;
   }
 
-  /** All revisions, oldest first. One request for every 500; no object is read. Rejects with `Forbidden` without the right. */
+  /**
+   * All revisions, oldest first, without their objects. Costs one request per 500. Rejects with `Forbidden` if RBAC
+   * denies it.
+   */
   async list(signal: AbortSignal): Promise<readonly RevisionSummary[]> {
     return (await this.#marks(signal)).map(({ summary }) => summary);
   }
 
-  /** A revision with its objects. Rejects with `NotFound`, naming those there are, or `Unreadable` where it is damaged. */
+  /**
+   * Loads a revision with its objects. Rejects with `NotFound` (listing the stored ones), or `Unreadable` if it is
+   * damaged.
+   */
   async load(revision: number, signal: AbortSignal): Promise<Revision> {
     const { summary, index } = await this.#open(revision, signal);
     const wanted = new Map<number, Set<Digest>>();
@@ -101,7 +107,7 @@ export class RevisionStore {
       wanted.set(pack, digests.add(digest).add(initialOf(digest)));
     }
     const bodies = new Map<Digest, string>();
-    // One after the other: each is some megabytes of text, of which only the wanted part is kept.
+    // Read the packs sequentially: each is megabytes of text, and only the needed bodies are kept.
     for (const [at, digests] of wanted) {
       const pack = index.packs[at];
       if (pack === undefined) continue;
@@ -112,14 +118,14 @@ export class RevisionStore {
     return { ...summary, contents };
   }
 
-  /** Which objects a revision has, without their content; rejects as {@link load} does. */
+  /** Lists a revision's objects without their content. Rejects like {@link load}. */
   async members(revision: number, signal: AbortSignal): Promise<ReadonlyMap<string, IndexEntry>> {
     return (await this.#open(revision, signal)).index.entries;
   }
 
   /**
-   * Stores a revision, unless the newest one has the same content. Answers what is the newest revision then, whether it is
-   * new, and how many there are with it. Two writers at once give two revisions in a row, never one number twice.
+   * Stores a revision, unless the newest one has the same content. Returns the newest revision, whether it is new, and
+   * the total number of revisions. Two concurrent writers get consecutive numbers, never the same one.
    */
   async record(
     draft: RevisionDraft,
@@ -169,13 +175,13 @@ export class RevisionStore {
     what: {
       readonly draft: RevisionDraft;
       readonly last: RevisionSummary | undefined;
-      /** An earlier revision of the same content, whose packs have everything. */
+      /** An earlier revision with the same content, whose packs can be reused. */
       readonly alike: RevisionSummary | undefined;
     },
     signal: AbortSignal,
   ): Promise<RevisionSummary> {
     const { draft, last, alike } = what;
-    // Nothing of an imported revision is built upon: its packs need not hold what they say.
+    // Never reuse an imported revision's packs, because their content cannot be trusted.
     const own = last?.isImported ? undefined : last;
     const before = own === undefined ? NOTHING : (await this.#open(own.revision, signal)).index;
     const sources = alike === undefined ? [before] : [before, (await this.#open(alike.revision, signal)).index];
@@ -220,7 +226,7 @@ export class RevisionStore {
     return summary;
   }
 
-  /** Stores the bodies that no source has; where each body is. */
+  /** Stores the bodies that are in none of `sources`, and returns the pack of every body. */
   async #store(
     objects: readonly RevisionObject[],
     { sources, kind }: { readonly sources: readonly RevisionIndex[]; readonly kind: PackKind },
@@ -303,7 +309,7 @@ export class RevisionStore {
     return { key, ref: parseRefKey(key), mode, manifest: of === undefined ? manifest : withPackage(manifest, of) };
   }
 
-  /** The marks of all revisions, oldest first; those that somebody has damaged are left out. */
+  /** The annotations of all revisions, oldest first. Damaged ones are omitted. */
   async #marks(signal: AbortSignal): Promise<readonly RevisionMarks[]> {
     const objects = await this.#secrets.list(revisionSelector(this.#set), signal);
     const marks = objects.flatMap((object) => marksOf(object) ?? []);
@@ -311,7 +317,10 @@ export class RevisionStore {
   }
 }
 
-/** An add-on that this revision changes is unapplied if all its changes are stuck. Any other stays so while an object is stuck. */
+/**
+ * An add-on that this revision changes is unapplied if all its changes are stuck. An unchanged add-on that was
+ * unapplied remains so while one of its objects is stuck.
+ */
 function unappliedAddons(
   { stuck = new Map() }: RevisionDraft,
   {

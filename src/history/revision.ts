@@ -11,54 +11,56 @@ import {
 } from "../object/index.ts";
 import type { ChartVersion } from "../render/index.ts";
 
-/** How a revision's object is kept. */
+/** The mode of a revision's object. */
 export type RevisionMode = "Reconcile" | "EnsureExists";
 
-/** One object of a desired set, as a revision keeps it. */
+/** One object of a revision. */
 export interface RevisionObject {
   /** {@link refKey} of `ref`. */
   readonly key: string;
-  /** Where it is in the cluster: the namespace is the resolved one, "" for cluster-scoped objects. */
+  /** Its identity in the cluster. The namespace is resolved, and "" for cluster-scoped objects. */
   readonly ref: ObjectRef;
   readonly mode: RevisionMode;
   readonly manifest: ManifestObject;
 }
 
-/** How many objects a revision has that the one before it lacked, has otherwise, or lacks. */
+/** How many objects were added, changed and removed since the previous revision. */
 export interface RevisionCounts {
   readonly added: number;
   readonly changed: number;
   readonly removed: number;
 }
 
-/** What is to be known of a revision without reading its objects. */
+/** A revision's metadata, which can be read without its objects. */
 export interface RevisionSummary extends RevisionCounts {
-  /** Number, from 1; grows by one. */
+  /** Consecutive, starting at 1. */
   readonly revision: number;
-  /** RFC 3339: when it had been applied. */
+  /** When it was applied; RFC 3339. */
   readonly time: string;
-  /** Why it came to be: `dns.yaml changed`, `rollback to 7 by alice@cp-1`. */
+  /** Why it was created: `dns.yaml changed`, `rollback to 7 by alice@cp-1`. */
   readonly cause: string;
-  /** Digest of the set: key, mode and content digest of each object. Two revisions of equal content have the same. */
+  /** The digest of every object's key, mode and content. Revisions with equal content have the same digest. */
   readonly digest: Digest;
-  /** Objects in the set. */
+  /** The number of objects. */
   readonly objects: number;
-  /** `applied`, or `failed` where objects could not be applied (`failed` says how many). */
+  /** `failed` if some objects could not be applied; the field `failed` counts them. */
   readonly result: "applied" | "failed";
   readonly failed: number;
   /** The first add-ons whose source had an error, or whose render or hook had failed. */
   readonly failedAddons?: readonly string[];
-  /** Name of the set, "" for the only one. */
+  /** The set's name; "" for the default set. */
   readonly set: string;
   /** The instance that stored it. */
   readonly instance: string;
-  /** The revision that a rollback went back to; absent for a revision of the directory. */
+  /** The target of the rollback that created it; absent if it comes from the source. */
   readonly rollbackTo?: number;
-  /** apiVersions and kinds (`policy/v1beta1 PodSecurityPolicy`) that were not served then; absent where all were. */
+  /**
+   * apiVersions and kinds (`policy/v1beta1 PodSecurityPolicy`) that were not served at the time; absent if all were.
+   */
   readonly unserved?: readonly string[];
-  /** It was copied from a namespace where others may write: history, but not to be applied without a person's yes. */
+  /** It was copied from a namespace that other users can write to, so it is applied only after a user confirms it. */
   readonly isImported?: true;
-  /** The directory that it was made from, if that has packages or pinned add-ons: `digest` does not identify it then. */
+  /** Identifies its source directory. Set if there are packages or pinned add-ons, because `digest` then does not. */
   readonly source?: RevisionSource;
   /** The chart of each add-on that has one. Absent in revisions of earlier releases. */
   readonly charts?: Readonly<Record<string, ChartVersion>>;
@@ -68,17 +70,20 @@ export interface RevisionSummary extends RevisionCounts {
   readonly inputs?: Readonly<Record<string, string>>;
   /** A digest of which add-on has which object. A renamed folder changes only this. */
   readonly layout?: Digest;
-  /** A render, hook or dependency of its change was still awaited. */
+  /** Its change was still waiting for a render, a hook or a dependency. */
   readonly isUnfinished?: true;
-  /** It is a further step of the change that the revision before it began. */
+  /** It is a further step of the same source change as the previous revision. */
   readonly continues?: true;
   /** The `--revisions` of the process that stored it. */
   readonly limit?: number;
-  /** The add-ons of whose version nothing could be applied, because of a pause or an error. A further revision follows once it is. */
+  /**
+   * The add-ons whose version was not applied at all, because of a pause or an error. Another revision follows once it
+   * is.
+   */
   readonly unapplied?: readonly string[];
   /** The OCI artifact that it was made from. A later artifact with the same objects makes no revision. */
   readonly artifact?: Artifact;
-  /** Where the journal of `instance` stood: the line that a complete journal of it must hold. */
+  /** The last line of that instance's journal at the time. A complete journal must contain it. */
   readonly journal?: { readonly sequence: number; readonly hash: string };
 }
 
@@ -88,12 +93,13 @@ export interface Revision extends RevisionSummary {
 }
 
 /**
- * Digest of a desired set: key ({@link refKey}), mode and content digest of each object; the order of `objects` does not
- * matter, nor do files and lines. Pure.
+ * The digest of a desired set: each object's key ({@link refKey}), mode and content digest. It does not depend on the
+ * order of `objects`, or on files and lines. Pure.
  */
 export function setDigest(objects: readonly Pick<RevisionObject, "key" | "mode" | "manifest">[]): Digest {
   const lines = objects.map(({ key, mode, manifest }) => `${key} ${mode} ${manifest.digest}`).sort();
-  // A list of texts is canonical as it is; and lists of thousands are digested for every change of a file.
+  // A list of strings is already canonical JSON. Skipping canonicalisation matters, because this runs on every file
+  // change.
   return digestOfJson(JSON.stringify(lines));
 }
 
@@ -102,14 +108,14 @@ export function layoutDigest(addonsByKey: readonly (readonly [key: string, addon
   return digestOfJson(JSON.stringify(addonsByKey.map((each) => each.join(" ")).sort()));
 }
 
-/** What `after` has more, otherwise, or less than `before`, by key. */
+/** The keys that were added, changed and removed between two sets. */
 export interface SetDifference {
   readonly added: readonly string[];
   readonly changed: readonly string[];
   readonly removed: readonly string[];
 }
 
-/** What two sets are compared by. */
+/** The fields by which the objects of two sets are compared. */
 export interface SetMember {
   readonly mode: string;
   readonly digest: Digest;
@@ -131,8 +137,8 @@ export function compareSets(
 }
 
 /**
- * The manifest that a body was: what can be read from the body is not stored beside it.
- * `body` is JSON text of a normalised object.
+ * Rebuilds a manifest from its body, which is the JSON text of a normalised object. Fields that the body contains are
+ * not stored separately.
  */
 export function manifestOfBody(body: string, { digest, origin }: { digest: Digest; origin: Origin }): ManifestObject {
   const { apiVersion, kind, metadata } = parseJson(body) as KubeObject;
@@ -152,7 +158,10 @@ export function manifestOfBody(body: string, { digest, origin }: { digest: Diges
   };
 }
 
-/** What identifies a directory without rendering it. Control-plane nodes compare it to tell which of them is ahead. */
+/**
+ * Identifies a directory's content without rendering it. Control-plane nodes compare it to find which has the newer
+ * files.
+ */
 export interface RevisionSource {
   readonly digest: Digest;
   /** The input digests of its packages, by name. */

@@ -9,16 +9,16 @@ import type { PackRef } from "./revision-index.ts";
 import type { PackKind } from "./revision-secrets.ts";
 import { chunkName, chunkSecret, packedValueOf, packOf, packSelector, SECRETS } from "./revision-secrets.ts";
 
-/** Which set's Secrets, and where they are. */
+/** Locates a set's Secrets. */
 export interface SecretStoreOptions {
   readonly client: KubeClient;
-  /** Name of the set, "" for the only one. */
+  /** The set's name; "" for the default set. */
   readonly set: string;
   /** Namespace of the Secrets. */
   readonly namespace: string;
 }
 
-/** The Secrets in which a set keeps revisions and renders, and the packs that are split over them. */
+/** Reads and writes the Secrets that store a set's revisions and renders, including packs that span several Secrets. */
 export class SecretStore {
   readonly #options: SecretStoreOptions;
 
@@ -64,7 +64,9 @@ export class SecretStore {
     await client.delete(SECRETS, { namespace, name }, { signal }).catch(ignore("NotFound"));
   }
 
-  /** Stores a pack's chunks from the one numbered `from` on. A chunk may exist already: its name is made from its content. */
+  /**
+   * Stores a pack's chunks, starting at index `from`. A chunk may already exist, because its name is a content hash.
+   */
   async writePack(
     pack: Pack,
     { kind, from = 0 }: { readonly kind: PackKind; readonly from?: number },

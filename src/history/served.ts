@@ -3,8 +3,8 @@ import { groupVersionKindOf, isJsonObject, parseJson } from "../object/index.ts"
 import type { RevisionObject } from "./revision.ts";
 
 /**
- * The apiVersions and kinds (`example.dev/v1 Widget`) of a revision's objects that the API server does not serve and that
- * no CustomResourceDefinition of the revision would bring back: with one of them the set cannot exist. Sorted, each once.
+ * The apiVersions and kinds (`example.dev/v1 Widget`) in a revision that neither the API server nor the revision's own
+ * CRDs serve. If there is one, the revision cannot be applied. Sorted, without duplicates.
  */
 export async function unservedKinds(
   contents: readonly RevisionObject[],
@@ -25,7 +25,7 @@ function nameOf({ apiVersion, kind }: { readonly apiVersion: string; readonly ki
   return `${apiVersion} ${kind}`;
 }
 
-/** What the CRDs of a set define, as far as they serve it. */
+/** The served apiVersions and kinds of a set's CRDs. */
 function definedKinds(contents: readonly RevisionObject[]): ReadonlySet<string> {
   const defined = new Set<string>();
   for (const { ref, manifest } of contents) {

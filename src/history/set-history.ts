@@ -1,8 +1,9 @@
-// The set's own list of revisions. More are stored: the steps of one change, and the earlier versions of single add-ons. Pure.
+// Selects the revisions that the set's history lists. More are stored: the intermediate steps of a change, and the
+// earlier versions of single add-ons. Pure.
 import { NO_CHANGE } from "./addon-changes.ts";
 import type { RevisionSummary } from "./revision.ts";
 
-/** The cause of a revision that has none before it. */
+/** The cause of a revision that has no predecessor. */
 export const FIRST_REVISION = "first revision";
 
 /** One entry for each change of the source, oldest first: its last step, with the counts and causes of all steps. */
