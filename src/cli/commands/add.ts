@@ -96,7 +96,7 @@ export const addCommand: Command = {
   },
 };
 
-/** Above so many, files are only counted. */
+/** If there are more files than this, only their number is printed. */
 const MAX_FILES = 5;
 
 function printAdded(report: AddReport): string {

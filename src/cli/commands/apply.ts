@@ -5,7 +5,7 @@ import { EXIT } from "../exit-codes.ts";
 import { countOf } from "../table.ts";
 import { changesIn } from "./plan.ts";
 
-/** One pass. */
+/** Runs one reconciliation pass. */
 export const applyCommand: Command = {
   kind: "backed",
   name: "apply",
@@ -90,7 +90,7 @@ async function agreedDeletions(invocation: BackedInvocation): Promise<ReadonlySe
   const listed = new Set(
     report.steps.flatMap(({ action, uid }) => (action === "delete" || action === "wait" ? (uid ?? []) : [])),
   );
-  // The pass refuses another environment, so there is nothing to agree to.
+  // The pass will reject a different environment, so there is nothing to confirm.
   if (changes === 0 || report.environmentConflict === true) return listed;
   const { printReport } = await import("../print-report.ts");
   const { printPlan } = await import("../print-plan.ts");

@@ -3,7 +3,7 @@ import type { AuditQuery } from "../../operations/index.ts";
 import { type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** What was written, by this machine's journal. */
+/** Shows the writes in this machine's journal. */
 export const auditCommand: Command = {
   kind: "backed",
   name: "audit",
@@ -52,7 +52,7 @@ async function show({ operations, settings, io, host, options }: BackedInvocatio
   return EXIT.ok;
 }
 
-/** What was there before is shown first where it is asked for. One line for each entry: JSON as it is, or a row. */
+/** Prints new entries as they are written, after the existing ones if requested. Each is one line of JSON or text. */
 async function follow(invocation: BackedInvocation, query: AuditQuery): Promise<number> {
   const { operations, settings, io, host, options } = invocation;
   const { paintFor } = await import("../print-report.ts");

@@ -4,7 +4,7 @@ import { EXIT } from "../exit-codes.ts";
 
 const SHELLS = ["bash", "zsh", "fish"] as const;
 
-/** A completion script. */
+/** Prints a shell completion script. */
 export const completionCommand: Command = {
   kind: "plain",
   name: "completion",

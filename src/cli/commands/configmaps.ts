@@ -2,7 +2,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import type { Command } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** A directory as ConfigMaps. */
+/** Prints a directory as ConfigMaps. */
 export const configmapsCommand: Command = {
   kind: "plain",
   name: "configmaps",

@@ -4,7 +4,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import type { Command } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** The way to the dashboard. */
+/** Opens the leader's dashboard. */
 export const dashboardCommand: Command = {
   kind: "backed",
   name: "dashboard",
@@ -54,7 +54,7 @@ function accountOf(text: string | undefined): { readonly namespace: string; read
   throw new KeelsonError("InvalidFlag", `--account="${text}": expected NAMESPACE/NAME`, { object: "--account" });
 }
 
-/** Where there is no browser, the address has been printed. */
+/** Errors are ignored, because the URL has already been printed. */
 function openBrowser(url: string): void {
   const program = process.platform === "darwin" ? "open" : "xdg-open";
   spawn(program, [url], { stdio: "ignore", detached: true })

@@ -2,7 +2,7 @@ import type { Command } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { operationIo } from "../operation-io.ts";
 
-/** A tour. */
+/** Runs a demo on the embedded API server. */
 export const demoCommand: Command = {
   kind: "plain",
   name: "demo",

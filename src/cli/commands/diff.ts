@@ -3,7 +3,7 @@ import { ADDON_OPTION, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { parseRevision } from "../revision-operand.ts";
 
-/** Two revisions. */
+/** Compares two revisions. */
 export const diffCommand: Command = {
   kind: "backed",
   name: "diff",

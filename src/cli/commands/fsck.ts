@@ -1,7 +1,7 @@
 import { type Command, DIRECTORY_OPERAND, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** Whether all fits together. */
+/** Checks that the source, the cluster and the history are consistent. */
 export const fsckCommand: Command = {
   kind: "backed",
   name: "fsck",

@@ -1,7 +1,7 @@
 import { ADDON_OPERAND, ADDON_OPTION, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** The revisions of the set. */
+/** Lists the revisions of the set or of one add-on. */
 export const historyCommand: Command = {
   kind: "backed",
   name: "history",

@@ -5,7 +5,7 @@ import { escapeLines } from "../output-stream.ts";
 
 const DAYS = "365";
 
-/** A kubeconfig of its own for the daemon. */
+/** Creates a least-privilege kubeconfig for the daemon. */
 export const kubeconfigCommand: Command = {
   kind: "backed",
   name: "kubeconfig",

@@ -2,7 +2,7 @@ import type { LintReport } from "../../operations/index.ts";
 import { type Command, DIRECTORY_OPERAND, FILENAME_OPTIONS, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** The files alone. */
+/** Checks the files without a cluster. */
 export const lintCommand: Command = {
   kind: "backed",
   name: "lint",

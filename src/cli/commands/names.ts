@@ -2,7 +2,7 @@ import type { RevisionObjectReport } from "../../operations/index.ts";
 import type { BackedInvocation, Command } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** What completion offers where an object or a file is named. */
+/** Lists the object, file and add-on names for shell completion. */
 export const namesCommand: Command = {
   kind: "backed",
   name: "names",
@@ -35,7 +35,7 @@ export const namesCommand: Command = {
       return EXIT.ok;
     };
     const { localAddons, localEnvironments } = await import("../local-names.ts");
-    // The earlier names of a combination stay.
+    // In a comma-separated list, keep the names that are already typed.
     if (options.has("environments"))
       return print(localEnvironments(host.environment).map((name) => beginning.replace(/[^,]*$/, "") + name));
     const local = options.has("addons") || options.has("releases") ? localAddons(host.environment) : [];

@@ -2,7 +2,7 @@ import { type Command, NAME_OPERAND, OUTPUT_OPTION, TARGET_OPERAND } from "../co
 import { EXIT } from "../exit-codes.ts";
 import { REASON_OPTION } from "./rollback.ts";
 
-/** Leaves something alone for a while. */
+/** Pauses reconciliation for a limited time. */
 export const pauseCommand: Command = {
   kind: "backed",
   name: "pause",

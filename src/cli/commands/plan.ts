@@ -21,10 +21,10 @@ const FORMAT_OPTION: CommandOption = {
   help: "output format; markdown is for a comment on a pull request",
 };
 
-/** About what the flags of one suggested command take. */
+/** The approximate size of the flags that are added to one suggested command. */
 const SUGGESTION_BYTES = 200;
 
-/** What a pass would do. */
+/** Previews the changes of a pass. */
 export const planCommand: Command = {
   kind: "backed",
   name: "plan",
@@ -105,7 +105,7 @@ export function changesIn({ steps }: Pick<PlanReport, "steps">): number {
   return steps.filter(({ action }) => action !== "hold" && action !== "keep" && action !== "wait").length;
 }
 
-/** `--max-bytes`. It also rejects the flags that the output format would ignore. */
+/** Parses `--max-bytes`, and rejects flags that the output format would ignore. */
 function limitOf(options: BackedInvocation["options"]): number | undefined {
   const [format, text] = [options.get("output"), options.get("max-bytes")];
   if (options.has("summary") && (options.has("fields") || format === "json" || format === "yaml"))
@@ -119,7 +119,7 @@ function limitOf(options: BackedInvocation["options"]): number | undefined {
   return Number(text) || Number.POSITIVE_INFINITY;
 }
 
-/** The same plan as text. The cluster and the set are added when it is printed. */
+/** The command that prints the same plan as text. The cluster and set flags are added when it is printed. */
 function commandOf({ settings, options }: BackedInvocation, { environment = [] }: PlanReport): string {
   const flags = [
     ...["addon", "snapshot"].map((name) => [name, options.get(name)]),
@@ -143,7 +143,7 @@ async function printPlanned(
     const within = (bytes: number): string =>
       reportText(host, report, (plan) => printPlanMarkdown(plan, { ...view, maxBytes: bytes, command }));
     let text = within(maxBytes);
-    // Suggested commands get their flags after the details were cut, which takes room too.
+    // Flags are added to suggested commands after truncation, so the text may need to be shortened again.
     for (let room = maxBytes, round = 0; Buffer.byteLength(text) > maxBytes && round < 3; round += 1) {
       room -= 4 ** round * (Buffer.byteLength(text) - maxBytes + SUGGESTION_BYTES);
       text = within(room);

@@ -2,7 +2,7 @@ import type { RbacReport } from "../../operations/index.ts";
 import { type Command, DIRECTORY_OPERAND, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** The least rights. */
+/** Prints least-privilege RBAC. */
 export const rbacCommand: Command = {
   kind: "backed",
   name: "rbac",
@@ -72,7 +72,7 @@ async function format(output: string | undefined, report: RbacReport): Promise<s
   return formatTable([["NAMESPACE", "RESOURCE", "VERB", "NAMES"], ...rows]);
 }
 
-/** Watches for prune alone are rights to read; whoever minds can do without. */
+/** Watching kinds only for pruning needs read permissions. This explains how to do without them. */
 async function advice({ watchedForPruneOnly, pruneList }: RbacReport): Promise<string> {
   const list = pruneList.join(" ");
   return `keelson: ${watchedForPruneOnly} kinds of the prune list are not in the directory; list and watch on them are needed only for pruning. To drop these permissions, run this command and the daemon with KUBECTL_PRUNE_WHITELIST_OVERRIDE="${list}"\n`;

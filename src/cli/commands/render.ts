@@ -10,7 +10,7 @@ import { escapeLines } from "../output-stream.ts";
 const FUNCTIONS = ["builtin", "sprig"] as const;
 const MISSING_KEYS = ["default", "zero", "error"] as const;
 
-/** What templates make of values. */
+/** Renders a package or templates. */
 export const renderCommand: Command = {
   kind: "plain",
   name: "render",
@@ -81,7 +81,7 @@ export const renderCommand: Command = {
   },
 };
 
-/** Prints a package's objects, then its hooks. Undefined if the path is no package. */
+/** Prints a package's objects, then its hooks. Undefined if the path is not a package. */
 async function printPackage(
   path: string,
   { host, options, allOf }: Pick<Invocation, "host" | "options" | "allOf">,

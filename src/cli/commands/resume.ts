@@ -1,7 +1,7 @@
 import { ADDON_OPERAND, ADDON_OPTION, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** The end of a rollback's hold. */
+/** Removes the pin of a rollback. */
 export const resumeCommand: Command = {
   kind: "backed",
   name: "resume",

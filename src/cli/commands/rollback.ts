@@ -5,14 +5,14 @@ import { ADDON_OPTION, type BackedInvocation, type Command, type CommandOption, 
 import { EXIT } from "../exit-codes.ts";
 import { parseRevision } from "../revision-operand.ts";
 
-/** Why, for journal, history and status. */
+/** The user's reason, which is recorded in the journal, the history and the status. */
 export const REASON_OPTION: CommandOption = {
   name: "reason",
   value: "TEXT",
   help: "a reason to record in history, journal and status",
 };
 
-/** Back to a revision. */
+/** Rolls back to a revision. */
 export const rollbackCommand: Command = {
   kind: "backed",
   name: "rollback",

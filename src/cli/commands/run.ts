@@ -1,6 +1,6 @@
 import type { Command } from "../command.ts";
 
-/** The daemon. */
+/** Runs the daemon. */
 export const runCommand: Command = {
   kind: "backed",
   name: "run",

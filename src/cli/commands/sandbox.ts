@@ -6,7 +6,7 @@ import { operationIo } from "../operation-io.ts";
 const MAX_PORT = 65_535;
 const MAX_NODES = 1_000;
 
-/** A cluster to try things on. */
+/** Runs the embedded API server for experiments. */
 export const sandboxCommand: Command = {
   kind: "plain",
   name: "sandbox",

@@ -2,7 +2,7 @@ import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { parseRevision, REVISION_OPERAND } from "../revision-operand.ts";
 
-/** One revision. */
+/** Shows one revision. */
 export const showCommand: Command = {
   kind: "backed",
   name: "show",

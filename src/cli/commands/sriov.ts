@@ -68,7 +68,7 @@ export const sriovCommand: Command = {
 
 async function status({ operations, settings, io, host, options }: BackedInvocation): Promise<number> {
   const found = await operations.sriovStatus(settings, io);
-  // These texts are made for this call, so their commands keep the cluster in JSON and YAML too.
+  // These texts are generated for this call, so their commands get the cluster flags in JSON and YAML too.
   const { suggest = (text: string) => text } = host;
   const report = {
     ...found,

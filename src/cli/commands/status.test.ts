@@ -23,7 +23,7 @@ const report: StatusReport = {
 };
 const why = 'Pod dns-x: CreateContainerConfigError: container dns: secret "token" not found';
 
-/** A daemon that says this, and nothing new until the command gives up. */
+/** A fake daemon that reports this status, and no other until the command times out. */
 function saying(status: StatusReport): Partial<Operations> {
   return {
     status: () => Promise.reject(new KeelsonError("NotFound", "none yet")),

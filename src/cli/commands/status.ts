@@ -8,7 +8,7 @@ import type { OutputStream } from "../output-stream.ts";
 import type { PrintStatusOptions } from "../print-status.ts";
 import { reportText } from "../report-text.ts";
 
-/** What the daemon says of itself. */
+/** Shows the status that the daemon reports. */
 export const statusCommand: Command = {
   kind: "backed",
   name: "status",
@@ -51,7 +51,7 @@ function layoutOf({ host, options }: BackedInvocation, { path }: StatusReport): 
   };
 }
 
-/** Clears the screen and what scrolled off it, and goes home. */
+/** Clears the screen and the scrollback, and moves the cursor to the top. */
 const CLEAR = "\u001b[H\u001b[2J\u001b[3J";
 
 async function watch(invocation: BackedInvocation): Promise<number> {
@@ -69,7 +69,7 @@ async function watch(invocation: BackedInvocation): Promise<number> {
       host.progress.clear();
       host.stdout.write(textOf(report, shown));
       shown = report;
-      // A view without reasons is still one.
+      // Ignore failures, because the view is still useful without the reasons.
       if (isLive && report?.healthy === false) explain(report).catch(() => {});
       return false;
     },
@@ -79,7 +79,7 @@ async function watch(invocation: BackedInvocation): Promise<number> {
   return EXIT.ok;
 }
 
-/** What is written for a status that follows another. */
+/** Returns the function that formats each status update for `--watch`. */
 async function viewOf(
   invocation: BackedInvocation,
 ): Promise<(report: StatusReport | undefined, before: StatusReport | undefined) => string> {
@@ -110,7 +110,10 @@ async function viewOf(
   };
 }
 
-/** Long lines wrap. A view that is higher than the screen loses its last lines, not its first. */
+/**
+ * Truncates the view to the terminal's height, counting wrapped lines. It drops the last lines, so the first stay
+ * visible.
+ */
 function fitted(text: string, { rows, columns }: OutputStream): string {
   if (!rows || !columns) return text;
   const lines = text.trimEnd().split("\n");

@@ -2,7 +2,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import { type Command, NAME_OPERAND, OUTPUT_OPTION, TARGET_OPERAND } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** Ends a pause before its time. */
+/** Ends a pause early. */
 export const unpauseCommand: Command = {
   kind: "backed",
   name: "unpause",

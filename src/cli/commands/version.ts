@@ -2,7 +2,7 @@ import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { VERSION, versionLine } from "../version.ts";
 
-/** The version; `main.ts` answers the plain question by itself. */
+/** Prints the version. `keelson version` without flags is handled earlier, in `launch.ts`. */
 export const versionCommand: Command = {
   kind: "plain",
   name: "version",
