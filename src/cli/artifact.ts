@@ -15,7 +15,7 @@ export function parseDigest(text: string | undefined): string | undefined {
   throw new KeelsonError("InvalidFlag", message, { object: "--digest" });
 }
 
-/** Why a status is not that of this artifact; undefined if it is, or if none is asked for. */
+/** Why the status does not show this artifact as applied; undefined if it does, or if no digest is given. */
 export function lackOfArtifact(report: StatusReport, digest: string | undefined): string | undefined {
   if (digest === undefined) return undefined;
   const { artifact, path, problems } = report;
@@ -26,14 +26,17 @@ export function lackOfArtifact(report: StatusReport, digest: string | undefined)
   return error === undefined ? active : `${active}: ${error}`;
 }
 
-/** Why waiting for this artifact is in vain. A rollback counts only for the add-ons that the status covers. */
+/**
+ * Why this artifact will never be applied, if it was rejected. A rollback counts only for the add-ons that the status
+ * covers.
+ */
 export function rejectionOf(report: StatusReport | undefined, digest: string | undefined): string | undefined {
   const isCovered = (addon: string | undefined): boolean =>
     addon === undefined || report?.pins?.some((pin) => pin.addon === addon) === true;
   return report?.rejectedArtifacts?.find((each) => each.digest === digest && isCovered(each.addon))?.reason;
 }
 
-/** The status for a wait that names an artifact: a failed check of the tag says nothing about the one that is active. */
+/** Adjusts the status for `wait --digest`: a failed check of the tag does not affect the active artifact. */
 export function despiteFailedCheck(report: StatusReport, digest: string | undefined): StatusReport {
   return digest !== undefined && report.onlyCheckFails === true ? { ...report, asDeclared: true } : report;
 }

@@ -14,7 +14,7 @@ const held: HeldReport = {
 const plan = { steps: [{ action: "delete", object, reason: "left", diff: [] }], summary: { delete: 1 }, held };
 const revisions = [{ revision: 7 }, { revision: 9 }] as unknown as readonly RevisionSummary[];
 
-/** Operations that write their names down. */
+/** Fake operations that record their names. */
 function recorder(): { readonly called: string[]; readonly operations: Partial<Operations> } {
   const called: string[] = [];
   const note = (name: string) => {
@@ -71,7 +71,7 @@ describe("a command that changes something", () => {
   it.each([
     ["apply", EXIT.ok, ["apply"]],
     ["rollback 7", EXIT.ok, ["rollback 7"]],
-    // Nobody has read the list.
+    // A script has not reviewed the list, so nothing is confirmed.
     ["prune", EXIT.changes, []],
     ["prune --confirm d1", EXIT.ok, ["confirm d1"]],
   ])("asks nobody in a script: %s", async (line, code, expected) => {

@@ -1,14 +1,14 @@
 import type { CommandOption, Invocation } from "./command.ts";
 
-/** `--yes`, of every command that asks on a terminal. */
+/** `--yes`, for every command that prompts on a terminal. */
 export const YES_OPTION: CommandOption = { name: "yes", short: "y", help: "do not ask for confirmation" };
 
-/** Whether somebody sits there who can be asked: a script has said what it wants by calling. */
+/** Whether the command may prompt the user. A script is not prompted, because running the command is its consent. */
 export function isInteractive({ host, options }: Pick<Invocation, "host" | "options">): boolean {
   return host.ask !== undefined && !options.has("yes") && (options.get("output") ?? "table") === "table";
 }
 
-/** Asks for a yes; anything else is a no. Where nobody can be asked, the answer is yes. */
+/** Asks a yes-or-no question whose default is no. Returns true without asking if the command is not interactive. */
 export async function isAgreed(question: string, invocation: Pick<Invocation, "host" | "options">): Promise<boolean> {
   const { host } = invocation;
   if (host.ask === undefined || !isInteractive(invocation)) return true;

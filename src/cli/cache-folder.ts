@@ -4,11 +4,12 @@ import { isAbsolute, join } from "node:path";
 const OTHERS_MAY_WRITE = 0o022;
 
 /**
- * A folder `keelson/NAME` in the user's cache folder ($XDG_CACHE_HOME, else ~/.cache), for what will be run: it counts only
- * where it and the folders above, up to the user's own, are this user's alone.
+ * The folder `keelson/NAME` in the user's cache folder ($XDG_CACHE_HOME, else ~/.cache). It contains code that will be
+ * run, so it is trusted only if the user owns it and its parents, up to the home or cache folder, and no other user can
+ * write to them.
  */
 export class CacheFolder {
-  /** The user's own folder, then those below it that are ours. */
+  /** The user's home or cache folder, followed by each folder below it down to `path`. */
   readonly #folders: readonly string[];
   readonly path: string;
 
@@ -17,19 +18,19 @@ export class CacheFolder {
     this.path = join(own, ...below);
   }
 
-  /** Undefined where there is no home. */
+  /** Undefined if there is no home directory. */
   static of(environment: Readonly<Record<string, string | undefined>>, name: string): CacheFolder | undefined {
     const { XDG_CACHE_HOME = "", HOME = "" } = environment;
     if (isAbsolute(XDG_CACHE_HOME)) return new CacheFolder(XDG_CACHE_HOME, ["keelson", name]);
     return isAbsolute(HOME) ? new CacheFolder(HOME, [".cache", "keelson", name]) : undefined;
   }
 
-  /** Whether it is there, and this user's alone. */
+  /** Whether the folder exists and is private to this user. */
   get isOwn(): boolean {
     return this.#folders.every(isOwnFolder);
   }
 
-  /** Makes what is missing below the user's own folder; false as soon as one is not this user's alone. */
+  /** Creates the missing folders. Returns false as soon as one is not private to this user. */
   make(): boolean {
     return this.#folders.every((folder, depth) => {
       if (depth > 0) mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -38,13 +39,13 @@ export class CacheFolder {
   }
 }
 
-/** A folder that is this user's and that nobody else may write; where it is reached by a link, that is this user's, too. */
+/** Whether this user owns the folder, and any symbolic link at its path, and no other user can write to it. */
 function isOwnFolder(path: string): boolean {
   const stats = statSync(path, { throwIfNoEntry: false });
   return stats?.isDirectory() === true && isOwn(stats) && lstatSync(path).uid === stats.uid;
 }
 
-/** Whether a file or folder is this user's, and nobody else may write it. */
+/** Whether this user owns a file or folder, and no other user can write to it. */
 export function isOwn({ uid, mode }: Stats): boolean {
   return uid === process.geteuid?.() && (mode & OTHERS_MAY_WRITE) === 0;
 }

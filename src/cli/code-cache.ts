@@ -15,21 +15,22 @@ import { join } from "node:path";
 import { CacheFolder, isOwn } from "./cache-folder.ts";
 
 const DIGEST_BYTES = 32;
-/** A file that nobody has written for so long belongs to a build that is gone, or to a draft that was never finished. */
+/** An older file belongs to a build that is no longer used, or is an abandoned temporary file. */
 const STALE_MS = 86_400_000;
 
 export interface CodeCacheOptions {
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** What the user runs; each command has a file of its own, as each runs other functions. */
+  /** The command's name. Each command has its own file, because each runs different functions. */
   readonly command: string;
-  /** The text of the program. */
+  /** The program's source text. */
   readonly source: string;
 }
 
 /**
- * Where V8's compiled code of a command lies between two runs: a {@link CacheFolder} with one file for each command, named
- * after program, Node.js, its flags and architecture. As it is code that will be run, a file counts only where it is whole,
- * and where it and its folder are this user's alone. Nothing here throws: without a cache all works, 80 ms later.
+ * Caches V8's compiled code between runs, in a {@link CacheFolder} with one file per command. The file name depends on
+ * the program, the Node.js version and flags, and the architecture. The code will be run, so a file is used only if its
+ * checksum matches and it and its folder are private to this user. Nothing here throws: without a cache, startup only
+ * takes 80 ms longer.
  */
 export class CodeCache {
   readonly #folder: CacheFolder;
@@ -43,7 +44,7 @@ export class CodeCache {
     this.#key = createHash("sha256").update(engine.join("\n")).update(source).digest("hex").slice(0, 16);
   }
 
-  /** Undefined where there is no home, where KEELSON_CODE_CACHE is `off`, and for commands that are no plain words. */
+  /** Undefined if there is no home directory, KEELSON_CODE_CACHE is `off`, or the command is not a plain word. */
   static of(options: CodeCacheOptions): CodeCache | undefined {
     const { environment, command } = options;
     if (environment.KEELSON_CODE_CACHE === "off" || !/^[a-z][a-z-]{0,31}$/.test(command)) return undefined;
@@ -55,7 +56,7 @@ export class CodeCache {
     return join(this.#folder.path, `${this.#command}-${this.#key}.jsc`);
   }
 
-  /** What {@link write} wrote; undefined where there is nothing that can be trusted. */
+  /** Returns the data that {@link write} stored, or undefined if there is no trusted file. */
   read(): Buffer | undefined {
     try {
       if (!this.#folder.isOwn) return undefined;
@@ -68,10 +69,10 @@ export class CodeCache {
     }
   }
 
-  /** Replaces the file as a whole, and removes what is stale beside it. */
+  /** Replaces the file atomically, and removes stale files from the folder. */
   write(data: Uint8Array): void {
     try {
-      // Of another user's home (sudo keeps HOME) it keeps out: the files would be in that user's way.
+      // Do not write into another user's home (sudo keeps HOME), where the files would get in that user's way.
       if (!this.#folder.make()) return;
       const draft = join(this.#folder.path, `${randomBytes(8).toString("hex")}.draft`);
       try {
@@ -94,9 +95,9 @@ export class CodeCache {
   }
 }
 
-/** The content of a file of this user that nobody else may write; undefined for any other. */
+/** Reads a file that is private to this user. Returns undefined for any other file. */
 function readOwn(path: string): Buffer | undefined {
-  // A link is not followed, and a pipe not waited for.
+  // Do not follow a symbolic link or block on a named pipe.
   const file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   try {
     const stats = fstatSync(file);

@@ -11,7 +11,7 @@ export interface CommandFlag {
   /** Long name without dashes: `interval`, `no-prune`. */
   readonly name: string;
   readonly short?: string | undefined;
-  /** Placeholder; undefined: a switch. */
+  /** Placeholder for the value; undefined for a boolean flag. */
   readonly value?: string | undefined;
   readonly help: string;
   readonly words?: readonly string[] | undefined;
@@ -20,7 +20,7 @@ export interface CommandFlag {
   readonly repeated?: boolean | undefined;
 }
 
-/** Every flag of `command`: its own, its settings', and kubectl's where it talks to a cluster. */
+/** All flags of `command`: its own options, its settings, and kubectl's flags if it connects to a cluster. */
 export function flagsOf(command: Command, backend: Backend | undefined): readonly CommandFlag[] {
   const own = command.options.map((option): CommandFlag => ({ ...option, target: "option" }));
   if (command.kind === "plain" || backend === undefined) return own;

@@ -7,16 +7,16 @@ export interface Operand {
   readonly name: string;
   readonly help: string;
   readonly required?: boolean;
-  /** Words that it is one of, for completion. */
+  /** The allowed values, for shell completion. */
   readonly words?: readonly string[];
 }
 
-/** An option of one command, beside its settings. */
+/** A flag that belongs to one command and is not in the settings table. */
 export interface CommandOption {
   /** Long name without dashes. */
   readonly name: string;
   readonly short?: string;
-  /** Placeholder of the value; absent: a switch. */
+  /** Placeholder for the value; absent for a boolean flag. */
   readonly value?: string;
   readonly help: string;
   readonly words?: readonly string[];
@@ -32,33 +32,33 @@ export interface ExitCodeMeaning {
   readonly meaning: string;
 }
 
-/** What a handler is called with. */
+/** The arguments of a command handler. */
 export interface Invocation {
   readonly host: CliHost;
   /** Positional arguments as given. */
   readonly operands: readonly string[];
-  /** Options of the command by long name; switches are "true". */
+  /** The command's options by long name. Boolean flags have the value "true". */
   readonly options: ReadonlyMap<string, string>;
   /** Every value of an option that is `repeated`. */
   readonly allOf: (option: string) => readonly string[];
-  /** All commands, for those that are about commands. */
+  /** All commands, for commands such as `completion` that describe the others. */
   readonly commands: readonly Command[];
 }
 
-/** What a handler of a command with settings is called with. */
+/** The arguments of a handler whose command has settings. */
 export interface BackedInvocation extends Invocation {
   readonly settings: Settings;
-  /** The flags of the settings that the command line gave; DIR and `-f` count as `--addon-path`. */
+  /** The setting flags that were on the command line. DIR and `-f` count as `--addon-path`. */
   readonly givenFlags: ReadonlySet<string>;
   readonly operations: Operations;
   readonly io: OperationIo;
-  /** Reads the text of an option that is a duration (`30s`), in milliseconds. Throws `InvalidFlag` with `flag` and the text. */
+  /** Parses a duration option (`30s`) into milliseconds. Throws `InvalidFlag`. */
   readonly durationMs: (flag: string, text: string) => number;
 }
 
-/** A command line that does something useful, for the help. */
+/** An example command line for the help. */
 export interface Example {
-  /** Behind the program's name. */
+  /** The arguments after the program's name. */
   readonly args: string;
   readonly does: string;
 }
@@ -87,11 +87,11 @@ interface CommandBase {
   readonly operands: readonly Operand[];
   readonly options: readonly CommandOption[];
   readonly examples: readonly Example[];
-  /** What the exit codes mean here, beyond the common ones. */
+  /** The command's own exit codes, in addition to the common ones. */
   readonly exitCodes: readonly ExitCodeMeaning[];
 }
 
-/** A command as data, plus its handler, which answers the exit code. */
+/** A command's definition and its handler, which returns the exit code. */
 export type Command =
   /** Needs neither settings nor a cluster. */
   | (CommandBase & { readonly kind: "plain"; readonly run: (invocation: Invocation) => Promise<number> })
@@ -104,7 +104,7 @@ export type Command =
       readonly run: (invocation: BackedInvocation) => Promise<number>;
     });
 
-/** `-o`, of every command that reads. */
+/** `-o`, for every command that prints a report. */
 export const OUTPUT_OPTION: CommandOption = {
   name: "output",
   short: "o",
@@ -138,5 +138,5 @@ export const ADDON_OPERAND: Operand = {
   help: "only this add-on: a package, top-level folder or top-level file",
 };
 
-/** The same as a flag. */
+/** The flag form of {@link ADDON_OPERAND}. */
 export const ADDON_OPTION: CommandOption = { name: "addon", value: "ADDON", help: "only this add-on" };

@@ -2,7 +2,7 @@ import { BACKEND } from "./backend.ts";
 import type { Command, CommandOption } from "./command.ts";
 import { flagsOf } from "./command-flags.ts";
 
-/** `docs/reference/commands.md`, as the command data say. */
+/** Generates `docs/reference/commands.md` from the command definitions. */
 export function commandsReference(commands: readonly Command[]): string {
   return [
     "# Commands",

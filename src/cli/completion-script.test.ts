@@ -24,7 +24,7 @@ async function script(shell: string): Promise<string> {
 
 const has = (shell: string): boolean => spawnSync(shell, ["-c", "exit 0"]).status === 0;
 
-/** What bash offers for a line; bash splits words at "=" too. */
+/** The completions that bash offers for a line. bash also splits words at "=". */
 async function bashOffers(line: string, program = ""): Promise<readonly string[]> {
   const words = line.split(/(=)|\s/).filter((word) => word !== undefined);
   const quoted = words.map((word) => `'${word}'`).join(" ");

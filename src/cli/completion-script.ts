@@ -4,13 +4,10 @@ import { type CommandFlag, flagsOf } from "./command-flags.ts";
 import type { Backend } from "./host.ts";
 import { shellQuote } from "./shell-quote.ts";
 
-/** Shells that a script can be made for. */
+/** The shells that have a completion script. */
 export type Shell = "bash" | "zsh" | "fish";
 
-/**
- * A script that completes commands, flags, and values that are one of a few words; paths where a path is meant; and what
- * `keelson names` lists where an object is.
- */
+/** A script that completes commands, flags, enumerated values and paths. Object names come from `keelson names`. */
 export function completionScript(shell: Shell, commands: readonly Command[], backend: Backend): string {
   const completed = commands.map((command) => ({ command, flags: flagsOf(command, backend) }));
   switch (shell) {
@@ -50,7 +47,7 @@ function spellings({ name, short }: CommandFlag): readonly string[] {
   return [`--${name}`, ...(short === undefined ? [] : [`-${short}`])];
 }
 
-/** Values that bash leaves to its own file name completion come back empty (`complete -o default`). */
+/** For paths the script returns no candidates, so bash uses its own file name completion (`complete -o default`). */
 function bashScript(completed: readonly Completed[]): string {
   const names = completed
     .filter(isOffered)
@@ -176,7 +173,7 @@ function zshFlag(flag: CommandFlag): string {
   const names = spellings(flag);
   const repeat = flag.repeated === true ? "*" : "";
   const [only = ""] = names;
-  // Braces are expanded by the shell, not by _arguments; so a short name becomes a spec of its own by exclusion.
+  // The shell expands braces, not _arguments, so a short name gets its own spec with an exclusion list.
   const name = `${repeat}${only}`;
   if (flag.value === undefined) return `${name}${help}`;
   return `${name}=${help}:${flag.value}:${zshValues(flag.value, flag.words)}`;
@@ -212,7 +209,7 @@ function fishScript(completed: readonly Completed[]): string {
 
 function fishFlag(flag: CommandFlag): string {
   const short = flag.short === undefined ? "" : ` -s ${flag.short}`;
-  // fish takes a long name of one letter for an old-style option.
+  // fish would treat a one-letter long name as an old-style option.
   const name = flag.name.length === 1 ? `-s ${flag.name}` : `-l ${flag.name}${short}`;
   return `${name} ${fishValues(flag)}-d ${fishQuote(flag.help)}`;
 }

@@ -7,7 +7,7 @@ class FakeProcess extends EventEmitter {
   readonly codes: number[] = [];
   exit(code: number): never {
     this.codes.push(code);
-    // The real one does not return.
+    // The real `process.exit` does not return.
     return undefined as never;
   }
 }

@@ -4,38 +4,38 @@ import { describeError } from "./describe-error.ts";
 import { EXIT } from "./exit-codes.ts";
 import type { OutputStream } from "./output-stream.ts";
 
-/** The part of `process` that unforeseen errors come through. */
+/** The part of `process` that reports uncaught errors. */
 export interface CrashSource {
   on(event: "uncaughtException", listener: (error: unknown) => void): unknown;
   on(event: "unhandledRejection", listener: (reason: unknown) => void): unknown;
   exit(code: number): never;
 }
 
-/** What {@link crashGuard} needs. */
+/** Options of {@link crashGuard}. */
 export interface CrashGuardOptions {
   readonly process: CrashSource;
-  /** Begins a stop in good order. */
+  /** Starts a graceful shutdown. */
   readonly stop: () => void;
   readonly stderr: OutputStream;
   /** How long the stop may take; default 5000 ms. */
   readonly graceMs?: number;
 }
 
-/** Ends the process on errors that nobody caught. */
+/** Ends the process after an uncaught error. */
 export interface CrashGuard {
-  /** From now on errors are logged, and the process gets time to stop in good order. */
+  /** From now on, uncaught errors are logged and the process gets time to shut down gracefully. */
   becomeDaemon(log: Logger): void;
   readonly isDaemon: boolean;
-  /** Whether there was such an error. */
+  /** Whether an uncaught error has occurred. */
   readonly crashed: boolean;
 }
 
 const GRACE_MS = 5000;
 
 /**
- * An error that nobody caught leaves a state that nobody foresaw, and Keelson deletes things: it does not go on. A
- * command prints the error and ends; the daemon logs it, stops in good order (so that its Lease is free at once) and
- * ends with the same code, and whoever supervises it starts it anew: all its state is in the cluster.
+ * After an uncaught error the state is unknown, and Keelson deletes objects, so it must not continue. A command prints
+ * the error and exits. The daemon logs it, shuts down gracefully to release its Lease, and exits with the same code.
+ * Its supervisor can then restart it safely, because all of its state is in the cluster.
  */
 export function crashGuard({ process, stop, stderr, graceMs = GRACE_MS }: CrashGuardOptions): CrashGuard {
   let daemonLog: Logger | undefined;

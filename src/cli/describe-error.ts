@@ -1,10 +1,7 @@
 import { isKeelsonError, messageOf } from "../errors/index.ts";
 import { escapeControls, withoutCredentials } from "../log/index.ts";
 
-/**
- * An error as the command line prints it: what failed and why, on one line where it is one, and for a fault of our own
- * the stack that a report needs.
- */
+/** Formats an error for the command line. An internal error also gets the stack trace that a bug report needs. */
 export function describeError(error: unknown): string {
   const line = `keelson: ${withoutCredentials(messageOf(error)).split("\n").map(escapeControls).join("\n  ")}\n`;
   if (isKeelsonError(error) && error.disposition !== "internal") return line;

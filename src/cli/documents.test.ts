@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 
-/** Files below a folder, but for what is generated or somebody else's. */
+/** The files below a folder, except generated and third-party ones. */
 function filesBelow(folder: string, ending: RegExp): readonly string[] {
   return readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
     .map((name) => join(folder, name))
@@ -19,7 +19,7 @@ const pages = [
   ...["docs", "examples", "deploy"].flatMap((folder) => filesBelow(folder, /[.]md$/)),
 ];
 
-/** What GitHub makes of a heading. */
+/** GitHub's anchor for a heading. */
 function anchorOf(heading: string): string {
   return heading
     .replace(/`/g, "")

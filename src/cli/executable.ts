@@ -5,8 +5,8 @@ import { launch } from "./launch.ts";
 import { type PackedFiles, unpack } from "./unpack.ts";
 
 /**
- * The entry of the single executable (tools/executable): Node.js with the program inside. Its files are assets; the asset
- * `index.json` names them.
+ * The entry point of the single executable (tools/executable), which is Node.js with the program embedded. The
+ * program's files are assets, listed in the asset `index.json`.
  */
 function locate(bundle: string): string {
   const index: Pick<PackedFiles, "name" | "sizes"> = JSON.parse(getAsset("index.json", "utf8"));
@@ -21,6 +21,6 @@ function locate(bundle: string): string {
   }
 }
 
-// As kubectl's plug-in it is a link, or a copy of that name.
+// As a kubectl plugin, the executable is a link or a copy named kubectl-keelson.
 process.env.KEELSON_PROGRAM ??= basename(process.argv0);
 void launch(locate);

@@ -4,17 +4,17 @@ import { type Disposition, isKeelsonError } from "../errors/index.ts";
 /** Exit codes; part of the command line's interface (`docs/reference/cli.md`). */
 export const EXIT = {
   ok: 0,
-  /** `plan` has changes, `lint` has problems, `apply` could not do all of it. */
+  /** `plan` found changes, `lint` found problems, or `apply` did not fully succeed. */
   changes: 1,
   /** The command line or a setting is wrong. */
   usage: 2,
-  /** Somebody has to mend an input: a file, a right, a kubeconfig. */
+  /** The user must fix an input: a file, an RBAC permission or a kubeconfig. */
   user: 3,
-  /** The same may work later: the API server does not answer. */
+  /** A temporary failure, such as an unresponsive API server. */
   transient: 4,
-  /** Refused: another instance leads or acts. */
+  /** Another instance is the leader or is applying. */
   terminal: 5,
-  /** A fault of Keelson itself. */
+  /** A bug in Keelson. */
   internal: 70,
 } as const;
 
@@ -25,13 +25,13 @@ const BY_DISPOSITION: Readonly<Record<Disposition, number>> = {
   internal: EXIT.internal,
 };
 
-/** The exit code of a command that ended in `error`; one of the two places that map a disposition. */
+/** The exit code of a command that failed with `error`. This is one of the two places that interpret a disposition. */
 export function exitCodeOf(error: unknown): number {
   if (!isKeelsonError(error)) return EXIT.internal;
   return error.code === "InvalidFlag" ? EXIT.usage : BY_DISPOSITION[error.disposition];
 }
 
-/** The exit code of a process that a signal ended, as shells write it. */
+/** The exit code that shells report for a process that a signal ended. */
 export function exitCodeOfSignal(signal: "SIGINT" | "SIGTERM"): number {
   return 128 + constants.signals[signal];
 }

@@ -8,7 +8,7 @@ import type { Progress } from "./progress.ts";
 /** The functions that commands call. Failures are thrown as `KeelsonError`; per-object failures are data of the report. */
 export type Operations = typeof operations;
 
-/** What the command line takes from the composition root; loaded only where a command needs it. */
+/** The settings and operations. They are loaded only for commands that need them. */
 export interface Backend {
   readonly operations: Operations;
   readonly settings: SettingsTable;
@@ -20,7 +20,7 @@ export interface Backend {
 /** Adds the cluster and the set of this command line to every command that a text suggests. */
 export type Suggest = (text: string) => string;
 
-/** The process, as commands see it; tests hand in their own. */
+/** The process as commands see it. Tests pass a fake. */
 export interface CliHost {
   readonly stdout: OutputStream;
   readonly stderr: OutputStream;
@@ -28,10 +28,10 @@ export interface CliHost {
   readonly facts: Facts;
   /** Fires on the first SIGTERM or SIGINT. */
   readonly signal: AbortSignal;
-  /** Calls `listener` on SIGHUP; the returned function ends that. */
+  /** Calls `listener` on SIGHUP. The returned function removes the listener. */
   onRescan(listener: () => void): () => void;
   readonly progress: Progress;
-  /** Reads one line from whoever sits at the terminal; undefined where input or output is none. */
+  /** Prompts for one line. Undefined if the input or the output is not a terminal. */
   readonly ask?: ((question: string) => Promise<string>) | undefined;
   /** How the program was called: `keelson`, or `kubectl keelson`. */
   readonly programName: string;

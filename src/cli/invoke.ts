@@ -8,24 +8,24 @@ import type { CommandFlag } from "./command-flags.ts";
 import type { Backend, CliHost } from "./host.ts";
 import { VERSION } from "./version.ts";
 
-/** One flag of the command line and its text; a switch reads "true". */
+/** One flag from the command line and its value. A boolean flag has the value "true". */
 export interface GivenFlag {
   readonly flag: CommandFlag;
   readonly text: string;
 }
 
-/** What {@link invokeCommand} needs. */
+/** Options of {@link invokeCommand}. */
 export interface InvokeOptions {
   readonly command: Command;
   readonly operands: readonly string[];
-  /** In the order of declaration; a repeated flag several times. */
+  /** In the order of declaration. A repeated flag appears several times. */
   readonly flags: readonly GivenFlag[];
   readonly host: CliHost;
   readonly commands: readonly Command[];
   readonly backend: Backend | undefined;
 }
 
-/** Calls the command's handler with what it needs; answers the exit code. */
+/** Calls the command's handler, and returns its exit code. */
 export async function invokeCommand(options: InvokeOptions): Promise<number> {
   const { command, host, commands, backend } = options;
   const { operands, addon } = splitAddon(options);
@@ -55,7 +55,7 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
     const { operations, durationMs } = backend;
     return await command.run({ ...invocation, settings, givenFlags, operations, io, durationMs });
   } catch (error) {
-    // Whoever reads the daemon's log must find there why it ended; its stderr is often nobody's.
+    // Also log why the daemon ended, because its stderr is often not collected.
     if (command.settings === "run") log.error(messageOf(error));
     throw error;
   } finally {
@@ -63,7 +63,7 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
   }
 }
 
-/** In `plan dns`, the operand is an add-on if it is no path and the directory is known otherwise. */
+/** In `plan dns`, the operand is an add-on if it is not a path and the directory is set in another way. */
 function splitAddon({ command, operands, flags, host, backend }: InvokeOptions): {
   readonly operands: readonly string[];
   readonly addon: string | undefined;
@@ -78,7 +78,7 @@ function splitAddon({ command, operands, flags, host, backend }: InvokeOptions):
     : { operands, addon: undefined };
 }
 
-/** The texts of a flag. Only a repeated flag has several. */
+/** The values of a flag. Only a repeated flag has several. */
 function textsOf({ name }: CommandFlag, given: readonly GivenFlag[]): readonly string[] {
   return given.filter(({ flag }) => flag.name === name).map(({ text }) => text);
 }

@@ -6,14 +6,14 @@ import { versionLine } from "./version.ts";
 /** Runs the command line of this process; `locate` returns the path of a bundle, and is called only if one is needed. */
 export async function launch(locate: (bundle: string) => string): Promise<void> {
   const [command, ...rest] = process.argv.slice(2);
-  // Until the daemon listens, a SIGHUP asks for what it is about to do anyway.
+  // Ignore SIGHUP until the daemon installs its handler: it is about to read the directory anyway.
   if (command === "run") process.on("SIGHUP", () => {});
-  // Loading the command line takes longer than Node.js itself; what only asks for the version need not wait for it.
+  // Print the version without loading the bundle, which takes longer than starting Node.js.
   if (command === "version" && rest.length === 0) {
     process.stdout.write(versionLine());
     return;
   }
-  // Printing help compiles next to nothing.
+  // Help compiles almost no code, so it needs neither engine tuning nor the cache.
   const isHelp = rest.some((flag) => flag === "--help" || flag === "-h");
   if (!isHelp && !/^(?:-|help$)/.test(command ?? "help")) tuneEngine(command, process.versions);
   const isCached = !isLongLived(command) && !isHelp;

@@ -8,17 +8,17 @@ import { EXIT } from "./exit-codes.ts";
 export interface LoadOptions {
   /** The first argument of the command line. */
   readonly command: string | undefined;
-  /** Whether code that was compiled before may be used, and is kept for the next time. */
+  /** Whether to read and write the cache of compiled code. */
   readonly isCached: boolean;
 }
 
 /**
- * Loads a bundle in CommonJS form and returns its exports. Compiling a bundle takes as long as Node.js itself takes to
- * start; a command finds what the run before it has compiled.
+ * Loads a CommonJS bundle and returns its exports. Compiling a bundle takes as long as starting Node.js, so a command
+ * reuses the code that its previous run compiled.
  */
 export function loadProgram(file: string, { command = "", isCached }: LoadOptions): unknown {
   const require = createRequire(file);
-  // Node.js reads source maps only of what it loads itself.
+  // Node.js reads source maps only for modules that it loads itself.
   if (!isCached || process.sourceMapsEnabled === true) return require(file);
   const source = readFileSync(file, "latin1");
   const cache = CodeCache.of({ environment: process.env, command, source });
@@ -28,7 +28,7 @@ export function loadProgram(file: string, { command = "", isCached }: LoadOption
   const module = { exports: {} };
   script.runInThisContext()(module.exports, require, module, file, dirname(file));
   const isUsed = cachedData !== undefined && script.cachedDataRejected !== true;
-  // At the end, as by then the functions are compiled that this command needs; not of a command that did nothing.
+  // Write the cache on exit, when the functions that this command needs are compiled. Skip it if the command failed.
   process.once("exit", (code) => {
     if (!isUsed && (code === EXIT.ok || code === EXIT.changes)) cache?.write(script.createCachedData());
   });

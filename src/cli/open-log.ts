@@ -15,15 +15,16 @@ const STDOUT = 1;
 const STDERR = 2;
 
 /**
- * The daemon's log: stdout, or the file that settings name. Who reads it later wants to know when. Stdout says where the file is,
- * as that is all that `kubectl logs` shows; a file that cannot be opened is no reason to leave the cluster alone.
+ * The daemon's log: stdout, or the configured file. Lines have timestamps unless they go to a terminal. The file's path
+ * is logged to stdout, because that is all that `kubectl logs` shows. If the file cannot be opened, the daemon logs to
+ * stdout and keeps running.
  */
 export function openDaemonLog(
   { logFile, logFormat, logLevel }: Pick<Settings, "logFile" | "logFormat" | "logLevel">,
   stdout: Pick<OutputStream, "isTerminal">,
 ): Logger {
   const open = (sink: LineSink, isTimed: boolean): Logger => {
-    // Where a reader is behind, the last lines still wait.
+    // Flush the lines that are still buffered for a slow reader.
     process.once("exit", () => sink.close());
     return createLogger({ sink, format: logFormat, level: logLevel, isTimed });
   };
@@ -40,7 +41,7 @@ export function openDaemonLog(
   }
 }
 
-/** The log of every other command: stderr, as stdout is for its report. */
+/** The log of all other commands. It goes to stderr, because stdout is for the report. */
 export function openStderrLog(level: LogLevel, progress: Progress): Logger {
   const sink = descriptorSink(STDERR);
   process.once("exit", () => sink.close());

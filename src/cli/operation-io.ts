@@ -3,7 +3,7 @@ import type { OperationIo } from "../setup/index.ts";
 import type { CliHost } from "./host.ts";
 import { VERSION } from "./version.ts";
 
-/** What an operation of a command without settings is given; its log goes to stderr. */
+/** The I/O for an operation whose command has no settings. It logs to stderr. */
 export async function operationIo(host: CliHost, level: LogLevel): Promise<OperationIo> {
   return {
     signal: host.signal,

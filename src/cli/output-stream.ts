@@ -4,9 +4,9 @@ import { escapeControls } from "../log/index.ts";
 export interface OutputStream {
   write(text: string): void;
   readonly isTerminal: boolean;
-  /** Lines of a terminal; undefined elsewhere. */
+  /** The terminal's height; undefined if the stream is not a terminal. */
   readonly rows?: number | undefined;
-  /** Characters of its lines. */
+  /** The terminal's width. */
   readonly columns?: number | undefined;
 }
 

@@ -17,7 +17,7 @@ export interface RepeatedChange {
   readonly diff: readonly FieldChange[];
 }
 
-/** From so many objects on, one block is shorter than a diff for each. */
+/** From this many objects on, one shared block is shorter than a diff for each. */
 const MIN_REPEATS = 3;
 
 /** The add-ons that a plan changes, by name. Removed objects that are not deleted now are left out: `printHeld` lists them. */
@@ -62,7 +62,7 @@ function isMasked({ before, after }: FieldChange): boolean {
   return canonicalJson([before ?? null, after ?? null]).includes('"***');
 }
 
-/** Adds an item to the list of a key. */
+/** Appends an item to the list under a key. */
 export function append<K, V>(lists: Map<K, V[]>, key: K, item: V): void {
   if (lists.get(key)?.push(item) === undefined) lists.set(key, [item]);
 }

@@ -11,7 +11,7 @@ import { formatTable, type TableRow } from "./table.ts";
 /** An add-on in a status. */
 export type AddonStatus = Omit<NonNullable<StatusReport["addons"]>[number], "kind" | "path">;
 
-/** What the table of add-ons is made from. */
+/** The data for the table of add-ons. */
 interface Listing extends Pick<StatusReport, "files"> {
   readonly addons?: readonly AddonStatus[];
 }

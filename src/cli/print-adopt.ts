@@ -5,7 +5,7 @@ import { printProblems } from "./print-held.ts";
 import type { Paint } from "./print-report.ts";
 import { formatPlace, formatTitledTable } from "./table.ts";
 
-/** The members, what becomes of each, and who keeps the set from now on. */
+/** Prints the members, the action for each, and their new ApplySet. */
 export function printAdopt(report: AdoptReport, paint: Paint): string {
   const { parent, into, tooling, isDryRun, members, problems } = report;
   const rows = members.map((member) => [describeRef(member.object), member.action, formatPlace(member), whyOf(member)]);

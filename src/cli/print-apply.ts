@@ -9,15 +9,15 @@ import { formatPlace, formatSummary } from "./table.ts";
 
 const ORDER: readonly Outcome[] = ["created", "configured", "deleted", "released", "unchanged", "skipped", "failed"];
 
-/** What a reader wants of a pass. */
+/** How to print the result of a pass. */
 export interface ApplyView {
-  /** Only what did not go as planned: whoever sits at the terminal has just read the plan. */
+  /** Print only failed and skipped objects, because the user has just read the plan. */
   readonly isShort: boolean;
-  /** For the commands that are suggested. */
+  /** The set's name, for suggested commands. */
   readonly set?: string;
 }
 
-/** What a pass did, one line an object as kubectl writes them; unchanged ones are only counted. */
+/** Prints the result of a pass with one line per object, like kubectl. Unchanged objects are only counted. */
 export function printApply(
   report: ApplyReport,
   paint: Paint,

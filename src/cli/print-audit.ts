@@ -25,7 +25,7 @@ export function printAudit({ lines, cluster }: AuditReport): string {
   ]);
 }
 
-/** One line of the journal, without columns: the next ones are not known yet. */
+/** Prints one journal line without aligning columns, because the following lines are not known yet. */
 export function printAuditLine(line: JournalLine, paint: Paint): string {
   const [time = "", action = "", result = "", object = "", cause = ""] = cellsOf(line).map(escapeControls);
   const painted = line.result === "failed" || line.result === "lost" ? paint.removed(result) : result;
@@ -37,7 +37,7 @@ function cellsOf({ time, action, result, object, cause, error }: JournalLine): r
   return [time, action, result, object === undefined ? "-" : describeRef(object), why];
 }
 
-/** Whether the journal is whole. */
+/** Prints the result of `audit verify`. */
 export function printAuditCheck(check: JournalCheck, paint: Paint): string {
   const { path, lines, first, last, gaps, lost, faults } = check;
   const sum = `${path}: ${countOf(lines, "line")}, from ${first} to ${last}; ${countOf(gaps, "recorded gap")} (${countOf(lost, "line")} lost)\n`;

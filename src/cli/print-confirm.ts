@@ -5,7 +5,7 @@ import type { Confirmation } from "../operations/index.ts";
 import { printExplanation } from "./print-held.ts";
 import type { Paint } from "./print-report.ts";
 
-/** What was confirmed. */
+/** Prints the confirmed deletions or changes. */
 export function printConfirm(confirmation: Confirmation, paint: Paint): string {
   const { change, changes = change === undefined ? [] : [change], released: objects } = confirmation;
   if (changes.length > 0) {

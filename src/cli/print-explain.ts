@@ -5,7 +5,7 @@ import { printFieldChange } from "./print-field-change.ts";
 import type { Paint } from "./print-report.ts";
 import { formatPlace, formatTable, formatTitledTable } from "./table.ts";
 
-/** One object: where it is declared, what would be done, and who owns which field. */
+/** Prints one object's manifest location, planned action and field managers. */
 export function printExplain(report: ExplainReport, paint: Paint): string {
   const { object, mode, decision, live, owners, shared, diff, overridden = [], ...place } = report;
   const head = formatTable([

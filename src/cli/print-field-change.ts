@@ -3,12 +3,15 @@ import { escapeControls } from "../log/index.ts";
 import type { FieldChange } from "../operations/index.ts";
 import { formatYaml, type Paint } from "./print-report.ts";
 
-/** Longest line and most lines of one value; a ConfigMap may hold a megabyte. */
+/** Limits on the line length and line count of one value, because a ConfigMap can contain a megabyte. */
 const MAX_LINE = 300;
 const MAX_LINES = 60;
 const INDENT = "    ";
 
-/** One field's change in the manner of a unified diff: `-` is live, `+` is what it becomes. Secrets come masked. */
+/**
+ * Prints one field's change as a unified diff: `-` is the live value and `+` the new one. Secret values are already
+ * masked.
+ */
 export function printFieldChange(change: FieldChange, paint: Paint): string {
   const by = change.manager === undefined ? "" : paint.faint(` set by ${escapeControls(change.manager)}`);
   const head = `${INDENT}@ ${escapeControls(change.path)}${by}`;
@@ -38,13 +41,13 @@ function lineDiff(before: string, after: string): readonly Line[] {
     ["@", `line ${oldStart}, then ${newStart}`],
     ...lines.flatMap((line): Line[] => {
       const sign = line.charAt(0);
-      // "\ No newline at end of file" says nothing about a field's value that its absence would not.
+      // Drop "\ No newline at end of file", which is only noise for a field value.
       return sign === "-" || sign === "+" || sign === " " ? [[sign, line.slice(1)]] : [];
     }),
   ]);
 }
 
-/** Texts as they are, anything else as YAML. */
+/** Strings are shown verbatim, and other values as YAML. */
 function textOf(value: unknown): string {
   if (typeof value === "string") return value === "" ? '""' : value;
   return formatYaml(value).trimEnd();

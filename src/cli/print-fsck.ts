@@ -4,7 +4,7 @@ import { printProblems } from "./print-held.ts";
 import type { Paint } from "./print-report.ts";
 import { countOf, formatPlace, formatTitledTable } from "./table.ts";
 
-/** What does not fit together, and what to do about each. */
+/** Prints the inconsistencies, and what to do about each. */
 export function printFsck(report: FsckReport, paint: Paint): string {
   const { findings, problems, checked } = report;
   const rows = findings.map((finding) => [

@@ -94,7 +94,7 @@ function resultOf({ result, failed, failedAddons: [first, ...others] = [] }: Rev
   return `${failed === 0 ? result : `${failed} failed`}${except}`;
 }
 
-/** One revision and what is in it. */
+/** Prints one revision and its objects. */
 export function printRevision(report: RevisionReport, paint: Paint): string {
   const head = formatTable([
     ["Revision:", String(report.revision)],
@@ -118,7 +118,7 @@ export function printRevision(report: RevisionReport, paint: Paint): string {
 
 const SIGN = { added: "+", changed: "~", removed: "-" } as const;
 
-/** What differs between two revisions. */
+/** Prints the differences between two revisions. */
 export function printRevisionDiff(
   { from, to, changes, keptCrds, skippedHooks }: RevisionDiffReport,
   paint: Paint,

@@ -68,13 +68,13 @@ function targetOf({ object, file, addon }: PauseReport): string {
   return object === undefined ? `file ${file ?? ""}` : describeRef(object);
 }
 
-/** A rollback that was asked for. */
+/** Prints the confirmation of a rollback request. */
 export function printRollback(report: PinReport): string {
   const version = report.version === undefined ? "" : ` (version ${escapeControls(report.version)})`;
   return `${report.addon ?? "The set"} is pinned to revision ${report.revision}${version}. The daemon, or the next keelson apply, applies it; ${resumeCommand(report)} ends the rollback.\n`;
 }
 
-/** The rollbacks that ended. */
+/** Prints the rollbacks that were ended. */
 export function printResume({ was, pins = [], removed }: ResumeReport): string {
   const lines = [was ?? [], pins]
     .flat()
@@ -88,12 +88,12 @@ function describeRetry({ addon = "", revision, automatic }: PinReport): string {
   return `The version that failed is applied again, and is not rolled back automatically a second time.\nIf it fails again: ${command}\n`;
 }
 
-/** A pause that was asked for. */
+/** Prints the confirmation of a pause request. */
 export function printPause(pause: PauseReport): string {
   return `Paused ${targetOf(pause)} until ${pause.until}; to end it early, run keelson unpause with the same target.\n`;
 }
 
-/** Pauses that ended. */
+/** Prints the pauses that were ended. */
 export function printUnpause({ ended, removed }: UnpauseReport): string {
   const lines = ended.map((pause) => `${targetOf(pause)} is no longer paused.\n`);
   return lines.join("") + describeRemoved(removed) || "Nothing was paused.\n";

@@ -7,10 +7,10 @@ import { printCharts } from "./print-packages.ts";
 import type { Paint } from "./print-report.ts";
 import { countOf, formatPlace, formatTitledTable } from "./table.ts";
 
-/** Ignored files that the short form lists. */
+/** The number of ignored files that the short form lists. */
 const MAX_IGNORED = 5;
 
-/** What is wrong with the files, and the totals. With `isWhole` also every object and chart. */
+/** Prints the problems in the files, and the totals. With `isWhole` it also lists every object and chart. */
 export function printLint(report: LintReport, paint: Paint, isWhole = false): string {
   const rows = report.objects
     .filter(({ mode }) => mode !== "omitted")

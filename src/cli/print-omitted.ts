@@ -3,7 +3,7 @@ import type { OmittedReport } from "../operations/index.ts";
 import type { Paint } from "./print-report.ts";
 import { countOf, formatPlace, formatTable } from "./table.ts";
 
-/** Above so many, objects are counted per file. */
+/** If there are more objects than this, they are only counted per file. */
 const MAX_ROWS = 10;
 
 /** Objects that are skipped for lack of a label, and the two ways to have them applied. A likely typo always has its own row. */

@@ -22,7 +22,7 @@ export interface MarkdownView extends PlanView {
   readonly command?: string;
 }
 
-/** The steps of one add-on, and what they have lost so far. */
+/** The printed steps of one add-on, and which details have been cut from them. */
 interface Details {
   readonly group: PlanGroup;
   readonly lost?: Cut["name"];

@@ -13,7 +13,7 @@ describe("formatJson", () => {
 
     const text = formatJson(value);
 
-    // biome-ignore lint/suspicious/noControlCharactersInRegex: what must not be there
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: the test checks that these are absent
     expect(text.replaceAll("\n", "")).not.toMatch(/[\u0000-\u001f\u007f-\u009f\u202a-\u202e]/);
     expect(JSON.parse(text)).toEqual(value);
   });

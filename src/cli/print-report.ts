@@ -5,7 +5,7 @@ import { escapeControls } from "../log/index.ts";
 import type { CliHost } from "./host.ts";
 import { reportText } from "./report-text.ts";
 
-/** Colours, or none where the output is no terminal or NO_COLOR is set. */
+/** Functions that colour text. They do nothing if the output is not a terminal or NO_COLOR is set. */
 export interface Paint {
   readonly added: (text: string) => string;
   readonly removed: (text: string) => string;
@@ -16,7 +16,7 @@ export interface Paint {
   readonly strong: (text: string) => string;
 }
 
-/** A report, and how it reads as text. */
+/** A report, and the function that formats it as text. */
 export interface PrintableReport<R> {
   readonly report: R;
   readonly print: (report: R, paint: Paint) => string;
@@ -33,7 +33,7 @@ export function printReport<R>(
   host.stdout.write(formatReport(options.get("output"), text, report));
 }
 
-/** The paint for the host's stdout. https://no-color.org: any value but the empty one turns colours off. */
+/** The colours for the host's stdout. Any non-empty NO_COLOR disables them (https://no-color.org). */
 export function paintFor(host: Pick<CliHost, "stdout" | "environment">): Paint {
   const { NO_COLOR = "", TERM } = host.environment;
   return createPaint(host.stdout.isTerminal && NO_COLOR === "" && TERM !== "dumb");
@@ -66,11 +66,11 @@ function formatReport(format: string | undefined, text: () => string, report: un
   }
 }
 
-/** Marks a bigint on its way through JSON.stringify, which knows none. */
+/** Marks a bigint, which JSON.stringify cannot serialise, so that it can be unquoted afterwards. */
 const BIGINT_MARK = "\u0000bigint:";
 const MARKED_BIGINT = /"\\u0000bigint:(-?\d+)"/g;
 
-/** JSON on several lines; integers are exact, and no character acts on a terminal. */
+/** Indented JSON with exact integers and escaped control characters. */
 export function formatJson(value: unknown): string {
   const replace = (_: string, field: unknown): unknown =>
     typeof field === "bigint" ? `${BIGINT_MARK}${field}` : field;
@@ -79,8 +79,8 @@ export function formatJson(value: unknown): string {
 }
 
 /**
- * What any reader, of YAML 1.1 or 1.2, might take for a number is quoted where it is a string (a digest `12e34`), and a
- * bigint is written as the integer that it is.
+ * Quotes every string that a YAML 1.1 or 1.2 parser could read as a number (such as the digest `12e34`), and writes a
+ * bigint as an integer.
  */
 const schema = YAML11_SCHEMA.withTags(
   {
@@ -101,7 +101,7 @@ function either<A, B>(first: A, second: B): A | B {
   return first === NOT_RESOLVED ? second : first;
 }
 
-/** YAML that YAML 1.1 readers such as kubectl read alike. */
+/** YAML that YAML 1.1 parsers such as kubectl's read in the same way as YAML 1.2 parsers. */
 export function formatYaml(value: unknown): string {
   return dump(withoutUndefined(value), { schema, lineWidth: -1, noRefs: true });
 }

@@ -30,7 +30,7 @@ function count(number: number, noun: string): readonly string[] {
   return number === 0 ? [] : [`${number} ${noun}${number === 1 ? "" : "s"}`];
 }
 
-/** What `confirm` is about to confirm. */
+/** Prints the changes that `confirm` is about to confirm. */
 export function printSriovHeld(changes: readonly SriovObjectChange[], paint: Paint): string {
   return changes.map((change) => `${printChange(change, paint)}\n`).join("");
 }

@@ -11,14 +11,14 @@ const COLOURS: Readonly<Record<Tone, keyof Paint>> = {
   quiet: "faint",
 };
 
-/** The dashboard's states, by the words that the status ConfigMap has for them. */
+/** The dashboard's states, by their names in the status ConfigMap. */
 const LOOKS = {
   phase: PHASES,
   readiness: READINESS,
   object: { ...STATES, waiting: STATES.blocked },
 };
 
-/** A state with the name and colour that the dashboard gives it; one of a newer release is shown as it is. */
+/** A state with the dashboard's label and colour. An unknown state from a newer release is shown verbatim. */
 export function stateCell(of: "phase" | "readiness" | "object", state: string, paint?: Paint): PaintedCell {
   return cellOf(new Map<string, Look>(Object.entries(LOOKS[of])).get(state) ?? { label: state, tone: "quiet" }, paint);
 }

@@ -6,7 +6,7 @@ import { formatPlace, formatSummary } from "./table.ts";
 
 const BAD: ReadonlySet<FileState> = new Set(["broken", "failed"]);
 
-/** What is new in a status since the one before, one line each, for a log: nothing moves the cursor. */
+/** The changes since the previous status, one per line. Suitable for a log, because it uses no cursor movement. */
 export function statusLines(before: StatusReport | undefined, now: StatusReport): readonly string[] {
   const lines: string[] = [];
   const summary = formatSummary(now.summary, ["desired", "converged", "ready"]);

@@ -108,7 +108,7 @@ function printShared({ title, cause, subjects, steps }: SharedCause, view: View)
   return `${view.paint.strong(escapeControls(title))}\n${printCauses(causes, { steps, details }, view)}`;
 }
 
-/** Empty if the add-on's line in the table says it all. */
+/** Prints an add-on's details. Empty if its table row already shows everything. */
 function printAddon(addon: AddonStatus, report: StatusReport, view: View): string {
   const { paint, now, isWhole, directory } = view;
   const part = statusOfAddon(report, addon.name);

@@ -177,7 +177,7 @@ describe("the program", () => {
     expect(ran.code).toBe(code);
     expect(ran.err).toContain(`keelson: ${error.message}\n`);
     expect(ran.out).toBe("");
-    // A stack is only of use where the fault is ours.
+    // Only an internal error prints a stack trace.
     expect(ran.err.includes("program.test.ts")).toBe(code === 70);
   });
 

@@ -10,16 +10,16 @@ import { adviceFor } from "./other-commands.ts";
 import { escapingStream } from "./output-stream.ts";
 import { withSuggestions } from "./suggestions.ts";
 
-/** What {@link runProgram} needs. */
+/** Options of {@link runProgram}. */
 export interface ProgramOptions {
-  /** Arguments behind the program's name. */
+  /** The arguments after the program's name. */
   readonly args: readonly string[];
   readonly host: CliHost;
   readonly commands: readonly Command[];
   readonly version: string;
 }
 
-/** Where the help puts flags. */
+/** The help heading for each group of flags. */
 const GROUP: Readonly<Record<CommandFlag["target"], string>> = {
   option: "Options:",
   setting: "Settings:",
@@ -29,15 +29,15 @@ const GROUP: Readonly<Record<CommandFlag["target"], string>> = {
 const COMMON_EXIT_CODES =
   "Exit codes: 0 success, 2 usage error, 3 invalid input or missing permission, 4 temporary failure, 5 another instance is active, 70 internal error.";
 
-/** Reads the command line, runs its command and answers the exit code. Errors are printed, never thrown. */
+/** Parses the command line, runs its command and returns the exit code. Errors are printed, never thrown. */
 export async function runProgram(options: ProgramOptions): Promise<number> {
   const { commands } = options;
   const plainHost: CliHost = { ...options.host, stderr: escapingStream(options.host.stderr) };
   let host = plainHost;
   try {
     const args = await commandFirst(options);
-    // Options are built for the command that is asked for alone: the daemon's modules take longer to load than most
-    // commands need to run.
+    // Build options only for the requested command, because loading the daemon's modules takes longer than most
+    // commands run.
     const asked = commands.find(({ name }) => name === (args[0] === "help" ? args[1] : args[0]));
     const advice = adviceFor(args[0] === "help" ? args[1] : args[0]);
     const backend = asked?.kind === "backed" || advice !== undefined ? await host.loadBackend() : undefined;
@@ -60,7 +60,7 @@ export async function runProgram(options: ProgramOptions): Promise<number> {
     await program.parseAsync([...args], { from: "user" });
     return exitCode;
   } catch (error) {
-    // Help and version end in an error too, with code 0.
+    // commander also throws for help and version, with exit code 0.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
     host.stderr.write(describeError(error));
     return exitCodeOf(error);
@@ -79,7 +79,7 @@ async function commandFirst({ args, host, commands }: ProgramOptions): Promise<r
   return [...args.slice(at, at + 1), ...args.toSpliced(at, 1)];
 }
 
-/** A mistyped flag may be followed by what the right one would have kept secret. */
+/** Hides the value of an unknown flag, which may be a mistyped secret flag. */
 function withoutValue(text: string): string {
   return text.replace(/(unknown option '--?[^=']+)=.*'/s, "$1=…'");
 }
@@ -116,7 +116,7 @@ function addCommand(program: Commander, command: Command, { hint, flags, act }: 
   const options = flags.map((flag) => ({ flag, option: commanderOption(flag) }));
   for (const { option } of options) sub.addOption(option);
   const name = program.name();
-  // A wrong flag is answered by what is right here, not by the way to the help.
+  // After a wrong flag, show this command's usage instead of only pointing to the help.
   sub.showHelpAfterError(
     `Usage: ${name} ${command.name} ${sub.usage()}\nRun "${name} ${command.name} --help" for its flags.${hint === undefined ? "" : `\n${hint}`}`,
   );
@@ -146,7 +146,10 @@ function commanderOption(flag: CommandFlag): Option {
   return option;
 }
 
-/** Switches read as "true"; also a `--no-…` one, which commander hands over as false under the name without `no-`. */
+/**
+ * Boolean flags become "true". That includes `--no-…` flags, which commander reports as false under the name without
+ * `no-`.
+ */
 function textsOf(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.map(String);
   return typeof value === "boolean" ? ["true"] : [String(value)];

@@ -1,7 +1,7 @@
 import { escapeControls } from "../log/index.ts";
 import type { OutputStream } from "./output-stream.ts";
 
-/** Lines on stderr that say what is going on. Nothing is shown if stderr is no terminal. */
+/** Progress lines on stderr. Nothing is shown if stderr is not a terminal. */
 export interface Progress {
   /** Replaces the lines. Those that do not fit the terminal are counted. */
   show(...lines: readonly string[]): void;

@@ -19,7 +19,7 @@ function text({ apiVersion, kind, namespace, mode = "Reconcile", more = {} }: De
   return JSON.stringify({ apiVersion, kind, metadata: { name: "one", namespace, labels: { [MODE]: mode } }, ...more });
 }
 
-/** Rows of the table for a directory with these objects. */
+/** Runs `keelson rbac` on a directory with these objects. */
 async function rbacOf(objects: readonly (Declared | string)[], ...flags: readonly string[]): Promise<Ran> {
   const directory = mkdtempSync(join(tmpdir(), "keelson-rbac-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));

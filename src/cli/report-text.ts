@@ -19,7 +19,10 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
 /** Fields that contain objects or their status, where any key may occur. */
 const CONTENT_FIELDS: ReadonlySet<string> = new Set(["after", "before", "manifest", "unready"]);
 
-/** Replaces the "k" of a command in users' text while a report is printed. A noncharacter, and as wide as the letter. */
+/**
+ * Temporarily replaces the "k" of `keelson` in users' text, so that no flags are added there. It is a Unicode
+ * noncharacter of the same width.
+ */
 const MASK = "\ufdd0";
 
 /**

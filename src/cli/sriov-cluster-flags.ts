@@ -21,16 +21,16 @@ const FLAGS: readonly (readonly [keyof Flags, string, string?])[] = [
   ["insecureSkipTlsVerify", "insecure-skip-tls-verify", "kube-insecure-skip-tls-verify"],
 ];
 
-/** What to append to a command so that it acts on the same cluster. Each text is empty, or starts with a blank. */
+/** The flags that make a command act on the same cluster. Each string is empty or starts with a space. */
 export interface ClusterFlags {
-  /** Also for Keelson. */
+  /** Also valid for Keelson's commands. */
   readonly kubectl: string;
   readonly helm: string;
   /** The flags that were given, and that Helm has no equivalent of. */
   readonly unknownToHelm: readonly string[];
 }
 
-/** Spells the connection settings as flags of kubectl and of Helm. Pure. */
+/** Converts the connection settings to kubectl flags and Helm flags. Pure. */
 export function clusterFlags(settings: Flags): ClusterFlags {
   const given = FLAGS.flatMap(([key, kubectl, helm]) =>
     [settings[key] ?? []]

@@ -11,19 +11,19 @@ import { createProgress } from "./progress.ts";
 import { type StopSignal, stopSignals } from "./stop-signals.ts";
 import { VERSION } from "./version.ts";
 
-/** Exit code of a process whose reader went away, as shells know it (128 + SIGPIPE). */
+/** The exit code that shells report after a broken pipe (128 + SIGPIPE). */
 const BROKEN_PIPE = 141;
 
 /** Runs the command line of this process, and ends the process. */
 export async function start(): Promise<never> {
-  // Requests in flight all listen to one AbortSignal; more than ten of them are no leak.
+  // All requests in flight listen to one AbortSignal, so more than ten listeners is not a leak.
   setMaxListeners(0);
   const stdout = outputStream(process.stdout);
   const stderr = outputStream(process.stderr);
   const progress = createProgress(stderr);
   const signals = stopSignals(process);
   const guard = crashGuard({ process, stop: signals.stop, stderr });
-  // `keelson plan | head`: the reader has what it wanted. The daemon goes on without one.
+  // A closed stdout, as in `keelson plan | head`, ends a command. The daemon keeps running.
   process.stdout.on("error", () => {
     if (!guard.isDaemon) process.exit(BROKEN_PIPE);
   });
@@ -51,7 +51,7 @@ export async function start(): Promise<never> {
   };
   const code = await runProgram({ args: process.argv.slice(2), host, commands: COMMANDS, version: VERSION });
   await Promise.all([flushed(process.stdout), flushed(process.stderr)]);
-  // Sockets that wait for a keep-alive to end, and timers, must not hold the process.
+  // Exit explicitly, so that keep-alive sockets and timers do not keep the process alive.
   process.exit(finalCode(code, { crashed: guard.crashed, received: signals.received }));
 }
 
@@ -70,7 +70,7 @@ async function loadBackend(): Promise<Backend> {
 async function askOnTerminal(question: string, signal: AbortSignal): Promise<string> {
   const { createInterface } = await import("node:readline/promises");
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
-  // Ctrl-C is a no.
+  // Ctrl-C answers no.
   terminal.on("SIGINT", () => terminal.close());
   const closed = new Promise<string>((resolve) => terminal.once("close", () => resolve("")));
   try {

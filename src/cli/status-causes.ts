@@ -15,7 +15,7 @@ import { stateCell } from "./print-state.ts";
 import { shellQuote } from "./shell-quote.ts";
 import { formatPlace } from "./table.ts";
 
-/** A command that helps, and when. */
+/** A suggested command and its purpose. */
 export type NextStep = readonly [purpose: string, command: string];
 
 /** The entries of a status as sentences, in lists of one kind each. Causes come before their effects. */
@@ -63,7 +63,7 @@ export function describeHeld(held: HeldReport): readonly string[] {
   return [
     ...reasons.map(({ cause, outcomes }) => {
       const all = outcomes.flatMap(({ items }) => items);
-      // The status of an earlier release does not say what becomes of an object.
+      // The status of an earlier release has no outcome for each object.
       const told = (held.findings?.length ? outcomes : []).map(({ label, items }) =>
         outcomes.length > 1 ? `${label}: ${describeItems(items)}` : label,
       );
@@ -95,14 +95,15 @@ export function overridePaths({ overrides }: StatusReport): readonly string[] {
   return overrides === undefined ? [] : (overrides.paths ?? [overrides.path]);
 }
 
-/** What to type about an add-on. `own` is its part of the status. */
+/** The suggested commands for an add-on. `own` is its part of the status. */
 export function nextSteps(addon: AddonStatus, own: StatusReport, directory: string): readonly NextStep[] {
   const { problems, pins = [], dependencies = [], pauses = [], upgrades = [] } = own;
   const name = shellQuote(addon.name);
   const isRejected = own.objects.some(({ state }) => state === "failed") && (own.held.changes ?? []).length === 0;
   const awaited = new Set([...dependencies, ...own.objects].flatMap(({ after }) => after ?? []));
   awaited.delete(addon.name);
-  // Without them, the plan would offer to remove them. The cluster remembers its environment.
+  // Without the overrides, the plan would propose to remove them. The environment needs no flag, because the cluster
+  // stores it.
   const overrides = overridePaths(own).map((path) => ` --overrides ${shellQuote(path)}`);
   const steps: readonly (readonly [boolean, ...NextStep])[] = [
     [

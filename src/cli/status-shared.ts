@@ -28,7 +28,7 @@ interface Entry {
   readonly after?: readonly string[];
 }
 
-/** From so many add-ons on, one block is shorter than one for each. */
+/** From this many add-ons on, one shared block is shorter than a block for each. */
 const MIN_ADDONS = 3;
 /** The start of `why`, if it is about a Pod: its name and its one-word reason. */
 const POD = /^Pod \S+: ([^:]*)/;

@@ -10,7 +10,7 @@ class Exit {
   }
 }
 
-/** A process that throws where it would exit. */
+/** A fake process that throws instead of exiting. */
 class FakeProcess extends EventEmitter {
   exit(code: number): never {
     throw new Exit(code);

@@ -5,7 +5,7 @@ import { exitCodeOfSignal } from "./exit-codes.ts";
 /** A signal that asks the process to end. */
 export type StopSignal = "SIGTERM" | "SIGINT";
 
-/** The part of `process` that signals come through. */
+/** The part of `process` that delivers signals. */
 export interface SignalSource {
   on(signal: StopSignal | "SIGHUP", listener: () => void): unknown;
   off(signal: "SIGHUP", listener: () => void): unknown;
@@ -18,19 +18,18 @@ export interface StopSignals {
   readonly signal: AbortSignal;
   /** The signal that came first. */
   readonly received: StopSignal | undefined;
-  /** Stops as a signal would. */
+  /** Starts a graceful shutdown, as a signal would. */
   stop(): void;
   /** See `CliHost.onRescan`. */
   onRescan(listener: () => void): () => void;
 }
 
-/** Node hands on signals that come in a flood without looking at anything else in between: work for each would keep all I/O waiting. */
+/** SIGHUPs within this time are coalesced. Node.js delivers a flood of signals without handling I/O in between. */
 const TOGETHER_MS = 50;
 
 /**
- * The first SIGTERM or SIGINT stops in good order; a second one ends the process at once, for those whose stop hangs.
- * SIGHUP keeps its usual meaning, to end the process, unless somebody listens; several that come together
- * are one.
+ * The first SIGTERM or SIGINT starts a graceful shutdown. A second one exits immediately, in case the shutdown hangs.
+ * SIGHUP keeps its default action of ending the process unless there is a listener, and bursts of it are coalesced.
  */
 export function stopSignals(source: SignalSource, clock: Clock = systemClock): StopSignals {
   const controller = new AbortController();

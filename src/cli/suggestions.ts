@@ -14,7 +14,7 @@ interface SuggesterOptions {
 
 interface KeptFlag {
   readonly flag: CommandFlag;
-  /** Undefined for a switch. */
+  /** Undefined for a boolean flag. */
   readonly value: string | undefined;
 }
 

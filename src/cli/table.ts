@@ -9,7 +9,7 @@ export interface PaintedCell {
 /** The cells of a table row. */
 export type TableRow = readonly (string | PaintedCell)[];
 
-/** Rows as aligned columns, two blanks apart, without blanks at line ends; `indent` blanks before each line. */
+/** Formats rows as aligned columns, two spaces apart, indented by `indent` spaces and without trailing spaces. */
 export function formatTable(rows: readonly TableRow[], indent = 0): string {
   const cells = rows.map((row) =>
     row.map((cell) =>
@@ -31,18 +31,18 @@ export function formatTable(rows: readonly TableRow[], indent = 0): string {
   return lines.map((line) => `${" ".repeat(indent)}${line}\n`).join("");
 }
 
-/** A table below a line of headings; nothing where there are no rows. */
+/** A table with a title and column headings; empty if there are no rows. */
 export function formatTitledTable(title: string, headings: readonly string[], rows: readonly TableRow[]): string {
   return rows.length === 0 ? "" : `${title}\n${formatTable([headings, ...rows], 2)}`;
 }
 
-/** `dns.yaml:12`; the file alone where no line is known, `-` where there is no file. */
+/** Formats a position as `dns.yaml:12`. Gives only the file if the line is unknown, and `-` if there is no file. */
 export function formatPlace(place: { readonly file?: string | undefined; readonly line?: number | undefined }): string {
   if (place.file === undefined || place.file === "") return "-";
   return place.line === undefined || place.line === 0 ? place.file : `${place.file}:${place.line}`;
 }
 
-/** `3 created, 1 failed`: what is not zero, in the order given, then whatever else there is. */
+/** Formats the non-zero counts as `3 created, 1 failed`: first in the given order, then any others. */
 export function formatSummary(summary: Readonly<Record<string, number>>, order: readonly string[]): string {
   const names = [...order, ...Object.keys(summary).filter((name) => !order.includes(name))];
   const parts = names.flatMap((name) => {

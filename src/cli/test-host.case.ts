@@ -7,19 +7,19 @@ import type { CliHost, Operations } from "./host.ts";
 import { runProgram } from "./program.ts";
 import { createProgress } from "./progress.ts";
 
-/** What a command left behind. */
+/** The exit code and output of a command. */
 export interface Ran {
   readonly code: number;
   readonly out: string;
   readonly err: string;
 }
 
-/** What {@link runCli} is given. */
+/** Options of {@link runCli}. */
 export interface RunOptions {
   readonly operations?: Partial<Operations>;
   readonly environment?: Readonly<Record<string, string>>;
   readonly isTerminal?: boolean;
-  /** What the person at the terminal answers. */
+  /** The user's answer to prompts. */
   readonly answer?: string;
   readonly programName?: string;
   readonly signal?: AbortSignal;
@@ -74,7 +74,7 @@ export async function runCli(args: readonly string[], options: RunOptions = {}):
   return { code, out: written.out, err: written.err };
 }
 
-/** An operation that remembers what it was called with. */
+/** A fake operation that records its arguments. */
 export function spying<R>(report: R): {
   readonly seen: Settings[];
   readonly operation: (settings: Settings, io: OperationIo) => Promise<R>;

@@ -5,7 +5,10 @@ const LONG_LIVED: ReadonlySet<string> = new Set(["run", "sriov-webhook"]);
 /** A small heap, and no baseline machine code, which takes 2 MB more than bytecode. */
 const SMALL = ["--optimize-for-size", "--no-sparkplug"];
 
-/** A hundred times the defaults: a compiler stays resident once it has run, which pays only for thousands of objects. */
+/**
+ * A hundred times the default thresholds. An optimising compiler stays in memory once it has run, which is only
+ * worthwhile for thousands of objects.
+ */
 const COMPILE_LATE = [
   "--invocation-count-for-maglev=40000",
   "--invocation-count-for-maglev-osr=10000",
@@ -13,7 +16,9 @@ const COMPILE_LATE = [
   "--invocation-count-for-osr=50000",
 ];
 
-/** After a flag has changed, V8 rejects the compiled code that Node.js has for its own modules. For these, that costs 40 ms. */
+/**
+ * Load these first: after a flag has changed, V8 rejects Node.js's precompiled code for them, which would cost 40 ms.
+ */
 const LOAD_FIRST = ["assert", "child_process", "fs/promises", "https", "perf_hooks", "worker_threads", "zlib"];
 
 /** Sets V8's flags for a command. Call it before anything else is loaded. */

@@ -3,18 +3,18 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { CacheFolder } from "./cache-folder.ts";
 
-/** The files that an executable carries beside its code. */
+/** The data files that are embedded in the single executable. */
 export interface PackedFiles {
-  /** Names version and content: another build has another one. */
+  /** Identifies the version and the content, so it differs for each build. */
   readonly name: string;
-  /** Paths with `/`, and bytes. */
+  /** The size in bytes of each file, by its `/`-separated path. */
   readonly sizes: Readonly<Record<string, number>>;
   readonly read: (path: string) => Uint8Array;
 }
 
 /**
- * The folder that holds the files, unpacked once for each build and user into a {@link CacheFolder}. Where there is none that
- * is this user's alone, they go into a temporary folder, which ends with the process.
+ * Unpacks the files into a {@link CacheFolder}, once per build and user, and returns the folder. If there is no private
+ * cache folder, it uses a temporary one that is removed on exit.
  */
 export function unpack(packed: PackedFiles, environment: Readonly<Record<string, string | undefined>>): string {
   const cache = CacheFolder.of(environment, "programs");
@@ -37,7 +37,7 @@ function canMake(cache: CacheFolder): boolean {
   }
 }
 
-/** After a power cut a file may be there and empty. */
+/** Compares sizes, because a power failure can leave empty files. */
 function isWhole({ sizes }: PackedFiles, folder: string): boolean {
   return Object.entries(sizes).every(
     ([path, size]) => statSync(join(folder, path), { throwIfNoEntry: false })?.size === size,
@@ -51,7 +51,7 @@ function replace(packed: PackedFiles, folder: string): void {
     rmSync(folder, { recursive: true, force: true });
     renameSync(draft, folder);
   } catch (error) {
-    // Two first starts at once: the other one has put it in place.
+    // A concurrent first start may have renamed its folder into place already.
     if (!isWhole(packed, folder)) throw error;
   } finally {
     rmSync(draft, { recursive: true, force: true });

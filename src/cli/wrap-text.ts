@@ -8,7 +8,7 @@ export interface Wrapping {
   readonly columns: number;
   /** Spaces before the first line. The following lines get two more. */
   readonly indent: number;
-  /** A longer text loses lines in its middle: an error starts with its place and ends with its cause. */
+  /** A longer text is cut in the middle, because an error starts with its position and ends with its cause. */
   readonly maxLines?: number | undefined;
 }
 
