@@ -5,7 +5,7 @@ import { objectsAt, textAt, textsAt } from "../strategy/index.ts";
 import { deleteInBackground, mergeInto, removeFinalizer } from "./objects.ts";
 
 const MANAGER = "kube-controller-manager";
-/** Finalizers that other controllers of a real cluster take away once nothing uses the object. */
+/** Finalizers that a real cluster's protection controllers remove once the object is unused. */
 const PROTECTION = ["kubernetes.io/pvc-protection", "kubernetes.io/pv-protection"];
 
 interface Located {
@@ -13,7 +13,10 @@ interface Located {
   readonly object: JsonObject;
 }
 
-/** Deletes dependents whose owners are gone, and carries out the deletion policies of owners. One pass over everything. */
+/**
+ * Runs one garbage collection pass: deletes dependents whose owners are gone, and carries out owners' deletion
+ * policies.
+ */
 export function collectGarbage(cluster: ServedCluster): void {
   const all = cluster.apis
     .perTable()

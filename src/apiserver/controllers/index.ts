@@ -1,12 +1,12 @@
 /**
- * # apiserver/controllers: what kube-controller-manager does, in small
+ * # apiserver/controllers: a minimal kube-controller-manager
  *
- * Default ServiceAccounts, namespace deletion, garbage collection by owner references, workloads that become ready,
- * the kube-controller-manager Lease.
+ * Covers default ServiceAccounts, namespace deletion, garbage collection by owner references, simulated workload
+ * readiness, and the kube-controller-manager Lease.
  *
- * Invariants: controllers write through `rest` like everybody else, never inside another write; a pass that fails is
- * tried again with the next change.
+ * Invariants: controllers write through `rest` like any client, and never inside another write; a failed pass is
+ * retried on the next change.
  *
- * No ReplicaSets or Pods are made for workloads, no Endpoints for Services, no quota is counted.
+ * It creates no ReplicaSets or Pods for workloads and no Endpoints for Services, and does not enforce quotas.
  */
 export { type Controllers, type ControllersOptions, startControllers } from "./start.ts";

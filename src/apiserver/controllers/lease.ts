@@ -7,7 +7,7 @@ const RENEW_MS = 2_000;
 const DURATION_SECONDS = 15;
 const LEASE = { metadata: { name: "kube-controller-manager", namespace: "kube-system" } };
 
-/** Holds the kube-controller-manager Lease as a manager on `host` would; the returned function lets it lapse. */
+/** Renews the kube-controller-manager Lease for `host`. The returned function stops renewing it. */
 export function holdLease(cluster: ServedCluster, host: string): () => void {
   const api = cluster.apis.find("coordination.k8s.io", "v1", "leases");
   if (api === undefined) return () => {};

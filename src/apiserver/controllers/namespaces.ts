@@ -5,10 +5,10 @@ import { copyObject, ensureObject, objectAt } from "../strategy/index.ts";
 import { deleteInBackground, ensureExists } from "./objects.ts";
 
 const MANAGER = "kube-controller-manager";
-/** The namespaces of every cluster. */
+/** The namespaces that every cluster has. */
 const USUAL = ["default", "kube-system", "kube-public", "kube-node-lease"];
 
-/** Creates what every API server creates when it starts: the usual namespaces and the Service of the API itself. */
+/** Creates the objects that an API server creates at startup: the standard namespaces and the `kubernetes` Service. */
 export function bootstrap(cluster: ServedCluster): void {
   const namespaces = cluster.apis.find("", "v1", "namespaces");
   const services = cluster.apis.find("", "v1", "services");
@@ -23,14 +23,14 @@ export function bootstrap(cluster: ServedCluster): void {
   ensureExists(cluster, services, { metadata, spec }, "kube-apiserver");
 }
 
-/** Every namespace that lives has a default ServiceAccount. */
+/** Creates the default ServiceAccount, unless the namespace is terminating. */
 export function ensureServiceAccount(cluster: ServedCluster, namespace: JsonObject): void {
   const api = cluster.apis.find("", "v1", "serviceaccounts");
   if (api === undefined || objectAt(namespace, "status")?.phase === "Terminating") return;
   ensureExists(cluster, api, { metadata: { name: "default", namespace: metaText(namespace, "name") } }, MANAGER);
 }
 
-/** Empties a namespace that is being deleted, and lets go of it once nothing is left. Returns whether it is gone. */
+/** Deletes the contents of a terminating namespace, and finalizes it once it is empty. Returns whether it is gone. */
 export function finishNamespace(cluster: ServedCluster, namespace: JsonObject): boolean {
   const name = metaText(namespace, "name");
   let left = 0;

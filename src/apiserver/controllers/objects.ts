@@ -10,7 +10,7 @@ import {
 } from "../rest/index.ts";
 import { textsAt } from "../strategy/index.ts";
 
-/** A request of a controller on one object. */
+/** Builds a controller's write request for one object. */
 export function requestFor(api: Api, object: JsonObject, manager: string): WriteRequest {
   return {
     api,
@@ -26,7 +26,7 @@ export function requestFor(api: Api, object: JsonObject, manager: string): Write
 
 const MERGE_PATCH = "application/merge-patch+json";
 
-/** Creates an object where it is missing. */
+/** Creates an object if it is missing. */
 export function ensureExists(cluster: ServedCluster, api: Api, object: JsonObject, manager: string): void {
   const request = requestFor(api, object, manager);
   const key = request.namespace === "" ? request.name : `${request.namespace}/${request.name}`;
@@ -44,7 +44,7 @@ export function mergeInto(
   patchObject(cluster, request, { contentType: MERGE_PATCH, text: JSON.stringify(patch), force: false });
 }
 
-/** Takes a finalizer away; where it was the last of an object being deleted, that ends it. */
+/** Removes a finalizer. If it was the last one of a terminating object, the object is deleted. */
 export function removeFinalizer(
   cluster: ServedCluster,
   target: { api: Api; object: JsonObject; manager: string },
@@ -54,7 +54,7 @@ export function removeFinalizer(
   mergeInto(cluster, target, { metadata: { finalizers: finalizers.length === 0 ? null : finalizers } });
 }
 
-/** Deletes an object in the background. */
+/** Deletes an object with background propagation. */
 export function deleteInBackground(cluster: ServedCluster, api: Api, object: JsonObject, manager: string): void {
   const uid = metaText(object, "uid");
   deleteObject(cluster, requestFor(api, object, manager), {

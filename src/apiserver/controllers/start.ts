@@ -9,11 +9,11 @@ import { isBehind, makeReady, WORKLOAD_TABLES } from "./workloads.ts";
 
 /** Which controllers run. */
 export interface ControllersOptions {
-  /** Runs the controllers of a cluster (ServiceAccounts, namespaces, garbage); default true. */
+  /** Runs the ServiceAccount, namespace and garbage collection controllers; default true. */
   readonly controllers?: boolean;
-  /** Workloads become ready this many milliseconds after they change; default: they stay as they are. */
+  /** Workloads become ready this many milliseconds after a change. By default their status is not updated. */
   readonly simulateWorkloadsMs?: number;
-  /** Holds the kube-controller-manager Lease in the name of this host; default: there is none. */
+  /** Holds the kube-controller-manager Lease for this host. By default there is no Lease. */
   readonly leaseHost?: string;
 }
 
@@ -22,7 +22,7 @@ export interface Controllers {
   stop(): void;
 }
 
-/** Creates the usual objects, and starts the controllers that are asked for. */
+/** Creates the standard objects, and starts the requested controllers. */
 export function startControllers(cluster: ServedCluster, options: ControllersOptions): Controllers {
   bootstrap(cluster);
   const stops: (() => void)[] = [];
@@ -36,7 +36,7 @@ export function startControllers(cluster: ServedCluster, options: ControllersOpt
   };
 }
 
-/** Runs passes after changes that may need one; changes while a pass waits are one. */
+/** Schedules a pass after each relevant change. Changes that arrive before the pass runs are coalesced. */
 class Reconciler {
   readonly #cluster: ServedCluster;
   #cancel: (() => void) | undefined;
@@ -77,14 +77,14 @@ class Reconciler {
   }
 }
 
-/** A deletion, a mark of deletion, or a new dependent. */
+/** Whether an event can affect garbage collection: a deletion, a deletionTimestamp, or an object with owners. */
 function isGarbageEvent(event: StoreEvent): boolean {
   if (event.kind === "deleted" || metaText(event.object, "deletionTimestamp") !== "") return true;
   const { metadata } = event.object;
   return typeof metadata === "object" && metadata !== null && objectsAt({ ...metadata }, "ownerReferences").length > 0;
 }
 
-/** Another writer was faster or the object is held: the next change brings another pass. */
+/** Ignores API errors, such as a conflict with another writer. The next change triggers another pass. */
 function tolerateRefusals(work: () => void): void {
   try {
     work();

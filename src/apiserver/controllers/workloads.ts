@@ -6,7 +6,7 @@ import { mergeInto } from "./objects.ts";
 
 const MANAGER = "kube-controller-manager";
 
-/** The status that a workload has once all is well; no pods are made. */
+/** Builds the status of a ready workload. No Pods are created. */
 type StatusOf = (object: JsonObject, now: string) => JsonObject;
 
 function condition(type: string, reason: string, now: string): JsonObject {
@@ -69,7 +69,7 @@ const STATUS_OF: Readonly<Record<string, StatusOf>> = {
   },
 };
 
-/** Tables whose objects become ready by themselves. */
+/** The resources whose readiness is simulated. */
 export const WORKLOAD_TABLES: readonly string[] = Object.keys(STATUS_OF);
 
 /** Whether a workload's status is behind its spec. */
