@@ -63,7 +63,7 @@ function replyTo(rows: Rows, url: URL): unknown {
           changes,
         })),
         more: 0,
-        warnings: ["Changes of the directory wait until somebody resumes."],
+        warnings: ["Changes in the directory wait until you resume."],
         digest: "v1:plan",
       };
     default:

@@ -74,7 +74,7 @@ function Detail({ detail }: { readonly detail: ObjectDetail }): JSX.Element {
         <div class="column">
           <Panel title="Timeline">
             {timeline.length === 0 ? (
-              <Empty title="Nothing has happened">Since this instance started, nobody has changed this object.</Empty>
+              <Empty title="Nothing has happened">No client has changed this object since this instance started.</Empty>
             ) : (
               <Timeline entries={timeline} isOfOne />
             )}
