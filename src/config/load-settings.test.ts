@@ -28,7 +28,7 @@ function refusal(
 }
 
 describe("loadSettings", () => {
-  it("has the original's defaults, and safe ones beyond", () => {
+  it("has kube-addon-manager's defaults, and safe defaults for the other settings", () => {
     const settings = load({});
 
     expect(settings).toMatchObject({
@@ -63,7 +63,7 @@ describe("loadSettings", () => {
     expect(load({ ADDON_PATH: "/env" }, { "--addon-path": "/flag" }).addonPath).toBe("/flag");
   });
 
-  it("takes an empty variable for none", () => {
+  it("treats an empty variable as unset", () => {
     expect(load({ ADDON_PATH: "", ADDON_MANAGER_LEADER_ELECTION: "", KUBECTL_OPTS: "" })).toEqual(load({}));
   });
 
@@ -116,7 +116,7 @@ describe("loadSettings", () => {
     expect(newer.pruneList).toHaveLength(16);
   });
 
-  it("takes an override of blanks for none, as the original's shell does", () => {
+  it("treats a whitespace-only override as unset, as kube-addon-manager does", () => {
     expect(load({ KUBECTL_PRUNE_WHITELIST_OVERRIDE: "  \n " }).pruneList).toHaveLength(16);
   });
 
@@ -139,12 +139,12 @@ describe("loadSettings", () => {
     expect(load({}, { "--http-address": text }).httpAddress).toEqual(expected);
   });
 
-  it("uses one state directory where one is named, and $XDG_STATE_HOME for the default", () => {
+  it("uses only the given state directory, and $XDG_STATE_HOME for the default", () => {
     expect(load({ KEELSON_STATE_DIR: "/s" }).stateDirs).toEqual(["/s"]);
     expect(load({}, {}, { facts: { ...facts, stateHome: "/x" } }).stateDirs[1]).toBe("/x/keelson");
   });
 
-  it("keeps KUBECTL_BIN to be able to say that it is ignored", () => {
+  it("reads KUBECTL_BIN, so that it can be reported as ignored", () => {
     expect(load({ KUBECTL_BIN: "/usr/bin/kubectl" }).kubectlBin).toBe("/usr/bin/kubectl");
   });
 
@@ -164,11 +164,11 @@ describe("loadSettings", () => {
     expect(() => loadSettings({ ...source, environment: { KUBECTL_OPTS: "--nonsense" } })).not.toThrow();
   });
 
-  it("logs less where it is not the daemon", () => {
+  it("logs less in commands other than the daemon", () => {
     expect(loadSettings({ command: "plan", flags: new Map(), facts, environment: {} }).logLevel).toBe("warn");
   });
 
-  it("reads switches as switches", () => {
+  it("parses boolean settings", () => {
     const flags = new Map<string, true>([
       ["--no-prune", true],
       ["--force-leader", true],
@@ -208,7 +208,7 @@ describe("loadSettings", () => {
     ["KEELSON_LOG_LEVEL", "trace"],
     ["KEELSON_CONTROLLERS", "addon,dns"],
     ["KEELSON_ADMISSION_WAIT", "sometimes"],
-  ])("refuses %s=%j, naming variable, value and what is accepted", (variable, value) => {
+  ])("rejects %s=%j, naming the variable, the value and the accepted values", (variable, value) => {
     const error = refusal({ [variable]: value });
 
     expect(error.code).toBe("InvalidFlag");
@@ -217,7 +217,7 @@ describe("loadSettings", () => {
     expect(error.message).toMatch(/; expected ./);
   });
 
-  it("names the flag where the flag is wrong", () => {
+  it("names the flag if its value is invalid", () => {
     expect(refusal({}, { "--interval": "soon" }).message).toContain('--interval="soon"');
     expect(refusal({}, { "--addon-path": "" }).message).toContain('--addon-path=""');
   });
@@ -228,7 +228,7 @@ describe("loadSettings", () => {
     );
   });
 
-  it("does not show what KUBECTL_OPTS holds: it may be a token", () => {
+  it("does not print the value of KUBECTL_OPTS, which may contain a token", () => {
     const error = refusal({ KUBECTL_OPTS: "--token=s3cret --bogus=1" });
 
     expect(error.message).toContain("KUBECTL_OPTS: unknown flag --bogus");
@@ -251,7 +251,7 @@ describe("the settings table", () => {
     expect(without).toEqual([["KUBECTL_BIN"]]);
   });
 
-  it("accepts its own words", () => {
+  it("accepts every value that it offers for completion", () => {
     for (const setting of settings) {
       for (const word of setting.words ?? []) expect(setting.parse(word).kind).toBe("ok");
     }

@@ -23,7 +23,7 @@ describe("splitShellWords", () => {
     expect(splitShellWords(line)).toEqual({ kind: "ok", value: words });
   });
 
-  it.each(["'a", '"a', 'a "b\\"', "a\\"])("refuses %j", (line) => {
+  it.each(["'a", '"a', 'a "b\\"', "a\\"])("rejects %j", (line) => {
     expect(splitShellWords(line).kind).toBe("malformed");
   });
 });
@@ -77,7 +77,7 @@ describe("parseKubectlOptions", () => {
     ["--request-timeout=soon", "--request-timeout: not a duration"],
     ["-v loud", "-v"],
     ["'--kubeconfig", "a quote is not closed"],
-  ])("refuses %s", (options, why) => {
+  ])("rejects %s", (options, why) => {
     const parsed = parseKubectlOptions(options);
 
     expect(parsed).toMatchObject({ kind: "malformed", why: expect.stringContaining(why) as string });
@@ -86,13 +86,13 @@ describe("parseKubectlOptions", () => {
 });
 
 describe("parseKubectlFlags", () => {
-  it("names flag and value where they are wrong, but never a token", () => {
+  it("names an invalid flag and its value, but never prints a token", () => {
     expect(() => parseKubectlFlags([{ name: "request-timeout", value: "soon" }])).toThrow('--request-timeout="soon"');
     expect(() => parseKubectlFlags([{ name: "token", value: "" }])).toThrow(/^--token: /);
   });
 });
 
-describe("flags of kubectl that mean nothing here", () => {
+describe("kubectl flags that do not apply to Keelson", () => {
   it("are skipped with their values", () => {
     const options =
       "--cache-dir=/x --cache-dir /y --match-server-version --warnings-as-errors --vmodule=a=1 --v=4 --context c";
@@ -100,7 +100,7 @@ describe("flags of kubectl that mean nothing here", () => {
     expect(parseKubectlOptions(options)).toEqual({ kind: "ok", value: { context: "c" } });
   });
 
-  it("do not let unknown ones through", () => {
+  it("do not include unknown flags", () => {
     expect(parseKubectlOptions("--cache-dirs=/x").kind).toBe("malformed");
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { DEFAULT_PRUNE_LIST, defaultPruneList, parsePruneList, prunableKinds } from "./settings-prune-list.ts";
 
 describe("parsePruneList", () => {
-  it("reads kinds separated by any blanks, with core for the empty group", () => {
+  it("reads kinds separated by any whitespace, with core for the empty group", () => {
     expect(parsePruneList("core/v1/Pod\n apps/v1/Deployment\t storage.k8s.io/v1/StorageClass ")).toEqual({
       kind: "ok",
       value: [
@@ -13,7 +13,7 @@ describe("parsePruneList", () => {
     });
   });
 
-  it("reads blanks as an empty list", () => {
+  it("reads whitespace as an empty list", () => {
     expect(parsePruneList(" \n")).toEqual({ kind: "ok", value: [] });
   });
 
@@ -26,7 +26,7 @@ describe("parsePruneList", () => {
     "apps/v1/Deployment/x",
     "apps/v1/De-ploy",
     "core/v1/Pod,core/v1/Secret",
-  ])("refuses %s and names it", (entry) => {
+  ])("rejects %s and names it", (entry) => {
     expect(parsePruneList(`core/v1/Secret ${entry}`)).toEqual({
       kind: "malformed",
       why: `"${entry}" is not group/version/Kind`,
@@ -35,7 +35,7 @@ describe("parsePruneList", () => {
 });
 
 describe("the default list", () => {
-  it("is the original's sixteen kinds", () => {
+  it("has kube-addon-manager's sixteen kinds", () => {
     expect(defaultPruneList()).toHaveLength(16);
     expect(defaultPruneList()).toHaveLength(DEFAULT_PRUNE_LIST.length);
   });

@@ -40,7 +40,7 @@ function kubectlRow({ name, short, value, help }: KubectlFlagSpec): string {
 
 describe("docs/reference/configuration.md", () => {
   // Written by `npx vitest run --project unit src/config/settings-reference.test.ts -u`.
-  it("has the row that each setting and each flag of kubectl says, and no other", async () => {
+  it("has exactly one row for each setting and each kubectl flag", async () => {
     const settings = withRows(page, "Settings", Object.values(SETTINGS).map(settingRow));
 
     await expect(withRows(settings, "Cluster", KUBECTL_FLAGS.map(kubectlRow))).toMatchFileSnapshot(file);
@@ -50,7 +50,7 @@ describe("docs/reference/configuration.md", () => {
     expect(section("Prune lists").split("```")[1]?.trim().split("\n")).toEqual(DEFAULT_PRUNE_LIST);
   });
 
-  it("speaks of no variable that there is not", () => {
+  it("mentions no unknown variable", () => {
     const known = new Set(Object.values(SETTINGS).flatMap(({ environment }) => environment));
     const foreign = new Set(["KUBECONFIG", "XDG_STATE_HOME", "KEELSON_"]);
     const named = [...page.matchAll(/[`$]([A-Z][A-Z0-9]*_[A-Z0-9_]*|KUBECONFIG)/g)].map(([, name]) => name ?? "");

@@ -121,14 +121,14 @@ describe("a journal", () => {
     expect(await verifyJournal(place())).toMatchObject({ gaps: 1, lost: 1, faults: [] });
   });
 
-  it("is whole with half a line at its end, which counts as a gap", async () => {
+  it("still verifies with a partial last line, which counts as a gap", async () => {
     written(["a"]);
     appendFileSync(path(), '{"seq":2,"time":"2020-01-');
 
     expect(await verifyJournal(place())).toMatchObject({ lines: 1, gaps: 1, lost: 1, faults: [] });
   });
 
-  it("takes the lock of a process that is gone", () => {
+  it("takes over the lock of a process that has ended", () => {
     mkdirSync(directory, { recursive: true });
     // Larger than any Linux PID.
     writeFileSync(join(directory, "audit.lock"), "4194305");
@@ -148,7 +148,7 @@ describe("a journal", () => {
   });
 });
 
-describe("a journal on a disk that takes nothing", () => {
+describe("a journal on a disk that rejects writes", () => {
   it("buffers lines, reports the error once, and writes them when it can", async () => {
     const clock = new ManualClock();
     const troubles: (string | undefined)[] = [];
@@ -194,10 +194,10 @@ describe("a journal on a disk that takes nothing", () => {
   });
 });
 
-describe("a disk that becomes full under the journal", () => {
+describe("a journal on a disk that fills up", () => {
   afterEach(() => void spawnSync("umount", ["--lazy", directory]));
 
-  it("takes no line twice, nor half of one, once there is room again", async ({ skip }) => {
+  it("writes no duplicate or partial line once there is space again", async ({ skip }) => {
     const mounted = spawnSync("mount", ["-t", "tmpfs", "-o", "size=64k", "keelson-journal", directory]);
     if (mounted.status !== 0) return skip(`mounting needs root: ${mounted.stderr ?? mounted.error}`);
     const clock = new ManualClock();

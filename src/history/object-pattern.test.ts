@@ -33,7 +33,7 @@ describe("an object pattern", () => {
     },
   );
 
-  it.each(["", "deployment/", "a/b/c/d", "two words here"])("is none: %j", (text) => {
+  it.each(["", "deployment/", "a/b/c/d", "two words here"])("rejects %j", (text) => {
     expect(parseObjectPattern(text)).toBeUndefined();
   });
 });

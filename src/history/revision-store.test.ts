@@ -58,7 +58,7 @@ async function secretNames(): Promise<readonly string[]> {
 }
 
 describe("a store of revisions", () => {
-  it("gives back what was stored, with its place and mode", async () => {
+  it("returns the stored objects with their origin and mode", async () => {
     const ensured = { ...configMap("b"), mode: "EnsureExists" as const };
     const { summary, isNew } = await storeOf().record(
       draft([configMap("a", { x: "1" }), ensured], { failed: 1 }),
@@ -105,7 +105,7 @@ describe("a store of revisions", () => {
     expect(await secrets.list("keelson.dev/package-pack", signal)).toEqual([]);
   });
 
-  it("makes none where the newest has the same content, from wherever it came", async () => {
+  it("stores no revision if the newest has the same content, whatever its origin", async () => {
     await storeOf().record(draft([configMap("a"), configMap("b")]), signal);
 
     const again = await storeOf().record(draft([configMap("b"), configMap("a")]), signal);
@@ -113,7 +113,7 @@ describe("a store of revisions", () => {
     expect(again).toMatchObject({ isNew: false, summary: { revision: 1 } });
   });
 
-  it("stores no body twice, also when a set of former times comes back", async () => {
+  it("stores no body twice, even if an earlier set returns", async () => {
     const store = storeOf();
     await store.record(draft([configMap("a", { x: "1" }), configMap("b")]), signal);
     await store.record(draft([configMap("a", { x: "2" }), configMap("b")]), signal);
@@ -126,7 +126,7 @@ describe("a store of revisions", () => {
     expect((await store.load(3, signal)).contents).toEqual([configMap("a", { x: "1" }), configMap("b")]);
   });
 
-  it("keeps the newest, those that are wanted, and the packs that they need", async () => {
+  it("keeps the newest revisions, the requested ones, and the packs that they need", async () => {
     const store = storeOf("edge");
     for (const x of ["1", "2", "3", "4"]) await store.record(draft([configMap("a", { x }), configMap("b")]), signal);
 
@@ -139,7 +139,7 @@ describe("a store of revisions", () => {
     expect((await secretNames()).filter((name) => name.startsWith("keelson-objects-edge"))).toHaveLength(3);
   });
 
-  it("keeps sets apart, also those whose names begin alike", async () => {
+  it("separates sets, even if their names share a prefix", async () => {
     await storeOf("a").record(draft([configMap("a")]), signal);
     await storeOf("a-b").record(draft([configMap("a", { x: "other" })]), signal);
 
@@ -148,13 +148,13 @@ describe("a store of revisions", () => {
     expect((await storeOf("a-b").load(1, signal)).contents).toEqual([configMap("a", { x: "other" })]);
   });
 
-  it("numbers without a hole or a double where two write at once", async () => {
+  it("numbers revisions without gaps or duplicates if two writers race", async () => {
     await Promise.all(["1", "2", "3"].map((x) => storeOf().record(draft([configMap("a", { x })]), signal)));
 
     expect((await storeOf().list(signal)).map(({ revision }) => revision)).toEqual([1, 2, 3]);
   });
 
-  it("splits what is larger than a Secret, and reads it back", async () => {
+  it("splits content that is larger than a Secret, and reads it back", async () => {
     const noise = randomBytes(900_000).toString("base64");
 
     const large = configMap("large", { noise });
@@ -164,7 +164,7 @@ describe("a store of revisions", () => {
     expect((await storeOf().load(1, signal)).contents).toEqual([large]);
   });
 
-  it("holds 5,000 objects, and a change of one costs little", async () => {
+  it("stores 5,000 objects, and little more for a change of one", async () => {
     const objects = Array.from({ length: 5_000 }, (_, n) =>
       configMap(`object-${n}`, { n: String(n), text: "x".repeat(500) }),
     );
@@ -181,7 +181,7 @@ describe("a store of revisions", () => {
     expect(diffRevisions(one, two).map(({ ref, fields }) => [ref.name, fields.length])).toEqual([["object-77", 2]]);
   }, 60_000);
 
-  it("says which revisions there are where one is not, and that one was damaged", async () => {
+  it("lists the stored revisions if one is missing, and reports a damaged one", async () => {
     await storeOf().record(draft([configMap("a")]), signal);
     const pack = (await secretNames()).find((name) => name.startsWith("keelson-objects")) ?? "";
     await client.delete(SECRETS, { namespace: NAMESPACE, name: pack }, { signal });
@@ -195,7 +195,7 @@ describe("a store of revisions", () => {
 });
 
 describe("unservedKinds", () => {
-  it("names what the API server does not serve, but for what the set defines itself", async () => {
+  it("lists the kinds that are not served, except those that the set's CRDs define", async () => {
     const widget = (group: string) =>
       objectOf({ apiVersion: `${group}/v1`, kind: "Widget", metadata: { name: "w", namespace: "default" } });
     const crd = objectOf({

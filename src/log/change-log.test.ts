@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 
 describe("ChangeLog", () => {
-  it("says a thing once until it changes", () => {
+  it("logs a message once until it changes", () => {
     const told = ["a", "a", "b", "b", "a"].map((message) =>
       changeLog.report({ key: "dns.yaml", level: "error", message }),
     );
@@ -20,19 +20,19 @@ describe("ChangeLog", () => {
     expect(lines).toEqual(["ERR: == a ==\n", "ERR: == b ==\n", "ERR: == a ==\n"]);
   });
 
-  it("keeps keys apart", () => {
+  it("tracks each key separately", () => {
     expect(changeLog.report({ key: "a", level: "warn", message: "m" })).toBe(true);
     expect(changeLog.report({ key: "b", level: "warn", message: "m" })).toBe(true);
   });
 
-  it("takes another level for a change, and other fields for none", () => {
+  it("treats another level as a change, but not other fields", () => {
     changeLog.report({ key: "a", level: "warn", message: "m", fields: { tries: 1 } });
 
     expect(changeLog.report({ key: "a", level: "warn", message: "m", fields: { tries: 2 } })).toBe(false);
     expect(changeLog.report({ key: "a", level: "error", message: "m" })).toBe(true);
   });
 
-  it("says a thing again after it was over", () => {
+  it("logs a message again after it was cleared", () => {
     changeLog.report({ key: "a", level: "warn", message: "m" });
 
     expect(changeLog.clear("a")).toBe(true);
@@ -40,14 +40,14 @@ describe("ChangeLog", () => {
     expect(changeLog.report({ key: "a", level: "warn", message: "m" })).toBe(true);
   });
 
-  it("takes another value in the message for a change", () => {
+  it("treats another value in the message as a change", () => {
     const report = (error: string): boolean =>
       changeLog.report({ key: "a", level: "warn", message: "it failed: {error}", fields: { error } });
 
     expect([report("x"), report("x"), report("y")]).toEqual([true, false, true]);
   });
 
-  it("does not grow without end", () => {
+  it("has bounded memory", () => {
     for (let key = 0; key < 10_001; key += 1) changeLog.report({ key: String(key), level: "debug", message: "m" });
 
     expect(changeLog.report({ key: "0", level: "debug", message: "m" })).toBe(true);

@@ -21,11 +21,11 @@ describe("cleanText", () => {
     ["kubectl --token=s3cret get", "kubectl --token=[redacted] get"],
     ["kubectl --token s3cret get", "kubectl --token [redacted] get"],
     ["--password=hunter2", "--password=[redacted]"],
-  ])("takes credentials out of %j", (text, expected) => {
+  ])("removes credentials from %j", (text, expected) => {
     expect(cleanText(text)).toBe(expected);
   });
 
-  it("cuts long texts and says how long they were", () => {
+  it("truncates long texts and states their length", () => {
     const text = cleanText("x".repeat(10_000));
 
     expect(text).toMatch(/^x{4096}… \(10000 characters\)$/);
@@ -40,7 +40,7 @@ describe("cleanText", () => {
 });
 
 describe("escapeControls", () => {
-  it("leaves length alone", () => {
+  it("does not truncate", () => {
     expect(escapeControls("x".repeat(10_000))).toHaveLength(10_000);
   });
 });
@@ -67,7 +67,7 @@ describe("cleanFields", () => {
     expect(cleanFields({ a: undefined, b: null })).toEqual({ b: null });
   });
 
-  it("reduces an error to code and message, and keeps the stack of a fault of our own", () => {
+  it("reduces an error to code and message, and keeps the stack of an internal error", () => {
     const { user, fault, foreign } = cleanFields({
       user: new KeelsonError("Forbidden", "no right"),
       fault: new KeelsonError("Internal", "broken"),
@@ -79,7 +79,7 @@ describe("cleanFields", () => {
     expect(foreign).toBe("x is undefined");
   });
 
-  it("writes what JSON cannot", () => {
+  it("converts values that JSON cannot represent", () => {
     const cleaned = cleanFields({ big: 2n ** 64n, at: new Date(0), map: new Map([["a", 1]]), f: Symbol("s") });
 
     expect(cleaned).toEqual({
@@ -90,7 +90,7 @@ describe("cleanFields", () => {
     });
   });
 
-  it("ends on cycles, deep trees and wide lists", () => {
+  it("terminates on cycles, deep trees and wide lists", () => {
     const cycle: Record<string, unknown> = {};
     cycle.self = cycle;
     const cleaned = cleanFields({ cycle, wide: Array.from({ length: 1000 }, (_, index) => index) });

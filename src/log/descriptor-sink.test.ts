@@ -62,7 +62,7 @@ describe("descriptorSink", () => {
     closeSync(descriptor);
   });
 
-  it("does not wait for a pipe that nobody reads: a burst is kept, what is beyond is dropped", async () => {
+  it("does not block on a pipe that is not read: it buffers a burst and drops the rest", async () => {
     const { path, read } = namedPipe();
     const clock = new ManualClock();
     // Opened in blocking mode, as a shell does. A blocking write would never return.
@@ -84,7 +84,7 @@ describe("descriptorSink", () => {
     expect(read()).toBe("again\n");
   });
 
-  it("hands over what waits when it is closed, if the reader takes it", () => {
+  it("flushes buffered lines on close, if the reader accepts them", () => {
     const { path, read } = namedPipe();
     const sink = descriptorSink(openSync(path, "w"), new ManualClock());
     const lines = numbered(100);
@@ -120,7 +120,7 @@ describe("descriptorSink", () => {
   });
 });
 
-describe("rotatingFileSink on a named pipe that nobody reads", () => {
+describe("rotatingFileSink on a named pipe that is not read", () => {
   it("drops lines instead of waiting", () => {
     const { path } = namedPipe();
     const sink = rotatingFileSink({ path });

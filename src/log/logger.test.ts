@@ -12,7 +12,7 @@ function logTo(lines: string[], format: LogFormat = "text", level: LogLevel = "d
 }
 
 describe("text lines", () => {
-  it("have the original's shape", () => {
+  it("have kube-addon-manager's format", () => {
     const lines: string[] = [];
     const log = logTo(lines);
 
@@ -24,7 +24,7 @@ describe("text lines", () => {
     expect(lines).toEqual(["DBG: == one ==\n", "INFO: == two ==\n", "WRN: == three ==\n", "ERR: == four ==\n"]);
   });
 
-  it("carry fields inside", () => {
+  it("have their fields before the closing marker", () => {
     const lines: string[] = [];
 
     logTo(lines).info("created", { object: "ConfigMap kube-system/dns", file: "dns.yaml:12", n: 3, list: ["a", 1] });
@@ -34,7 +34,7 @@ describe("text lines", () => {
     ]);
   });
 
-  it("quote values so that they can be told apart", () => {
+  it("quote ambiguous values", () => {
     const lines: string[] = [];
 
     logTo(lines).info("m", { a: 'say "hi"', b: "", c: "x=y" });
@@ -42,7 +42,7 @@ describe("text lines", () => {
     expect(lines).toEqual(['INFO: == m a="say \\"hi\\"" b="" c="x=y" ==\n']);
   });
 
-  it("have fields in their places where the message names them, and the others behind", () => {
+  it("substitute the fields that the message names, and append the others", () => {
     const lines: string[] = [];
     const error = new KeelsonError("Forbidden", "no {right}");
 
@@ -51,7 +51,7 @@ describe("text lines", () => {
     expect(lines).toEqual(["WRN: == ConfigMap a/b failed: no {right} {unknown} right=1 ==\n"]);
   });
 
-  it("begin with the time where that is asked for", () => {
+  it("start with the time if requested", () => {
     const lines: string[] = [];
     const sink = { write: (line: string) => lines.push(line) > 0, close: () => {} };
 
@@ -60,7 +60,7 @@ describe("text lines", () => {
     expect(lines).toEqual(["2030-01-01T00:00:00.000Z INFO: == m ==\n"]);
   });
 
-  it("print the original's sleeping line exactly", () => {
+  it("match kube-addon-manager's sleep line exactly", () => {
     const lines: string[] = [];
 
     logTo(lines).info(NOT_LEADER_MESSAGE, { holder: "cp-2" });
@@ -68,7 +68,7 @@ describe("text lines", () => {
     expect(lines).toEqual(["INFO: Not elected leader, going back to sleep.\n"]);
   });
 
-  it("print the original's start line", () => {
+  it("match kube-addon-manager's start line", () => {
     const lines: string[] = [];
 
     logTo(lines).info(startMessage(Date.UTC(2030, 0, 2, 3, 4, 5, 678), 60_000));
@@ -78,7 +78,7 @@ describe("text lines", () => {
     ]);
   });
 
-  it("are one line each, whatever the message holds", () => {
+  it("are one line each, whatever the message contains", () => {
     const lines: string[] = [];
 
     logTo(lines).info("a\nINFO: == forged ==", { b: "c\nd" });
@@ -111,7 +111,7 @@ describe("JSON lines", () => {
     expect(JSON.parse(lines[0] ?? "")).toMatchObject({ msg: "{object} deleted", fields: { object: "ConfigMap a/b" } });
   });
 
-  it("leave fields out where there are none", () => {
+  it("omit fields if there are none", () => {
     const lines: string[] = [];
 
     logTo(lines, "json").info("m");
@@ -148,7 +148,7 @@ describe("createLogger", () => {
     expect(lines).toEqual(["INFO: == m a=1 b=2 c=3 ==\n"]);
   });
 
-  it.each(["text", "json"] as const)("says in %s how many lines were lost, once one gets through", (format) => {
+  it.each(["text", "json"] as const)("reports in %s how many lines were lost, once a write succeeds", (format) => {
     const lines: string[] = [];
     let full = false;
     const sink = { write: (line: string) => !full && lines.push(line) > 0, close: () => {} };
@@ -168,7 +168,7 @@ describe("createLogger", () => {
 });
 
 describe("silentLogger", () => {
-  it("takes everything and says nothing", () => {
+  it("accepts every call and writes nothing", () => {
     expect(() => silentLogger.child({ a: 1 }).error("x")).not.toThrow();
   });
 });

@@ -27,7 +27,7 @@ afterEach(() => rmSync(directory, { recursive: true }));
 const read = (name: string): string => readFileSync(join(directory, name), "utf8");
 
 describe("rotatingFileSink", () => {
-  it("appends to what is there", () => {
+  it("appends to an existing file", () => {
     writeFileSync(path, "before\n");
 
     rotatingFileSink({ path }).write("after\n");
@@ -35,7 +35,7 @@ describe("rotatingFileSink", () => {
     expect(read("keelson.log")).toBe("before\nafter\n");
   });
 
-  it("makes missing directories", () => {
+  it("creates missing directories", () => {
     rotatingFileSink({ path: join(directory, "a/b/c.log") }).write("x\n");
 
     expect(read("a/b/c.log")).toBe("x\n");
@@ -49,7 +49,7 @@ describe("rotatingFileSink", () => {
     );
   });
 
-  it("keeps as many files as told, none much larger than told, and no line in two parts", () => {
+  it("respects the file count and size, and never splits a line", () => {
     const sink = rotatingFileSink({ path, maxBytes: 30, files: 3 });
 
     for (let line = 0; line < 20; line += 1) sink.write(`line ${String(line).padStart(2, "0")}\n`);
@@ -69,7 +69,7 @@ describe("rotatingFileSink", () => {
     expect(read("keelson.log.1")).toBe("鍵鍵鍵\n");
   });
 
-  it("follows when somebody else has moved the file", async () => {
+  it("reopens the path after another process has moved the file", async () => {
     const clock = new ManualClock();
     const sink = rotatingFileSink({ path, clock });
     sink.write("old\n");
@@ -82,7 +82,7 @@ describe("rotatingFileSink", () => {
     expect(read("keelson.log-yesterday")).toBe("old\n");
   });
 
-  it("goes on in the same file where it cannot be renamed", () => {
+  it("keeps writing to the same file if it cannot be renamed", () => {
     const sink = rotatingFileSink({ path, maxBytes: 10 });
     // A directory in the place of keelson.log.1 makes the rename fail, as a mount point does.
     mkdirSync(join(directory, "keelson.log.1/x"), { recursive: true });

@@ -12,7 +12,7 @@ it.each([
   [true, "{{ range .Capabilities.APIVersions }}{{ end }}", {}],
   [true, '{{ lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "knobs.own.test" }}', {}],
   [true, "{{ tpl .Values.text . }}", { text: '{{ .Capabilities.APIVersions.Has "own.test/v1" }}' }],
-])("it is %s that a new kind of own.test concerns %j", (expected, template, values) => {
+])("is %s that a new kind in own.test affects %j", (expected, template, values) => {
   const text = new ChartText(new Map([["charts/sub.tgz/templates/a.yaml", Buffer.from(template)]]), values);
 
   expect(text.mayAskFor("own.test")).toBe(expected);

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { ManualClock } from "../async/index.ts";
 import { ChildSlots } from "./child-slots.ts";
 
-it("starts a second program only beside a slow one, and never a third", async () => {
+it("starts a second program only while the first is slow, and never a third", async () => {
   const clock = new ManualClock();
   const slots = new ChildSlots(clock);
   const ends: (() => void)[] = [];

@@ -53,7 +53,7 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", () => {
     expect(chart).toEqual({ name: "tiny", version: "1.0.0", appVersion: "7" });
   });
 
-  it("has its hooks apart, without test and rollback hooks", async () => {
+  it("has its hooks separated from its objects, without test and rollback hooks", async () => {
     const hooks = ["pre-install", "test", "pre-rollback"].map((event) =>
       configMap(event, "1", `helm.sh/hook: ${event}`),
     );
@@ -88,7 +88,7 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", () => {
     expect((await render({ ...CHART, hooks: "Skip" }, unnamed)).objects).toHaveLength(1);
   });
 
-  it("takes the last of two equal keys or objects, and null for an empty string", async () => {
+  it("uses the last of duplicate keys or objects, and reads null as an empty string", async () => {
     const template = `${configMap("a", "first")}${configMap("a", "{{ .Values.v }}", "note: ")}  e:\n  k: one\n  k: two\n`;
     const files = { ...chartOf(template), "v.yaml": "v: 1\nv: 2\n---\nw: 3\n" };
 

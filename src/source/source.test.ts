@@ -81,7 +81,7 @@ describe.each([
     expect(await source.load(signal)).toBe(await source.look(signal));
   });
 
-  it("shows a change to the next look, notes what was removed, and does not parse unchanged files again", async () => {
+  it("shows a change in the next snapshot, notes removed objects, and does not parse unchanged files again", async () => {
     const { source, publish } = await open();
     publish({ "a.yaml": configMap("a"), "b.yaml": configMap("b") });
     const before = await source.load(signal);

@@ -29,7 +29,7 @@ describe("TemplateFolder", () => {
     expect(objects.map(({ body }) => parseJson(body))).toEqual([JSON.parse(json), JSON.parse(json)]);
   });
 
-  it("takes manifest files alone, folder by folder in lexical order", () => {
+  it("reads only manifest files, folder by folder in lexical order", () => {
     const files = {
       "b/two.yml": named("ConfigMap", "two"),
       "a-rule.yaml": named("Secret", "rule"),
@@ -51,7 +51,7 @@ describe("TemplateFolder", () => {
     expect(folderOf({ "a.yaml": text }).render({ on: false })).toEqual({ objects: [], problems: [] });
   });
 
-  it("makes no object of an empty document that a condition leaves in front", () => {
+  it("skips an empty leading document that a condition leaves", () => {
     const text = `{{ if .on }}\n${POD}{{ end }}\n---\n${named("Service", "s")}`;
 
     const { objects } = folderOf({ "a.yaml": text }).render({ on: true });
@@ -70,7 +70,7 @@ describe("TemplateFolder", () => {
     expect(objects).toHaveLength(1);
   });
 
-  it("knows getOr and isSet", () => {
+  it("supports getOr and isSet", () => {
     const text = '{{ getOr . "a" "x" }} {{ getOr . "empty" "x" }} {{ getOr . "none" "x" }} {{ isSet . "none" }}';
 
     expect(folderOf({ "a.yaml": text }).renderText("a.yaml", { a: "1", empty: "" })).toEqual({
@@ -79,7 +79,7 @@ describe("TemplateFolder", () => {
     });
   });
 
-  it("reads a changed file anew", () => {
+  it("reloads a changed file", () => {
     const folder = folderOf({ "a.yaml": POD });
     folder.render({});
     writeFileSync(join(folder.root, "a.yaml"), named("Secret", "b"));
@@ -87,7 +87,7 @@ describe("TemplateFolder", () => {
     expect(folder.render({}).objects.map(({ kind }) => kind)).toEqual(["Secret"]);
   });
 
-  it("tells a missing folder", () => {
+  it("reports a missing folder", () => {
     expect(folderOf({}).render({}, "none").problems).toMatchObject([{ code: "Unreadable", file: "none" }]);
   });
 
@@ -105,7 +105,7 @@ describe("readValues", () => {
     expect(readValues("", "v.yaml")).toEqual({});
   });
 
-  it.each(["- a\n", "a: 1\n---\nb: 2\n", "a: ["])("refuses %j", (text) => {
+  it.each(["- a\n", "a: 1\n---\nb: 2\n", "a: ["])("rejects %j", (text) => {
     expect(() => readValues(text, "v.yaml")).toThrow(expect.objectContaining({ code: "InvalidYaml" }));
   });
 });

@@ -10,11 +10,11 @@ describe("clusterWords", () => {
     ["name and context", { name: "Berlin", context: "local" }, "", "Berlin", ["local", "10.0.0.1:6443"]],
     ["a name that is also the context once", { name: "prod", context: "prod" }, "", "prod", ["10.0.0.1:6443"]],
     ["the address where nobody has named it", { name: "", context: "" }, "", "10.0.0.1:6443", []],
-  ])("says %s", (_, names, given, title, more) => {
+  ])("shows %s", (_, names, given, title, more) => {
     expect(clusterWords({ ...names, server }, given)).toEqual({ title, more });
   });
 
-  it("takes the reader's context out of the address", () => {
+  it("reads the user's context from the URL", () => {
     expect(givenContext("?context=prod%2Feu")).toBe("prod/eu");
     expect(givenContext("")).toBe("");
   });

@@ -1,21 +1,21 @@
 import { describe, expect, it } from "vitest";
 import { ago, block, duration, fullTime, oneLine, readable } from "./format.ts";
 
-describe("text of unknown origin", () => {
+describe("untrusted text", () => {
   it("shows escape sequences as text", () => {
     expect(oneLine("\u001b[31mred\u0007")).toBe("\\u001b[31mred\\u0007");
   });
 
-  it("shows characters that turn the reading", () => {
+  it("escapes characters that change the text direction", () => {
     expect(oneLine("a\u202eb\u200bc\ufeff")).toBe("a\\u202eb\\u200bc\\ufeff");
   });
 
-  it("keeps one line one line", () => {
+  it("replaces line breaks in single-line text", () => {
     expect(oneLine("a\nb\tc")).toBe("a⏎b c");
     expect(block("a\nb")).toBe("a\nb");
   });
 
-  it("cuts a megabyte", () => {
+  it("truncates a megabyte", () => {
     const shown = oneLine("x".repeat(1_048_576), 10);
 
     expect(shown).toBe("xxxxxxxxxx… (1,048,576 characters)");
@@ -32,7 +32,7 @@ describe("time", () => {
     ["2026-11-30T09:00:00Z", "3 h ago"],
     ["2026-11-27T12:00:00Z", "3 d ago"],
     ["yesterday", "at an unknown time"],
-  ])("tells %s as %s", (at, words) => {
+  ])("formats %s as %s", (at, words) => {
     expect(ago(at, now)).toBe(words);
   });
 
@@ -42,7 +42,7 @@ describe("time", () => {
     [12_000_000, "3 h 20 min"],
     [7_200_000, "2 h"],
     [600_000_000, "6 d"],
-  ])("tells %d ms as %s", (ms, words) => {
+  ])("formats %d ms as %s", (ms, words) => {
     expect(duration(ms)).toBe(words);
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { hrefOf, parseRoute } from "./router.ts";
 
-describe("addresses", () => {
+describe("URLs", () => {
   it.each([
     ["", "overview"],
     ["#/", "overview"],
@@ -13,7 +13,7 @@ describe("addresses", () => {
     expect(parseRoute(hash).page).toBe(page);
   });
 
-  it("carries a hostile key there and back", () => {
+  it("round-trips a hostile key", () => {
     const key = 'ClusterRole.rbac.authorization.k8s.io//<img src=x onerror="alert(1)">&#?\u202e';
 
     expect(parseRoute(hrefOf("object", { key })).params.get("key")).toBe(key);

@@ -32,7 +32,7 @@ describe("parseActionRequest", () => {
     [{ kind: "pause", target: { kind: "everything" }, forMs: 60_000 }],
     [{ kind: "unpause" }],
     [{ kind: "confirm-prune", digest: "x".repeat(2000) }],
-  ])("refuses %j", (body) => {
+  ])("rejects %j", (body) => {
     expect(parseActionRequest(body)).toBeUndefined();
   });
 });
@@ -40,15 +40,15 @@ describe("parseActionRequest", () => {
 describe("parseActionOrder", () => {
   const order = { request: { kind: "rollback", revision: 7 }, digest: "v1:plan" };
 
-  it("takes an order of the action that the path names", () => {
+  it("accepts a request for the action in the path", () => {
     expect(parseActionOrder("rollback", order)).toEqual(order);
   });
 
-  it("refuses an order of another action: the right to one is not the right to all", () => {
+  it("rejects a request for another action, because each action is authorized separately", () => {
     expect(parseActionOrder("pause", order)).toBeUndefined();
   });
 
-  it("refuses an order without the digest of what was shown", () => {
+  it("rejects a request without the preview's digest", () => {
     expect(parseActionOrder("rollback", { request: order.request })).toBeUndefined();
   });
 });

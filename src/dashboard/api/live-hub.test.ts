@@ -65,13 +65,13 @@ function bed() {
 }
 
 describe("LiveHub", () => {
-  it("greets a page with all that the overview shows", async () => {
+  it("sends the full overview to a new client", async () => {
     const { open } = bed();
 
     expect((await open()).events).toEqual(["hello", "overview"]);
   });
 
-  it("tells what happens at once, and rows and overview a moment later and together", async () => {
+  it("sends timeline entries immediately, and batches rows and overview", async () => {
     const { clock, source, open } = bed();
     const page = await open();
 
@@ -89,7 +89,7 @@ describe("LiveHub", () => {
     expect(JSON.parse(data)).toEqual({ changed: [row("a", "failed")], removed: ["b"] });
   });
 
-  it("says nothing of rows that stay as they are", async () => {
+  it("does not send unchanged rows", async () => {
     const { clock, source, open } = bed();
     const page = await open();
 
@@ -101,7 +101,7 @@ describe("LiveHub", () => {
     expect(page.events).toEqual(["hello", "overview", "overview"]);
   });
 
-  it("has a page fetch the list anew where very much has changed", async () => {
+  it("asks the client to reload the list if many rows changed", async () => {
     const { clock, source, open } = bed();
     const page = await open();
 
@@ -114,7 +114,7 @@ describe("LiveHub", () => {
     expect(page.events).not.toContain("rows");
   });
 
-  it("shows that it is alive where nothing happens", async () => {
+  it("sends heartbeats while nothing changes", async () => {
     const { clock, open } = bed();
     const page = await open();
 
@@ -141,7 +141,7 @@ describe("LiveHub", () => {
     expect(source.looks).toBe(looks);
   });
 
-  it("sends a page away that does not read", async () => {
+  it("disconnects a client that does not read", async () => {
     const { source, hub, open } = bed();
     const page = await open();
     page.isReading = false;

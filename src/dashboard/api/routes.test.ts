@@ -61,7 +61,7 @@ const post = (body: unknown, more: Readonly<Record<string, string>> = { "x-keels
 });
 
 describe("pages", () => {
-  it("are the files of the build, hashed ones for ever, and no others", async () => {
+  it("are only the built files, and hashed ones are cached forever", async () => {
     const get = await serve();
 
     expect(await get("/")).toMatchObject({ status: 200, body: "<!doctype html>" });
@@ -79,7 +79,7 @@ describe("pages", () => {
     }
   });
 
-  it("go packed to who takes that", async () => {
+  it("are compressed for clients that accept gzip", async () => {
     const get = await serve();
 
     const packed = await get("/assets/index-AbCd1234.js", { headers: { "accept-encoding": "br, gzip" } });
@@ -91,7 +91,7 @@ describe("pages", () => {
 });
 
 describe("the API", () => {
-  it("packs long answers", async () => {
+  it("compresses long responses", async () => {
     const get = await serve();
 
     const { headers } = await get("/api/v1/objects", { headers: { "accept-encoding": "gzip" } });
@@ -101,7 +101,7 @@ describe("the API", () => {
     expect(gunzipSync(gzipSync("x")).toString()).toBe("x");
   });
 
-  it("tells failures that a reader can understand, without control characters, and no faults of ours", async () => {
+  it("reports expected errors without control characters, and hides internal errors", async () => {
     const get = await serve();
 
     expect(await get("/api/v1/object?key=x")).toMatchObject({
@@ -114,7 +114,7 @@ describe("the API", () => {
     expect((await get("/api/v1/diff?from=1&to=x")).status).toBe(404);
   });
 
-  it("says who asks and what they may", async () => {
+  it("returns the user and the actions that they may run", async () => {
     const get = await serve();
 
     expect(JSON.parse((await get("/api/v1/me")).body)).toMatchObject({ user: "local" });
@@ -122,7 +122,7 @@ describe("the API", () => {
 });
 
 describe("actions", () => {
-  it("are done when they are what was shown", async () => {
+  it("run if they match their preview", async () => {
     const actions = new Actions();
     const get = await serve(actions);
     const { digest } = JSON.parse((await get(previewPath)).body) as ActionPreview;
@@ -136,7 +136,7 @@ describe("actions", () => {
   it.each([
     ["something else would happen by now", (actions: Actions) => (actions.summary = "Nine objects are deleted."), 409],
     ["it cannot be done any more", (actions: Actions) => (actions.refused = "No revision is pinned."), 409],
-  ])("are refused where %s", async (_, change, status) => {
+  ])("are rejected if %s", async (_, change, status) => {
     const actions = new Actions();
     const get = await serve(actions);
     const { digest } = JSON.parse((await get(previewPath)).body) as ActionPreview;
@@ -152,7 +152,7 @@ describe("actions", () => {
     ["without our header", post({ request: resume, digest: "d" }, {}), 403],
     ["of another name than the path's", post({ request: { kind: "rollback", revision: 1 }, digest: "d" }), 400],
     ["that are none", post({ anything: true }), 400],
-  ])("are refused %s", async (_, how, status) => {
+  ])("are rejected %s", async (_, how, status) => {
     const actions = new Actions();
     const get = await serve(actions);
 
@@ -160,7 +160,7 @@ describe("actions", () => {
     expect(actions.done).toEqual([]);
   });
 
-  it("cannot be asked for by a link", async () => {
+  it("cannot be triggered by a link", async () => {
     const get = await serve();
 
     expect((await get("/api/v1/actions/resume")).status).toBe(405);

@@ -26,7 +26,7 @@ async function front(token: string | undefined) {
   return startFront({ port: await startPod(), scheme: "https" }, options);
 }
 
-it("serves a Pod's HTTPS as plain HTTP, everything as it was sent", async () => {
+it("proxies plain HTTP to a Pod's HTTPS without changing the request", async () => {
   const { url, signIn } = await front(undefined);
   const { origin, host, search } = new URL(url);
 
@@ -36,7 +36,7 @@ it("serves a Pod's HTTPS as plain HTTP, everything as it was sent", async () => 
   expect([search, signIn]).toEqual(["?context=prod", undefined]);
 });
 
-it("gives the token to the first browser that comes for it, and to no other", async () => {
+it("gives the token only to the first browser that requests it", async () => {
   const { signIn = "" } = await front("secret");
 
   const first = await fetch(signIn, { redirect: "manual" });

@@ -17,7 +17,7 @@ const deployed = pod("keelson-abc", "cp-1", {
 const isStatic = pod("kube-addon-manager-cp-2", "cp-2", { readinessProbe: { httpGet: { port: 10271 } } });
 
 describe("the Pod that serves the dashboard", () => {
-  it("is the leading one of a Deployment, by HTTPS", () => {
+  it("is a Deployment's leader, over HTTPS", () => {
     expect(dashboardPod([isStatic, deployed], ["keelson-abc_1_x"])).toEqual({
       namespace: "addons",
       name: "keelson-abc",
@@ -26,7 +26,7 @@ describe("the Pod that serves the dashboard", () => {
     });
   });
 
-  it("is the static one on the leader's node", () => {
+  it("is the static Pod on the leader's node", () => {
     const found = dashboardPod([deployed, isStatic], ["cp-2_1_x"]);
 
     expect(found).toMatchObject({ name: "kube-addon-manager-cp-2", port: 10271, scheme: "http" });
@@ -36,7 +36,7 @@ describe("the Pod that serves the dashboard", () => {
     ["the static Pod", "static-pod/kube-addon-manager.yaml", "http"],
     ["the Deployment, and so the chart", "base/deployment.yaml", "https"],
     ["the SR-IOV operator's Deployment", "sriov/deployment.yaml", "https"],
-  ])("is found in %s that we ship", (_, file, scheme) => {
+  ])("is found in the shipped %s", (_, file, scheme) => {
     const text = readFileSync(new URL(`../../../deploy/${file}`, import.meta.url), "utf8");
     const shipped = loadAll(text)[0] as KubeObject;
     const { metadata, spec } = (fieldOf(shipped.spec, "template") ?? shipped) as KubeObject;
@@ -46,7 +46,7 @@ describe("the Pod that serves the dashboard", () => {
     expect(dashboardPod([running], ["a-pod_1_x"])).toMatchObject({ port: 10270, scheme });
   });
 
-  it("is that of the next leader where the first runs outside of the cluster", () => {
+  it("is the next leader's Pod if the first leader runs outside the cluster", () => {
     expect(dashboardPod([deployed], ["laptop_7_x", "keelson-abc_1_x"])).toMatchObject({ name: "keelson-abc" });
   });
 

@@ -72,25 +72,25 @@ async function forwardedBy(options: { readonly isSriov: boolean; readonly flags?
 }
 
 describe("keelson dashboard", () => {
-  it("says what to start where no daemon runs", async () => {
+  it("says what to start if no daemon runs", async () => {
     await expect(forwardedBy({ isSriov: false })).rejects.toThrow(
       /no daemon has written a status .* Lease sriov-network-operator\/keelson-sriov .*: start keelson run/,
     );
   });
 
-  it("finds a daemon that runs the SR-IOV operator alone", async () => {
+  it("finds a daemon that runs only the SR-IOV operator", async () => {
     await installSriov("sriov-network-operator", "sriov-a");
 
     expect(await forwardedBy({ isSriov: false })).toContain("--namespace=sriov-network-operator pod/sriov-a :10270");
   });
 
-  it("finds it in the namespace that is named", async () => {
+  it("finds it in the given namespace", async () => {
     await installSriov("elsewhere", "sriov-b");
 
     expect(await forwardedBy({ isSriov: false, flags: "-n elsewhere" })).toContain("pod/sriov-b");
   });
 
-  it("prefers who keeps the add-ons, but for --sriov", async () => {
+  it("prefers the add-on leader, unless --sriov is given", async () => {
     await create("/api/v1/namespaces", { metadata: { name: "keelson-system" } });
     const pod = { metadata: { ...POD, name: "addons-a" }, spec: { containers: [CONTAINER] } };
     await create("/api/v1/namespaces/keelson-system/pods", pod);

@@ -71,7 +71,7 @@ it.each([
 });
 
 describe("a folder of manifests", () => {
-  it("has its files with their problems and pauses, and commands that a shell takes", () => {
+  it("has its files with their problems and pauses, and shell-quoted commands", () => {
     const [name, file] = ["it's/", "it's/a.yaml"];
     const problem = { addon: name, file, line: 3, message: "invalid YAML" };
     const input = inputOf({

@@ -78,7 +78,7 @@ describe("projectPod", () => {
       undefined,
       undefined,
     ],
-  ])("tells %s", (_, status, word, message, isPrevious) => {
+  ])("reports %s", (_, status, word, message, isPrevious) => {
     const { view, trouble } = projectPod(pod(status));
 
     expect([view.status, view.message, trouble?.container?.isPrevious]).toEqual([word, message, isPrevious]);
@@ -102,7 +102,7 @@ describe("projectPod", () => {
     });
   });
 
-  it("says of one that is being deleted just that", () => {
+  it("reports only Terminating for a Pod that is being deleted", () => {
     expect(projectPod(pod({ phase: "Running" }, { deletionTimestamp: "2026-01-01T00:00:00Z" })).view.status).toBe(
       "Terminating",
     );
@@ -125,7 +125,7 @@ describe("eventView", () => {
     ["a count", { count: 3, lastTimestamp: "2026-01-02T00:00:00Z" }, 3, "2026-01-02T00:00:00Z"],
     ["a series", { series: { count: 4, lastObservedTime: "2026-01-03T00:00:00Z" } }, 4, "2026-01-03T00:00:00Z"],
     ["neither", { eventTime: null }, 1, "2026-01-01T00:00:00Z"],
-  ])("tells how often and when by %s", (_, more, times, at) => {
+  ])("reads the count and the time from %s", (_, more, times, at) => {
     expect(eventView(event(more))).toMatchObject({ times, at, isWarning: true, object: "Pod dns-1" });
   });
 });

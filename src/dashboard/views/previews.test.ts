@@ -18,7 +18,7 @@ const diff: RevisionDiff = {
 };
 
 describe("previewRollback", () => {
-  it("tells each object, and what goes with a deleted one", () => {
+  it("lists each object, and warns of what is deleted along with one", () => {
     const preview = previewRollback(diff, []);
 
     expect(preview.summary).toContain("revision 7 (5 objects differ)");
@@ -33,13 +33,13 @@ describe("previewRollback", () => {
     expect(preview.refused).toBeUndefined();
   });
 
-  it("is refused where the old set cannot exist", () => {
+  it("is rejected if the old revision cannot be applied", () => {
     expect(previewRollback(diff, ["widgets.example.com/v1 Widget"]).refused).toContain("does not serve widgets");
   });
 });
 
 describe("previewResume", () => {
-  it("tells what waits", () => {
+  it("lists the pending changes", () => {
     const objects = [{ action: "removed", object: name("ConfigMap", "a"), file: "a.yaml", line: 1 }] as const;
     const hold = { revision: 7, by: "alice", waiting: { added: 0, changed: 0, removed: 3, objects } };
 
@@ -49,7 +49,7 @@ describe("previewResume", () => {
     expect(preview.more).toBe(2);
   });
 
-  it("is refused where nothing is held", () => {
+  it("is rejected if nothing is pinned", () => {
     expect(previewResume(undefined).refused).toBe("No revision is pinned.");
   });
 });

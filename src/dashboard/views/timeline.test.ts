@@ -17,7 +17,7 @@ function entry(key: string, more: Partial<NewEntry> = {}): NewEntry {
 }
 
 describe("Timeline", () => {
-  it("tells the newest first, of one object or of all", () => {
+  it("lists entries newest first, for one object or for all", () => {
     const timeline = new Timeline();
     for (const key of ["a", "b", "a"]) timeline.add(entry(key));
 
@@ -26,7 +26,7 @@ describe("Timeline", () => {
     expect(timeline.newest(1, "a").map(({ id }) => id)).toEqual([3]);
   });
 
-  it("tells one repair that is made again and again once, with its number and its beginning", () => {
+  it("merges repeated reverts of the same drift, with their count and start time", () => {
     const timeline = new Timeline();
     const edited = (replicas: string, minute: number): NewEntry =>
       entry("web", {
@@ -51,7 +51,7 @@ describe("Timeline", () => {
     ["a failure after a repair", {}, { kind: "failed", outcome: "failed" }],
     ["another failure", { kind: "failed", reason: "forbidden" }, { kind: "failed", reason: "invalid" }],
     ["a write", { kind: "write" }, { kind: "write" }],
-  ])("tells %s by itself", (_, first, second) => {
+  ])("keeps a separate entry for %s", (_, first, second) => {
     const timeline = new Timeline();
     for (const more of [first, second]) timeline.add(entry("a", { kind: "drift", ...more }));
 

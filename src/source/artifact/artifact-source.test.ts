@@ -110,7 +110,7 @@ describe("a registry that fails", () => {
     expect((await registry.source().load(signal)).state).toMatchObject({ message: expect.stringContaining("altered") });
   });
 
-  it("does not delay a look by more than ten seconds", async () => {
+  it("does not delay a check by more than ten seconds", async () => {
     const registry = await TestRegistry.start();
     const clock = new ManualClock();
     const source = registry.source({ clock });
@@ -249,7 +249,7 @@ describe("signatures", () => {
     expect(failure).toEqual({ message: expect.stringContaining("502") });
   });
 
-  it("follow the key file: an added key counts, a removed one does not, and an unreadable file removes nothing", async () => {
+  it("follow the key file: an added key is trusted, a removed one is not, and an unreadable file removes nothing", async () => {
     const registry = await TestRegistry.start();
     const [first, second] = [registry.key("a.pub"), registry.key("b.pub")];
     const [firstPem, source] = [readFileSync(first.file), registry.source({ keys: [first.file] })];
@@ -300,7 +300,7 @@ describe("the cache", () => {
     }
   });
 
-  it("is optional, and loses what a killed process left", async () => {
+  it("is optional, and cleans up after a killed process", async () => {
     const registry = await TestRegistry.start();
     const { file } = registry.key("a-file");
     mkdirSync(join(registry.folder, "state"));

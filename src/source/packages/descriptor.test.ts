@@ -58,7 +58,7 @@ describe("parseDescriptor", () => {
     ["", "other"],
     ["apiVersion: v1\nkind: ConfigMap\n", "other"],
     ["apiVersion: keelson.dev/v1alpha1\nspec: [", "invalid"],
-  ])("takes %j as %s", (text, kind) => {
+  ])("treats %j as %s", (text, kind) => {
     expect(parseDescriptor(text).kind).toBe(kind);
   });
 

@@ -98,7 +98,7 @@ function start(bed: Bed): { readonly connection: Connection; readonly stop: () =
 }
 
 describe("Connection", () => {
-  it("tells events and that it is live", async () => {
+  it("delivers events and reports that it is live", async () => {
     const bed = new Bed();
     const line = new Line();
     bed.lines.push(line);
@@ -111,7 +111,7 @@ describe("Connection", () => {
     stop();
   });
 
-  it("opens a stream again at once, and without a word, when it ends in good order", async () => {
+  it("reconnects immediately and silently if a stream ends normally", async () => {
     const bed = new Bed();
     const first = new Line();
     bed.lines.push(first);
@@ -125,7 +125,7 @@ describe("Connection", () => {
     stop();
   });
 
-  it("waits twice as long after each failure, ten seconds at most", async () => {
+  it("doubles the delay after each failure, up to ten seconds", async () => {
     const bed = new Bed();
     bed.lines.push(...Array.from({ length: 7 }, () => new Error("connection refused")));
     const { stop } = start(bed);
@@ -144,7 +144,7 @@ describe("Connection", () => {
     stop();
   });
 
-  it("keeps the time since when the connection is lost", async () => {
+  it("keeps the time at which the connection was lost", async () => {
     const bed = new Bed();
     bed.lines.push(new Error("refused"), new Error("refused"));
     const { stop } = start(bed);
@@ -158,7 +158,7 @@ describe("Connection", () => {
     stop();
   });
 
-  it("takes silence for a dead line", async () => {
+  it("treats silence as a lost connection", async () => {
     const bed = new Bed();
     const line = new Line();
     bed.lines.push(line);
@@ -173,7 +173,7 @@ describe("Connection", () => {
     stop();
   });
 
-  it("tries again at once when asked to", async () => {
+  it("retries immediately on request", async () => {
     const bed = new Bed();
     bed.lines.push(new Error("refused"));
     const { connection, stop } = start(bed);
@@ -185,7 +185,7 @@ describe("Connection", () => {
     stop();
   });
 
-  it("does not knock again where the server wants another user, until asked to", async () => {
+  it("does not retry after a rejected login until asked to", async () => {
     const bed = new Bed();
     bed.lines.push(new StreamRefused("sign in"));
     const { connection, stop } = start(bed);

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { EventStreamParser } from "./event-stream.ts";
 
 describe("EventStreamParser", () => {
-  it("reads events, whichever way the text is cut", () => {
+  it("parses events wherever the text is split", () => {
     const text = 'event: rows\ndata: {"a":1}\n\n: heartbeat\n\nevent: reload\r\ndata: {}\r\n\r\n';
     const whole = new EventStreamParser().push(text);
 

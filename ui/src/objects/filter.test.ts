@@ -27,7 +27,7 @@ const names = (filter: Partial<Filter>): readonly string[] =>
   filterRows(rows, { ...all, ...filter }).map(({ name }) => name);
 
 describe("filterRows", () => {
-  it("puts what needs a look first", () => {
+  it("puts rows that need attention first", () => {
     expect(names({})).toEqual(["dns", "admin", "agent", "zebra"]);
   });
 
@@ -46,7 +46,7 @@ describe("filterRows", () => {
     expect(names(filter)).toEqual(found);
   });
 
-  it("does not take a text for a pattern", () => {
+  it("does not treat the search text as a pattern", () => {
     expect(names({ text: ".*" })).toEqual([]);
   });
 });

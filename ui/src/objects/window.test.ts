@@ -5,12 +5,12 @@ import { listWindow, rowAfterKey, scrollToRow } from "./window.ts";
 const geometry = { rows: 10_000, rowHeight: 40, scrollTop: 0, viewport: 600, overscan: 5 };
 
 describe("listWindow", () => {
-  it("draws what is seen and a little more", () => {
+  it("renders the visible rows and a few more", () => {
     expect(listWindow(geometry)).toEqual({ from: 0, to: 20, offset: 0, height: 400_000 });
     expect(listWindow({ ...geometry, scrollTop: 4000 })).toEqual({ from: 95, to: 120, offset: 3800, height: 400_000 });
   });
 
-  it("draws the end where the list has become shorter than where it was scrolled to", () => {
+  it("renders the end if the list has shrunk above the scroll position", () => {
     expect(listWindow({ ...geometry, rows: 30, scrollTop: 300_000 })).toEqual({
       from: 10,
       to: 30,
@@ -23,7 +23,7 @@ describe("listWindow", () => {
     expect(listWindow({ ...geometry, rows: 0, scrollTop: 500 })).toEqual({ from: 0, to: 0, offset: 0, height: 0 });
   });
 
-  it("always covers what is seen and never draws more than a few rows", () => {
+  it("always covers the viewport and renders only a few extra rows", () => {
     fc.assert(
       fc.property(fc.nat(20_000), fc.nat(900_000), fc.integer({ min: 1, max: 2000 }), (rows, scrollTop, viewport) => {
         const { from, to, height } = listWindow({ ...geometry, rows, scrollTop, viewport });
@@ -64,7 +64,7 @@ describe("rowAfterKey", () => {
     ["Home", 50, 0],
     ["End", 50, 99],
     ["x", 50, undefined],
-  ])("leads by %s from %d to %s", (key, from, to) => {
+  ])("moves with %s from %d to %s", (key, from, to) => {
     expect(rowAfterKey(key, from, list)).toBe(to);
   });
 
