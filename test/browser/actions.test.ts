@@ -152,7 +152,7 @@ if (chromium.kind === "missing") {
       await page.getByRole("button", { name: "Confirm prune of 1…" }).click();
       await dialog(page).getByText("default/c").waitFor();
 
-      // A file that was already broken in the same way holds nothing back.
+      // Change the broken file too: an unchanged error does not hold later removals.
       daemon.write("broken.yaml", "b: [\n");
       daemon.remove("old/d.yaml");
       await eventually("two are held", async () => (await daemon.get<Overview>("/overview")).held.confirmable === 2);
@@ -185,7 +185,7 @@ if (chromium.kind === "missing") {
       ).toBeGreaterThanOrEqual(400);
       expect(await ask({ ...own, origin: "https://elsewhere.example" })).toBe(403);
       expect(await ask(own, '{"request":{"kind":"pause"}}')).toBe(400);
-      // From us, but for nothing that was shown.
+      // A same-origin request that matches no preview.
       expect(await ask(own)).toBe(409);
     });
 

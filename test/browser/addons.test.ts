@@ -26,7 +26,7 @@ spec:
   backoffLimit: 0
   template: {spec: {restartPolicy: Never, containers: [{name: main, image: migrate}]}}`;
 
-/** It makes Keelson hold the removal of its package. */
+/** A delete hook makes Keelson hold the removal of its package. */
 const DELETE_HOOK =
   "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: farewell, annotations: {helm.sh/hook: pre-delete}}";
 
@@ -108,7 +108,7 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       overview.addons?.troubled.some(({ cause }) => cause.kind === kind) === true;
     const visit = (path: string, options?: BrowserContextOptions): Promise<Page> =>
       pages.open(browser, daemon.page(path), options);
-    /** One click from the overview. */
+    /** Opens an add-on's page by its link on the overview. */
     const open = async (addon: string): Promise<{ readonly page: Page; readonly cause: string | null }> => {
       const page = await visit("");
       await page.getByRole("list", { name: "Add-ons by state" }).getByRole("link", { name: addon }).click();

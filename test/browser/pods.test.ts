@@ -37,7 +37,7 @@ if (chromium.kind === "missing") {
           set: "pods",
           files: {
             "dns.yaml": deployment("dns", "dns:1", 1),
-            // Its account does not exist: no Pod can be made.
+            // Its ServiceAccount does not exist, so no Pod can be created.
             "refused.yaml": deployment("refused", "web:1", 1).replace('"containers"', '"serviceAccountName":"none",$&'),
           },
         });
