@@ -8,7 +8,7 @@ export interface Deviation {
   readonly matches: (sequence: Sequence, difference: Difference) => boolean;
 }
 
-/** The accepted deviations. More than 15 mean that the embedded server is not done. */
+/** The accepted deviations. A test allows at most 15: beyond that, fix the embedded server. */
 export const DEVIATIONS: readonly Deviation[] = [
   {
     id: "scale-reorders-field-sets",

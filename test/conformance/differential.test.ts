@@ -7,9 +7,9 @@ import { NAMESPACE, type Sequence, sequenceOf } from "./sequence.ts";
 import { type Embedded, realTarget, startEmbedded } from "./servers.ts";
 import type { Target } from "./target.ts";
 
-/** How many sequences are run; more where somebody has the time. */
+/** The number of sequences. Raise it for a longer run. */
 const COUNT = Number(process.env.KEELSON_DIFFERENTIAL_SEQUENCES ?? 2000);
-/** The seed of the first sequence; the next ones count on. A failure names its own. */
+/** The seed of the first sequence; each further one adds 1. A failure prints its seed. */
 const FIRST_SEED = Number(process.env.KEELSON_DIFFERENTIAL_SEED ?? 1);
 const WORKERS = 8;
 const MAX_DEVIATIONS = 15;

@@ -60,7 +60,7 @@ const fieldsOnly = (output: string): string =>
     .join("\n");
 const sortedLines = (output: string): string => output.split("\n").sort().join("\n");
 
-/** What a person does with kubectl in an afternoon. */
+/** Everyday kubectl commands. */
 const COMMANDS: readonly Command[] = [
   run("create namespace demo"),
   run("apply -f -", DEPLOYMENT),

@@ -2,14 +2,13 @@ import { type ApiServer, type ApiServerOptions, startApiServer } from "../../src
 import type { ControlPlane } from "../control-plane/index.ts";
 import { Target } from "./target.ts";
 
-/** An embedded server and the target that talks to it. */
+/** An embedded API server, and a client for it. */
 export interface Embedded {
   readonly server: ApiServer;
   readonly target: Target;
   close(): Promise<void>;
 }
 
-/** Starts an embedded server for a suite. */
 export async function startEmbedded(options: ApiServerOptions = {}): Promise<Embedded> {
   const server = await startApiServer(options);
   const target = new Target("embedded", server.url);
@@ -23,7 +22,6 @@ export async function startEmbedded(options: ApiServerOptions = {}): Promise<Emb
   };
 }
 
-/** The target of a real control plane. */
 export function realTarget(plane: ControlPlane): Target {
   return new Target("real", plane.serverUrl, plane.tokenFor("admin"));
 }
