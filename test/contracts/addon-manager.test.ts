@@ -31,7 +31,7 @@ describeWithControlPlane(
     });
     afterAll(() => admin?.close());
 
-    /** A namespace for one test, with its manifests and what a user does to them. */
+    /** A namespace for one test, with helpers to write its manifests and edit its objects. */
     async function arrange(context: TestContext) {
       const namespace = unique("contract");
       await admin.create("/api/v1/namespaces", { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
@@ -252,7 +252,7 @@ describeWithControlPlane(
       await holdFollowed(admin, "master-1_9c1e");
       await becomes(() => values("dns"), ["file"]);
 
-      // This host's name only begins like ours.
+      // The holder's name only starts with this host's name.
       const notLeader = /^INFO: Not elected leader, going back to sleep\.$/;
       const earlier = manager.process.said(notLeader);
       await holdFollowed(admin, "master-10_4f2a");
