@@ -21,7 +21,7 @@ export type Answer =
       readonly isCut?: boolean;
     };
 
-/** A server on loopback that stands before a real registry, to give it the habits of another product. */
+/** A proxy on loopback in front of a real registry, which imitates the behavior of another registry product. */
 export class Front {
   host = "";
   answer: (asked: Asked) => Answer | Promise<Answer> = () => ({ status: 404 });
@@ -48,7 +48,7 @@ export class Front {
   }
 }
 
-/** What the registry at `host` responds to a GET. The server drops the body for a HEAD. */
+/** The response of the registry at `host` to a GET. The server drops the body for a HEAD. */
 export async function passOn(host: string, path: string): Promise<Exclude<Answer, "reset"> & { body: Buffer }> {
   const response = await fetch(`http://${host}${path}`);
   const headers = [...response.headers].filter(([name]) => name === "content-type" || name.startsWith("docker-"));

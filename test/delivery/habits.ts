@@ -5,7 +5,7 @@ import { type Answer, type Asked, passOn } from "./front.ts";
 
 const CHOICES = {
   scheme: ["open", "basic", "bearer", "bearer", "bearer"],
-  /** How a stranger is refused outside `/v2/`. */
+  /** How an unauthenticated request outside `/v2/` is rejected. */
   refusal: ["challenge", "challenge", "challenge", 401, 403, 404],
   spelling: ["plain", "spaces", "lower case", "escapes", "after negotiate", "both schemes"],
   scope: ["own", "none", "another"],
@@ -32,7 +32,7 @@ const [USER, PASSWORD, REFRESH, TOKEN] = ["robot$ci+a", "p:ä ss", "refresh+/=",
 const BASIC = Buffer.from(`${USER}:${PASSWORD}`).toString("base64");
 const INDEX = "application/vnd.oci.image.index.v1+json";
 
-/** The script of `docker-credential-test`. As real stores do, it knows hosts and no repositories. */
+/** The script of `docker-credential-test`. Like real credential stores, it looks up hosts and not repositories. */
 export const HELPER: string = `#!/bin/sh
 case "$(cat)" in */*) echo "credentials not found in native keychain"; exit 1;; esac
 echo '${JSON.stringify({ Username: USER, Secret: PASSWORD })}'
@@ -65,7 +65,9 @@ export interface Hosts {
   readonly storage: string;
 }
 
-/** A registry with these habits. Each client needs its own, because it counts the requests that have failed. */
+/**
+ * A registry that behaves as `habits` says. Each client needs its own, because it counts the requests that have failed.
+ */
 export function registryWith(habits: Habits, hosts: Hosts): (asked: Asked) => Promise<Answer> {
   const failed = new Set<string>();
   return async (asked) => {
@@ -83,7 +85,7 @@ export function registryWith(habits: Habits, hosts: Hosts): (asked: Asked) => Pr
   };
 }
 
-/** Storage with signed URLs, which refuses credentials. */
+/** Storage with signed URLs, which rejects a request with credentials. */
 export function storageOf(real: string): (asked: Asked) => Answer | Promise<Answer> {
   return ({ url, headers }) =>
     headers.authorization !== undefined || url.search !== "?sig=a%2Bb" ? { status: 400 } : passOn(real, url.pathname);
