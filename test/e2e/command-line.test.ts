@@ -53,7 +53,7 @@ const KUBECONFIG = JSON.stringify({
   "current-context": "none",
 });
 
-/** A daemon whose API server never answers: enough for all that is about the process. */
+/** A daemon whose API server never responds. That is enough to test the process itself. */
 function startDaemon(...args: readonly string[]): Daemon {
   const server = args.includes("--kubeconfig") ? [] : ["--server", NO_SERVER];
   const flags = [...server, "--http-address", "127.0.0.1:0", "--addon-path", join(directory, "addons")];
@@ -195,7 +195,7 @@ describe("the process", () => {
   });
 
   it("takes a SIGHUP while it is still starting for what it is about to do", async () => {
-    // Reading a kubeconfig that is a pipe takes until somebody writes to it.
+    // Reading a kubeconfig from a named pipe blocks until the test writes to it.
     const kubeconfig = join(directory, "kubeconfig.pipe");
     spawnSync("mkfifo", [kubeconfig]);
     const daemon = startDaemon("--kubeconfig", kubeconfig);
@@ -214,7 +214,7 @@ describe("the process", () => {
     await started(daemon);
 
     daemon.child.stdout?.destroy();
-    // Further lines come from the retries against the API server; the process is still there to take a signal.
+    // The retries against the API server write further log lines. The process must survive them and handle a signal.
     await eventually("the daemon still lives", () => daemon.child.exitCode === null);
     daemon.child.kill("SIGTERM");
 

@@ -7,9 +7,9 @@ import { isDeepStrictEqual } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type ApiObject, type ControlPlane, startControlPlane } from "../control-plane/index.ts";
 
-/*
- * Real add-on directories, read in place where KEELSON_CORPUS names them: everything that kubectl can apply from them must
- * come out the same. The oracle is `kubectl apply`, document by document, on a control plane of its own.
+/**
+ * Applies real add-on directories from KEELSON_CORPUS. Every object that kubectl can apply must end up the same with
+ * Keelson. The oracle is `kubectl apply`, document by document, on a separate control plane.
  */
 const corpus = process.env.KEELSON_CORPUS;
 const directory = corpus === undefined ? undefined : join(corpus, "gce-addons");
@@ -77,7 +77,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     }
   }
 
-  /** A command on the directory; resolves with what it printed, however it ended. */
+  /** Runs a command on the directory and returns its output, whatever its exit code. */
   function run(command: string, args: readonly string[]): Promise<string> {
     const env = {
       ...process.env,
@@ -94,7 +94,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     });
   }
 
-  /** Every labelled document of every file by itself, as a broken one must not hide its neighbours. */
+  /** Applies each labelled document separately, so that a broken one does not block the rest of its file. */
   async function applyByKubectl(): Promise<void> {
     const seen = new Set<string>();
     const labelled = files()
@@ -161,7 +161,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
 
   it("takes over what kubectl has been keeping: no field changes, nothing restarts, and kubectl can go on", async () => {
     const flags = ["--kubeconfig", theirs.kubeconfigFor("keelson")];
-    // Each rollout of a workload leaves one of these.
+    // Each rollout of a workload creates a ReplicaSet or a ControllerRevision.
     const rollouts = async () =>
       (await theirs.kubectl("get", "replicasets,controllerrevisions", "-A", "-o", "name")).stdout;
     const [before, rolledOut] = [await live(theirs), await rollouts()];
@@ -198,14 +198,14 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     const second = (await keelson("apply", [])) as Report;
 
     const after = await live(ours);
-    // An apply that only checks whether other text means the same is no step of the plan: it changes nothing.
+    // An apply that only verifies that differently written values are equal changes nothing, so the plan omits it.
     expect(second.steps.filter(({ action }) => action === "apply")).toEqual([]);
     expect(moved(before, after)).toEqual([]);
     const made = (await ours.requests({ user: "keelson" })).slice(from);
     const patches = made
       .filter(({ verb, name }) => verb === "patch" && name !== "keelson-status")
       .map(({ name }) => name);
-    // The refused webhook configuration is tried again, as long as the pass lasts.
+    // The rejected webhook configuration is retried until the pass ends.
     expect([...new Set(patches)].sort()).toEqual(["cloud-pvl-admission.k8s.io"]);
   });
 
@@ -267,7 +267,9 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
   });
 });
 
-/** What must be equal: everything but what differs between any two clusters, and the marks of the two tools. */
+/**
+ * The fields to compare: all but those that differ between any two clusters, and the metadata that the two tools add.
+ */
 function content(object: ApiObject | undefined): unknown {
   if (object === undefined) return undefined;
   const copy = structuredClone(object) as Record<string, unknown> & {
@@ -304,7 +306,7 @@ function sorted(value: unknown): unknown {
   );
 }
 
-/** Objects of ours whose resourceVersion moved without a controller having written status. */
+/** Keelson's objects whose resourceVersion changed, unless a controller wrote their status. */
 function moved(before: ReadonlyMap<string, ApiObject>, after: ReadonlyMap<string, ApiObject>): readonly string[] {
   const keys = [];
   for (const [key, was] of before) {

@@ -8,16 +8,15 @@ import { eventually, findBinaries, repositoryRoot, startControlPlane } from "../
 import { hasPrograms } from "../delivery/programs.ts";
 
 /**
- * Every block of commands (fence `sh`) of README, guides and examples is executed: those of one page one after the
- * other in one shell, from a copy of the checkout, against a sandbox of the page's own. Marks stand in comments that
- * readers do not see, on the lines before a block:
+ * Runs every `sh` block of the README, the guides and the examples. A page's blocks run in order in one shell, in a copy
+ * of the checkout, against the page's own sandbox. HTML comments on the lines before a block control it:
  *
  *   <!-- not run: REASON -->   the block cannot run here
- *   <!-- setup: COMMANDS -->   run before the block: what the reader has already
- *   <!-- exit: N -->           its last command ends with N
- *   <!-- host -->              on the first block: the page writes to the host's folders, and gets some of its own (host/enter)
+ *   <!-- setup: COMMANDS -->   runs before the block, to create what the reader already has
+ *   <!-- exit: N -->           its last command exits with N
+ *   <!-- host -->              on the first block: the page writes to system folders, so it runs on a simulated host (host/enter)
  *   <!-- real cluster -->      on the first block: KUBECONFIG is a real control plane; the sandbox is in sandbox.kubeconfig
- *   <!-- prints -->            before a block of text that follows: the commands print these lines, in this order;
+ *   <!-- prints -->            before a following text block: the commands print these lines, in this order;
  *                              … stands for anything
  */
 const PAGES = [
@@ -39,7 +38,7 @@ interface Block {
   readonly setup: string;
   readonly isOnHost: boolean;
   readonly needsCluster: boolean;
-  /** What it prints, line by line. */
+  /** The expected output, line by line. */
   readonly prints: readonly string[];
 }
 
@@ -82,7 +81,7 @@ function blocksOf(page: string): readonly Block[] {
   return blocks;
 }
 
-/** A shell script of the blocks that are run; it says before each one where it stands. */
+/** A shell script that runs the blocks, and prints each block's line number before it. */
 function scriptOf(blocks: readonly Block[]): string {
   const parts = blocks.map(({ line, text, exit, setup }) => {
     const expected =
@@ -93,7 +92,7 @@ function scriptOf(blocks: readonly Block[]): string {
 }
 
 const program = join(repositoryRoot, "bin/keelson");
-/** The pages' commands wait for what they have started; none needs longer. */
+/** Long enough for the slowest page, including the commands that wait. */
 const PAGE_TIMEOUT_MS = 120_000;
 
 let directory: string;
@@ -121,7 +120,7 @@ function endGroup(pid: number): void {
   try {
     process.kill(-pid, "SIGKILL");
   } catch {
-    // All of it has ended by itself.
+    // The process group has already exited.
   }
 }
 
@@ -129,7 +128,7 @@ const path = (): string => `${join(directory, "bin")}:${process.env.PATH ?? ""}`
 const hasKubectl = (): boolean =>
   findBinaries().kind === "ready" || spawnSync("kubectl", ["version", "--client"]).status === 0;
 
-/** A copy of what the pages name, for them to change. */
+/** A copy of the files that the pages use, so that they can change them. */
 function copyOfCheckout(name: string): string {
   const home = mkdtempSync(join(directory, `${name}-`));
   for (const each of ["bin", "dist", "templates", "docs", "deploy"])
@@ -186,7 +185,7 @@ async function run(home: string, script: string, on: { kubeconfig: string; host:
     output += `\n@@ not done within ${PAGE_TIMEOUT_MS} ms`;
     if (child.pid !== undefined) endGroup(child.pid);
   }, PAGE_TIMEOUT_MS);
-  // "exit", as what the page left running keeps its outputs open.
+  // Not "close": processes that the page left running keep its output pipes open.
   const code = await new Promise<number | null>((resolve) => child.on("exit", resolve));
   clearTimeout(timer);
   if (child.pid !== undefined) endGroup(child.pid);

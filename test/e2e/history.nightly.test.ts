@@ -54,14 +54,15 @@ interface Line {
   readonly lost?: number;
 }
 
-/*
- * Revisions, holds, pauses and the journal, by the built program on a real API server, with kubectl as everybody else.
+/**
+ * Tests revisions, pins, pauses and the journal with the built program on a real API server. kubectl makes all other
+ * changes.
  */
 describeWithControlPlane(
   "history",
   (plane) => {
     let admin: Admin;
-    /** Everything that any command has printed: no value of a Secret may be in it. */
+    /** The output of all commands, which must contain no Secret value. */
     const printed: string[] = [];
     beforeAll(async () => {
       admin = await adminOf(plane());
@@ -110,7 +111,7 @@ describeWithControlPlane(
         });
       }
 
-      /** The report of a command that must succeed. */
+      /** The JSON output of a command that must succeed. */
       async json<T>(...args: readonly string[]): Promise<T> {
         const ran = await this.run(...args, "-o", "json");
         expect(ran, args.join(" ")).toMatchObject({ code: 0 });
@@ -121,7 +122,7 @@ describeWithControlPlane(
         return (await this.json<{ revisions: readonly Summary[] }>("history")).revisions;
       }
 
-      /** Waits until there are so many revisions. */
+      /** Waits until there are `count` revisions. */
       async revisions(count: number): Promise<readonly Summary[]> {
         return eventually(
           `${count} revisions of ${this.set}`,
@@ -198,7 +199,7 @@ describeWithControlPlane(
         `keelson-revision-${set}.2`,
         `keelson-revision-${set}.3`,
       ]);
-      // One pack of the first revision, for what never changed; one for each change that is still needed.
+      // One pack has the first revision's unchanged objects, and each retained change has another.
       expect(names.filter((name) => name.startsWith("keelson-objects"))).toHaveLength(3);
       expect((await bed.history()).map(({ revision }) => revision)).toEqual([2, 3]);
     });
@@ -402,7 +403,7 @@ describeWithControlPlane(
       const root = mkdtempSync(join(tmpdir(), "keelson-history-"));
       context.onTestFinished(() => rmSync(root, { recursive: true, force: true }));
       const blocked = join(root, "state");
-      // As a directory on a disk that is full or read-only: nothing can be made in it.
+      // Simulates a full or read-only disk: no file can be created below this path.
       writeFileSync(blocked, "");
       const bed = new Bed(context, "blocked", { env: { KEELSON_STATE_DIR: blocked } });
       const { daemon, set } = bed;
@@ -500,7 +501,7 @@ describeWithControlPlane(
       240_000,
     );
 
-    /** The objects of a revision as they are in the cluster, by key, without what every write moves. */
+    /** The live objects of a revision by key, without the fields that every write changes. */
     async function stateOf(bed: Bed, revision: number): Promise<Readonly<Record<string, unknown>>> {
       const shown = await bed.json<{ contents: readonly { object: Ref }[]; unserved?: readonly string[] }>(
         "show",

@@ -6,8 +6,8 @@ import { describeWithControlPlane, eventually } from "../control-plane/index.ts"
 import { configMap, RECONCILE, useBed } from "./operate-bed/bed.ts";
 
 /**
- * Ways that people go from the first command on. The third one, the migration of a real directory, is in corpus.nightly.test.ts, where
- * such a directory and what kubectl made of it are at hand.
+ * What new users do, from their first command on. The migration of a real directory is in corpus.nightly.test.ts, which
+ * already has such a directory and kubectl's result.
  */
 
 const web = (replicas: number): string => `apiVersion: apps/v1
@@ -59,7 +59,7 @@ describeWithControlPlane(
       expect(bed.apply("first", path).code).toBe(0);
       expect(bed.inSet("first", "plan", path).code).toBe(0);
 
-      // What kubectl lacks: it stays so, unless told otherwise.
+      // Unlike kubectl, the daemon reverts drift unless the object is paused.
       const daemon = bed.daemon("first", path);
       expect(bed.keelson("wait", "--set", "first", "--timeout", "60s").code).toBe(0);
       await bed.kubectl("scale", "deployment/web", "--replicas=3");
@@ -74,7 +74,7 @@ describeWithControlPlane(
       expect(bed.keelson("unpause", "deploy/web", "--set", "first").code).toBe(0);
       await eventually("the scale is put back after the pause", async () => (await replicas()) === 0);
 
-      // rollout undo, for all of it
+      // rollout undo, for the whole set
       writeFileSync(file, configMap("first", "two"));
       await eventually("the change is applied", async () => (await text()) === "two");
       const revisions = () => bed.keelson("history", "--set", "first").out;

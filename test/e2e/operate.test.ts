@@ -8,7 +8,7 @@ import { planCases } from "./operate-bed/plan.case.ts";
 import { statusCases } from "./operate-bed/status.case.ts";
 import { waitingCases } from "./operate-bed/waiting.case.ts";
 
-// The built binary, as a person or a pipeline runs it, and kubectl as the other party.
+// Runs the built program as a user or a pipeline does. kubectl makes all other changes.
 
 describeWithControlPlane("operating a cluster with keelson", (plane) => {
   const bed = useBed(plane);

@@ -15,7 +15,7 @@ interface Packed {
   readonly files: readonly { readonly path: string }[];
 }
 
-/** The fenced examples of the library's page, and what each says that it prints. */
+/** The examples of the library reference, with the output that each one documents. */
 const examples = [
   ...readFileSync(join(root, "docs/reference/library.md"), "utf8").matchAll(
     /\n## (.+)\n[\s\S]*?```js\n(import [\s\S]*?)```/g,
@@ -32,7 +32,7 @@ describe("the package", () => {
   let project: string;
   let packed: Packed;
 
-  // An empty home and cache, and no network: what the tarball lacks is not to be had.
+  // An empty home and cache, and no network, so that the tarball must contain everything.
   const run = (program: string, args: readonly string[], cwd = project): SpawnSyncReturns<string> =>
     spawnSync(program, args, {
       cwd,
@@ -102,7 +102,7 @@ describe("the package", () => {
 
     expect(mustRun(keelson, ["lint", join(examples, "addons")])).toContain("0 problems");
     expect(existsSync(join(project, "node_modules/keelson/templates/sriov"))).toBe(true);
-    // The embedded API server and its data.
+    // An offline plan needs the embedded API server and its data.
     const { status, stdout, stderr } = run(keelson, ["plan", join(examples, "addons"), "--offline"]);
     expect({ status, stdout, stderr }).toMatchObject({
       status: 1,

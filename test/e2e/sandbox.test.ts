@@ -7,7 +7,7 @@ import { eventually, findBinaries, repositoryRoot } from "../control-plane/index
 
 const program = join(repositoryRoot, "bin/keelson");
 const examples = join(repositoryRoot, "examples/addons");
-/** The limit of the sandbox with that many objects. */
+/** The sandbox must stay below the memory limit with this many objects. */
 const MANY = 10_000;
 const MAX_RESIDENT_KIB = 150 * 1000;
 
@@ -217,7 +217,7 @@ describe("keelson plan --offline", () => {
     const other = keelson("plan", changed, "--offline", "--snapshot", state);
 
     expect(applied.status).toBe(0);
-    // The kind of the MaintenanceWindow comes from a CRD of the same directory: it waits, and nothing is wrong.
+    // The MaintenanceWindow's CRD is in the same directory, so the object waits and is not an error.
     expect([empty.status, same.status, other.status]).toEqual([1, 0, 1]);
     expect(JSON.parse(empty.stdout).summary).toMatchObject({ create: 8, ensure: 1, wait: 1 });
     expect(other.stdout).toContain("ConfigMap intranet/banner (banner.yaml:2)");
@@ -283,7 +283,7 @@ describe("the bundle", () => {
     const version = spawnSync(join(alone, "bin/keelson"), ["version"], { encoding: "utf8", env: environment });
 
     expect(version.status).toBe(0);
-    // A name that only the API server knows.
+    // Only the API server's code contains this name.
     expect(readFileSync(join(repositoryRoot, "dist/apiserver.cjs"), "utf8")).toContain("builtin.json");
     expect(readFileSync(join(repositoryRoot, "dist/program.cjs"), "utf8")).not.toContain("builtin.json");
   });

@@ -132,7 +132,7 @@ spec: {a: "1"}
   });
 }
 
-/** A kind in these versions, stored in the last. */
+/** A CRD with these versions. The last is the storage version. */
 function trackers(versions: readonly string[]): string {
   const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
   return JSON.stringify({

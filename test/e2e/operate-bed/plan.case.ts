@@ -28,7 +28,7 @@ export function planCases({ root, apply, inSet, directory, kubectl }: Bed): void
 
   it("executes exactly the plan that was reviewed", async () => {
     const path = directory("exact", { "a.yaml": configMap("exact-a", "one"), "b.yaml": configMap("exact-b", "one") });
-    // The next checkout is another folder, and the same source.
+    // The next checkout has another path, but the same --source.
     const source = ["--source", "exact"];
     expect(apply("exact", path, ...source).code).toBe(0);
     const next = directory("exact-next", {

@@ -16,7 +16,7 @@ spec:
 const descriptor = (name: string, mode: string) =>
   `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}}\nspec: {manifests: [a.yaml], mode: ${mode}}\n`;
 
-/** What scripts wait for, and what is reported while nothing is written. */
+/** `keelson wait`, `apply --wait`, and the status while nothing is written. */
 export function waitingCases({ directory, daemon, keelson, inSet, apply, start, kubectl }: Bed): void {
   const statusOf = (set: string) => JSON.parse(keelson("status", "--set", set, "-o", "json").out);
   const wait = (set: string, ...args: string[]) => keelson("wait", ...args, "--set", set, "--timeout", "60s").code;

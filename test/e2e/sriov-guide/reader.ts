@@ -21,7 +21,7 @@ export const SECTIONS: ReadonlyMap<string, string> = new Map(
     ]),
 );
 
-/** An administrator who follows the guide, and the kubelet that the control plane lacks. */
+/** Runs the guide's commands as an administrator would, and stands in for the missing kubelet. */
 export class Reader {
   readonly home: string;
   /** Stands in for /bindata/manifests of upstream's image. */
