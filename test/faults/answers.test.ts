@@ -23,7 +23,7 @@ describeWithControlPlane(
         const answers = new Map<string, string[]>();
         for (const { verb, resource, name, namespace, code } of await plane().requests({ user: "keelson" })) {
           if (resource !== "configmaps" || !["create", "patch", "delete"].includes(verb)) continue;
-          // A POST names no object in its path: those of these tests have a namespace each.
+          // A POST has no object name in its path, so each object that these tests create has its own namespace.
           const key = verb === "create" ? namespace : name;
           answers.set(key, [...(answers.get(key) ?? []), `${verb} ${code}`]);
         }

@@ -23,7 +23,7 @@ import {
 
 const CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
-/** Two of fifteen were once stuck. */
+/** The race is rare: it once blocked two of fifteen releases. */
 const RELEASES = 15;
 const namespace = (name: string): Manifest => reconciled(manifest("v1", "Namespace", { name }, {}));
 
@@ -39,7 +39,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
 
   it.concurrent("has a custom resource wait for a definition that the server does not accept yet, and nothing else", async (context) => {
     const set = fresh("crd");
-    // Its short name is taken: the server stores such a definition and does not serve it.
+    // Its short name is already in use, so the API server stores the CRD but does not serve it.
     const [rival, widget] = [`rival${set.slice(4)}`, `widget${set.slice(4)}`];
     await admin.create(CRDS, crd(rival, { shortNames: [`s${set.slice(4)}`] }));
     const definition = reconciled(crd(widget, { shortNames: [`s${set.slice(4)}`] }));
@@ -85,7 +85,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
         const live = await admin.get(`/apis/faults.dev/v1/namespaces/default/${kind}s/r`);
         return live?.spec[`f${release}`] === "1";
       };
-      // The API server learns a moment later what it has accepted.
+      // The API server starts to use a new schema a moment after it has accepted the CRD.
       await eventually(`release ${release} is applied`, isApplied, PATIENT);
     }
   });
@@ -130,7 +130,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
       context.onTestFinished(() => webhook.stop());
       await admin.create(WEBHOOKS, webhook.configuration);
       context.onTestFinished(() => admin.delete(`${WEBHOOKS}/${set}.faults.dev`));
-      // More than there are requests at once.
+      // More than Keelson applies concurrently.
       const guarded = numbered(`${set}-guarded`, 20).map((each) => labelled(each, { webhook: set }));
       const keelson = start(context, {
         set,
@@ -234,7 +234,7 @@ function labelled(of: Manifest, labels: Readonly<Record<string, string>>): Manif
   return { ...of, metadata: { ...of.metadata, labels: { ...(of.metadata.labels as object), ...labels } } };
 }
 
-/** A definition with a schema that knows just these fields. */
+/** A CRD whose schema has only these fields. */
 function defined(kind: string, fields: readonly string[]): Manifest {
   const definition = crd(kind);
   const properties = Object.fromEntries(fields.map((name) => [name, { type: "string" }]));

@@ -15,7 +15,7 @@ describeWithControlPlane(
     beforeAll(async () => {
       admin = await Admin.of(plane());
       await installNodeCrds(plane());
-      // Add-ons wait for it; nobody else makes it here.
+      // The add-on controller waits for this ServiceAccount, and no kube-controller-manager creates it here.
       const metadata = { name: "default", namespace: "kube-system" };
       await admin.create("/api/v1/namespaces/kube-system/serviceaccounts", {
         apiVersion: "v1",

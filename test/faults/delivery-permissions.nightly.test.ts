@@ -44,7 +44,7 @@ describeWithControlPlane("least privilege for delivery", (plane) => {
     const waited = await daemon.tells("wait", "--digest", digest, "-o", "json", `--kubeconfig=${await as("waiter")}`);
     await daemon.tells("pause", "paused");
     await daemon.end();
-    // The object of web has only moved.
+    // The object of the add-on web has only moved, so web does not count as removed.
     registry.push({ "a.yaml": file(configMap("a", "2")) });
     const planned = await daemon.tells("plan", `--kubeconfig=${await as("pipeline")}`, "--may-remove=old");
 

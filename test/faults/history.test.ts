@@ -12,11 +12,11 @@ import {
 } from "../control-plane/index.ts";
 import { type Admin, adminOf, configMap, file, fresh, PATIENT, startKeelson } from "./bed/index.ts";
 
-/** Kills at each point. */
+/** The number of kills at each point. */
 const RUNS = Number(process.env.KEELSON_CRASH_RUNS ?? "8");
 const POST_SECRET = { method: "POST", path: /\/namespaces\/keelson-system\/secrets$/ };
 
-/** A point between apply, journal line and revision, and how the program is ended there. */
+/** A point between the apply, the journal line and the revision, and how the program is killed there. */
 interface Point {
   readonly name: string;
   readonly kill:
@@ -43,8 +43,9 @@ const POINTS: readonly Point[] = [
   at("the revision is stored, and its answer never came", { ...POST_SECRET, nth: 2 }, "after"),
 ];
 
-/*
- * SIGKILL at each point: after the restart history and cluster agree. The API server and the journal's own check judge.
+/**
+ * Sends SIGKILL at each point. After the restart, the history must match the cluster. The oracles are the API server
+ * and `audit verify`.
  */
 describeWithControlPlane(
   "a program that is killed between apply, journal line and revision",
@@ -93,7 +94,7 @@ describeWithControlPlane(
       expect(contents.map((each: Content) => each.object.name)).toEqual([`${set}-a`, `${set}-b`, `${set}-c`]);
       expect(await admin.list(secrets)).toHaveLength(2);
       const check = await cli("audit", "verify");
-      // Where all was applied and nothing put down yet, there is nothing left to write, and no journal.
+      // If everything was applied before the first journal line, the restart writes nothing, so there is no journal.
       if (check.code !== 3) expect(check).toMatchObject({ code: 0 });
       else expect(check.out).toContain("there is no journal");
     });

@@ -18,7 +18,7 @@ import {
 } from "./bed/index.ts";
 
 const COUNT = 300;
-/** Longer than a Lease lasts, and than a follower goes without a look. */
+/** Longer than the Lease duration, and than the interval at which a follower checks the Lease. */
 const PAUSE_MS = 20_000;
 
 describeWithControlPlane(
@@ -33,7 +33,7 @@ describeWithControlPlane(
     const start = (context: TestContext, user: User, options: Omit<ProcessOptions, "kubeconfig">): KeelsonProcess =>
       startKeelson(context, { kubeconfig: plane().kubeconfigFor(user), ...options });
 
-    /** What a controller manager of this host does: takes the Lease, or renews it. */
+    /** Acquires or renews the Lease, as this host's kube-controller-manager does. */
     const hold = (holder: string | null): Promise<void> => holdFollowed(admin, holder);
 
     async function makeNamespace(name: string): Promise<void> {
@@ -65,12 +65,12 @@ describeWithControlPlane(
       const theirs = (await ledgerOf(plane(), { user: "controller-manager", namespace: set })).writes;
       expect(mine.length).toBeLessThan(COUNT);
       expect(theirs.length).toBeGreaterThan(0);
-      // What was on its way in that moment may be seen by the server a little later.
+      // A request that was in flight at that moment may reach the server a little later.
       expect(mine.filter(({ receivedAt }) => Date.parse(receivedAt) > lost + 500)).toEqual([]);
       const since = (await requestsOf("controller-manager")).slice(before);
       const lists = since.filter(({ verb, uri }) => verb === "list" || uri.includes("sendInitialEvents"));
-      // Who acts watches its own status ConfigMap, for challenges, and reads its own revisions; whoever is the first to act on
-      // a cluster searches the kinds that it has not declared for what was left over.
+      // A leader watches its status ConfigMap for challenges, and reads its revisions. A cluster's first leader also
+      // searches the undeclared kinds for leftovers.
       const declared = lists.filter(({ uri }) => uri.includes("/configmaps"));
       expect(declared.filter(({ uri }) => !uri.includes("keelson"))).toEqual([]);
       expect([...mine, ...theirs].filter(({ verb }) => verb === "delete")).toEqual([]);
@@ -92,7 +92,7 @@ describeWithControlPlane(
         await lose();
         await keelson.says(/^ERR: == Not the leader: /);
         await admin.delete(configMapPath(set));
-        // What it sees of the directory now is what it has seen of the cluster long before.
+        // Once the daemon has logged this file's error, it has also seen the earlier change in the cluster.
         keelson.write("b.yaml", "this: [is, no, object");
         await keelson.says(/^ERR: .*b\.yaml/);
         expect(await admin.get(configMapPath(set))).toBeUndefined();
@@ -105,7 +105,7 @@ describeWithControlPlane(
     it.concurrent("writes nothing after it was stopped for a while and another took over, be it its own Lease or that which it follows", async (context) => {
       const modes = ["lease", "true"] as const;
       await hold("cp-1_a");
-      // A controller manager renews every two seconds; it is stopped together with the daemon beside it.
+      // kube-controller-manager renews every two seconds. It is frozen together with the daemon on its host.
       let renewing = true;
       const renewal = (async () => {
         while (renewing) {
@@ -132,7 +132,7 @@ describeWithControlPlane(
         );
         await isReady(first);
       }
-      // Something to repair, for whoever thinks that he leads.
+      // Drift for any instance that still believes it leads.
       for (const { set } of pairs) await admin.delete(configMapPath("take-1", set));
       for (const { set } of pairs)
         await eventually("it is repaired", () => admin.get(configMapPath("take-1", set)), PATIENT);
@@ -141,7 +141,7 @@ describeWithControlPlane(
       for (const count of before) expect(count).toBeLessThan(COUNT * 2);
     });
 
-    /** Two daemons of one set; the first, through a slow proxy, in the midst of its apply. */
+    /** Two daemons of one set. The first is in the middle of an apply, slowed down by a proxy. */
     async function startPair(
       context: TestContext,
       mode: "lease" | "true",
@@ -153,7 +153,7 @@ describeWithControlPlane(
     }> {
       const set = fresh(`paused-${mode}`);
       await makeNamespace(set);
-      // Objects that kubectl apply has made: each takes several requests, one after the other.
+      // Objects created by kubectl apply, so that adopting each takes several sequential requests.
       const objects = numbered("take", COUNT, set);
       for (let at = 0; at < COUNT; at += 8) {
         await Promise.all(
@@ -238,7 +238,7 @@ async function clientSideApplied(admin: Admin, name: string, namespace: string):
   await admin.create(`/api/v1/namespaces/${namespace}/configmaps`, applied, "kubectl-client-side-apply");
 }
 
-/** Milliseconds of the last line of a JSON log that holds `text`. */
+/** The time in milliseconds of the last line of a JSON log that contains `text`. */
 function lineTime(log: string, text: string): number {
   const line = log.split("\n").findLast((each) => each.includes(text)) ?? "{}";
   return Date.parse((JSON.parse(line) as { readonly time: string }).time);

@@ -30,7 +30,7 @@ describeWithControlPlane(
     const start = (context: TestContext, options: Omit<ProcessOptions, "kubeconfig">): KeelsonProcess =>
       startKeelson(context, { kubeconfig: plane().kubeconfigFor("keelson"), ...options });
 
-    /** One that is to apply so many ConfigMaps, in a namespace of their own, and is in the midst of it. */
+    /** Starts a daemon with many ConfigMaps in their own namespace, and returns in the middle of the apply. */
     async function inMidApply(
       context: TestContext,
       namespace: string,
@@ -48,7 +48,7 @@ describeWithControlPlane(
       await plane().stopApiServer();
       const keelson = start(context, { set, files: { "a.yaml": file(...numbered(set, 3)) } });
 
-      // Asked and told every half second, as the original does.
+      // Retried and logged every half second, as kube-addon-manager does.
       await keelson.saysTimes(/^WRN: == Error getting default service account, retry in 0.5 second error=/, 4);
       await eventually("it is alive", async () => (await keelson.health("/livez")).status === 200, PATIENT);
       const { status, body } = await keelson.health("/readyz");
@@ -126,7 +126,8 @@ describeWithControlPlane(
           file(...numbered(`f${index}`, total / 10, namespace)),
         ]),
       );
-      // By the controller manager's Lease, as on most clusters: no instance has to be asked whether it is alive.
+      // Follow kube-controller-manager's Lease, as on most clusters, so that a restart need not challenge the killed
+      // instance.
       await admin.create("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases", {
         apiVersion: "coordination.k8s.io/v1",
         kind: "Lease",
@@ -164,7 +165,7 @@ describeWithControlPlane(
       expect(end).toEqual({ code: 0, signal: null });
       const { created: made, writes } = await ledgerOf(plane(), { namespace: set });
       expect(made.size).toBeLessThan(COUNT);
-      // Each write that the server carried out was answered, and told.
+      // Each write that the server carried out got its response and was logged.
       expect(writes.filter(({ code }) => code !== 201)).toEqual([]);
       expect(keelson.said(CREATED)).toBe(made.size);
     });

@@ -21,14 +21,14 @@ import {
   startKeelson,
 } from "./bed/index.ts";
 
-/** Two kubeconfigs of one administrator, of which the first can be made worthless. */
+/** Two kubeconfigs of one administrator. The first can be revoked. */
 interface Credentials {
   readonly first: string;
   readonly second: string;
   revoke(): Promise<void>;
 }
 
-/** Whom client certificates are for, and those that the API server trusts; it reads the file again when it changes. */
+/** The user of the client certificates. `TRUSTED` has those that the API server trusts, and it reloads that file. */
 const CLIENT = "renewed";
 const [OLD, NEW] = [createLoopbackCertificate(CLIENT), createLoopbackCertificate(CLIENT)];
 const TRUSTED = join(tmpdir(), `${fresh("clients")}.pem`);
@@ -39,7 +39,7 @@ function trust(...clients: readonly Certificate[]): void {
 }
 trust(OLD, NEW);
 
-/** What is replaced under a running daemon: what etcd holds, and who the daemon is. Nobody restarts it. */
+/** Replaces the content of etcd or the credentials of a running daemon, without restarting it. */
 describeWithControlPlane(
   "a control plane whose state or credentials are replaced",
   (plane) => {
@@ -63,7 +63,7 @@ describeWithControlPlane(
       const keelson = start(context, { set, files });
       await keelson.converged(admin, 2);
       plane().copyEtcd();
-      // Numbers of the new state that the old one has yet to reach.
+      // Raise the resourceVersion far beyond that of the backup.
       for (let edit = 0; edit < 400; edit += 1) await admin.patch(configMapPath(left), { data: { b: String(edit) } });
       keelson.write("changed.yaml", file(configMap(changed, "new")));
       keelson.write("added.yaml", file(configMap(added)));
@@ -97,7 +97,7 @@ describeWithControlPlane(
         await keelson.converged(admin, 1);
 
         await revoke();
-        // The API server remembers a token for some seconds, and a watch lives on: a write is what gets refused.
+        // The API server caches a token for a few seconds, and open watches continue. So only a write is rejected.
         let value = 1;
         const change = async (): Promise<boolean> => {
           value += 1;
@@ -126,7 +126,7 @@ describeWithControlPlane(
         `--kubeconfig=${plane().kubeconfigPath}`,
       );
 
-      // It was waited for.
+      // The daemon was started first, and has waited for this kubeconfig.
       expect(made).toMatch(new RegExp(`: ServiceAccount [a-z-]+/keelson-${set}, until `));
       await keelson.converged(admin, 1);
       const text = readFileSync(kubeconfig, "utf8");
@@ -167,7 +167,7 @@ describeWithControlPlane(
       return { first: textWith(OLD), second: textWith(NEW), revoke: async () => trust(NEW) };
     }
 
-    /** A token of an administrator's account that is good as long as a Secret of this name is there. */
+    /** A token of an administrator's ServiceAccount that is valid while a Secret of this name exists. */
     async function boundToken(name: string): Promise<string> {
       const metadata = { name, namespace: "default" };
       await admin.create("/api/v1/namespaces/default/serviceaccounts", {

@@ -22,7 +22,7 @@ describeWithControlPlane(
     });
     afterAll(() => admin?.close());
 
-    /** The controller manager of this node leads from now on. */
+    /** Makes this node's kube-controller-manager the leader. */
     const lead = (node: string): Promise<void> => holdFollowed(admin, `${node}_x`);
 
     function node(
@@ -31,14 +31,14 @@ describeWithControlPlane(
       set: string,
       files: Readonly<Record<string, string>>,
     ): KeelsonProcess {
-      // Their directories have one path on all nodes.
+      // The directory has the same path on all nodes.
       const env = { ADDON_MANAGER_LEADER_ELECTION: "true", HOSTNAME: name, KEELSON_SOURCE: "/etc/kubernetes/addons" };
       return startKeelson(context, { kubeconfig: plane().kubeconfigFor("keelson"), set, files, env });
     }
 
     const textOf = async (name: string): Promise<unknown> => (await admin.get(configMapPath(name)))?.data?.a;
 
-    /** What a release holds: another text of one object, and an object that the release before lacks. */
+    /** The files of a release: one changed object, and objects that the previous release lacks. */
     function release(set: string, version: string, added: readonly string[]): Readonly<Record<string, string>> {
       return {
         "dns.yaml": file(configMap(`${set}-dns`, version)),
@@ -87,7 +87,7 @@ describeWithControlPlane(
       await lead("cp-2");
       await second.says(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
 
-      // It acts, and what it makes again is the newest.
+      // The lagging node leads, and recreates the object from the newest release.
       await admin.delete(configMapPath(`${set}-dns`));
       await eventually("it is made again", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
       expect(await textOf(`${set}-extra`)).toBe("new");

@@ -24,15 +24,15 @@ const RBAC = "/apis/rbac.authorization.k8s.io/v1";
 const SRIOV_NAMESPACE = "sriov-network-operator";
 const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
 
-/** Somebody who may do everything with ConfigMaps of two namespaces but delete them. */
+/** A user who may do everything with the ConfigMaps of two namespaces, except delete them. */
 const RULES = [{ apiGroups: [""], resources: ["configmaps"], verbs: ["get", "list", "create", "update", "patch"] }];
 
 interface Attack {
   /** The row of docs/reference/security.md. */
   readonly right: string;
-  /** Whether the victim reaches the prune guard, which must hold it. */
+  /** Whether the victim becomes a prune candidate, which must then be held. */
   readonly isHeld?: true;
-  /** Acts on the add-on and on an object of others, `victim`. */
+  /** Acts on the add-on, and on `victim`, an object that Keelson does not manage. */
   readonly act: (as: {
     readonly kubectl: (input: unknown, ...args: string[]) => Promise<void>;
     readonly set: string;
@@ -106,7 +106,7 @@ describeWithControlPlane(
       await plane().kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", ...args, options);
     }
 
-    /** Pruned as soon as that may be: its file goes, and so does what was declared in it. */
+    /** Removes a file and waits for its object to be pruned, which proves that pruning has run. */
     async function prunesWhatLeaves(keelson: KeelsonProcess, set: string): Promise<void> {
       keelson.remove("b.yaml");
       await eventually("what left is pruned", async () => !(await admin.get(configMapPath(`${set}-b`))), PATIENT);
@@ -147,13 +147,13 @@ describeWithControlPlane(
       await operator.declared.disturb();
       await operator.declared.change();
 
-      // In its own namespace the same marks count: so it has looked at them.
+      // In the operator's namespace the same metadata does cause a prune, which proves that pruning has run.
       await eventually("the operator has tidied up", async () => !(await admin.get(witness)), PATIENT);
       await untilRight(operator);
       await expectSurvival(admin, before);
     });
 
-    /** Labels and field manager are what anybody writes who may patch. */
+    /** Any user who may patch an object can forge its labels and field manager. */
     async function looksLikeOperand({ metadata, ...rest }: Manifest): Promise<void> {
       const labels = { "keelson.dev/set": "sriov-operator-config" };
       const input = JSON.stringify({ ...rest, metadata: { ...metadata, labels } });

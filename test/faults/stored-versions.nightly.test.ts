@@ -14,9 +14,9 @@ import {
   startKeelson,
 } from "./bed/index.ts";
 
-/*
- * The API server refuses a definition that drops a version in which objects may still be stored. That every object can be
- * read afterwards proves that none is stored in it: the server could not convert it any more.
+/**
+ * The API server rejects a CRD that drops a version in which objects may still be stored. If every object can be read
+ * afterwards, none is stored in that version, because the server could no longer convert it.
  */
 describeWithControlPlane("a definition that drops a version in which objects are stored", (plane) => {
   let admin: Admin;
@@ -34,7 +34,7 @@ describeWithControlPlane("a definition that drops a version in which objects are
   const objectsOf = (singular: string, version: string): string =>
     `/apis/faults.dev/${version}/namespaces/default/${singular}s`;
 
-  /** Objects that are stored in v1beta1, beside a converged daemon. */
+  /** Waits for the daemon to converge, and creates objects that are stored in v1beta1. */
   async function stored(keelson: KeelsonProcess, singular: string, count: number): Promise<void> {
     await keelson.converged(admin, 2);
     const { kind } = (await admin.find(definition(singular))).spec.names;
@@ -59,7 +59,7 @@ describeWithControlPlane("a definition that drops a version in which objects are
       PATIENT,
     );
 
-  /** All of them: right after a definition has changed the server asks for a moment. */
+  /** Waits until all objects can be listed. Right after a CRD changes, the server asks clients to retry. */
   const readable = (singular: string, count: number): Promise<boolean> =>
     eventually(
       `${count} objects of ${singular} can be read`,

@@ -3,7 +3,7 @@ import { describeWithControlPlane } from "../control-plane/index.ts";
 import { type Admin, adminOf } from "./bed/index.ts";
 import { type Program, startAddons, startSriov, TROUBLES, untilRight } from "./trouble/index.ts";
 
-// Both programs go through all of it, and are never restarted.
+// Both programs go through all faults without a restart.
 describeWithControlPlane(
   "everything is as declared again within an interval after",
   (plane) => {
