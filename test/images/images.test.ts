@@ -50,7 +50,7 @@ const reason = hasPrograms ? await obstacle() : `one of ${PROGRAMS.join(", ")} i
 if (reason !== undefined) process.stderr.write(`\n*** SKIPPED: the images: ${reason} ***\n\n`);
 
 const version = (await mustRun("make", ["-s", "print-version"])).trim();
-// One date for all builds, whatever is committed meanwhile.
+// One date for all builds, even if a commit is made during the test.
 const date = (await mustRun("git", ["log", "-1", "--format=%ct"])).trim();
 const SIZE_BAR = 60e6;
 const PROGRAMS_SIZE_BAR = 35e6;
@@ -119,7 +119,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
       timeoutMs: 1_500_000,
     });
     process.stdout.write(`${stdout}\n`);
-    // Packages that are nowhere served are the mirror's fault, not the build's; the build must say so, though.
+    // Packages that the mirror does not serve are not a build error, but the build must report them.
     missing = / not served: (.*)/.exec(stderr)?.[1]?.split(" ") ?? [];
     if (exitCode !== 0 && missing.length === 0) expect({ exitCode, stdout, stderr }).toBe("built");
     await publish(env);
@@ -179,7 +179,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
         builtHere(skip);
         const { root } = await container(nameOf(image, name), architecture);
         const sbom = JSON.parse(readFileSync(join(root, `usr/share/sbom/${image}.spdx.json`), "utf8")) as Sbom;
-        // Debian's Node.js is a small program that uses a library; npm's is all in one.
+        // Debian's Node.js is a small program with a shared library; npm's is one large file.
         const isDebians = statSync(join(root, "usr/bin/node")).size < 1e6;
 
         expect(sbom.spdxVersion).toBe("SPDX-2.3");
@@ -382,7 +382,7 @@ data: {from: ${name}}
       const known = "--from-literal=Intel_X710=8086 1572 154c";
       await plane().kubectl("create", "configmap", "supported-nic-ids", "--namespace=operator", known);
       const port = await freePort();
-      // The words and the environment of the operator's own DaemonSet.
+      // The arguments and environment of the upstream operator's DaemonSet.
       const words = ["start", `--port=${port}`, "--alsologtostderr=true", "--v=3"];
       const files = ["--tls-cert-file=/run/serving/cert", "--tls-private-key-file=/run/serving/key"];
       const env = ["NAMESPACE=operator", "KUBECONFIG=/run/kubeconfig"];

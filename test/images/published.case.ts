@@ -17,7 +17,7 @@ export interface Published {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** What a Deployment of `helm install` runs. */
+/** The part of the chart's Deployment that names its images. */
 interface Deployment {
   readonly spec: { readonly template: { readonly spec: { readonly containers: readonly { image: string }[] } } };
 }
