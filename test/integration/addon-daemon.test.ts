@@ -45,7 +45,7 @@ describeWithApiServer(
     const eventsAbout = async (name: string, ns = "default") =>
       admin.list(`/api/v1/namespaces/${ns}/events?fieldSelector=involvedObject.name%3D${name}`);
 
-    // What the original's own tests on a real cluster do, with its values.
+    // The same cases and values as in kube-addon-manager's own e2e tests.
     describe("with a LimitRange", () => {
       const range = (cpu: string): KubeObject =>
         object("v1", "LimitRange", "limits", {
@@ -179,7 +179,7 @@ describeWithApiServer(
       await daemon.converged();
 
       expect((await admin.find("/apis/example.dev/v1/namespaces/default/wheels/one-wheel")).spec).toEqual({ size: 1 });
-      // A Pod may have to wait for the account that its namespace gets; nothing else fails.
+      // A Pod may have to wait for its namespace's default ServiceAccount. Nothing else may fail.
       const failed = daemon.log.filter((line) => line.includes("failed") && !line.includes("serviceaccount"));
       expect(failed).toEqual([]);
     });
@@ -381,7 +381,7 @@ describeWithApiServer(
         client.close();
         await eventually("it is accepted", () => daemon.log.some((line) => line.includes("confirmed")));
 
-        // Back before the prune settle time is over, and gone again.
+        // The files return before the prune settle time is over, and are then removed again.
         for (const [name, text] of Object.entries(files)) daemon.write(name, text);
         await daemon.converged();
         for (const name of Object.keys(files)) daemon.remove(name);
@@ -451,7 +451,7 @@ describeWithApiServer(
 
       elector.set({ kind: "leading", holder: "us", term: "1" });
       await eventually("it acts", () => admin.get(pathOf(configMap("lead-a"))));
-      // The status ConfigMap is watched during a term, for challenges. Other kinds are searched once for what was left over.
+      // The leader watches the status ConfigMap for challenges, and searches other kinds once for leftovers.
       const lists = (await requests())
         .slice(before)
         .filter(({ verb, uri }) => (verb === "list" || verb === "watch") && uri.includes("/configmaps"))
@@ -549,7 +549,7 @@ describeWithApiServer(
         set: "leftover",
         files: { "a.yaml": file(reconciled(configMap("leftover"))) },
       });
-      // The status of this write is still due.
+      // The status update for this write is still pending.
       await eventually("it is created", () => admin.get(pathOf(configMap("leftover"))));
       await daemon.kill();
       const timers = vi.spyOn(systemClock, "after");

@@ -14,7 +14,7 @@ import {
 
 type Spec = Readonly<Record<string, unknown>>;
 
-// Fields that a manifest leaves to others keep the value that they have, whoever wrote it.
+// A field that a manifest ignores or omits keeps its live value, whichever manager wrote it.
 describeWithApiServer("a field that is left to others", (plane) => {
   let admin: Admin;
   beforeAll(async () => {
@@ -22,7 +22,6 @@ describeWithApiServer("a field that is left to others", (plane) => {
   });
   afterAll(() => admin.close());
 
-  /** Not to be scheduled: no image is pulled. */
   const scaled = (name: string, replicas: number | undefined, note = "1"): KubeObject => {
     const base = reconciled(deployment(name));
     const { replicas: _, ...spec } = base.spec as Spec & { readonly replicas?: number };

@@ -24,7 +24,7 @@ import {
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
-// Whose an object is: adopted, taken over, moved between the modes, let go of.
+// Adoption, take-over, changes of the mode, and orphaning.
 
 describeWithApiServer(
   "ownership of add-ons",
@@ -38,7 +38,7 @@ describeWithApiServer(
     const kubectlApply = (...objects: readonly KubeObject[]) =>
       plane().kubectl("apply", "-f", "-", { input: file(...objects) });
 
-    /** Requests of Keelson that delete something of these resources. */
+    /** Keelson's delete requests for these resources. */
     async function deletesOf(...resources: readonly string[]) {
       const requests = await plane().requests({ user: "keelson" });
       return requests.filter(({ verb, resource }) => verb.startsWith("delete") && resources.includes(resource));
@@ -147,7 +147,7 @@ describeWithApiServer(
           const now = await admin.get(pathOf(configMap("n-a")));
           return now?.data.a === "1" && now.metadata.labels?.[MODE] === "EnsureExists";
         });
-        // One look at the start, and one POST only once it was gone.
+        // The object is read at startup, so the only POST comes after its deletion.
         const posts = (await plane().requests({ user: "keelson" })).filter(
           ({ verb, uri }) => verb === "create" && /fieldManager=keelson\.n(&|$)/.test(uri),
         );
@@ -213,7 +213,8 @@ describeWithApiServer(
         await daemon.converged();
         const live = await admin.find(pathOf(configMap("y-a")));
         expect(live.metadata).toMatchObject({ uid, labels: { [MODE]: "Reconcile" } });
-        // What we created and the file no longer has goes: the Update entry was taken over first.
+        // A field that Keelson created and the file no longer has is removed, because its Update entry was migrated
+        // first.
         expect(live.data).toEqual({ a: "1" });
         expect(managersOf(live)).toContain("keelson.y Apply");
 
@@ -334,7 +335,7 @@ describeWithApiServer(
       });
       const setUid = (await admin.list("/apis/apps/v1/namespaces/default/replicasets?labelSelector=app%3Dcopy"))[0];
 
-      // In the cluster, in the class, and not in the directory: seen, judged, and left alone.
+      // They match the label selector and are not declared, so the engine must see them and still not prune them.
       await eventually("they are seen", () => {
         const seen = [...daemon.engine.objects].flatMap(({ live }) => live?.ref.kind ?? []);
         return seen.includes("Endpoints") && seen.includes("ReplicaSet") && seen.includes("EndpointSlice");

@@ -35,7 +35,7 @@ import {
 } from "./addon-bed/index.ts";
 
 const WRITES = ["create", "update", "patch", "delete"];
-/** Older than every settle time: stable at once. */
+/** Older than every settle time, so that the files count as stable at once. */
 const LONG_AGO = new Date(Date.now() - 3_600_000);
 
 // `keelson plan` and `keelson apply`, without the command line.
@@ -55,7 +55,7 @@ describeWithApiServer(
       replace(...objects: readonly KubeObject[]): void;
       plan(options?: Partial<PassOptions>): Promise<PlanReport>;
       apply(options?: Partial<PassOptions>, elector?: LeaderElector): Promise<ApplyReport>;
-      /** The steps of a plan, through a client that lets somebody else go first. */
+      /** Applies a plan through a wrapped client, with which a test can change an object before Keelson writes it. */
       applyPlan(plan: PlanReport, through: (client: KubeClient) => KubeClient): Promise<ApplyReport>;
     }
 
@@ -332,7 +332,7 @@ describeWithApiServer(
       const { steps } = await directory.plan({ prune: { ...PRUNE, kinds: [...PRUNE.kinds, definition] } });
 
       const held = steps.filter(({ action }) => action === "hold").map(({ object: of, reason }) => [of.kind, reason]);
-      // The one that every namespace has does not count.
+      // The ConfigMap that every namespace has, kube-root-ca.crt, does not count.
       expect(held).toContainEqual(["Namespace", expect.stringMatching(/\b2 ConfigMap/)]);
       expect(held).toContainEqual(["CustomResourceDefinition", expect.stringMatching(/\b1 Pedal/)]);
       expect(await admin.get("/api/v1/namespaces/takes")).toMatchObject({ status: { phase: "Active" } });
@@ -477,7 +477,7 @@ describeWithApiServer(
   { auditLog: true },
 );
 
-/** A client whose applies let somebody else act first. */
+/** A client that calls `act` before each apply. */
 function beforeApply(client: KubeClient, act: (name: string) => Promise<void>): KubeClient {
   const apply: KubeClient["apply"] = async (resource, target, ...rest) => {
     await act(target.name);

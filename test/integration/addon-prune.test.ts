@@ -24,7 +24,7 @@ import {
   type TestEngine,
 } from "./addon-bed/index.ts";
 
-// The rows of the prune table that need a cluster to show (the order of the rows is a unit test).
+// The prune rules that need a cluster. A unit test covers their order.
 
 describeWithApiServer(
   "prune",
@@ -37,7 +37,7 @@ describeWithApiServer(
 
     const isThere = async (of: KubeObject): Promise<boolean> => (await admin.get(pathOf(of))) !== undefined;
     const gone = (of: KubeObject) => eventually(`${of.metadata.name} is gone`, async () => !(await isThere(of)));
-    /** Held or kept for this reason, and looked at again: still there. */
+    /** Expects that this rule holds or keeps the object, and that it still exists after another pass. */
     async function stays(daemon: TestEngine, of: KubeObject, filter: string | undefined): Promise<void> {
       const name = of.metadata.name ?? "";
       await eventually(`${name} is kept by ${filter}`, () => {
@@ -134,7 +134,7 @@ describeWithApiServer(
     });
 
     describe("look-alikes that were not applied by this set", () => {
-      /** A left-over of the original: labels and last-applied, as `kubectl apply` leaves them. */
+      /** A leftover of kube-addon-manager: it has the labels and the last-applied annotation of `kubectl apply`. */
       async function leftOver(name: string): Promise<KubeObject> {
         const object = labelled(configMap(name), { [MODE]: "Reconcile", [CLUSTER_SERVICE]: "true" });
         await plane().kubectl("apply", "-f", "-", { input: file(object) });
@@ -271,10 +271,10 @@ describeWithApiServer(
       await stays(second, a, "source-was-empty");
       await second.declare(a, b);
       await second.converged();
-      // One of them was seen before it was desired again: an apply without effect tells that it is as it was.
+      // One object was seen before it was declared again, so an apply that changes nothing verifies it.
       expect(second.changes.filter(({ outcome }) => outcome !== "unchanged")).toEqual([]);
 
-      // Once it has been there, it may go.
+      // Once it has been declared again, it can be pruned.
       await second.declare(b);
       await gone(a);
     });
@@ -544,7 +544,7 @@ describeWithApiServer(
       await stays(daemon, a, "prune-disabled");
     });
 
-    /** First three numbers of the range that Services get their addresses from. */
+    /** The first three octets of the Service CIDR. */
     async function serviceRange(): Promise<string> {
       const { spec } = await admin.find("/api/v1/namespaces/default/services/kubernetes");
       return spec.clusterIP.split(".").slice(0, 3).join(".");

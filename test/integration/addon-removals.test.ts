@@ -21,7 +21,7 @@ import {
 
 type Daemon = Awaited<ReturnType<typeof startDaemon>>;
 
-// What people do to a directory of manifests, and what it must not cost them. Each daemon has a set of its own.
+// Common edits of a directory that must not delete objects. Each daemon has its own set.
 describeWithApiServer("what leaves the directory", (plane) => {
   let admin: Admin;
   beforeAll(async () => {
@@ -41,7 +41,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     const { held } = await daemon.statusWhere("one object is held", ({ summary }) => summary.held === 1);
     expect(held.objects[0]?.reason).toContain(reason);
   };
-  /** Waits until so many objects are desired; the status is written a second later. */
+  /** Waits until `count` objects are desired. It asks the engine, because the status is written a second later. */
   const desires = (daemon: Daemon, count: number): Promise<unknown> =>
     eventually(`${count} desired`, () => daemon.controller.view()?.engine.desired.objects.size === count);
   const deletes = ({ journal }: Daemon): readonly string[] =>
@@ -153,7 +153,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     const dns = map("away-a");
     const directory = mkdtempSync(join(tmpdir(), "keelson-away-"));
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-    // No notification ever comes: what is there is only seen when somebody looks.
+    // No notification is ever sent, so only a scan sees the files.
     const fileSystem = { ...nodeFileSystem, watch: () => ({ close: () => {} }) };
     const source = new DirectorySource({ root: directory, settleMs: 50, fileSystem });
     const daemon = await start("away", {

@@ -24,10 +24,10 @@ const PROBE = { httpGet: { path: "/", port: 80 } };
 interface Foreign {
   readonly name: string;
   readonly desired: (name: string) => KubeObject;
-  /** Strategic merge patch or JSON patch by somebody else. */
+  /** A strategic merge patch or JSON patch by another field manager. */
   readonly edit: unknown;
   readonly type?: "strategic" | "json";
-  /** What must be as it was afterwards. */
+  /** The part of the object that must be restored. */
   readonly part: (live: Live) => unknown;
 }
 
@@ -35,7 +35,7 @@ const container = (live: Live) => live.spec.template.spec.containers[0];
 const volumes = (live: Live) => live.spec.template.spec.volumes;
 const CONTAINER = "/spec/template/spec/containers/0";
 
-/** Foreign edits after which a forced apply alone is refused with 422 for ever (server-side apply, observed). */
+/** Edits by other managers after which the API server rejects every forced apply with 422. */
 const FOREIGN: readonly Foreign[] = [
   {
     name: "the number of a named port of a Service",
@@ -99,11 +99,11 @@ const FOREIGN: readonly Foreign[] = [
 const withContainers = (name: string, ...containers: readonly object[]): KubeObject =>
   deployment(name, {}, { pod: { containers } });
 
-/** File changes that meet a server default or a field of somebody else (the same). */
+/** File changes that a forced apply cannot make either, because of a server default or another manager's field. */
 const FILE_CHANGES: readonly {
   readonly name: string;
   readonly before: (name: string) => KubeObject;
-  /** JSON patch by somebody else in between. */
+  /** A JSON patch by another field manager between the two versions. */
   readonly edit?: unknown;
   readonly after: (name: string) => KubeObject;
   readonly part: (live: Live) => unknown;
@@ -176,7 +176,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
   });
   afterAll(() => admin.close());
 
-  /** No entry of ours but the one of our applies: an Update entry would keep alive what a later apply drops. */
+  /** Keelson must have only an Apply entry: an Update entry would keep the fields that a later apply drops. */
   function expectOnlyApplyEntry(live: Live, daemon: TestEngine): void {
     const ours = live.metadata.managedFields.filter(({ manager }: { manager: string }) => manager === daemon.manager);
     expect(ours.map(({ operation }: { operation: string }) => operation)).toEqual(["Apply"]);
@@ -248,7 +248,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
   describe("a custom resource whose managedFields name a version that is gone", () => {
     const properties = { a: { type: "string" }, b: { type: "string" } };
 
-    /** A kind with two versions; one object of it that somebody labelled through the older one. */
+    /** Creates a CRD with two versions, and an object that another manager has labelled through the older one. */
     async function withOldEntry(singular: string): Promise<{ path: string; desired: (spec: object) => KubeObject }> {
       await applyCrd(crd(singular, { v1alpha1: properties, v1: properties }));
       const desired = (spec: object): KubeObject =>
@@ -262,7 +262,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
       await admin.apply(path, definition, "admin");
     }
 
-    /** Drops the older version from the definition, as an upgrade of an operator does. */
+    /** Drops the older version from the CRD, as an upgrade of an operator does. */
     async function dropOldVersion(singular: string): Promise<void> {
       const path = `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${singular}s.example.dev`;
       await admin.patch(`${path}/status`, { status: { storedVersions: ["v1"] } });
@@ -362,7 +362,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
       expect(failure?.error.code).toBe("Immutable");
       expect(failure?.error.message).toMatch(/data.*immutable/);
       expect((await admin.find(pathOf(frozen({})))).metadata.uid).toBe(before.metadata.uid);
-      // A change of the file helps at once.
+      // A change of the file is applied at once, without the back-off.
       await daemon.declare(frozen({ a: "1" }), reconciled(configMap("i-b", { a: "2" })));
       await daemon.converged();
     });

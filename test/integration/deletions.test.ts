@@ -13,7 +13,7 @@ import {
   startEngine,
 } from "./addon-bed/index.ts";
 
-// What others delete of the set: what comes back, when, and what is said of it.
+// When Keelson recreates an object that another client deletes, and what it reports.
 
 describeWithControlPlane("deletions by others", (plane) => {
   let admin: Admin;
@@ -22,7 +22,7 @@ describeWithControlPlane("deletions by others", (plane) => {
   });
   afterAll(() => admin.close());
 
-  // kubernetes/kubernetes: the token controller deletes the token of a ServiceAccount that is not there, at once.
+  // Kubernetes' token controller at once deletes the token Secret of a ServiceAccount that does not exist.
   it("backs off from whoever deletes an object again and again, and tells it", async () => {
     const token = object("v1", "Secret", "d-token", {
       metadata: { annotations: { "kubernetes.io/service-account.name": "d-missing" } },
@@ -35,7 +35,7 @@ describeWithControlPlane("deletions by others", (plane) => {
 
     expect(said).toMatch(/^WRN: .*Secret default\/d-token: another client keeps deleting it; .*ServiceAccount/);
     expect([phase, objects[0]?.state]).toEqual(["degraded", "fighting"]);
-    // Five are made at once, and the next ones a second, two and four seconds later.
+    // Five creates happen at once, and the next ones after one, two and four seconds.
     expect(daemon.log.filter((line) => line.includes("d-token created")).length).toBeLessThan(9);
   });
 
@@ -66,7 +66,7 @@ describeWithControlPlane("deletions by others", (plane) => {
         },
       });
 
-    /** What a node would do: the Job's Pod has run, and the Job is complete. */
+    /** Does the kubelet's part: the Job's Pod succeeds, and the Job completes. */
     async function finish(of: KubeObject): Promise<void> {
       const pods = "/api/v1/namespaces/default/pods";
       const selector = `?labelSelector=job-name%3D${of.metadata.name}`;

@@ -1,4 +1,5 @@
-// Keelson must read whatever crane reads and cosign verifies, whatever the registry's habits and the Docker config's spelling.
+// Keelson must read whatever crane reads and cosign verifies, for every registry behavior and form of the Docker
+// config.
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -99,7 +100,7 @@ describe.skipIf(!hasPrograms("crane", "flux", "cosign", "cosign2"))("beside cran
     };
     await Promise.all(Array.from({ length: AT_ONCE }, work));
 
-    // Otherwise the comparison would say little.
+    // With fewer successful reads, the comparison would prove little.
     expect(read).toBeGreaterThan(COUNT / 4);
   });
 });

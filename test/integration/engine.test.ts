@@ -33,7 +33,7 @@ describeWithControlPlane(
 
     const dataOf = async (name: string): Promise<unknown> => (await admin.get(pathOf(configMap(name))))?.data;
 
-    /** What an engine has asked the API server for since there were `since` requests. */
+    /** The engine's requests after the first `since`. */
     async function requestsSince(since: number) {
       return (await plane().requests({ user: "keelson" })).slice(since);
     }
@@ -76,7 +76,7 @@ describeWithControlPlane(
       await daemon.declare(a);
       await daemon.converged();
       let decisions = 0;
-      // Whether an object is paused is asked for each decision.
+      // Each decision calls this function, so it counts them.
       daemon.engine.setPauses(() => {
         decisions += 1;
         return undefined;

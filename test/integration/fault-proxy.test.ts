@@ -10,7 +10,7 @@ interface Answer {
   readonly body: string;
 }
 
-/** What the upstream saw, and the watches that it holds open. */
+/** Records the requests that reach the upstream server, and the watches that it keeps open. */
 class Upstream {
   readonly seen: string[] = [];
   readonly watches: ServerResponse[] = [];

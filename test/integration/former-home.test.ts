@@ -22,7 +22,7 @@ describeWithApiServer("what an older release kept in kube-system", (plane) => {
 
   const rootOf = (namespace: string, resource: string) => `/api/v1/namespaces/${namespace}/${resource}`;
 
-  /** Puts the objects of a set where an older release had them. */
+  /** Moves the state of a set to kube-system, as an older release stored it. */
   async function moveBack(set: string): Promise<void> {
     const secrets = await admin.list(`${rootOf("keelson-system", "secrets")}?labelSelector=keelson.dev%2Fset%3D${set}`);
     const status = await admin.find(`${rootOf("keelson-system", "configmaps")}/keelson-status-${set}`);

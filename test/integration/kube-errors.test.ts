@@ -11,11 +11,11 @@ import {
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import { configMap, crd, deployment, service } from "./kube-objects.case.ts";
 
-// The kinds of answers that the engine tells apart, each provoked on the real API server.
+// The kinds of errors that the engine distinguishes, each provoked on the real API server.
 
 const options = { fieldManager: "keelson" };
 
-// Without kube-controller-manager a deleted namespace stays terminating for good, which is what is wanted here.
+// Without kube-controller-manager a deleted namespace stays terminating, which these tests need.
 describeWithControlPlane(
   "the client's errors",
   (plane) => {
@@ -307,7 +307,7 @@ describeWithControlPlane(
       await refused(send({ ...configMap("x"), kind: "Secret" }), "BadRequest");
       await refused(send(configMap("x", { data: { a: "x".repeat(3 << 20) } })), "BadRequest", "too large");
       await refused(client.raw("PATCH", "/api/v1/namespaces/default/configmaps", { body: "{}" }), "BadRequest");
-      // An older API server looks first whether the object is there.
+      // An older API server first checks whether the object exists.
       await apply(configMap("x"));
       await refused(client.patch(configMaps, target, { type: "json", body: "no" }, options), "BadRequest");
     });

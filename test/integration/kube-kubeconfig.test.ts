@@ -5,7 +5,7 @@ import { systemClock } from "../../src/async/index.ts";
 import { createClient, type KubeconfigFlags, loadKubeconfig } from "../../src/kube/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 
-// Each case runs through kubectl and through the client: the oracle of a kubeconfig's meaning is kubectl.
+// Each case runs through kubectl and through the client. kubectl is the oracle for what a kubeconfig means.
 
 interface WhoAmI {
   readonly username: string;
@@ -364,7 +364,9 @@ contexts: [{name: a, context: {cluster: one, user: u, namespace: second}}, {name
       });
     });
 
-    /** kubectl with $KUBECONFIG instead of the fixture's --kubeconfig: an empty one counts as not given. */
+    /**
+     * Runs kubectl with $KUBECONFIG. It overrides the fixture's --kubeconfig with an empty one, which kubectl ignores.
+     */
     function runKubectlWith(
       list: string,
       args: readonly [string, ...string[]],

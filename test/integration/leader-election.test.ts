@@ -15,11 +15,11 @@ import {
 import { createLogger } from "../../src/log/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 
-// Elections against the real API server: its validation of Leases, its conflicts, its watches.
+// Leader election on a real API server, with its validation of Leases, its conflicts and its watches.
 
 interface Participant {
   readonly elector: LeaderElector;
-  /** Every state, with the time at which it was told. */
+  /** Every state, with the time at which it was reported. */
   readonly states: { readonly at: number; readonly state: LeaderState }[];
   readonly lines: string[];
   readonly stop: () => Promise<void>;
@@ -139,7 +139,7 @@ describeWithControlPlane(
         return spec.renewTime !== renewTime;
       });
 
-      // On a busy machine the restart may take longer than the 10 s after which a lead has to end.
+      // On a busy machine the restart may take longer than the 10 s after which leadership must end.
       const lost = a.states.slice(before).filter(({ state }) => state.kind !== "leading");
       for (const { at } of lost) expect(at - stopped).toBeGreaterThan(7000);
     });

@@ -17,7 +17,7 @@ import {
   startDaemon,
 } from "./addon-bed/index.ts";
 
-// What left the directory and is of a kind that is not pruned by itself is told for as long as it is there.
+// A removed object of a kind outside the prune list is reported for as long as it exists.
 
 const RBAC = "rbac.authorization.k8s.io/v1";
 const binding = (name: string): KubeObject =>

@@ -12,8 +12,8 @@ import { findBinaries } from "../control-plane/index.ts";
 const TEXTS = 400;
 
 /**
- * kubectl's own reading, without a server: `label --local` prints what it has read, and goes on behind a file that it
- * cannot read.
+ * kubectl's parser is the oracle, and needs no server: `label --local` prints what it has read, and continues after a
+ * file that it cannot read.
  */
 function findKubectl(): string | undefined {
   const found = findBinaries();
@@ -36,7 +36,7 @@ const chance = (draw: Draw, percent: number): boolean => draw(fc.integer, { min:
 const many = <T>(draw: Draw, max: number, make: (index: number) => T): T[] =>
   Array.from({ length: draw(fc.integer, { min: 1, max }) }, (_, index) => make(index));
 
-/** Spellings of scalars that mean something, or nearly do. */
+/** Scalars that YAML gives a special type, and near misses. */
 const PLAIN = [
   ..."yes no y n Y N on off On OFF true True TRUE false null Null NULL ~ = < <<".split(" "),
   ..."0 00 007 08 09 0644 0o644 0O7 0x1F 0X1f 0b101 0B1 0b-1 -0b11 -0x1F +1 -1 1_000 1__0 _1 0_7 0x_1 -_1".split(" "),
@@ -177,7 +177,7 @@ function blockScalar(draw: Draw, pad: string): string {
   ).join("\n")}`;
 }
 
-/** The value behind `key:` or `-`, starting on its line. */
+/** The value after `key:` or `-`, starting on the same line. */
 function value(draw: Draw, pad: string, depth: number): string {
   const roll = draw(fc.integer, { min: 0, max: 99 });
   const tail = pick(draw, "", "", "", " # comment", "  ", "\t", "#x", "\n", "\n\n# between\n");
@@ -207,10 +207,10 @@ const sequence = (draw: Draw, pad: string, depth: number): string =>
     return `${pad}-${rest}`;
   }).join("\n");
 
-/** Stands for the name that a text gets when it is written. */
+/** A placeholder for the name that a text gets when it is written. */
 const NAME = "NAME-OF-TEXT";
 
-/** Whole documents: the generated mapping stands beside the fields that make a ConfigMap of it. */
+/** Whole documents: the fields of a ConfigMap, followed by the generated mapping. */
 const documents = fc.gen().map((draw) => {
   const head = `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${NAME}\nx: &anchor {p: 1, q: yes}\n`;
   const text = head + mapping(draw, "", 0) + pick(draw, "\n", "\n", "", "\n...\n");
@@ -219,7 +219,7 @@ const documents = fc.gen().map((draw) => {
 
 const SLIPS = [..." \n\t:-#[}\"'!?,%\u0085\u2028\u0001", "- ", "&a", "*anchor", "..."];
 
-/** Slips of the pen in such documents. */
+/** The same documents with typos. */
 const mangled = fc.gen().map((draw) => {
   const characters = [...draw(() => documents)];
   const head = characters.join("").indexOf("q: yes}") + 8;
@@ -272,12 +272,15 @@ function readWithKubectl(texts: readonly string[]): readonly Reading[] {
 const nameOf = (index: number): string => `t${String(index).padStart(5, "0")}`;
 
 /**
- * The two things in which we are stricter on purpose. The third message belongs to the first: the value of a key that
- * stands twice may be one that JSON cannot hold, and kubectl never comes to see it.
+ * The two cases in which Keelson is stricter on purpose. The third message belongs to the first case: an overwritten
+ * duplicate key may have a value that JSON cannot represent, which kubectl never sees.
  */
 const STRICTER = /appears twice|after the end of the document|cannot be represented in JSON/;
 
-/** As both sides can write it: what normalising drops is dropped, and integers beyond int64 are floats to kubectl. */
+/**
+ * A form in which both sides can be compared: without what normalising drops, and with integers beyond int64 as floats,
+ * as in kubectl.
+ */
 function comparable(value: unknown): unknown {
   if (typeof value === "bigint") return Number(value);
   if (Array.isArray(value)) return value.map(comparable);
@@ -330,7 +333,7 @@ describe.skipIf(kubectl === undefined)("the dialect, against kubectl itself", ()
     const { different, read, stricter } = differences(texts);
 
     expect(different).toEqual([]);
-    // The comparison is worth something only where many texts read, and few are set aside.
+    // The comparison is only meaningful if many texts are readable, and few are excluded as stricter.
     expect(read).toBeGreaterThan(TEXTS * leastRead);
     expect(stricter).toBeLessThan(TEXTS * 0.15);
   });

@@ -25,7 +25,7 @@ describeWithControlPlane(
       return path;
     };
 
-    /** The one object of a text, as it would be applied. */
+    /** The only object of a text, as it would be applied. */
     const bodyOf = (text: string): string => {
       const { objects, problems } = loadText(text, "x.yaml");
       expect(problems).toEqual([]);

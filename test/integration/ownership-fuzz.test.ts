@@ -6,9 +6,9 @@ import { fuzz } from "./ownership-fuzz/fuzz.ts";
 import { WIDGET_CRD } from "./ownership-fuzz/scenarios.ts";
 
 /**
- * Random foreign edits on the real API server, judged by the server itself: a dry-run forced apply compared with the
- * live object. KEELSON_FUZZ_EDITS asks for more than the usual 2,000 (or 60 s), KEELSON_SEED chooses others (a seed
- * repeats a run as far as requests in parallel repeat).
+ * Random edits by other managers on a real API server. The oracle is a forced dry-run apply, compared with the live
+ * object. KEELSON_FUZZ_EDITS raises the default of 2,000 edits (or 60 s). KEELSON_SEED chooses other edits; a seed
+ * repeats a run except for the order of concurrent requests.
  */
 const edits = Number(process.env.KEELSON_FUZZ_EDITS ?? 2000);
 const budgetMs = process.env.KEELSON_FUZZ_EDITS === undefined ? 60_000 : 3_600_000;

@@ -44,7 +44,7 @@ function deployment(name: string, podSpec: object, spec: object = {}): KubeObjec
 
 const container = (fields: object) => ({ containers: [{ name: "c", image: "i:1", ...fields }] });
 
-/** What somebody makes of an object, and the desired object that an apply alone then cannot restore. */
+/** Edits by another manager after which an apply alone cannot restore the desired object. */
 const STUCK: readonly {
   readonly name: string;
   readonly path: string;

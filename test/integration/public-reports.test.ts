@@ -25,9 +25,9 @@ import {
   startEngine,
 } from "./addon-bed/index.ts";
 
-// What users of add-on managers have reported, and what is right instead. Further reports are tests of the suites they
-// belong to: objects that moved to another API group, replaced under a delete, look-alikes (addon-prune), two writers
-// and Events (addon-daemon), the plan that is carried out (addon-pass), retries (failures.test.ts).
+// Bugs that users of other add-on managers have reported, and the correct behavior. Further reports are covered in
+// other suites: objects that moved to another API group, replacement during a delete and look-alikes (addon-prune), two
+// writers and Events (addon-daemon), applying a plan (addon-pass), and retries (failures.test.ts).
 
 const WRITES = ["create", "update", "patch", "delete"];
 
@@ -123,7 +123,7 @@ describeWithControlPlane(
       expect(await isThere(configMap("lost-b"))).toBe(false);
     });
 
-    // kubernetes/kubernetes#108313: since 1.24 no account has a token secret.
+    // kubernetes/kubernetes#108313: since 1.24 a ServiceAccount has no token Secret.
     it("starts with a service account that has no secret", async () => {
       const account = await admin.find("/api/v1/namespaces/kube-system/serviceaccounts/default");
       expect(account.secrets).toBeUndefined();
@@ -137,7 +137,8 @@ describeWithControlPlane(
       expect(daemon.log.filter((line) => line.startsWith("WRN:"))).toEqual([]);
     });
 
-    // kubernetes/kubernetes#67743, gardener#358: the backend went, its webhook stayed, and nothing could be created.
+    // kubernetes/kubernetes#67743, gardener#358: the backend was deleted, its webhook stayed, and nothing could be
+    // created.
     it("deletes a webhook before its backend, where all kinds may be pruned", async () => {
       const rules = [{ apiGroups: ["example.dev"], apiVersions: ["v1"], operations: ["CREATE"], resources: ["never"] }];
       const webhook = clusterObject("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "hook", {
@@ -170,7 +171,7 @@ describeWithControlPlane(
       expect(deletes).toEqual(["validatingwebhookconfigurations", "deployments", "services"]);
     });
 
-    // kubernetes/kubernetes#110893: prune overlooked what server-side apply had made.
+    // kubernetes/kubernetes#110893: prune missed the objects that server-side apply had created.
     it("prunes what it made by server-side apply", async () => {
       const a = reconciled(configMap("ssa-a"));
       const daemon = await startEngine(plane(), { set: "ssa" });
@@ -185,7 +186,7 @@ describeWithControlPlane(
       await gone(a);
     });
 
-    // k0sproject/k0s#295: what had not changed was skipped, not marked as kept, and so pruned.
+    // k0sproject/k0s#295: unchanged objects were skipped, not marked as kept, and therefore pruned.
     it("deletes nothing on a run in which nothing has changed", async () => {
       const files = { "a.yaml": file(reconciled(configMap("again-a")), reconciled(deployment("again-d"))) };
       const first = await startDaemon(plane(), { set: "again", files });
@@ -218,7 +219,7 @@ describeWithControlPlane(
       expect(await isThere(b)).toBe(true);
     });
 
-    // k3s-io/k3s#1971, kubernetes/kops#6656: roles and definitions stayed behind when an add-on was switched off.
+    // k3s-io/k3s#1971, kubernetes/kops#6656: roles and CRDs stayed behind when an add-on was switched off.
     it("leaves nothing of an add-on behind whose file goes, where all kinds may be pruned", async () => {
       const account = object("v1", "ServiceAccount", "whole");
       const role = clusterObject("rbac.authorization.k8s.io/v1", "ClusterRole", "whole", { rules: [] });
@@ -258,7 +259,7 @@ describeWithControlPlane(
       });
     });
 
-    // k3s-io/k3s#3711, rancher/rke2#5481: a deleted object stayed away until its file changed.
+    // k3s-io/k3s#3711, rancher/rke2#5481: a deleted object was not recreated until its file changed.
     it("recreates a deleted object without waiting for the interval", async () => {
       const a = reconciled(configMap("back-a"));
       const daemon = await startDaemon(plane(), { set: "back", files: { "a.yaml": file(a) }, intervalMs: 3_600_000 });
@@ -269,7 +270,7 @@ describeWithControlPlane(
       await eventually("it is back", () => isThere(a));
     });
 
-    // kubernetes/kubernetes#89539: a Pod that stood before its namespace stopped the rest.
+    // kubernetes/kubernetes#89539: a Pod that was declared before its namespace stopped the rest.
     it("creates a namespace before what is in it, whatever the order of the files", async () => {
       const within = { metadata: { namespace: "order" } };
       const pod = object("v1", "Pod", "order", {
@@ -294,7 +295,8 @@ describeWithControlPlane(
       expect(writes.filter(({ code }) => code === 404)).toEqual([]);
     });
 
-    // Azure/aks-engine#275, kubernetes/kubernetes#36411: two managers pulled at one field, and Pods restarted for ever.
+    // Azure/aks-engine#275, kubernetes/kubernetes#36411: two managers kept overwriting one field, and Pods restarted
+    // forever.
     it("backs off from a field that another manager keeps changing, and names both", async () => {
       const web = reconciled(deployment("fight", { resources: { limits: { cpu: "1" } } }));
       const daemon = await startDaemon(plane(), { set: "fight", files: { "a.yaml": file(web) } });
@@ -350,7 +352,7 @@ describeWithControlPlane(
       expect(daemon.log.filter((line) => !line.startsWith("INFO:"))).toEqual([]);
     });
 
-    // kubernetes/kubectl#1376: one kind that must not be listed stopped the prune of all others.
+    // kubernetes/kubectl#1376: one kind that could not be listed stopped the prune of all others.
     it("prunes the rest where one kind may not be listed, and warns once", async () => {
       const all = ["get", "list", "watch", "create", "patch", "delete"];
       const kubeconfig = await restrictedUser(plane(), "limited", [

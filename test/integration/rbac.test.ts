@@ -30,7 +30,7 @@ type Rule = {
 };
 type Files = Readonly<Record<string, string>>;
 
-/** A directory of a namespace of its own, its rights and how the daemon is told to run on it. */
+/** A directory with its own namespace, its RBAC objects, and the daemon's settings for it. */
 class World {
   readonly name: string;
   readonly path: string;
@@ -60,7 +60,7 @@ class World {
     return operations.rbac(this.#settings("rbac", flags), { ...options, hasNamespaces }, this.#io(neverStopped()));
   }
 
-  /** Gives the rights to a new ServiceAccount; path of its kubeconfig. */
+  /** Grants the permissions to a new ServiceAccount, and returns the path of its kubeconfig. */
   async grant(admin: Admin, objects: RbacReport["objects"]): Promise<string> {
     for (const each of objects) {
       const { kind, apiVersion, metadata } = each;
@@ -72,7 +72,7 @@ class World {
     return this.#plane.kubeconfigFor(stdout.trim());
   }
 
-  /** The daemon, as it is wired, until the test ends or `stop` is called. */
+  /** Runs the real daemon until the test ends or the returned function is called. */
   run(kubeconfig: string): () => Promise<void> {
     const stop = new AbortController();
     const running = operations.run(this.#settings("run", {}, kubeconfig), this.#io(stop.signal)).catch(() => 1);
@@ -84,7 +84,7 @@ class World {
     return end;
   }
 
-  /** One pass; what ends it is in the log, as it is on stderr. */
+  /** Runs one pass. Its error is added to the log, as the command would print it on stderr. */
   async apply(kubeconfig: string): Promise<void> {
     const pass = operations.apply(this.#settings("apply", {}, kubeconfig), this.#io(neverStopped()));
     await pass.catch((error: unknown) => this.log.push(String(error)));
@@ -138,13 +138,16 @@ function filesOf(ns: string): Readonly<Record<"config.yaml" | "secret.yaml" | "r
   };
 }
 
-/** What the daemon must say when it lacks a verb: the API server's own words, or ours where it does not name the verb. */
+/**
+ * The expected log line for a missing verb: the API server's message, or Keelson's if the server does not name the
+ * verb.
+ */
 function saidOf({ verb, resource }: { readonly verb: string; readonly resource: string }): RegExp {
   if (verb === "escalate" || verb === "bind") return new RegExp(`requires the verb ${verb} on`);
   return new RegExp(`cannot ${verb} resource \\\\*"${resource}`);
 }
 
-/** Verbs on kinds that are asked for later, or elsewhere. */
+/** Permissions that the daemon uses only later or in other situations, each with the reason. */
 const LATER: Readonly<Record<string, string>> = {
   "patch events": "a count is written a minute later (event-recorder.test.ts)",
   "get leases": "asked a minute after the last event (lease-follower.test.ts)",
@@ -155,7 +158,7 @@ const LATER: Readonly<Record<string, string>> = {
   "delete rolebindings": "as above",
 };
 
-/** Rights that nothing asks for within seconds on this API server, each with its reason. */
+/** Why the daemon does not use this permission within seconds on this API server. Undefined if it does. */
 function reasonToSkip(right: RbacReport["rights"][number]): string | undefined {
   const { verb, resource, names, namespace: ns } = right;
   const later = LATER[`${verb} ${resource}`];
@@ -173,7 +176,7 @@ function reasonToSkip(right: RbacReport["rights"][number]): string | undefined {
   return ns === "kube-system" && resource === "leases" && verb === "list" ? "as above" : undefined;
 }
 
-/** The objects without one right. */
+/** The RBAC objects without one permission. */
 function without(report: RbacReport, right: RbacReport["rights"][number]): RbacReport["objects"] {
   const isMeant = (rule: Rule): boolean =>
     rule.apiGroups.includes(right.group) &&
@@ -300,7 +303,7 @@ describeWithControlPlane(
       expect(tried.length).toBeGreaterThan(skipped.length * 2);
     });
 
-    /** Starts a daemon that lacks this one right, in a state of things in which it is asked for, and waits for its word. */
+    /** Starts a daemon that lacks this permission, in a situation that needs it, and waits for its log to name it. */
     async function isNamed(name: string, asked: RbacReport["rights"][number]): Promise<void> {
       const world = await worldIn(name);
       const files: Record<string, string> = filesOf(name);
@@ -334,7 +337,7 @@ describeWithControlPlane(
       await end();
     }
 
-    /** Objects that are there already, so that they have to be read before they are written. */
+    /** Creates objects in advance, so that the daemon must read them before it writes. */
     async function createBefore(ns: string, resource: string): Promise<void> {
       const manager = "kubectl-client-side-apply";
       const labels = { "addonmanager.kubernetes.io/mode": "Reconcile" };

@@ -21,7 +21,7 @@ import {
   startEngine,
 } from "./addon-bed/index.ts";
 
-// What the cluster says about an object that left the set (docs/reference/prune.md).
+// The prune rules that depend on the cluster's state (docs/reference/prune.md).
 
 describeWithControlPlane("removals", (plane) => {
   let admin: Admin;
@@ -185,7 +185,7 @@ describeWithControlPlane("removals", (plane) => {
     const daemon = await startEngine(plane(), { set: name, prune: { kinds } });
     await daemon.declare(gadgets, gadget, operator, rest);
     await daemon.converged();
-    // The operator has something to clean up.
+    // A finalizer that only the operator would remove.
     await admin.patch(pathOf(gadget), { metadata: { finalizers: ["example.dev/clean-up"] } });
 
     if (name === "m11-later") {
@@ -211,7 +211,7 @@ describeWithControlPlane("removals", (plane) => {
     };
     const [former, next] = [reconciled(configMap("m11-former")), reconciled(configMap("m11-next"))];
     const daemon = await startEngine(plane(), { set: "m11-rollout" });
-    /** What a node would do: the Pods of the Deployment run. */
+    /** Does the kubelet's part: marks the Deployment's Pods as running. */
     const runPods = async (): Promise<void> => {
       const pods = "/api/v1/namespaces/default/pods";
       for (const { metadata } of await admin.list(`${pods}?labelSelector=app%3Dm11-web`)) {

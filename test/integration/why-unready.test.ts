@@ -4,7 +4,7 @@ import { explainUnready } from "../../src/operations/why-unready.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import { Admin, clientOf, deployment, file, namespace, object } from "./addon-bed/index.ts";
 
-// There is no kubelet and no scheduler: what they would say of a Pod is written to its status.
+// There is no kubelet or scheduler, so the test writes the Pod statuses that they would.
 
 const waiting = (reason: string, message: string) => ({ state: { waiting: { reason, message } } });
 const AS_KUBELET = {
@@ -22,7 +22,7 @@ const unready = (namespace: string, kind: string, name: string): UnreadyReport =
   readiness: "InProgress",
   message: "replicas: 0/1",
 });
-/** As a daemon writes it where five workloads do not run. */
+/** The status that a daemon writes if five workloads are not ready. */
 const REPORT: StatusReport = {
   version: 1,
   set: "",
@@ -56,7 +56,7 @@ describeWithControlPlane(
   "why Pods do not start",
   (plane) => {
     let admin: Admin;
-    /** What a user learns, by the name of the workload. */
+    /** The causes that a user gets, by workload name. */
     const reasons = async (
       user: "admin" | "someone",
       about: StatusReport = REPORT,
@@ -136,7 +136,7 @@ describeWithControlPlane(
   { auditLog: true },
 );
 
-/** Writes the status of a workload's Pod, as soon as there is one. */
+/** Writes the status of a workload's Pod, as soon as the Pod exists. */
 async function speakAsKubelet(admin: Admin, app: string, status: object): Promise<void> {
   const pods = `/api/v1/namespaces/default/pods`;
   const pod = await eventually(`${app} has a Pod`, async () => {

@@ -3,7 +3,7 @@ import type { Random } from "../../random.ts";
 // biome-ignore lint/suspicious/noExplicitAny: objects are cut up freely by the fuzz
 export type Loose = any;
 
-/** A kind to fuzz: where it lives, what is desired, and which lists are keyed by what (the API's own schema). */
+/** A kind to fuzz: its API path, its desired object, and the keys of its lists according to the API's schema. */
 export interface Scenario {
   readonly name: string;
   readonly collection: string;
@@ -13,7 +13,7 @@ export interface Scenario {
   readonly hasScale?: boolean;
   readonly hasStatus?: boolean;
   readonly isCustom?: boolean;
-  /** Edits that the generic ones would hardly hit, such as a change of a union's member. */
+  /** Edits that the generic ones would rarely produce, such as a change of a union's member. */
   readonly special?: (random: Random, object: Loose) => void;
 }
 

@@ -1,4 +1,4 @@
-// What a user, or bad luck, does to the model's cluster.
+// The user's edits and the faults that happen to the model's cluster.
 import { CONFIGS, NODE_STATES, NODES, POLICIES, POOLS } from "../../../src/controllers/sriov/api/index.ts";
 import type { Worker } from "./worker.ts";
 import type { World } from "./world.ts";

@@ -23,7 +23,9 @@ export interface Incident {
   readonly kind: Disruption;
   /** The Pods that a drain had to evict first, and that are still there. */
   readonly victims: readonly string[];
-  /** The user has set `disableDrain`, or the daemon has reused the answer of a real drain that it had just ended. */
+  /**
+   * The user has set `disableDrain`, or the daemon has reused the DrainComplete of a real drain that it had just ended.
+   */
   readonly isExcused: boolean;
 }
 

@@ -157,7 +157,7 @@ export class World {
   #onNode({ metadata }: Loose): void {
     if (metadata.labels.daemon === "yes") this.#left.delete(metadata.name);
     for (const worker of this.workers) {
-      // The user has removed the node from the operator's care, or has taken its daemon away while it was up.
+      // The user has deselected the node, or has removed its daemon while it was up.
       if (!worker.isSelected && !worker.isCordoned && (worker.state === undefined || !worker.isDown))
         worker.isDisrupted = false;
     }
