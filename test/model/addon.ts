@@ -1,26 +1,25 @@
 import { type Live, type Manifest, manifest } from "../faults/bed/index.ts";
 
-/** How a file wants an object kept. */
 export type Mode = "Reconcile" | "EnsureExists";
 
 /** An object as a file declares it. */
 export interface Addon {
-  /** Resource and name, as in the API server's paths: `configmaps/dns`. */
+  /** Resource and name, as in API paths: `configmaps/dns`. */
   readonly key: string;
   readonly mode: Mode;
-  /** Its one field, `a`. */
+  /** The value of its only field, `a`. */
   readonly value: string;
 }
 
-/** What there is of each resource: where the API server has it, and how it is written. */
+/** A resource's API path and type. */
 interface Resource {
-  /** Path of its API, with `NAMESPACE` where one belongs. */
+  /** The API path, with the placeholder `NAMESPACE` if the resource is namespaced. */
   readonly path: string;
   readonly apiVersion: string;
   readonly kind: string;
 }
 
-/** Each sequence has a definition of its own: others would see it come and go. */
+/** Each sequence has its own CRD, because creating and deleting a shared one would affect the other sequences. */
 const RESOURCES: Readonly<Record<string, Resource>> = {
   configmaps: { path: "/api/v1/namespaces/NAMESPACE", apiVersion: "v1", kind: "ConfigMap" },
   secrets: { path: "/api/v1/namespaces/NAMESPACE", apiVersion: "v1", kind: "Secret" },
@@ -32,10 +31,10 @@ const RESOURCES: Readonly<Record<string, Resource>> = {
   },
 };
 
-/** What the widgets are made by; they go with it. */
+/** The CRD of the widgets. Deleting it deletes them. */
 export const DEFINITION = "customresourcedefinitions/widgets";
 
-/** Few names, so that files, people and copies get into each other's way. */
+/** Few names, so that files, users and restored copies often collide. */
 export const KEYS: readonly [string, ...string[]] = [
   "configmaps/a",
   "configmaps/b",
@@ -48,24 +47,24 @@ export const KEYS: readonly [string, ...string[]] = [
 
 export const isWidget = (key: string): boolean => key.startsWith("widgets/");
 
-/** Any text as all kinds take it. */
+/** Encodes a text as base64, which every kind accepts. */
 export function encoded(value: string): string {
   return Buffer.from(value).toString("base64");
 }
 
-/** Path of an object, or of all of a resource. */
+/** The API path of an object, or of a resource's collection. */
 export function pathOf(key: string, namespace: string): string {
   const [resource = "", name] = key.split("/");
   const collection = `${resourceOf(resource, namespace).path}/${resource}`;
   return name === undefined ? collection : `${collection}/${nameOf(key, namespace)}`;
 }
 
-/** The key of what the API server or the program calls so. */
+/** The key for a kind and name, as the API server and Keelson report them. */
 export function keyOf(kind: string, name: string): string {
   return `${kind.toLowerCase()}s/${kind === "CustomResourceDefinition" ? name.split(".")[0] : name}`;
 }
 
-/** Such fields as part of an object. */
+/** The part of an object that contains these fields. */
 export function fieldsIn(key: string, fields: Readonly<Record<string, string>>): Readonly<Record<string, unknown>> {
   return key === DEFINITION ? { metadata: { annotations: fields } } : { data: fields };
 }
@@ -75,7 +74,7 @@ export function fieldsOf(live: Live): Readonly<Record<string, string | undefined
   return (live.kind === "CustomResourceDefinition" ? live.metadata.annotations : live.data) ?? {};
 }
 
-/** An object without labels, as a person makes it. */
+/** An object without labels, as a user creates it by hand. */
 export function plain(key: string, namespace: string, value: string): Manifest {
   const { apiVersion, kind } = resourceOf(key.split("/")[0] ?? "", namespace);
   const metadata = { name: nameOf(key, namespace) };

@@ -3,7 +3,7 @@ import { type Admin, type Live, PATIENT } from "../faults/bed/index.ts";
 import { DEFINITION, encoded, fieldsIn, isWidget, pathOf, plain } from "./addon.ts";
 import type { Model, Seen } from "./model.ts";
 
-/** What people do in one namespace of the cluster; the model is told of it. */
+/** The changes that users make in one namespace. Each is also recorded in the model. */
 export class Cluster {
   readonly namespace: string;
   readonly #admin: Admin;
@@ -23,7 +23,7 @@ export class Cluster {
     for (const all of ["configmaps", "secrets", DEFINITION]) await this.#admin.delete(this.#path(all));
   }
 
-  /** What is there, by key; not what is on its way out. */
+  /** The objects that exist and are not terminating, by key. */
   async look(): Promise<Seen["objects"]> {
     const definition = await this.#find(DEFINITION);
     const resources = ["configmaps", "secrets", ...(definition === undefined ? [] : ["widgets"])];
@@ -36,7 +36,7 @@ export class Cluster {
     return new Map([...(definition === undefined ? [] : [[DEFINITION, definition] as const]), ...lists.flat()]);
   }
 
-  /** Sets one field, of an object that is there. */
+  /** Sets one field, if the object exists. */
   async edit(key: string, field: string, value: string): Promise<void> {
     if ((await this.#find(key)) === undefined) return;
     const patch = fieldsIn(key, { [field]: encoded(value) });
@@ -44,7 +44,7 @@ export class Cluster {
     if (live !== undefined) this.#model.edited(key, live, field);
   }
 
-  /** Until it is gone: a definition takes what was made by it along first. */
+  /** Waits until the object is gone, because a CRD's custom resources are deleted first. */
   async delete(key: string): Promise<void> {
     const uid = (await this.#admin.get(this.#path(key)))?.metadata.uid;
     await this.#admin.delete(this.#path(key));
@@ -53,15 +53,15 @@ export class Cluster {
     this.#model.deleted(key);
   }
 
-  /** Makes one by hand, where there is none. */
+  /** Creates an object by hand, unless it exists. */
   async make(key: string, value: string): Promise<void> {
     const live = await this.#create(key, plain(key, this.namespace, value));
     if (live !== undefined) this.#model.made(key, live.metadata.uid, { a: encoded(value) });
   }
 
-  /** Puts a copy of one object, with all its marks, in the place of another: as a backup is restored elsewhere. */
+  /** Copies an object with Keelson's metadata to another name, like a backup that is restored elsewhere. */
   async copy(from: string, to: string): Promise<void> {
-    // There is no other place for it.
+    // The CRD can have no other name.
     if (to === DEFINITION) return;
     const original = await this.#find(from);
     if (original === undefined || from.split("/")[0] !== to.split("/")[0]) return;
@@ -73,14 +73,14 @@ export class Cluster {
     await this.#admin.patch(this.#path(to), { metadata: { managedFields } });
   }
 
-  /** Another program applies a field of it on the server's side. */
+  /** Another field manager sets one more field by server-side apply. */
   async share(key: string): Promise<void> {
-    // It has no field to spare.
+    // The CRD has no spare field.
     if (key === DEFINITION) return;
     await this.#apply(key, ({ apiVersion, kind }) => ({ apiVersion, kind, data: { theirs: encoded("theirs") } }));
   }
 
-  /** Another program applies all of it, with its labels: as who takes it over. */
+  /** Another field manager takes the object over: it applies all fields, including the labels. */
   async takeOver(key: string): Promise<void> {
     await this.#apply(key, ({ metadata: { labels } }) => {
       const { metadata, ...rest } = plain(key, this.namespace, "theirs");
@@ -98,19 +98,19 @@ export class Cluster {
     if (live !== undefined) this.#model.shared(key, live);
   }
 
-  /** undefined where there is one already, or what it is made by is not there. */
+  /** Returns undefined if the object already exists, or its CRD does not. */
   async #create(key: string, object: unknown): Promise<Live | undefined> {
     const work = this.#admin.create(this.#path(key.split("/")[0] ?? ""), object);
     return isWidget(key) ? work.catch(() => undefined) : work;
   }
 
-  /** undefined where it is not there, or on its way out. */
+  /** Returns undefined if the object is missing or terminating. */
   async #find(key: string): Promise<Live | undefined> {
     const live = await this.#admin.get(this.#path(key));
     return live?.metadata.deletionTimestamp === undefined ? live : undefined;
   }
 
-  /** What is done to an object that goes at this very moment is not done. */
+  /** A write to an object that is being deleted at that moment counts as not done. */
   async #inTime(key: string, work: Promise<Live>): Promise<Live | undefined> {
     try {
       const live = await work;

@@ -3,24 +3,24 @@ import { dirname, join } from "node:path";
 import { file } from "../faults/bed/index.ts";
 import { type Addon, manifestOf } from "./addon.ts";
 
-/** What the files say of one object. */
+/** What the files declare about one object. */
 export type Said =
   | { readonly kind: "declared"; readonly addon: Addon }
-  /** A file that names it cannot be understood; `wasSeen`: it was before, and long enough to be seen. */
+  /** A file that names the object is invalid. `wasSeen`: it was valid before, for long enough that Keelson read it. */
   | { readonly kind: "unclear"; readonly wasSeen: boolean }
   | { readonly kind: "nothing" };
 
-/** One document, and whether the file still says clearly what it is. */
+/** One document, and whether it is still valid. */
 interface Document {
   readonly addon: Addon;
   readonly isClear: boolean;
   readonly wasSeen: boolean;
 }
 
-/** What may befall a file's text. */
+/** The ways in which a file can be corrupted. */
 export const FAULTS: readonly [string, ...string[]] = ["cut", "empty", "commented", "kind", "version", "label"];
 
-/** A directory of manifests, and what a person who looks at it takes it to say. */
+/** A directory of manifests, and what a user would expect it to declare. */
 export class Directory {
   readonly root: string;
   readonly #namespace: string;
@@ -35,7 +35,7 @@ export class Directory {
     return [...this.#files.keys()];
   }
 
-  /** Whether nothing at all is declared: then nothing is taken back either. */
+  /** Whether no valid document is left. Nothing may be pruned then. */
   get isSilent(): boolean {
     return [...this.#files.values()].flat().every(({ isClear }) => !isClear);
   }
@@ -44,7 +44,7 @@ export class Directory {
     return (this.#files.get(path) ?? []).map(({ addon }) => addon);
   }
 
-  /** Of several that declare it, a Reconcile one counts, then the last by path. */
+  /** Of several declarations, a Reconcile one wins, and then the last by path. */
   about(key: string): Said {
     const documents = [...this.#files]
       .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -56,7 +56,7 @@ export class Directory {
     return { kind: "unclear", wasSeen: documents.some(({ wasSeen }) => wasSeen) };
   }
 
-  /** In one go, as editors and configuration management do. A file without documents takes nothing back. */
+  /** Writes atomically, as editors and configuration management do. An empty file removes nothing. */
   write(path: string, addons: readonly Addon[]): void {
     if (addons.length === 0) {
       this.spoil(path, "empty");
@@ -69,7 +69,7 @@ export class Directory {
     );
   }
 
-  /** Removed and written anew, one after the other. */
+  /** Deletes the file and then writes it again, not atomically. */
   rewrite(path: string): void {
     rmSync(join(this.root, path));
     this.write(path, this.addonsOf(path));
@@ -88,13 +88,16 @@ export class Directory {
     this.#files.delete(from);
   }
 
-  /** The file is there, and does not say any more what it said. */
+  /** Corrupts a file, so that its documents are no longer valid. */
   spoil(path: string, fault: string): void {
     this.#put(path, spoilt(this.#textOf(this.addonsOf(path)), fault));
     this.#replace(path, (document) => ({ ...document, isClear: false }));
   }
 
-  /** Whoever reads the directory has done so. What was unclear beside a clear document says nothing of the object. */
+  /**
+   * Records that Keelson has read the directory. If a valid document declares an object, invalid ones no longer protect
+   * it.
+   */
   seen(): void {
     for (const path of this.paths)
       this.#replace(path, (document) => {
@@ -103,7 +106,7 @@ export class Directory {
       });
   }
 
-  /** The whole directory gives way to a copy of itself. */
+  /** Replaces the whole directory with a copy of itself. */
   swap(): void {
     cpSync(this.root, `${this.root}.new`, { recursive: true });
     renameSync(this.root, `${this.root}.old`);
@@ -111,7 +114,7 @@ export class Directory {
     rmSync(`${this.root}.old`, { recursive: true });
   }
 
-  /** What no fault hides any more: each file says clearly what it is, or is gone. */
+  /** Fixes every corrupted file, or removes it if it has no documents. */
   mend(): void {
     for (const path of this.paths) {
       if (this.addonsOf(path).length === 0) this.remove(path);
@@ -119,7 +122,7 @@ export class Directory {
     }
   }
 
-  /** Keeps what the files are now; the function that it returns makes them so again. */
+  /** Saves the files, and returns a function that restores them. */
   remember(): () => void {
     const files = [...this.#files];
     const copy = `${this.root}.before`;
@@ -128,7 +131,7 @@ export class Directory {
       rmSync(this.root, { recursive: true });
       renameSync(copy, this.root);
       this.#files.clear();
-      // What was seen long ago protects nothing any more.
+      // Keelson has read other files since, so the restored invalid documents protect nothing.
       for (const [path, documents] of files)
         this.#files.set(
           path,
@@ -156,7 +159,7 @@ export class Directory {
 function spoilt(text: string, fault: string): string {
   switch (fault) {
     case "cut":
-      // Within the first document: of those before a cut a reader may still be sure.
+      // Cut inside the first document, because documents before a cut would still be valid.
       return text.slice(0, text.indexOf("}"));
     case "commented":
       return text.replace(/^/gm, "# ");

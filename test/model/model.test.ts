@@ -8,14 +8,14 @@ import { stepsOf } from "./steps.ts";
 
 /** Plain files get a quarter of the sequences. Packages, pins, overrides and dependencies have the other files of this folder. */
 const COUNT = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 4);
-/** At one time: mostly they wait. Fewer where others need the machine, too. */
+/** The number of concurrent sequences, which mostly wait. Lower it on a shared machine. */
 const LANES = Number(process.env.KEELSON_MODEL_LANES ?? "12");
-/** What one sequence takes at most on a busy machine, and time for making a red one shorter. */
+/** The time limit of one sequence on a busy machine. `SHRINKING_MS` is added to shrink a failing one. */
 const SEQUENCE_MS = 5_000;
-/** Broken sequences that are told before the rest is left out. */
+/** The number of failed sequences after which the rest is skipped. */
 const ENOUGH = 5;
 const SHRINKING_MS = 600_000;
-/** Whoever runs one sequence alone wants to know which of its steps matter. */
+/** Shrink only if a single sequence is run, to show which of its steps matter. */
 const ONE = { numRuns: 1, endOnFailure: COUNT > 1, interruptAfterTimeLimit: SHRINKING_MS };
 
 describeWithControlPlane(

@@ -2,37 +2,39 @@ import type { Live } from "../faults/bed/index.ts";
 import { DEFINITION, encoded, fieldsOf, isWidget, KEYS, type Mode } from "./addon.ts";
 import type { Directory } from "./directory.ts";
 
-/** What must be so of one object. */
+/** The expected state of one object. */
 type Demand =
   | { readonly kind: "as declared"; readonly mode: Mode; readonly value: string }
-  /** Nobody may delete it. */
+  /** It must not be deleted. */
   | { readonly kind: "stays" }
-  /** It goes, or is listed with a reason. */
+  /** It must be deleted, or be listed as held. */
   | { readonly kind: "goes" }
-  /** A person could not say, either. */
+  /** The input is ambiguous, so both outcomes are correct. */
   | { readonly kind: "either" };
 
-/** What people know of one object. */
+/** What users know about one object. */
 interface Known {
-  /** The very object that nobody may delete; undefined: it is not known, or has been free to go since. */
+  /**
+   * The uid of the object that must not be deleted. Undefined if it is unknown, or a deletion has been allowed since.
+   */
   uid: string | undefined;
   maker: "add-on" | "person" | "either";
-  /** How it has been kept. */
+  /** The mode in which it has been managed. */
   mode: Mode | "either";
-  /** Somebody else applies it, too. */
+  /** Another field manager applies it too. */
   isShared: boolean;
-  /** Fields that a person has set, and no file. */
+  /** Fields that a user has set and no file declares. */
   readonly own: Map<string, string | undefined>;
 }
 
-/** What the cluster has, as people see it. */
+/** The observed state of the cluster. */
 export interface Seen {
   readonly objects: ReadonlyMap<string, Live>;
-  /** Objects that the program says it keeps, though they left. */
+  /** Removed objects that Keelson's status lists as held. */
   readonly listed: ReadonlySet<string>;
 }
 
-/** What users are promised, said of one set: no more is known here than what files and people did. */
+/** The promised behavior for one set. The model knows only the changes to the files and what users did. */
 export class Model {
   readonly #directory: Directory;
   readonly #objects: Map<string, Known> = new Map();
@@ -41,7 +43,6 @@ export class Model {
     this.#directory = directory;
   }
 
-  /** The files have changed. */
   filesChanged(keys: Iterable<string>): void {
     for (const key of keys) {
       const said = this.#directory.about(key);
@@ -54,11 +55,11 @@ export class Model {
     for (const [key, known] of this.#objects) if (this.#isFree(key)) this.#release(known);
   }
 
-  /** A person made it, where nothing was. */
+  /** Records that a user created the object. */
   made(key: string, uid: string, own: Readonly<Record<string, string>>): void {
     const isNamed = this.#directory.about(key).kind !== "nothing";
     const known: Known = {
-      // What is made by a definition that is just going may still go with it.
+      // A custom resource may still be deleted with a CRD that is being pruned.
       uid: isWidget(key) && this.#isFree(DEFINITION) ? undefined : uid,
       maker: isNamed ? "either" : "person",
       mode: "either",
@@ -68,14 +69,14 @@ export class Model {
     this.#objects.set(key, known);
   }
 
-  /** A person deleted it, and with a definition what was made by it. */
+  /** Records that a user deleted the object. A CRD takes its custom resources with it. */
   deleted(key: string): void {
     const gone = key === DEFINITION ? [key, ...KEYS.filter(isWidget)] : [key];
     for (const each of gone) this.#objects.delete(each);
     this.filesChanged(gone);
   }
 
-  /** A person set a field of it. */
+  /** Records that a user set a field. */
   edited(key: string, live: Live, field: string): void {
     const known = this.#objects.get(key);
     if (known === undefined) return;
@@ -85,7 +86,7 @@ export class Model {
       known.own.set(field, fieldsOf(live)[field]);
   }
 
-  /** Somebody else applies it from now on. */
+  /** Records that another field manager applies the object from now on. */
   shared(key: string, live: Live): void {
     const known = this.#objects.get(key);
     if (known === undefined) return;
@@ -94,7 +95,7 @@ export class Model {
     for (const field of known.own.keys()) known.own.set(field, fieldsOf(live)[field]);
   }
 
-  /** Keeps what is known now; the function that it returns makes it so again, as when the cluster is set back. */
+  /** Saves the model, and returns a function that restores it, for a restore of etcd. */
   remember(): () => void {
     const then = [...this.#objects].map(([key, known]) => [key, { ...known, own: new Map(known.own) }] as const);
     return () => {
@@ -103,7 +104,7 @@ export class Model {
     };
   }
 
-  /** All is as it must be: what is there now is what nobody may delete. */
+  /** Records that the cluster matches the model. The objects that must stay have to keep their current uids. */
   settled({ objects }: Seen): void {
     this.#directory.seen();
     for (const [key, known] of this.#objects) {
@@ -113,7 +114,7 @@ export class Model {
     }
   }
 
-  /** What is not as it must be, in words. */
+  /** Describes each difference between the cluster and the model. */
   differences(seen: Seen): readonly string[] {
     return [...this.#objects].flatMap(([key, known]) => {
       const isServed = !isWidget(key) || seen.objects.has(DEFINITION);
@@ -142,7 +143,7 @@ export class Model {
     return { kind: said.kind === "unclear" || maker === "either" || mode === "either" ? "either" : "goes" };
   }
 
-  /** Nothing that is declared may lose what it is made by. */
+  /** A CRD must stay while one of its custom resources is declared. */
   #isNeeded(key: string): boolean {
     return key === DEFINITION && KEYS.some((each) => isWidget(each) && this.#directory.about(each).kind === "declared");
   }

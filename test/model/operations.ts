@@ -12,17 +12,17 @@ export interface Hands {
   readonly daemon: KeelsonProcess;
 }
 
-/** Something that happens, at any time and in any order. */
+/** An operation that may happen at any time and in any order. */
 export interface Operation {
-  /** As a clause. */
+  /** A clause that describes the operation and identifies it in a step. */
   readonly what: string;
-  /** How often it is taken, beside the others; 1 where left out. */
+  /** Its relative frequency. Default: 1. */
   readonly weight?: number;
   readonly run: (hands: Hands, random: Random) => unknown;
 }
 
 const PATHS: readonly [string, ...string[]] = ["a.yaml", "b.yaml", "c.yaml", "d/a.yaml", "d/b.yaml"];
-/** Around the settle times and the interval. */
+/** Pauses that are shorter and longer than the settle times and the interval. */
 const PAUSES_MS: readonly [number, ...number[]] = [20, 60, 150, 400, 1_100];
 
 function addons(random: Random): readonly Addon[] {
@@ -33,7 +33,7 @@ function addon(key: string, random: Random): Addon {
   return { key, mode: random.chance(0.8) ? "Reconcile" : "EnsureExists", value: String(random.below(100)) };
 }
 
-/** Does something to a file, where there is one. */
+/** Runs an operation on a random file, if there is one. */
 function onFile(run: (directory: Directory, path: string, random: Random) => void): Operation["run"] {
   return ({ directory }, random) => {
     const [first, ...others] = directory.paths;
@@ -122,11 +122,11 @@ const DAEMON: readonly Operation[] = [
 
 const TIME: Operation = { what: "time passes", weight: 4, run: (_, random) => pause(random.pick(PAUSES_MS)) };
 
-/** What may happen while the files stay as they are. */
+/** The operations that change no file. */
 export const WITHOUT_FILES: readonly Operation[] = [...CLUSTER, ...DAEMON, TIME];
 
-/** Everything that may happen; whoever adds a kind of trouble adds it here. */
+/** All operations. Add a new kind of fault here. */
 export const OPERATIONS: readonly Operation[] = [...FILES, ...WITHOUT_FILES];
 
-/** Between operations everything may become as it must be, which the model then takes note of. */
+/** A step that waits until the cluster matches the model, and records that in the model. */
 export const SETTLE = "all becomes as it must be";

@@ -1,6 +1,6 @@
 import { TEST_SEED } from "../seed.ts";
 
-/** Plays so many seeds, some at a time, and throws the failure of each lane. */
+/** Plays `count` seeds, `lanes` at a time, and throws the failure of each lane. */
 export async function playAll(count: number, lanes: number, play: (seed: number) => Promise<void>): Promise<void> {
   const seeds = Array.from({ length: count }, (_, index) => TEST_SEED + index);
   const lane = async () => {

@@ -5,7 +5,7 @@ import { type Admin, adminOf } from "../faults/bed/index.ts";
 import { ROUNDS_MS, sideBySide } from "./side-by-side.ts";
 import { stepsOf } from "./steps.ts";
 
-/** What happens before the copy is made, after it, and when it has been restored. */
+/** The steps before the backup, after it, and after the restore. */
 const parts = fc.tuple(stepsOf(6), stepsOf(6), stepsOf(6));
 
 describeWithControlPlane(

@@ -6,18 +6,21 @@ import { WITHOUT_FILES } from "./operations.ts";
 import { ROUNDS_MS, sideBySide } from "./side-by-side.ts";
 import { stepsOf } from "./steps.ts";
 
-/** What happens while all nodes are alike, to the release that one gets, while the other one leads, and at the end. */
+/**
+ * The steps while all nodes have the same files, those that make one node's release, those while the lagging node
+ * leads, and the final ones.
+ */
 const parts = fc.record({
   before: stepsOf(4),
   release: stepsOf(6),
   lagging: stepsOf(6, WITHOUT_FILES),
-  /** Of the files that the node has which lags. */
+  /** The seed for breaking a file of the lagging node. */
   fault: fc.option(fc.nat()),
   isTakenBack: fc.boolean(),
   after: stepsOf(4),
 });
 
-/** A directory that declares nothing is none. */
+/** Ensures that the directory declares an object, because an empty one is not a release. */
 const A_RELEASE = ["the definition gets a file of its own", 0] as const;
 
 describeWithControlPlane(

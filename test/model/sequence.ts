@@ -11,7 +11,10 @@ import { Directory } from "./directory.ts";
 import { Model, type Seen } from "./model.ts";
 import { type Hands, OPERATIONS, SETTLE } from "./operations.ts";
 
-/** One operation by its clause, and the seed of its choices: a sequence without one of its steps has the others unchanged. */
+/**
+ * An operation's description, and the seed of its choices. With a seed for each step, removing one does not change the
+ * others.
+ */
 export type Step = readonly [what: string, seed: number];
 
 /** Longer than the settle times and the interval of {@link KeelsonProcess}. */
@@ -20,11 +23,11 @@ const QUIET_MS = 1_300;
 export interface Bed {
   readonly admin: Admin;
   readonly kubeconfig: string;
-  /** Further variables of the daemons. */
+  /** Additional environment variables of the daemons. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Goes through a sequence; throws where a promise is broken. */
+/** Runs a sequence, and throws if the cluster contradicts the model. */
 export async function run(bed: Bed, name: string, steps: readonly Step[]): Promise<void> {
   const sequence = await Sequence.begin(bed, name);
   try {
@@ -35,12 +38,12 @@ export async function run(bed: Bed, name: string, steps: readonly Step[]): Promi
   }
 }
 
-/** What happens to a set, a directory and a namespace of its own. */
+/** One run of steps, with its own set, directory and namespace. */
 export class Sequence {
   readonly #root: string;
   readonly #model: Model;
   readonly #admin: Admin;
-  /** The first one's log is that of all. */
+  /** All nodes share the first one's log. */
   readonly #nodes: KeelsonProcess[];
   #hands: Hands;
   #takeBack: () => void = () => {};
@@ -73,7 +76,7 @@ export class Sequence {
     });
   }
 
-  /** The cluster is from now on as it was when the function that this returns was made. */
+  /** Saves the model at a backup of etcd. Call the returned function after the restore. */
   remember(): () => void {
     const recall = this.#model.remember();
     return () => {
@@ -82,7 +85,10 @@ export class Sequence {
     };
   }
 
-  /** Another node joins, with the files as they are now, whole. What becomes of them later is a release that it has not got. */
+  /**
+   * Fixes the files, and adds a node with a copy of them. Later changes of the files are a release that this node
+   * lacks.
+   */
   async addNode(name: string): Promise<void> {
     const { daemon, directory } = this.#hands;
     directory.mend();
@@ -95,15 +101,15 @@ export class Sequence {
     this.#takeBack = directory.remember();
   }
 
-  /** What happens to the daemon happens to that of the other node from now on. */
+  /** Switches the current node: further daemon operations act on the other one. */
   changeNode(): void {
     const daemon = this.#nodes.find((each) => each !== this.#hands.daemon) ?? this.#hands.daemon;
     this.#hands = { ...this.#hands, daemon };
   }
 
   /**
-   * One file of the node to which things happen breaks, but never the only one: what is missing from a directory that declared
-   * nothing is a person's to delete. The function that is returned mends it.
+   * Breaks one file of the current node, and returns a function that fixes it. The only file is never broken, because
+   * after a directory that declared nothing, prunes need a confirmation.
    */
   breakFile(seed: number): () => void {
     const { directory } = this.#hands.daemon;
@@ -119,14 +125,14 @@ export class Sequence {
     return () => writeFileSync(path, text);
   }
 
-  /** The node that joined gets the release, too, once it is the one to which things happen. */
+  /** Copies the release to the current node, which must be the one that was added. */
   upgrade(): void {
     const { daemon, directory } = this.#hands;
     rmSync(daemon.directory, { recursive: true });
     cpSync(directory.root, daemon.directory, { recursive: true });
   }
 
-  /** The node that has got the release has the files before it again. */
+  /** Reverts the release: the first node gets its earlier files back. */
   takeBack(): void {
     this.#takeBack();
     this.#model.filesChanged(KEYS);
@@ -141,7 +147,7 @@ export class Sequence {
     rmSync(this.#root, { recursive: true, force: true });
   }
 
-  /** Trouble is over: all becomes as it must be, stays so, and nothing is written any more. */
+  /** Expects that the cluster reaches the model's state, stays there, and gets no further writes. */
   end(): Promise<void> {
     return this.#telling(() => this.#end());
   }
@@ -149,7 +155,8 @@ export class Sequence {
   async #end(): Promise<void> {
     await this.#settle();
     await pause(QUIET_MS);
-    // On a busy machine it may not have read the last change yet, which takes nothing from what is as it must be.
+    // On a busy machine the daemon may not have read the last change yet, so it can still write although the model is
+    // matched.
     await eventually("nothing is written any more", () => this.#isQuiet(), PATIENT);
     const differences = this.#model.differences(await this.#look());
     if (differences.length > 0)
@@ -164,7 +171,7 @@ export class Sequence {
     return true;
   }
 
-  /** Whoever reads of a broken promise gets the daemon's log with it. */
+  /** Adds the daemon's log to a failure. */
   async #telling(work: () => Promise<void>): Promise<void> {
     try {
       await work();
@@ -205,13 +212,13 @@ export class Sequence {
   }
 }
 
-/** Definitions, and what is made by them, are pruned as all else. */
+/** Adds the CRD and its custom resources to the prune list. */
 function environmentOf(name: string): Readonly<Record<string, string>> {
   const kinds = ["apiextensions.k8s.io/v1/CustomResourceDefinition", `${name}.dev/v1/Widget`];
   return { KUBECTL_EXTRA_PRUNE_WHITELIST: kinds.join(" ") };
 }
 
-/** What a kubelet does. Whom SIGHUP finds starting, it ends; nothing else may. */
+/** Restarts the daemon, as a kubelet does. Only a SIGHUP early in its startup may have ended it. */
 async function supervise(daemon: KeelsonProcess): Promise<void> {
   daemon.signal("SIGCONT");
   if (daemon.isRunning) return;

@@ -2,21 +2,21 @@ import fc from "fast-check";
 import { TEST_SEED } from "../seed.ts";
 import { type Bed, Sequence } from "./sequence.ts";
 
-/** Does something to all sequences at one time; rejects with the first failure, but when nothing is under way any more. */
+/** Runs a function on all sequences concurrently. Rejects with the first failure, after all have finished. */
 export type Each<Parts> = (run: (sequence: Sequence, parts: Parts) => Promise<void>) => Promise<void>;
 
-/** What befalls the whole cluster befalls so many sequences at one time. */
+/** The number of sequences that go through each cluster-wide event together. */
 const WIDTH = 8;
-/** One where somebody runs a single seed, to make it shorter. */
+/** A run of a single seed, which is used for shrinking, has one round. */
 const ROUNDS = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 50);
 const ROUND_MS = 90_000;
 const SHRINKING_MS = 600_000;
 const ONE = { numRuns: 1, endOnFailure: ROUNDS > 1, interruptAfterTimeLimit: SHRINKING_MS };
 
-/** What all rounds take at most on a busy machine, with time for making a red one shorter. */
+/** The time limit of all rounds on a busy machine, including the time to shrink a failing one. */
 export const ROUNDS_MS: number = ROUNDS * ROUND_MS + SHRINKING_MS;
 
-/** Tells a story of the whole cluster in rounds, each time with other sequences that go through it, each with its own parts. */
+/** Runs a cluster-wide scenario in rounds. Each round has new sequences, each with its own random parts. */
 export async function sideBySide<Parts>(
   bed: Bed,
   { name, parts }: { readonly name: string; readonly parts: fc.Arbitrary<Parts> },
