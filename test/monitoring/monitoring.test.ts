@@ -88,7 +88,7 @@ function declare(): void {
 
       expect(types.length).toBeGreaterThan(30);
       for (const [, name = "", type = ""] of types) {
-        // OpenMetrics, which Prometheus asks for, has a counter's type without the suffix.
+        // Prometheus requests OpenMetrics, which names a counter's type without the suffix.
         const known = metadata[name] ?? metadata[name.replace(/_total$/, "")];
         expect(known?.[0], name).toMatchObject({ type });
       }
@@ -101,7 +101,7 @@ function declare(): void {
       const answers = await eventually("most have something to show", async () => {
         const found = await Promise.all(queries.map(async (text) => ({ text, series: (await query(text)).length })));
         const empty = found.filter(({ text, series }) => series === 0 && !/keelson_(package|addon)_/.test(text));
-        // Some count what has not happened here: failures, fights, rollbacks.
+        // Some queries count events that have not happened here: failures, field manager conflicts, rollbacks.
         if (empty.length > queries.length / 2) throw new TypeError(empty.map(({ text }) => text).join("\n"));
         return found;
       });
