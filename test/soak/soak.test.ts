@@ -15,15 +15,14 @@ import {
 import { generator, TEST_SEED } from "../seed.ts";
 import { type Round, soakSection } from "./section.ts";
 
-/** How long it goes on. */
 const MINUTES = Number(process.env.KEELSON_SOAK_MINUTES ?? "30");
 const MINUTE_MS = 60_000;
 const CHURN_MS = 1_000;
-/** What a trouble lasts at most, once it has been met. */
+/** The longest that a fault lasts after the programs have noticed it. */
 const LONGEST_MS = 15_000;
-/** Objects that nobody but Keelson writes to: they are there at the end as they were at the beginning. */
+/** The number of objects that only Keelson writes. They must keep their uids throughout. */
 const STILL = 50;
-/** How much more memory than in the first half; what a garbage collector leaves varies by as much. */
+/** The allowed growth of memory over the first half. Garbage collection alone varies by this much. */
 const MORE_MEMORY = 1.2;
 
 describeWithControlPlane(
@@ -46,14 +45,14 @@ describeWithControlPlane(
       admin?.close();
     });
 
-    /** Changes of what is asked for and of the cluster, every second, for so long. */
+    /** Changes the desired state and the cluster every second, for `forMs`. */
     async function churn(forMs: number): Promise<void> {
       const end = performance.now() + forMs;
       await eventually(
         "the churn is over",
         async () => {
           for (const { declared } of subjects) await declared.change();
-          // The operator has few objects: who keeps deleting the same ones is in a fight.
+          // Only the add-ons drift: the operator has so few objects that deleting them repeatedly would be a conflict.
           await addons.declared.disturb();
           return performance.now() > end;
         },
@@ -61,10 +60,12 @@ describeWithControlPlane(
       );
     }
 
-    /** Puts them through it, and returns the seconds until everything is right again, and what was so last. */
+    /**
+     * Injects a fault. Returns the seconds from its end until all is in sync, and the last difference that remained.
+     */
     async function suffer({ begin }: Trouble, lastsMs: number): Promise<{ seconds: number; last: string }> {
       const end = await begin({ plane: plane(), admin, subjects });
-      // The longer it lasts, the longer are the pauses between two tries.
+      // The longer the fault lasts, the longer the back-off becomes.
       await pause(lastsMs);
       await end();
       const ended = performance.now();
@@ -108,7 +109,7 @@ describeWithControlPlane(
       await Promise.all([...subjects, { ...addons, declared: still }].map(untilRight));
 
       await expectSurvival(admin, before);
-      // It ends with an error where a line of the journal is missing.
+      // Throws if a line of the journal is missing.
       addons.keelson.run("audit", "verify");
       const half = Math.ceil(rounds.length / 2);
       for (const at of subjects.keys()) {
@@ -122,7 +123,7 @@ describeWithControlPlane(
   { controllerManager: false },
 );
 
-/** All of them in random order, again and again. */
+/** Returns all faults in random order, repeatedly. */
 function chooser(troubles: readonly Trouble[], random: () => number): () => Trouble {
   let left: Trouble[] = [];
   return () => {
