@@ -28,7 +28,7 @@ export const auditPolicy = `apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived]
 rules:
-# A create that creates nothing: somebody asks what he may do.
+# A create that stores nothing: a client checks its permissions.
 - level: None
   resources: [{group: authorization.k8s.io, resources: [selfsubjectaccessreviews]}]
 - level: Metadata

@@ -47,7 +47,7 @@ export class Component {
     this.#running = running;
     const deadline = performance.now() + readyTimeoutMs;
     while (!(await this.#options.isReady())) {
-      if (running.hasExited) throw this.#startError("ended at once", logStart);
+      if (running.hasExited) throw this.#startError("exited at once", logStart);
       if (performance.now() > deadline) throw this.#startError(`is not ready after ${readyTimeoutMs} ms`, logStart);
       await pause(100);
     }

@@ -20,7 +20,7 @@ export function describeWithControlPlane(
 ): void {
   const availability = findBinaries();
   if (availability.kind === "impossible" && process.env.CI !== "true") {
-    process.stderr.write(`\n*** SKIPPED for want of a control plane: ${name}: ${availability.why} ***\n\n`);
+    process.stderr.write(`\n*** SKIPPED without a control plane: ${name}: ${availability.why} ***\n\n`);
     describe.skip(`${name} (skipped: ${availability.why})`, () => declare(refuse));
     return;
   }
@@ -46,7 +46,7 @@ export function describeWithControlPlane(
 }
 
 function refuse(): never {
-  throw new TestBedError("the control plane is there within hooks and tests only");
+  throw new TestBedError("the control plane is available only in hooks and tests");
 }
 
 interface Task {

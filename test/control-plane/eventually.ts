@@ -52,7 +52,7 @@ async function tryOnce<T>(probe: () => Promise<T> | T): Promise<Attempt<T>> {
   try {
     const value = await probe();
     if (value === false || value === null || value === undefined) {
-      return { kind: "not-yet", why: `last answer ${String(value)}`, cause: undefined };
+      return { kind: "not-yet", why: `last result ${String(value)}`, cause: undefined };
     }
     return { kind: "held", value: value as Held<T> };
   } catch (error) {

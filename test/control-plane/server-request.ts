@@ -33,7 +33,7 @@ export function get({ url, ca, token }: ServerRequest): Promise<ServerResponse> 
         });
       },
     );
-    request.once("timeout", () => request.destroy(new Error("no answer in 10 s")));
+    request.once("timeout", () => request.destroy(new Error("no response in 10 s")));
     request.once("error", reject);
     request.end();
   });
