@@ -65,7 +65,7 @@ if (chromium.kind === "missing") {
       expect(await pages.close()).toEqual([]);
     });
 
-    it("rolls back to an earlier revision, having shown what changes, and resumes", async () => {
+    it("previews a rollback to an earlier revision, performs it, and resumes", async () => {
       const page = await visit("history");
       await page.locator(".revision").nth(1).click();
       await page.getByRole("button", { name: "Roll back to 1…" }).click();
@@ -84,7 +84,7 @@ if (chromium.kind === "missing") {
 
       daemon.write("b.yaml", configMap("b", { v: "9" }));
       await eventually(
-        "the file waits",
+        "the changed file waits for the resume",
         async () => ((await daemon.get<Overview>("/overview")).hold?.waiting ?? 0) === 2,
       );
       await page.getByRole("button", { name: "Resume…" }).click();
@@ -96,7 +96,7 @@ if (chromium.kind === "missing") {
       await page.getByText("The set is pinned to revision").waitFor({ state: "detached" });
     });
 
-    it("shows the way back before anybody has signed in", async () => {
+    it("previews a rollback without a sign-in", async () => {
       const page = await pages.open(browser, daemon.page("history"));
 
       await page.getByRole("button", { name: /^Roll back to \d+…$/ }).click();
@@ -106,7 +106,7 @@ if (chromium.kind === "missing") {
       await dialog(page).getByRole("button", { name: "Sign in with an authorized token" }).waitFor();
     });
 
-    it("pauses repairs of an object, and ends that", async () => {
+    it("pauses and unpauses an object", async () => {
       const page = await visit("object?key=ConfigMap%2Fdefault%2Fa");
       await page.getByRole("button", { name: "Pause…" }).click();
       await dialog(page).getByLabel("Reason (optional)").fill("looking into it");
@@ -141,7 +141,7 @@ if (chromium.kind === "missing") {
       await becomes("b", "9");
     });
 
-    it("confirms a held prune, for the list that was shown and no other", async () => {
+    it("confirms a held prune only for the list that was shown", async () => {
       for (const name of ["c", "d"]) daemon.write(`old/${name}.yaml`, configMap(name, { v: "1" }));
       await becomes("d", "1");
       const before = await daemon.get<Overview>("/overview");
@@ -171,7 +171,7 @@ if (chromium.kind === "missing") {
       daemon.remove("broken.yaml");
     });
 
-    it("does nothing for a request that a foreign page could make a browser send", async () => {
+    it("rejects cross-site requests", async () => {
       const url = `${daemon.origin}/api/v1/actions/resume`;
       const order = JSON.stringify({ request: { kind: "resume" }, digest: "v1:any" });
       const authorization = `Bearer ${plane().tokenFor("admin")}`;
@@ -189,7 +189,7 @@ if (chromium.kind === "missing") {
       expect(await ask(own)).toBe(409);
     });
 
-    it("lets nobody act without a token, with a wrong one, or without the right, and says so", async () => {
+    it("rejects an action without a token, with a wrong one, or without permission, and shows why", async () => {
       const url = `${daemon.origin}/api/v1/actions/resume`;
       const body = JSON.stringify({ request: { kind: "resume" }, digest: "v1:any" });
       const ask = async (authorization: Record<string, string>): Promise<number> => {
@@ -208,7 +208,9 @@ if (chromium.kind === "missing") {
       await dialog(page).getByRole("button", { name: "Sign in with an authorized token" }).click();
       await page.getByLabel("Token").fill(plane().tokenFor("admin"));
       await page.getByRole("dialog").getByRole("button", { name: "Sign in" }).click();
-      await eventually("it may be done now", () => dialog(page).getByRole("button", { name: "Pause" }).isEnabled());
+      await eventually("the Pause button is enabled", () =>
+        dialog(page).getByRole("button", { name: "Pause" }).isEnabled(),
+      );
     });
 
     it("rolls back and pauses one package, while the others follow the directory", async () => {
@@ -239,7 +241,7 @@ if (chromium.kind === "missing") {
       expect(fields.find(({ path }) => path === "data.v")).toMatchObject({ isOurs: true });
     });
 
-    it("tells revisions and their differences", async () => {
+    it("lists revisions and their differences", async () => {
       const { revisions } = await daemon.get<Revisions>("/revisions");
 
       expect(revisions.map(({ revision }) => revision)).toEqual(

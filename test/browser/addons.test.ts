@@ -84,7 +84,7 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
     it("are driven in a browser", () => {});
   });
 } else {
-  describeWithControlPlane("25 add-ons in the dashboard, five of them in trouble", (plane) => {
+  describeWithControlPlane("25 add-ons in the dashboard, five of them with problems", (plane) => {
     let browser: Browser;
     let daemon: DashboardDaemon;
     let kubelet: Kubelet;
@@ -193,7 +193,7 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       expect(pending).toMatch(/ConfigMap default\/database changed.*before: 1.*after: 2/);
     });
 
-    it("are counted on the overview, which names those in trouble and does not claim to be in sync", async () => {
+    it("are counted on the overview, which names those with problems and does not claim to be in sync", async () => {
       const page = await visit("");
 
       await page.getByText("20 of 25 add-ons ready").waitFor();
@@ -236,7 +236,7 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       await admin.getByRole("region", { name: "Hooks" }).getByText("column users.email exists already").waitFor();
     });
 
-    it("show what an add-on waits for, and lead there", async () => {
+    it("show the dependency that an add-on waits for, and link to it", async () => {
       const { page, cause } = await open("web");
 
       expect(cause).toMatch(/It waits for database.*It is not installed/s);
@@ -295,7 +295,7 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       await page.getByRole("dialog").getByText("default/legacy").first().waitFor();
       await page.getByRole("dialog").getByRole("button", { name: "Delete these objects" }).click();
 
-      await until("it is gone", ({ addons }) => addons?.count === 24);
+      await until("the add-on is removed", ({ addons }) => addons?.count === 24);
       await page.getByText("Not found").waitFor();
     });
   });

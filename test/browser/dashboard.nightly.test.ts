@@ -72,7 +72,7 @@ if (chromium.kind === "missing") {
       expect(await pages.close()).toEqual([]);
     });
 
-    it("shows in one look how things stand", async () => {
+    it("summarizes the status on the overview", async () => {
       const page = await visit("");
 
       await page.getByText("3 of 5 add-ons ready").waitFor();
@@ -82,7 +82,7 @@ if (chromium.kind === "missing") {
       expect(await page.locator(".facts").textContent()).toContain("This instance");
     });
 
-    it("says on every page and in its title which cluster it is", async () => {
+    it("names the cluster on every page and in its title", async () => {
       const { server } = (await daemon.get<Overview>("/overview")).cluster;
       const page = await visit("history");
 
@@ -92,7 +92,7 @@ if (chromium.kind === "missing") {
       expect(await page.title()).toBe("History · Proving ground · Keelson");
     });
 
-    it("shows drift without a reload, with who did it", async () => {
+    it("shows drift and its field manager without a reload", async () => {
       const page = await visit("");
       await page.getByText("Recent changes").waitFor();
 
@@ -109,13 +109,13 @@ if (chromium.kind === "missing") {
 
       expect(await page.locator(".entry").first().textContent()).toContain("kubectl-patch");
       expect(await page.locator(".entry").first().textContent()).not.toMatch(/\d{4}-\d\d-\d\dT/);
-      await eventually("it is repaired", async () => {
+      await eventually("the drift is reverted", async () => {
         const { stdout } = await plane().kubectl("get", "configmap", "web", "-o", "jsonpath={.data.greeting}");
         return stdout === "hello";
       });
     });
 
-    it("shows an object with its fields, their owners, its manifest and what happened to it", async () => {
+    it("shows an object with its fields, their owners, its manifest and its timeline", async () => {
       await plane().kubectl("annotate", "configmap", "web", "team=blue", "--overwrite");
       const page = await visit("object?key=ConfigMap%2Fdefault%2Fweb");
       await page.getByRole("heading", { name: "web" }).waitFor();
@@ -135,7 +135,7 @@ if (chromium.kind === "missing") {
       expect(await entry.locator(".change-before").textContent()).toContain("drifted");
     });
 
-    it("never lets a value of a Secret out", async () => {
+    it("never exposes a Secret's values", async () => {
       const page = await visit("object?key=Secret%2Fdefault%2Fkeys");
       await page.getByRole("heading", { name: "keys" }).waitFor();
       await page.getByText("data.password").first().waitFor();
@@ -177,7 +177,7 @@ if (chromium.kind === "missing") {
       await page.locator(".entry", { hasText: "long" }).first().waitFor();
     });
 
-    it("says that it is disconnected, and goes on by itself when the daemon is back", async () => {
+    it("shows that it is disconnected, and reconnects when the daemon is back", async () => {
       const page = await visit("");
       await page.getByText("Recent changes").waitFor();
 
@@ -209,7 +209,7 @@ if (chromium.kind === "missing") {
         ["history", "history", "h1"],
         ["no such page", "nowhere", ".empty"],
         ["no such object", "object?key=Pod%2F%2Fnone", ".empty"],
-      ])("%s has no serious fault of accessibility, and fits", async (_, path, settled) => {
+      ])("%s has no serious accessibility violation, and fits the window", async (_, path, settled) => {
         const page = await visit(path, { colorScheme, viewport: { width, height: 780 } });
         await page.locator(settled).first().waitFor();
 
@@ -218,7 +218,7 @@ if (chromium.kind === "missing") {
       });
     });
 
-    it("is walked through by keyboard alone", async () => {
+    it("can be navigated with the keyboard alone", async () => {
       const page = await visit("objects");
       await page.locator(".cell-name").first().waitFor();
 

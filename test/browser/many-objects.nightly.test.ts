@@ -89,8 +89,11 @@ if (chromium.kind === "missing") {
         await page.context().close();
       });
 
-      it("cost no request and little memory while nobody looks", async () => {
-        await eventually("it is quiet", async () => (await daemon.get<Overview>("/overview")).phase === "converged");
+      it("cost no request and little memory while no page is open", async () => {
+        await eventually(
+          "the set has converged",
+          async () => (await daemon.get<Overview>("/overview")).phase === "converged",
+        );
         const before = (await plane().requests({ user: "keelson" })).length;
         const since = performance.now();
         await eventually("five seconds are over", () => performance.now() - since > 5_000);

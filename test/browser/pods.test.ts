@@ -45,7 +45,10 @@ if (chromium.kind === "missing") {
         const lastState = { terminated: { exitCode: 2, reason: "Error" } };
         const state = { waiting: { reason: "CrashLoopBackOff", message: "back-off 5m0s" } };
         await kubelet.run("app=dns", "Running", { image: "dns:1", restartCount: 7, state, lastState });
-        await eventually("it is applied", async () => (await daemon.get<Overview>("/overview")).counts.converged === 2);
+        await eventually(
+          "both Deployments are applied",
+          async () => (await daemon.get<Overview>("/overview")).counts.converged === 2,
+        );
       });
 
       afterAll(async () => {
@@ -58,7 +61,7 @@ if (chromium.kind === "missing") {
         expect(await pages.close()).toEqual([]);
       });
 
-      it("lead to the cause, read with the rights of who looks and few requests", async () => {
+      it("show the cause, and are read with the viewer's permissions", async () => {
         const page = await pages.open(browser, daemon.page(PAGE));
         await signIn(page, plane().tokenFor("admin"));
 
@@ -75,7 +78,7 @@ if (chromium.kind === "missing") {
         expect(ours.filter(({ uri }) => /^\/api\/v1\/namespaces\/default\/(?:pods|events)/.test(uri))).toEqual([]);
       });
 
-      it("are shown at once to who comes by keelson dashboard, and the address keeps no token", async () => {
+      it("are shown at once for the URL of keelson dashboard, and the token is removed from the URL", async () => {
         const address = `${daemon.origin}/?context=prod#token=${plane().tokenFor("admin")}`;
         const page = await pages.open(browser, address);
         await page.getByText("CrashLoopBackOff").waitFor();
@@ -84,7 +87,7 @@ if (chromium.kind === "missing") {
         expect(await page.locator(".cluster").textContent()).toContain("prod");
       });
 
-      it("are none where none can be made, and it says why", async () => {
+      it("are missing if none can be created, and the page says why", async () => {
         const page = await pages.open(browser, daemon.page("object?key=Deployment.apps%2Fdefault%2Frefused"));
         await signIn(page, plane().tokenFor("admin"));
 
@@ -93,7 +96,7 @@ if (chromium.kind === "missing") {
         await region.getByText("No Pod").waitFor();
       });
 
-      it("are told to nobody without a token or without the right, also on loopback", async () => {
+      it("need a token and permission, also on loopback", async () => {
         const ask = async (headers: Record<string, string>): Promise<number> =>
           (await fetch(`${daemon.origin}/api/v1/pods?key=${encodeURIComponent(KEY)}`, { headers })).status;
 

@@ -61,9 +61,9 @@ if (chromium.kind === "missing") {
       expect(await pages.close()).toEqual([]);
     });
 
-    it("tells what keelson sriov status tells, and is the only one where nothing else runs", async () => {
+    it("shows the same as keelson sriov status, and is the only page if no other controller runs", async () => {
       await eventually(
-        "all functions are there",
+        "all VFs exist",
         async () => {
           const { nodes } = await daemon.get<SriovStatus>("/sriov");
           return nodes.length === 2 && nodes.every(({ vfsAsked, vfsThere }) => vfsAsked > 0 && vfsAsked === vfsThere);
