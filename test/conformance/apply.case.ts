@@ -7,7 +7,7 @@ const managersOf = (object: { metadata: { managedFields?: { manager: string; ope
 /** Server-side apply cases that the differential test does not generate: rejections and their messages. */
 export const APPLY_CASES: readonly Case[] = [
   {
-    claim: "creates with 201 and answers a second, equal apply with the same resourceVersion",
+    claim: "creates with 201, and keeps the resourceVersion on a second, equal apply",
     async run({ apply, core }) {
       const first = await apply(core("configmaps", "a"), configMap("a", { k: "1" }));
       const second = await apply(core("configmaps", "a"), configMap("a", { k: "1" }));
@@ -17,7 +17,7 @@ export const APPLY_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "refuses to take a field from another manager, names it, and takes it by force",
+    claim: "reports a conflict with another field manager by name, and takes the field by force",
     async run({ apply, core }) {
       await apply(core("configmaps", "a"), configMap("a", { k: "1" }));
 
@@ -56,7 +56,7 @@ export const APPLY_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "removes what the manager applied before and applies no longer",
+    claim: "removes a field that the manager no longer applies",
     async run({ apply, core }) {
       await apply(core("configmaps", "a"), configMap("a", { x: "1", y: "1" }));
 
@@ -77,7 +77,7 @@ export const APPLY_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "attributes what was there before anybody applied to before-first-apply",
+    claim: "attributes the fields that existed before the first apply to before-first-apply",
     async run({ apply, core, call }) {
       await call({ method: "POST", path: core("configmaps"), body: configMap("a", { x: "1" }) });
       await call({
@@ -92,7 +92,7 @@ export const APPLY_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "answers an undeclared field with 500 and no reason",
+    claim: "rejects an undeclared field with 500 and no reason",
     async run({ apply, core, namespace }) {
       const reply = await apply(core("services", "s"), {
         apiVersion: "v1",
@@ -109,7 +109,7 @@ export const APPLY_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "answers a list key given twice with 500 and names the key, defaults filled in",
+    claim: "rejects a duplicate list key with 500, and names the key with its defaults",
     async run({ apply, core, namespace }) {
       const ports = [
         { port: 53, name: "a" },
@@ -128,7 +128,7 @@ export const APPLY_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "answers an unusable quantity or base64 text with 500",
+    claim: "rejects an invalid quantity or base64 text with 500",
     async run({ apply, core }) {
       const reply = await apply(core("secrets", "s"), {
         apiVersion: "v1",
@@ -142,7 +142,7 @@ export const APPLY_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "refuses managedFields, another kind, and a missing manager",
+    claim: "rejects managedFields, another kind, and a missing manager",
     async run({ apply, core, call }) {
       const path = core("configmaps", "a");
 
@@ -165,7 +165,7 @@ export const APPLY_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "never re-creates by an apply that carries a uid",
+    claim: "never recreates an object by an apply that has a uid",
     async run({ apply, core }) {
       const reply = await apply(
         core("configmaps", "gone"),
@@ -177,7 +177,7 @@ export const APPLY_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "refuses another uid and a stale resourceVersion in the body",
+    claim: "rejects another uid and a stale resourceVersion in the body",
     async run({ apply, core }) {
       const first = await apply(core("configmaps", "a"), configMap("a", { k: "1" }));
       await apply(core("configmaps", "a"), configMap("a", { k: "2" }));
@@ -205,7 +205,7 @@ export const APPLY_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "folds update entries beyond ten into one",
+    claim: "merges Update entries beyond ten into one",
     async run({ core, call, get }) {
       await call({
         method: "POST",
@@ -231,7 +231,7 @@ export const APPLY_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "takes over from client-side apply without a conflict where the manager is kubectl",
+    claim: "takes over from client-side apply without a conflict if the manager is kubectl",
     async run({ apply, core, call }) {
       const last = JSON.stringify(configMap("a", { k: "1" }));
       const annotations = { "kubectl.kubernetes.io/last-applied-configuration": last };

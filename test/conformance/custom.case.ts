@@ -44,7 +44,7 @@ function thing(bench: Bench, version: string, spec: Json): Json {
 /** Custom resources: CRDs, pruning, defaults, validation, and added and removed versions. */
 export const CUSTOM_CASES: readonly Case[] = [
   {
-    claim: "serves a kind soon after its definition, and stops when that is deleted",
+    claim: "serves a kind soon after its CRD is created, and stops when the CRD is deleted",
     async run(bench) {
       await define(bench, [version("v1", { a: { type: "string" } })]);
       const { body } = await bench.get(`${DEFINITIONS}/things.${bench.namespace}.test`);
@@ -84,7 +84,7 @@ export const CUSTOM_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "answers an apply with 422 where it empties a map that is an object by schema",
+    claim: "rejects an apply with 422 if it empties a map whose schema type is object",
     async run(bench) {
       await define(bench, [version("v1", { sub: { type: "object", additionalProperties: { type: "string" } } })]);
       await bench.apply(things(bench, "v1", "x"), thing(bench, "v1", { sub: { a: "1" } }));
@@ -95,7 +95,7 @@ export const CUSTOM_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "drops a field given up at another version, and moves the entry to the new one",
+    claim: "drops a field that an apply at another version omits, and moves the entry to that version",
     async run(bench) {
       const fields = { a: { type: "string" }, b: { type: "string" } };
       await define(bench, [version("v1", fields), version("v2", fields, { storage: false })]);
@@ -110,8 +110,7 @@ export const CUSTOM_CASES: readonly Case[] = [
     },
   },
   {
-    claim:
-      "refuses every apply while an entry is of a version that the definition lost, but lets others write untracked",
+    claim: "rejects every apply while an entry has a version that the CRD has dropped, but accepts updates untracked",
     async run(bench) {
       const fields = { a: { type: "string" } };
       await define(bench, [version("v1", fields), version("v1alpha1", fields, { storage: false })]);
@@ -131,7 +130,7 @@ export const CUSTOM_CASES: readonly Case[] = [
       });
       await eventually("the version is gone", async () => (await bench.get(things(bench, "v1alpha1"))).status === 404);
 
-      const applied = await eventually("the apply is refused", async () => {
+      const applied = await eventually("the apply is rejected", async () => {
         const reply = await bench.apply(things(bench, "v1", "x"), thing(bench, "v1", { a: "1" }));
         return reply.status === 500 ? reply : undefined;
       });

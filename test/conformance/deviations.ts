@@ -14,7 +14,7 @@ export const DEVIATIONS: readonly Deviation[] = [
     id: "scale-reorders-field-sets",
     reason:
       "On the real server a write through `scale` re-encodes every managedFields entry with numeric list keys in another " +
-      "order (443 before 53), so that it and the next write move the resourceVersion although nothing changes.",
+      "order (443 before 53), so that it and the next write change the resourceVersion although no field changes.",
     matches: (sequence, { index, paths }) =>
       paths.every((path) => path.startsWith("/written:")) &&
       sequence.steps.slice(0, index + 1).some((step) => step.what.startsWith("scale")),
@@ -22,7 +22,7 @@ export const DEVIATIONS: readonly Deviation[] = [
   {
     id: "empty-inside-atomic",
     reason:
-      "Inside an atomic list of structs the real server tells an empty list from none until it is stored: whoever sends " +
+      "Inside an atomic list of structs the real server distinguishes an empty list from none until it is stored: a client that sends " +
       "`hosts: []` for an Ingress without hosts takes the list from its owner.",
     matches: ({ spec }, { step, paths }) =>
       spec.kind === "Ingress" &&

@@ -40,7 +40,7 @@ describeWithControlPlane(
     });
 
     it(
-      "does in generated sequences what the real one does",
+      "behaves like the real one in generated sequences",
       async () => {
         const unexplained: string[] = [];
         const accepted = new Map<string, number>();

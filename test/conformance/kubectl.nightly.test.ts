@@ -160,7 +160,7 @@ describeWithControlPlane("kubectl", (plane) => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  it("prints on the embedded API server what it prints on the real one", async (context) => {
+  it("prints the same on the embedded API server as on the real one", async (context) => {
     const probe = await kubectl(own, run("version --client -o json")).catch(() => undefined);
     if (probe === undefined) context.skip("there is no kubectl on PATH");
     const real = plane().kubeconfigFor("admin");

@@ -10,7 +10,7 @@ async function create(bench: Bench, name: string, metadata: Json = {}): Promise<
 /** Verbs, preconditions, selectors, pagination and rejections. */
 export const REQUEST_CASES: readonly Case[] = [
   {
-    claim: "makes a name from generateName",
+    claim: "generates a name from generateName",
     async run(bench) {
       const { body } = await bench.call({
         method: "POST",
@@ -22,7 +22,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "answers a second create with AlreadyExists and an absent object with NotFound",
+    claim: "returns AlreadyExists for a second create and NotFound for an absent object",
     async run(bench) {
       await create(bench, "a");
 
@@ -42,7 +42,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "tells a missing namespace by a NotFound that names it",
+    claim: "returns a NotFound that names a missing namespace",
     async run(bench) {
       const reply = await bench.call({
         method: "POST",
@@ -54,7 +54,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "refuses to create in a terminating namespace, and says why in a cause",
+    claim: "rejects a create in a terminating namespace, with a cause",
     async run(bench) {
       await create(bench, "held", { finalizers: ["example.com/x"] });
       await bench.call({ method: "DELETE", path: `/api/v1/namespaces/${bench.namespace}` });
@@ -69,7 +69,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "refuses an update with an old resourceVersion, and deletes with wrong preconditions",
+    claim: "rejects an update with an old resourceVersion, and a delete with wrong preconditions",
     async run(bench) {
       const { metadata } = await create(bench, "a");
       await bench.call({ method: "PUT", path: bench.core("configmaps", "a"), body: configMap("a", { k: "1" }) });
@@ -103,7 +103,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "marks an object with finalizers and lets go of it when the last one goes",
+    claim: "marks an object with finalizers as terminating, and deletes it when the last one is removed",
     async run(bench) {
       await create(bench, "a", { finalizers: ["example.com/x"] });
 
@@ -157,7 +157,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "refuses an unknown field selector",
+    claim: "rejects an unknown field selector",
     async run(bench) {
       const path = `/apis/coordination.k8s.io/v1/namespaces/${bench.namespace}/leases`;
 
@@ -184,7 +184,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "reports unknown fields as the client wishes",
+    claim: "reports unknown fields according to fieldValidation",
     async run(bench) {
       const post = (fieldValidation: string, name: string): Promise<Json> =>
         bench.call({
@@ -203,7 +203,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "refuses malformed JSON, an unknown content type, an unknown verb and a body that is too large",
+    claim: "rejects malformed JSON, an unknown content type, an unknown verb and a body that is too large",
     async run(bench) {
       const path = bench.core("configmaps");
 
@@ -233,7 +233,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "refuses a ConfigMap of more than a mebibyte and annotations of more than 256 KiB",
+    claim: "rejects a ConfigMap of more than 1 MiB and annotations of more than 256 KiB",
     async run(bench) {
       const data = await bench.call({
         method: "POST",
@@ -251,7 +251,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "answers an unknown group with plain text and an unknown resource of a known group with a Status",
+    claim: "returns plain text for an unknown group, and a Status for an unknown resource of a known group",
     async run(bench) {
       const group = await bench.get("/apis/unknown.example.com/v1/things");
       const resource = await bench.get("/apis/apps/v1/things");
@@ -264,7 +264,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "words immutability as the kind does",
+    claim: "uses each kind's own message for an immutable field",
     async run(bench) {
       await bench.call({
         method: "POST",
@@ -291,7 +291,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "refuses a cluster IP that another Service holds",
+    claim: "rejects a cluster IP that another Service has",
     async run(bench) {
       const service = (name: string): Json => ({
         apiVersion: "v1",
@@ -343,7 +343,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "refuses another role of a binding, another source and another mode of a volume",
+    claim: "rejects a change of a binding's role, or of a volume's source or mode",
     async run(bench) {
       const bindings = `/apis/rbac.authorization.k8s.io/v1/namespaces/${bench.namespace}/rolebindings`;
       const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" };
@@ -374,7 +374,7 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "evicts no Pod that a budget needs, and tells so in a cause",
+    claim: "rejects an eviction that violates a PodDisruptionBudget, with a cause",
     async run(bench) {
       const account = { metadata: { name: "default" } };
       await bench.call({ method: "POST", path: bench.core("serviceaccounts"), body: account });

@@ -43,7 +43,7 @@ export const WATCH_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "streams the state and then a bookmark where initial events are asked for",
+    claim: "streams the state and then a bookmark if initial events are requested",
     async run(bench) {
       await post(bench, "a", {}, { mode: "on" });
       const query = {
@@ -62,7 +62,7 @@ export const WATCH_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "refuses initial events without resourceVersionMatch",
+    claim: "rejects initial events without resourceVersionMatch",
     async run(bench) {
       const reply = await bench.call({
         method: "GET",
@@ -74,7 +74,7 @@ export const WATCH_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "starts with the state where no resourceVersion is given, and goes on with changes",
+    claim: "starts with the state if no resourceVersion is given, and continues with changes",
     async run(bench) {
       await post(bench, "a", {}, { mode: "on" });
       let changes: Promise<unknown> | undefined;
@@ -94,7 +94,7 @@ export const WATCH_CASES: readonly Case[] = [
   },
   {
     claim: "ends at timeoutSeconds with a bookmark",
-    skip: { real: "the real server sends bookmarks at moments of its own, and none in a watch of seconds" },
+    skip: { real: "the real server sends bookmarks on its own schedule, and none in a watch of a few seconds" },
     async run(bench) {
       const { metadata } = await post(bench, "a", {}, { mode: "on" });
 
@@ -109,7 +109,7 @@ export const WATCH_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "refuses a resourceVersion that is no number",
+    claim: "rejects a resourceVersion that is not a number",
     async run(bench) {
       const reply = await bench.call({
         method: "GET",
@@ -121,7 +121,7 @@ export const WATCH_CASES: readonly Case[] = [
     },
   },
   {
-    claim: "answers a list from the future with 504 and a cause",
+    claim: "rejects a list at a future resourceVersion with 504 and a cause",
     async run(bench) {
       const reply = await bench.call({
         method: "GET",
