@@ -243,7 +243,11 @@ describeWithControlPlane(
       };
 
       await manager.process.says(/^ERR: == Not the leader: /);
-      await eventually("it is ready", async () => (await manager.process.health("/readyz")).status === 200, PATIENT);
+      await eventually(
+        "the manager is ready",
+        async () => (await manager.process.health("/readyz")).status === 200,
+        PATIENT,
+      );
       expect(await valueAfterMarker()).toBeUndefined();
 
       await holdFollowed(admin, "master-2_77b0");

@@ -121,7 +121,7 @@ const PRECEDENCE: readonly Case[] = [
     resources: ["d", "b", "c", "a"].map((name) => named(name, "eno1")),
   },
   {
-    name: "a stronger policy without VFs, which only makes a resource",
+    name: "a higher-priority policy without VFs, which only makes a resource",
     policies: { p: { priority: 80 }, q: { priority: 2, numVfs: 0 } },
     spec: allOf("p", "eno1"),
     resources: [named("p", "eno1"), named("q", "eno1")],
@@ -136,7 +136,7 @@ const PRECEDENCE: readonly Case[] = [
     resources: [resource("p", { pfNames: ["eno1#3-9"], linkTypes: ["ether"] }), named("q", "eno1#0-4")],
   },
   {
-    name: "three disjoint ranges, listed from the strongest policy to the weakest",
+    name: "three disjoint ranges, listed from the highest priority to the lowest",
     policies: {
       p: { ...onPorts("eno1#2-3"), priority: 60 },
       q: { ...onPorts("eno1#5-5"), priority: 40 },
