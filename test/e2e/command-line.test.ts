@@ -79,7 +79,7 @@ function freePort(): Promise<number> {
 }
 
 const started = (daemon: Daemon): Promise<unknown> =>
-  eventually("the daemon says that it has started", () => daemon.output().includes("addon manager started"));
+  eventually("the daemon logs its start", () => daemon.output().includes("addon manager started"));
 
 const run = (path: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) =>
   spawnSync(path, args, { encoding: "utf8", env: { PATH: process.env.PATH ?? "", HOME: directory, ...env } });
@@ -105,7 +105,7 @@ describe("bin/keelson", () => {
     expect(stdout).toBe(`keelson ${version}\n`);
   });
 
-  it("is a plug-in of kubectl under another name", () => {
+  it("works as a kubectl plugin under another name", () => {
     const link = join(directory, "kubectl-keelson");
     symlinkSync(program, link);
 
@@ -113,7 +113,7 @@ describe("bin/keelson", () => {
     expect(run(program, ["plan", "--help"]).stdout).toContain("Usage: keelson plan");
   });
 
-  it("says what to do where it is not built", () => {
+  it("says what to do if it is not built", () => {
     const checkout = join(directory, "a checkout");
     mkdirSync(join(checkout, "bin"), { recursive: true });
     cpSync(program, join(checkout, "bin/keelson"));
@@ -124,7 +124,7 @@ describe("bin/keelson", () => {
     expect(stderr).toBe(`keelson: not built: run \`npm ci && npm run build\` in ${checkout}\n`);
   });
 
-  it("takes the Node.js that KEELSON_NODE names, and says where there is none", () => {
+  it("uses the Node.js that KEELSON_NODE names, and reports a missing one", () => {
     const node = join(directory, "my node");
     writeFileSync(node, '#!/bin/sh\necho "mine: $*"\n');
     chmodSync(node, 0o755);
@@ -136,7 +136,7 @@ describe("bin/keelson", () => {
     });
   });
 
-  it("makes Node.js small for the daemon alone, and gives flags, which take time, to none that is over at once", () => {
+  it("sizes the heap of Node.js by command, tunes malloc only for the daemon, and passes no flags for --help", () => {
     const node = join(directory, "echo-node");
     writeFileSync(node, '#!/bin/sh\necho "$MALLOC_ARENA_MAX $MALLOC_MMAP_THRESHOLD_: $*"\n');
     chmodSync(node, 0o755);
@@ -150,7 +150,7 @@ describe("bin/keelson", () => {
     expect(run(program, ["--help"], { KEELSON_NODE: node }).stdout).toBe(` : ${bundle} --help\n`);
   });
 
-  it("hands on arguments as they are", () => {
+  it("passes arguments on unchanged", () => {
     const { stderr } = run(program, ["plan", "--prune-limit", "a  b*'\""]);
 
     expect(stderr).toContain(`--prune-limit="a  b*'""`);
@@ -183,7 +183,7 @@ describe("the process", () => {
     expect(await daemon.ended).toEqual({ code: 0, signal: null });
   });
 
-  it("goes on after SIGHUP", async () => {
+  it("keeps running after SIGHUP", async () => {
     const daemon = startDaemon();
     await started(daemon);
     await eventually("the daemon serves", () => daemon.output().includes("Serving HTTP"));
@@ -194,7 +194,7 @@ describe("the process", () => {
     expect(await daemon.ended).toEqual({ code: 0, signal: null });
   });
 
-  it("takes a SIGHUP while it is still starting for what it is about to do", async () => {
+  it("survives a SIGHUP during startup", async () => {
     // Reading a kubeconfig from a named pipe blocks until the test writes to it.
     const kubeconfig = join(directory, "kubeconfig.pipe");
     spawnSync("mkfifo", [kubeconfig]);
@@ -203,25 +203,25 @@ describe("the process", () => {
 
     daemon.child.kill("SIGHUP");
     writeFileSync(kubeconfig, KUBECONFIG);
-    await eventually("it has started all the same", () => daemon.output().includes("Serving HTTP"));
+    await eventually("the daemon has started", () => daemon.output().includes("Serving HTTP"));
     daemon.child.kill("SIGTERM");
 
     expect(await daemon.ended).toEqual({ code: 0, signal: null });
   });
 
-  it("goes on where the reader of its log goes away", async () => {
+  it("keeps running if the reader of its log closes the pipe", async () => {
     const daemon = startDaemon("--log-level", "debug");
     await started(daemon);
 
     daemon.child.stdout?.destroy();
     // The retries against the API server write further log lines. The process must survive them and handle a signal.
-    await eventually("the daemon still lives", () => daemon.child.exitCode === null);
+    await eventually("the daemon still runs", () => daemon.child.exitCode === null);
     daemon.child.kill("SIGTERM");
 
     expect(await daemon.ended).toEqual({ code: 0, signal: null });
   });
 
-  it("goes on where the disk of its log is full", async () => {
+  it("keeps running if the disk of its log is full", async () => {
     const port = await freePort();
     const daemon = startDaemon("--log-file", "/dev/full", "--http-address", `127.0.0.1:${port}`);
     await eventually("the daemon is alive", async () => (await fetch(`http://127.0.0.1:${port}/livez`)).ok);
@@ -231,7 +231,7 @@ describe("the process", () => {
     expect(await daemon.ended).toEqual({ code: 0, signal: null });
   });
 
-  it("logs to a file where it is told to, its failure too, and says on stdout where that is", () => {
+  it("writes its log and its failure to --log-file, and prints that path on stdout", () => {
     const path = join(directory, "logs/keelson.log");
 
     const { status, stdout, stderr } = run(program, ["run", "--log-file", path, "--http-tls-cert", "/nonexistent"]);
@@ -242,7 +242,7 @@ describe("the process", () => {
     expect(readFileSync(path, "utf8")).toMatch(/ERR: == .*--http-tls-key/);
   });
 
-  it("goes on, and logs to stdout, where the log file cannot be opened", async () => {
+  it("logs to stdout if the log file cannot be opened", async () => {
     const daemon = startDaemon("--log-file", directory);
     await started(daemon);
 
@@ -251,38 +251,40 @@ describe("the process", () => {
     expect(await daemon.ended).toEqual({ code: 0, signal: null });
   });
 
-  it("waits for a kubeconfig that comes later, alive and not ready meanwhile", async () => {
+  it("waits for a missing kubeconfig, and is live but not ready meanwhile", async () => {
     const port = await freePort();
     const kubeconfig = join(directory, "later.conf");
     const daemon = startDaemon("--kubeconfig", kubeconfig, "--http-address", `127.0.0.1:${port}`);
     const probe = async (name: string): Promise<string> => (await fetch(`http://127.0.0.1:${port}/${name}`)).text();
-    await eventually("it is alive", async () => (await probe("livez")) === "ok");
+    await eventually("the daemon is live", async () => (await probe("livez")) === "ok");
     expect(await probe("readyz")).toContain("later.conf does not exist");
 
     writeFileSync(kubeconfig, KUBECONFIG);
 
-    await eventually("it goes on", async () => (await probe("readyz")).includes("waiting for the API server"));
+    await eventually("the daemon has read the kubeconfig", async () =>
+      (await probe("readyz")).includes("waiting for the API server"),
+    );
     daemon.child.kill("SIGTERM");
     expect(await daemon.ended).toEqual({ code: 0, signal: null });
   });
 
   it("may be stopped while it waits for a kubeconfig", async () => {
     const daemon = startDaemon("--kubeconfig", join(directory, "never.conf"));
-    await eventually("it waits", () => daemon.output().includes("waiting for a kubeconfig"));
+    await eventually("the daemon waits for a kubeconfig", () => daemon.output().includes("waiting for a kubeconfig"));
 
     daemon.child.kill("SIGTERM");
 
     expect(await daemon.ended).toEqual({ code: 0, signal: null });
   });
 
-  it("ends quietly where its reader has seen enough", () => {
+  it("exits quietly if its output pipe is closed", () => {
     const { stdout, stderr } = spawnSync("sh", ["-c", `'${program}' run --help | head -n 1`], { encoding: "utf8" });
 
     expect(stdout).toContain("Usage");
     expect(stderr).toBe("");
   });
 
-  it("answers a command that cannot reach its cluster with 4, and says where", () => {
+  it("exits with 4 and names the server if the cluster is unreachable", () => {
     const { status, stderr } = run(program, ["status", "--server", "https://127.0.0.1:1", "--request-timeout", "1s"]);
 
     expect(status).toBe(4);

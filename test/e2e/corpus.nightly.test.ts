@@ -145,7 +145,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     return found;
   }
 
-  it("comes out as kubectl apply leaves it, server defaults included", async () => {
+  it("gives the same objects as kubectl apply, server defaults included", async () => {
     expect(byKubectl.size).toBeGreaterThan(100);
     const [mine, other] = await Promise.all([live(ours), live(theirs)]);
 
@@ -159,7 +159,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     expect(different).toEqual([]);
   });
 
-  it("takes over what kubectl has been keeping: no field changes, nothing restarts, and kubectl can go on", async () => {
+  it("adopts kubectl's objects without changing a field or restarting a Pod, and kubectl can still apply them", async () => {
     const flags = ["--kubeconfig", theirs.kubeconfigFor("keelson")];
     // Each rollout of a workload creates a ReplicaSet or a ControllerRevision.
     const rollouts = async () =>
@@ -180,7 +180,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     expect(back.stdout).toMatch(/configured|unchanged/);
   });
 
-  it("lists what cannot be applied with file and line, and stops nothing else", () => {
+  it("reports invalid objects with file and line, and applies the rest", () => {
     const failed = first.objects.filter(({ outcome }) => outcome === "failed" || outcome === "skipped");
 
     expect(first.problems.filter(({ message }) => message.includes("unrendered template")).length).toBeGreaterThan(3);
@@ -191,7 +191,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     );
   });
 
-  it("moves no resourceVersion in a second pass, and applies only what the server has rejected", async () => {
+  it("changes no resourceVersion in a second pass, and reapplies only rejected objects", async () => {
     const before = await live(ours);
     const from = (await ours.requests({ user: "keelson" })).length;
 
@@ -209,7 +209,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     expect([...new Set(patches)].sort()).toEqual(["cloud-pvl-admission.k8s.io"]);
   });
 
-  it("plans exactly the steps that an apply then executes, and as problems those that the API server refuses", async () => {
+  it("plans exactly the steps that apply then executes, and lists rejected ones as problems", async () => {
     const plan = (await keelson("plan", [])) as Report;
     const apply = (await keelson("apply", [])) as Report;
 

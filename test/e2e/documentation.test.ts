@@ -237,7 +237,7 @@ describe("documentation", () => {
 
       const host = runnable.some(({ isOnHost }) => isOnHost);
       if (host && process.getuid?.() !== 0) {
-        process.stderr.write(`\n*** ${name} is not executed: only root can give it folders of the host's ***\n`);
+        process.stderr.write(`\n*** ${name} is not executed: only root can simulate a host for it ***\n`);
         skip("needs root");
       }
 
@@ -267,7 +267,7 @@ describe("documentation", () => {
     },
   );
 
-  it("has no block in another shell's name, which nobody would execute", () => {
+  it("has no block marked as another shell, which this test would not run", () => {
     const strays = PAGES.flatMap((name) => {
       const page = readFileSync(join(repositoryRoot, name), "utf8");
       return [...page.matchAll(/^\s*```(bash|shell|console|zsh)\b/gm)].map(([fence]) => `${name}: ${fence}`);

@@ -145,7 +145,7 @@ describeWithControlPlane(
     const comesTo = (name: string, value: string | undefined): Promise<unknown> =>
       eventually(`${name} is ${value}`, async () => (await contentOf(name)) === value, PATIENT);
 
-    it.concurrent("is one revision for each set that was applied, and none for a restart or an empty directory", async (context) => {
+    it.concurrent("has one revision for each applied set, and none for a restart or an empty directory", async (context) => {
       const bed = new Bed(context, "made");
       const { daemon, set } = bed;
       await daemon.says(/Leading/);
@@ -174,18 +174,22 @@ describeWithControlPlane(
       };
       const before = (await ownSecrets()).length;
       daemon.start();
-      await eventually("it has looked", async () => (await ownSecrets()).length > before, PATIENT);
-      await daemon.statusWhere(admin, "it knows the revision", (now) => "revision" in now && now.revision === 3);
+      await eventually("the daemon has read the revisions", async () => (await ownSecrets()).length > before, PATIENT);
+      await daemon.statusWhere(admin, "the status has the revision", (now) => "revision" in now && now.revision === 3);
       expect((await ownSecrets()).slice(before)).toEqual([expect.stringMatching(/^list /)]);
       expect(await bed.history()).toHaveLength(3);
     });
 
-    it.concurrent("stands in Secrets that kubectl finds by labels, one copy of what did not change", async (context) => {
+    it.concurrent("is stored in labelled Secrets, with one copy of unchanged objects", async (context) => {
       const bed = new Bed(context, "stored", { env: { KEELSON_REVISIONS: "2" } });
       const { daemon, set } = bed;
       for (const value of ["1", "2", "3"]) {
         daemon.write("a.yaml", file(configMap(`${set}-a`, value), configMap(`${set}-b`)));
-        await eventually("its revision", async () => (await newest(bed))?.changed === (value === "1" ? 0 : 1), PATIENT);
+        await eventually(
+          "the revision is stored",
+          async () => (await newest(bed))?.changed === (value === "1" ? 0 : 1),
+          PATIENT,
+        );
         await comesTo(`${set}-a`, value);
         await eventually("stored", async () => (await newest(bed))?.revision === Number(value), PATIENT);
       }
@@ -204,7 +208,7 @@ describeWithControlPlane(
       expect((await bed.history()).map(({ revision }) => revision)).toEqual([2, 3]);
     });
 
-    it.concurrent("shows revisions and what differs between them, without any value of a Secret", async (context) => {
+    it.concurrent("shows revisions and their differences without Secret values", async (context) => {
       const [old, young] = ["old-secret-value", "young-secret-value"];
       const bed = new Bed(context, "shown");
       const { daemon, set } = bed;
@@ -233,7 +237,7 @@ describeWithControlPlane(
       await bed.run("audit");
       await admin.patch(`/api/v1/namespaces/default/secrets/${set}-s`, { stringData: { a: "tampered-secret-value" } });
       await eventually(
-        "its drift is put down",
+        "the drift is in the journal",
         async () => (await bed.lines("--object", `secret/${set}-s`)).at(-1)?.cause.startsWith("drift"),
         PATIENT,
       );
@@ -243,7 +247,7 @@ describeWithControlPlane(
       expect(values.filter((value) => everything.some((text) => text.includes(value)))).toEqual([]);
     });
 
-    it.concurrent("goes back to a revision at once and holds it, over a SIGKILL, until somebody resumes", async (context) => {
+    it.concurrent("rolls back at once, and stays pinned across a SIGKILL until a resume", async (context) => {
       const bed = new Bed(context, "hold");
       const { daemon, set } = bed;
       daemon.write("a.yaml", file(configMap(`${set}-a`), configMap(`${set}-b`)));
@@ -282,7 +286,7 @@ describeWithControlPlane(
       expect(causes.some((cause) => /^resume: resume by .*, from revision 1$/.test(cause))).toBe(true);
     });
 
-    it.concurrent("refuses to go back where a kind of the old set is served no more, and says which", async (context) => {
+    it.concurrent("rejects a rollback to a revision whose kind is no longer served, and names the kind", async (context) => {
       const bed = new Bed(context, "refused");
       const { daemon, set } = bed;
       const singular = `gadget${set.replaceAll(/[^a-z]/g, "")}`;
@@ -294,7 +298,7 @@ describeWithControlPlane(
       await bed.revisions(2);
       await admin.delete(`/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${singular}s.faults.dev`);
       await eventually(
-        "it is gone",
+        "the kind is no longer served",
         async () => (await admin.get(`/apis/faults.dev/v1/${singular}s`)) === undefined,
         PATIENT,
       );
@@ -309,7 +313,7 @@ describeWithControlPlane(
       expect((await bed.run("rollback", "7")).err).toContain("the stored revisions are 1, 2");
     });
 
-    it.concurrent("leaves what is paused alone and tells of its drift, until the time is over or somebody ends it", async (context) => {
+    it.concurrent("writes nothing to paused objects and reports their drift, until the pause expires or is ended", async (context) => {
       const bed = new Bed(context, "pause");
       const { daemon, set } = bed;
       daemon.write("a.yaml", file(configMap(`${set}-a`)));
@@ -325,7 +329,7 @@ describeWithControlPlane(
         expect([refused.code, refused.err]).toEqual([3, expect.stringContaining(why)]);
       }
       await bed.json("pause", `cm/${set}-a`, "-n", "default", "--for", "2h", "--reason", "a test");
-      await eventually("the status has it, though nothing else happens", async () => {
+      await eventually("the status shows the pause without any other change", async () => {
         const { pauses = [] } = await bed.json<{ readonly pauses?: readonly object[] }>("status");
         return pauses.length === 1;
       });
@@ -353,7 +357,7 @@ describeWithControlPlane(
       expect(daemon.said(/is no longer paused/)).toBe(2);
     });
 
-    it.concurrent("puts each write down with its cause and what it changed, and finds a changed or missing line", async (context) => {
+    it.concurrent("journals each write with its cause and fields, and detects a changed or missing line", async (context) => {
       const bed = new Bed(context, "audit");
       const { daemon, set } = bed;
       await admin.create("/api/v1/namespaces/default/configmaps", {
@@ -372,7 +376,7 @@ describeWithControlPlane(
       await comesTo(`${set}-a`, undefined);
       daemon.write("bad.yaml", file({ ...configMap(`${set}-bad`), data: { "not a key!": "1" } }));
       const about = (name: string): Promise<readonly Line[]> => bed.lines("--object", `configmap/${set}-${name}`);
-      await eventually("the refusal is put down", async () => (await about("bad")).length > 0, PATIENT);
+      await eventually("the rejection is in the journal", async () => (await about("bad")).length > 0, PATIENT);
 
       expect((await about("a")).map(({ action, result, cause }) => `${action} ${result}: ${cause}`)).toEqual([
         "create created: not in the cluster",
@@ -399,7 +403,7 @@ describeWithControlPlane(
       expect(await bed.run("audit", "verify")).toMatchObject({ code: 1, out: expect.stringContaining("missing") });
     });
 
-    it.concurrent("goes on where its journal cannot be written, says so, and writes it down later", async (context) => {
+    it.concurrent("keeps reconciling if its journal is not writable, reports that, and writes the entries later", async (context) => {
       const root = mkdtempSync(join(tmpdir(), "keelson-history-"));
       context.onTestFinished(() => rmSync(root, { recursive: true, force: true }));
       const blocked = join(root, "state");
@@ -424,7 +428,7 @@ describeWithControlPlane(
       expect((await bed.run("audit", "verify")).code).toBe(0);
     });
 
-    it.concurrent("is one unbroken line of revisions where two leaders take turns", async (context) => {
+    it.concurrent("numbers revisions consecutively if two leaders alternate", async (context) => {
       const set = fresh("turns");
       const env = { ADDON_MANAGER_LEADER_ELECTION: "lease" };
       const one = new Bed(context, "turns", { set, env });
@@ -457,7 +461,7 @@ describeWithControlPlane(
     });
 
     it.runIf(corpus !== undefined)(
-      "goes back to an earlier set of real add-ons, and forward again, without a trace",
+      "rolls real add-ons back and forward again, and restores the same objects",
       async (context) => {
         const bed = new Bed(context, "corpus");
         await bed.daemon.end();
@@ -536,7 +540,7 @@ describeWithControlPlane(
       return JSON.stringify(await admin.find(`/api/v1/namespaces/keelson-system/configmaps/keelson-status-${set}`));
     }
 
-    it("keeps no more than what it is told to", async () => {
+    it("keeps only the configured number of revisions", async () => {
       const stored = await admin.list(`${SECRETS}?labelSelector=app.kubernetes.io/part-of=keelson`);
 
       expect(stored.every(({ immutable }) => immutable === true)).toBe(true);

@@ -26,13 +26,13 @@ spec:
 
 // As on a single-server k3s, whose controller manager takes part in no election.
 describeWithControlPlane(
-  "on the way",
+  "a new user",
   (plane) => {
     const bed = useBed(plane);
     const replicas = async (): Promise<number> =>
       (await plane().kubectlJson<{ spec: { replicas: number } }>("get", "deployment", "web")).spec.replicas;
 
-    it("somebody with a single-server k3s has only to start the service", async () => {
+    it("only has to start the service on a single-server k3s", async () => {
       const labels = { "node-role.kubernetes.io/control-plane": "true" };
       const node = { apiVersion: "v1", kind: "Node", metadata: { name: hostname(), labels } };
       await bed.kubectl("create", "-f", "-", { input: JSON.stringify(node) });
@@ -40,15 +40,17 @@ describeWithControlPlane(
 
       const service = bed.start("run", "--addon-path", path, "--http-address", "off", "--set", "k3s");
 
-      await eventually("it names the flag", () => service.output().includes("--leader-elect=false"));
-      await eventually("it acts by itself", () => bed.kubectl("get", "configmap", "greeting"), { timeoutMs: 60_000 });
+      await eventually("the log names the flag", () => service.output().includes("--leader-elect=false"));
+      await eventually("the service leads without a Lease", () => bed.kubectl("get", "configmap", "greeting"), {
+        timeoutMs: 60_000,
+      });
       expect(service.output()).toContain("this is the only control-plane node: running without leader election");
       await bed.kubectl("patch", "configmap", "greeting", "--type=merge", "-p", '{"data":{"key":"bye"}}');
-      await eventually("drift is put back", () => service.output().includes("drift: data.key hello→bye"));
+      await eventually("the drift is reverted", () => service.output().includes("drift: data.key hello→bye"));
       expect(bed.keelson("wait", "--set", "k3s", "--timeout", "30s").code).toBe(0);
     });
 
-    it("somebody who knows kubectl finds in its first hour what kubectl does, and the way back", async () => {
+    it("finds the equivalents of kubectl's diff, apply, rollout undo and delete", async () => {
       const path = bed.directory("first", { "web.yaml": web(0), "greeting.yaml": configMap("first", "one") });
       const file = join(path, "greeting.yaml");
       const text = async () => (await plane().kubectlJson<{ data: { key: string } }>("get", "cm", "first")).data.key;
@@ -63,31 +65,31 @@ describeWithControlPlane(
       const daemon = bed.daemon("first", path);
       expect(bed.keelson("wait", "--set", "first", "--timeout", "60s").code).toBe(0);
       await bed.kubectl("scale", "deployment/web", "--replicas=3");
-      await eventually("the scale is put back", async () => (await replicas()) === 0);
+      await eventually("the scale is reverted", async () => (await replicas()) === 0);
       const paused = bed.keelson("pause", "deploy/web", "--for", "1h", "--set", "first");
       expect(paused).toMatchObject({ code: 0 });
-      await eventually("the pause is known", () => daemon.output().includes("Deployment default/web is paused until"));
+      await eventually("the pause is active", () => daemon.output().includes("Deployment default/web is paused until"));
       await bed.kubectl("scale", "deployment/web", "--replicas=3");
       await bed.kubectl("patch", "configmap", "first", "--type=merge", "-p", '{"data":{"key":"other"}}');
-      await eventually("what is not paused is put back", async () => (await text()) === "one");
+      await eventually("the drift of an object that is not paused is reverted", async () => (await text()) === "one");
       expect(await replicas()).toBe(3);
       expect(bed.keelson("unpause", "deploy/web", "--set", "first").code).toBe(0);
-      await eventually("the scale is put back after the pause", async () => (await replicas()) === 0);
+      await eventually("the scale is reverted after the pause", async () => (await replicas()) === 0);
 
       // rollout undo, for the whole set
       writeFileSync(file, configMap("first", "two"));
       await eventually("the change is applied", async () => (await text()) === "two");
       const revisions = () => bed.keelson("history", "--set", "first").out;
-      await eventually("it is a revision", () => /^ *2\b/m.test(revisions()));
+      await eventually("the revision is stored", () => /^ *2\b/m.test(revisions()));
       expect(bed.keelson("rollback", "1", "--yes", "--set", "first").code).toBe(0);
-      await eventually("the first one is back", async () => (await text()) === "one");
+      await eventually("the first revision is applied", async () => (await text()) === "one");
       expect(bed.keelson("resume", "--set", "first").code).toBe(0);
-      await eventually("the directory counts again", async () => (await text()) === "two");
+      await eventually("the directory is applied again", async () => (await text()) === "two");
 
       // delete -f
       rmSync(file);
       const gone = async () => (await bed.kubectl("get", "cm", "first", "--ignore-not-found")).stdout === "";
-      await eventually("the object goes with its file", gone);
+      await eventually("the object of the removed file is deleted", gone);
     });
   },
   { controllerManagerFlags: ["--leader-elect=false"] },

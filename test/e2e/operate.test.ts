@@ -17,5 +17,5 @@ describeWithControlPlane("operating a cluster with keelson", (plane) => {
   describe("Events", () => eventCases(bed));
   describe("ApplySets", () => applySetCases(bed));
   describe("keelson status and wait", () => statusCases(bed));
-  describe("waiting, pauses and holds", () => waitingCases(bed));
+  describe("waiting, pauses and held prunes", () => waitingCases(bed));
 });

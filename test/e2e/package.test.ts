@@ -64,7 +64,7 @@ describe("the package", () => {
 
   afterAll(() => rmSync(work, { recursive: true, force: true }));
 
-  it("is small and holds program, templates, definitions and types", () => {
+  it("is small, and contains the program, templates, CRDs and types", () => {
     const paths = packed.files.map(({ path }) => path);
 
     expect(packed.size).toBeLessThan(MAX_PACKED);
@@ -85,18 +85,18 @@ describe("the package", () => {
     expect(paths.filter((path) => /^(src|test|node_modules)\/|[.]map$|[.]meta[.]json$/.test(path))).toEqual([]);
   });
 
-  it("installs into an empty project without a network, and nothing with it", () => {
+  it("installs into an empty project without a network or dependencies", () => {
     expect(readdirSync(join(project, "node_modules")).filter((name) => !name.startsWith("."))).toEqual(["keelson"]);
   });
 
-  it("runs as keelson and as a plug-in of kubectl", () => {
+  it("runs as keelson and as a kubectl plugin", () => {
     const bin = join(project, "node_modules/.bin");
 
     expect(mustRun(join(bin, "keelson"), ["version"])).toMatch(`keelson ${packed.version} `);
     expect(mustRun(join(bin, "kubectl-keelson"), ["plan", "--help"])).toContain("Usage: kubectl keelson plan");
   });
 
-  it("has all that its commands need", () => {
+  it("contains the files that its commands need", () => {
     const keelson = join(project, "node_modules/.bin/keelson");
     const examples = join(project, "node_modules/keelson/examples");
 
@@ -110,7 +110,7 @@ describe("the package", () => {
     });
   });
 
-  it.each(examples)("does what its page says: $title", ({ title, code }) => {
+  it.each(examples)("prints the documented output: $title", ({ title, code }) => {
     const file = join(project, `${title.replaceAll(" ", "-")}.js`);
     writeFileSync(file, code);
 
@@ -129,7 +129,7 @@ describe("the package", () => {
     expect(Object.keys(library).filter((name) => !new RegExp(`\\b${name}\\b`).test(page))).toEqual([]);
   });
 
-  it("has types that a strict project compiles the examples with", () => {
+  it("has types with which a strict project compiles the examples", () => {
     for (const { title, code } of examples) writeFileSync(join(project, `${title.replaceAll(" ", "-")}.js`), code);
     const compilerOptions = {
       strict: true,

@@ -46,7 +46,7 @@ async function startSandbox(name: string, ...args: readonly string[]): Promise<S
   child.stderr.on("data", (part: Buffer) => (output += part.toString()));
   const ended = new Promise<number | null>((resolve) => child.on("exit", (code) => resolve(code)));
   await eventually("the kubeconfig appears", () => {
-    if (child.exitCode !== null) throw new TypeError(`keelson sandbox ended: ${output}`);
+    if (child.exitCode !== null) throw new TypeError(`keelson sandbox exited: ${output}`);
     return existsSync(kubeconfig);
   });
   return {
@@ -111,7 +111,7 @@ describe("keelson sandbox", () => {
     expect(readdirSync(join(directory, "tmp")).filter((name) => name.startsWith("keelson-sandbox"))).toEqual([]);
   });
 
-  it("goes on from what another one saved", async () => {
+  it("restores the state that another sandbox saved", async () => {
     const state = join(directory, "state.json");
     const first = await startSandbox("first", "--load", examples, "--save", state);
     first.child.kill("SIGHUP");
@@ -126,7 +126,7 @@ describe("keelson sandbox", () => {
     expect(await second.stop()).toBe(0);
   });
 
-  it("refuses manifests that cannot be applied, a snapshot that is none, and a foreign kubeconfig", () => {
+  it("rejects invalid manifests, an invalid snapshot, and a kubeconfig that it did not write", () => {
     const bad = join(directory, "bad");
     mkdirSync(bad);
     writeFileSync(join(bad, "a.yaml"), "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: nowhere}\n");
@@ -143,7 +143,7 @@ describe("keelson sandbox", () => {
     expect(readFileSync(join(directory, "foreign"), "utf8")).toBe("apiVersion: v1\nkind: Config\n");
   });
 
-  it("says that its port is taken", async () => {
+  it("reports that its port is in use", async () => {
     const first = await startSandbox("port");
     const { port } = new URL(server(first));
 
@@ -152,7 +152,7 @@ describe("keelson sandbox", () => {
     expect({ status, stderr }).toEqual({ status: 4, stderr: expect.stringContaining(`127.0.0.1:${port}`) });
   });
 
-  it(`holds ${MANY} objects within 150 MB (needs /proc)`, async (context) => {
+  it(`stores ${MANY} objects within 150 MB (needs /proc)`, async (context) => {
     if (!existsSync("/proc/self/status")) return context.skip("there is no /proc");
     const path = join(directory, "many.json");
     writeFileSync(path, JSON.stringify(manyObjects()));
@@ -226,7 +226,7 @@ describe("keelson plan --offline", () => {
 });
 
 describe("keelson demo", () => {
-  it("shows drift repaired, a broken file held, a removed one pruned, the way back, and leaves nothing behind", () => {
+  it("shows reverted drift, a held prune, a prune and a rollback, and cleans up", () => {
     const { status, stdout, stderr } = keelson("demo");
 
     expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
@@ -244,7 +244,7 @@ describe("keelson demo", () => {
     expect(readdirSync(join(directory, "tmp")).filter((name) => name.startsWith("keelson-demo"))).toEqual([]);
   });
 
-  it("shows the SR-IOV operator on nodes that pretend to have cards, one drained after the other", () => {
+  it("shows the SR-IOV operator draining nodes with simulated NICs, one at a time", () => {
     const { status, stdout, stderr } = keelson("demo", "--sriov");
 
     expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
@@ -255,15 +255,19 @@ describe("keelson demo", () => {
     expect(stdout).toMatch(/exit code 0/);
   });
 
-  it("stays with --keep until it is stopped", async () => {
+  it("keeps running with --keep until it is stopped", async () => {
     const child = spawn(program, ["demo", "--keep"], { env: environment });
     children.push(child);
     let output = "";
     child.stdout.on("data", (part: Buffer) => (output += part.toString()));
     const ended = new Promise((resolve) => child.on("exit", resolve));
-    const path = await eventually("it stays", () => /^export KUBECONFIG=(.+)$/m.exec(output)?.[1], {
-      timeoutMs: 60_000,
-    });
+    const path = await eventually(
+      "the demo prints its kubeconfig",
+      () => /^export KUBECONFIG=(.+)$/m.exec(output)?.[1],
+      {
+        timeoutMs: 60_000,
+      },
+    );
 
     expect(keelson("status", "--kubeconfig", path).stdout).toContain("converged");
     child.kill("SIGINT");
@@ -273,7 +277,7 @@ describe("keelson demo", () => {
 });
 
 describe("the bundle", () => {
-  it("answers its version without anything beside it, and has the API server apart", () => {
+  it("prints its version without other files, and has the API server in a separate bundle", () => {
     const alone = join(directory, "alone");
     mkdirSync(join(alone, "dist"), { recursive: true });
     for (const file of ["bin", "dist/keelson.js", "package.json"]) {

@@ -51,7 +51,7 @@ describeWithControlPlane(
 
     const configured = (numVfs: number): Promise<unknown> =>
       eventually(
-        "both nodes have their functions",
+        "both nodes have their VFs",
         async () => {
           const found = await Promise.all(["worker-1", "worker-2"].map(functionsOf));
           if (found.every((count) => count === numVfs)) return true;
@@ -72,7 +72,7 @@ describeWithControlPlane(
       const pod = await new DrainedNode(admin, NAMESPACE, "worker-1").runPod("in-the-way");
       await admin.patch(`${GROUP}/sriovnetworknodepolicies/intel-workers`, { spec: { numVfs: 4 } });
       await configured(4);
-      expect(await admin.get(pod), "it was evicted").toBeUndefined();
+      expect(await admin.get(pod), "the Pod was evicted").toBeUndefined();
       await plane().kubectl("apply", "-f", join(repositoryRoot, "examples/sriov/network.yaml"));
       await plane().kubectl("wait", "--for=create", "network-attachment-definition/fast", "--timeout=30s");
       await plane().kubectl("patch", "net-attach-def", "fast", "--type=merge", "-p", '{"spec":{"config":"{}"}}');

@@ -67,7 +67,7 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
     return { child, output: () => output, ended };
   }
 
-  it("keelson run --controllers sriov-operator-config makes the operands, is ready, and stops in good order", async () => {
+  it("keelson run --controllers sriov-operator-config creates the operands, becomes ready, and stops gracefully", async () => {
     const environment = { ...ENVIRONMENT, NAMESPACE };
     const args = ["run", "--controllers", "sriov-operator-config", "--http-address", "127.0.0.1:0"];
     const daemon = start("keelson", args, environment);
@@ -82,7 +82,7 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
 
     const path = pathTo("Config", "default", NAMESPACE);
     await eventually(
-      "it is ready",
+      "the config is ready",
       async () => {
         if (isInSync(await admin.find(path))) return true;
         throw new TypeError(daemon.output());
@@ -93,14 +93,14 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
     expect(found.every((each) => each !== undefined)).toBe(true);
     const address = /Serving HTTP address=(\S+)/.exec(daemon.output())?.[1];
     await eventually(
-      "its probe says so",
+      "the readiness probe succeeds",
       async () => (await fetch(`http://${address}/readyz`)).status === 200,
       PATIENT,
     );
 
     await admin.delete(pathTo("DaemonSet", "sriov-device-plugin", NAMESPACE));
     await eventually(
-      "what is deleted comes back",
+      "a deleted operand is recreated",
       async () => (await admin.get(pathTo("DaemonSet", "sriov-device-plugin", NAMESPACE))) !== undefined,
       PATIENT,
     );
@@ -133,7 +133,7 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
     ["keelson", ["sriov-webhook"]],
     ["webhook", ["start", "--alsologtostderr=true", "--v=3"]],
   ] as const)(
-    "%s %j is asked by the API server over TLS, and takes a new certificate without a restart",
+    "%s %j serves the API server over TLS, and reloads its certificate without a restart",
     async ([program, words]) => {
       const nics = {
         apiVersion: "v1",
@@ -149,7 +149,7 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
       const flags = ["--port=0", `--tls-cert-file=${certFile}`, `--tls-private-key-file=${keyFile}`];
       const server = start(program, [...words, ...flags], { NAMESPACE });
       const port = await eventually(
-        "it says where it serves",
+        "the webhook logs its address",
         () => {
           const named = /reviews on port (\d+)/.exec(server.output())?.[1];
           if (named === undefined) throw new TypeError(server.output());
@@ -197,7 +197,7 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
    */
   async function expectDenied(config: object): Promise<void> {
     const told = await eventually(
-      "a config of another name is refused",
+      "a config of another name is rejected",
       async () => {
         const denied = await admin.create(`${collection("Config", NAMESPACE)}`, config).then(
           () => undefined,
@@ -205,7 +205,7 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
         );
         if (denied?.includes("denied the request")) return denied;
         await admin.delete(pathTo("Config", "other", NAMESPACE));
-        throw new TypeError(`it was not: ${denied}`);
+        throw new TypeError(`the config was not rejected as expected: ${denied}`);
       },
       PATIENT,
     );

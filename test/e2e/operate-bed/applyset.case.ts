@@ -22,7 +22,7 @@ export function applySetCases({ directory, apply, inSet, daemon, kubectl }: Bed)
   const membersOf = async (id: string): Promise<readonly string[]> =>
     (await kubectl("get", "cm", "-A", "-l", `${PART_OF}=${id}`, "-o", "name")).stdout.trim().split("\n");
 
-  it("adopts a set of kubectl's, keeps it as an ApplySet, and stops when told so", async () => {
+  it("adopts kubectl's ApplySet, maintains it, and stops when that is switched off", async () => {
     const legacy = ["as-a", "as-b", "as-left"].map((name) => `${configMap(name, "x")}  more: m\n`).join("---\n");
     const pruning = [
       "apply",
@@ -66,7 +66,7 @@ export function applySetCases({ directory, apply, inSet, daemon, kubectl }: Bed)
     const id = (await parent()).metadata.labels["applyset.kubernetes.io/id"] ?? "";
     const running = daemon("as", path, "--applyset");
     // kubectl's field is removed, because we took over its fields and the manifests do not have it.
-    await eventually("the members are as declared", async () => {
+    await eventually("the members are in sync", async () => {
       expect((await get("cm", "as-a")).data).toEqual({ key: "x" });
       expect((await get("cm", "as-b")).data).toEqual({ key: "x" });
       return true;
@@ -90,7 +90,7 @@ export function applySetCases({ directory, apply, inSet, daemon, kubectl }: Bed)
     expect(await membersOf(id)).toEqual(["configmap/as-a", "configmap/as-b"]);
   });
 
-  it("touches no parent that another tool keeps, and marks nothing then", async () => {
+  it("changes neither a parent that another tool manages nor the members' labels", async () => {
     await kubectl(
       "annotate",
       "cm",

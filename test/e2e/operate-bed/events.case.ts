@@ -48,7 +48,7 @@ export function eventCases({ directory, daemon, keelson, kubectl }: Bed): void {
   const patch = (name: string, value: string) =>
     kubectl("patch", "cm", name, "--type=merge", "-p", `{"data":{"key":"${value}"}}`, "--field-manager=rival");
 
-  it("tells on each object what was done to it, by whose doing, and finds a fight", async () => {
+  it("records an Event for each write and its cause, and detects a field manager conflict", async () => {
     const path = directory("events", {
       "a.yaml": configMap("ev-a", "one"),
       "gone.yaml": configMap("ev-gone", "one"),
@@ -78,7 +78,7 @@ export function eventCases({ directory, daemon, keelson, kubectl }: Bed): void {
 
     for (let round = 1; round <= 6; round += 1) {
       await patch("ev-a", `round-${round}`);
-      await eventually(`round ${round} is repaired`, async () => {
+      await eventually(`the drift of round ${round} is reverted`, async () => {
         const { stdout } = await kubectl("get", "cm", "ev-a", "-o", "jsonpath={.data.key}");
         return stdout === "two";
       });
@@ -90,7 +90,7 @@ export function eventCases({ directory, daemon, keelson, kubectl }: Bed): void {
     );
     expect(drift).toHaveLength(1);
     expect(drift[0]?.note).toMatch(/data\.key two→round-1 by rival at 20\d\d-.*Z$/);
-    await eventually("the status tells of the fight", () => {
+    await eventually("the status reports the conflict", () => {
       const { objects } = JSON.parse(keelson("status", "--set", "events", "-o", "json").out);
       const state = objects.find(({ object }: { object: { name: string } }) => object.name === "ev-a");
       return state?.state === "fighting" && /rival keeps changing data\.key: leave data\.key out/.test(state.message);

@@ -41,7 +41,7 @@ export function fsckCases({ directory, apply, inSet, kubectl }: Bed): void {
     expect(inSet("explain", "plan", path, "--explain", "configmap/none").code).toBe(3);
   });
 
-  it("finds what does not fit together, and mends what is safe", async () => {
+  it("finds inconsistencies, and fixes those that are safe to fix", async () => {
     const path = directory("fsck", {
       "a.yaml": configMap("fsck-a", "one"),
       "leak.yaml": configMap("fsck-leak", "one"),
@@ -91,14 +91,14 @@ export function fsckCases({ directory, apply, inSet, kubectl }: Bed): void {
       .replace(/\ndata:.*/s, "\n");
     const path = directory("service", { "a.yaml": `${service}spec: {selector: {app: none}, ports: [{port: 80}]}\n` });
     expect(apply("service", path).code).toBe(0);
-    await eventually("they are there", () => kubectl("get", "endpoints", "fsck-service"));
+    await eventually("the Endpoints exist", () => kubectl("get", "endpoints", "fsck-service"));
 
     const findings = of(inSet("service", "fsck", path, "-o", "json").out);
 
     expect(findings.filter((finding) => finding.includes("fsck-service"))).toEqual([]);
   });
 
-  it("finds an object whose fields the API server no longer tracks, and moves its entries to a served version", async () => {
+  it("finds an object whose fields the API server no longer tracks, and migrates its entries to a served version", async () => {
     const resource = `apiVersion: fsck.example.dev/v1
 kind: Tracker
 metadata:
@@ -117,7 +117,7 @@ spec: {a: "1"}
     await kubectl("patch", "crd", "trackers.fsck.example.dev", "--subresource=status", "--type=merge", "-p", stored);
     await kubectl("apply", "--server-side", "-f", "-", input(["v1"]));
 
-    await eventually("it is found", () =>
+    await eventually("fsck reports the object", () =>
       of(inSet("untracked", "fsck", path, "-o", "json").out).includes("untracked fsck-old"),
     );
     const fixed = of(inSet("untracked", "fsck", path, "--fix", "-o", "json").out);

@@ -17,7 +17,7 @@ stringData:
 export function planCases({ root, apply, inSet, directory, kubectl }: Bed): void {
   function planTo(file: string, set: string, path: string, ...args: readonly string[]): string {
     const { out, code } = inSet(set, "plan", path, "-o", "json", ...args);
-    if (code !== 1) throw new TypeError(`plan ended with ${code}: ${out}`);
+    if (code !== 1) throw new TypeError(`plan exited with ${code}: ${out}`);
     const to = join(root(), file);
     writeFileSync(to, out);
     return to;
@@ -64,7 +64,7 @@ export function planCases({ root, apply, inSet, directory, kubectl }: Bed): void
     expect(inSet("exact", "plan", next, ...source).code).toBe(0);
   });
 
-  it("refuses, naming what moved, and writes nothing", async () => {
+  it("rejects an outdated plan, names what changed, and writes nothing", async () => {
     const path = directory("moved", { "a.yaml": configMap("moved-a", "one"), "b.yaml": configMap("moved-b", "one") });
     expect(apply("moved", path).code).toBe(0);
     writeFileSync(join(path, "a.yaml"), configMap("moved-a", "two"));
@@ -89,7 +89,7 @@ export function planCases({ root, apply, inSet, directory, kubectl }: Bed): void
     expect(apply("other", "--plan", plan).err).toContain('it is for set "moved", and this is set "other"');
   });
 
-  it("refuses a delete that would take more with it than was shown", async () => {
+  it("rejects a delete that would remove more objects than the plan showed", async () => {
     const namespace = `apiVersion: v1\nkind: Namespace\nmetadata: {name: takes-more, labels: {${RECONCILE}}}\n`;
     const path = directory("takes", { "ns.yaml": namespace, "a.yaml": configMap("takes-a", "one") });
     expect(apply("takes", path).code).toBe(0);
@@ -118,7 +118,7 @@ export function planCases({ root, apply, inSet, directory, kubectl }: Bed): void
     expect(await get("cm", "pipe-a")).toBe("one");
   });
 
-  it("counts what the server refuses as a problem at the field's own line, also of EnsureExists", () => {
+  it("reports an object that the server rejects at the line of its field, also for EnsureExists", () => {
     const typo = configMap("refused-a", "one").replace("\ndata:", "\ndatum:");
     const service = `apiVersion: v1
 kind: Service
@@ -145,7 +145,7 @@ spec:
     ]);
   });
 
-  it("lists what no label selects, with a hint for a slip", () => {
+  it("lists objects without a mode label, with a hint for a typo", () => {
     const path = directory("omitted", {
       "a.yaml": configMap("omitted-a", "one", "addonmanager.kubernetes.io/mode: Reconsile"),
       "b.yaml": configMap("omitted-b", "one"),
@@ -157,7 +157,7 @@ spec:
     expect(out).toMatch(/a\.yaml:1 +ConfigMap default\/omitted-a +label .*did you mean Reconcile\?/);
   });
 
-  it("shows no value of a Secret, neither in the plan nor in what applies it", async () => {
+  it("shows no Secret value in the plan or in the output of apply", async () => {
     const path = directory("secret", { "a.yaml": secret("first-value") });
     expect(apply("secret", path).code).toBe(0);
     writeFileSync(join(path, "a.yaml"), secret("second-value"));

@@ -24,7 +24,7 @@ export function statusCases({ directory, daemon, keelson, start, kubectl }: Bed)
   const of = (...args: readonly string[]) => keelson(...args, "--set", "status");
   const report = () => JSON.parse(of("status", "-o", "json").out);
 
-  it("tells of add-ons by file, of readiness, drift, problems and holds, and waits for scripts", async () => {
+  it("reports add-ons by file, readiness, drift, problems and held prunes, and lets scripts wait", async () => {
     const path = directory("status", { "front.yaml": deployment(1), "map.yaml": configMap("status-a", "one") });
     const running = daemon("status", path);
 
@@ -37,9 +37,11 @@ export function statusCases({ directory, daemon, keelson, start, kubectl }: Bed)
     expect(of("wait", "--timeout", "60s").code).toBe(0);
 
     const watching = start("status", "--watch", "--set", "status");
-    await eventually("the view begins", () => watching.output().includes("converged: 2 desired, 2 converged, 2 ready"));
+    await eventually("status --watch prints its first line", () =>
+      watching.output().includes("converged: 2 desired, 2 converged, 2 ready"),
+    );
     await kubectl("patch", "cm", "status-a", "--type=merge", "-p", '{"data":{"key":"nine"}}');
-    await eventually("the drift is told", () =>
+    await eventually("the drift is reported", () =>
       /ConfigMap default\/status-a configured: drift: data\.key one→nine by kubectl-patch/.test(watching.output()),
     );
     expect(watching.output()).not.toContain("\u001b");
@@ -47,7 +49,7 @@ export function statusCases({ directory, daemon, keelson, start, kubectl }: Bed)
 
     writeFileSync(join(path, "bad.yaml"), "a: [1\n");
     rmSync(join(path, "map.yaml"));
-    await eventually("the problem and the hold show", () => {
+    await eventually("the problem and the held prune are reported", () => {
       const { problems, held } = report();
       return problems.length === 1 && held.objects.length === 1;
     });
@@ -69,7 +71,9 @@ export function statusCases({ directory, daemon, keelson, start, kubectl }: Bed)
 
     running.child.kill("SIGKILL");
     await running.ended;
-    await eventually("it is seen to be gone", () => report().daemon.state === "stopped", { timeoutMs: 40_000 });
+    await eventually("the status reports the stopped daemon", () => report().daemon.state === "stopped", {
+      timeoutMs: 40_000,
+    });
     expect(of("status").out).toMatch(/^The daemon is not running: no daemon responds/);
   });
 }

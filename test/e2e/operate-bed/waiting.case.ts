@@ -64,7 +64,7 @@ export function waitingCases({ directory, daemon, keelson, inSet, apply, start, 
     await eventually("apply has written", () => kubectl("get", "cm", "lost-new"));
 
     await kubectl("delete", "cm", "lost");
-    await eventually("it is recreated", () => kubectl("get", "cm", "lost"));
+    await eventually("the object is recreated", () => kubectl("get", "cm", "lost"));
     await completeJob("lost");
 
     expect(await running.ended).toBe(0);
@@ -126,7 +126,7 @@ export function waitingCases({ directory, daemon, keelson, inSet, apply, start, 
     const { revision } = statusOf("away");
 
     renameSync(path, `${path}.moved`);
-    await eventually("the directory is missed", () => statusOf("away").problems.length > 0);
+    await eventually("the missing directory is reported", () => statusOf("away").problems.length > 0);
     await pause(1_000);
     renameSync(`${path}.moved`, path);
     expect(wait("away")).toBe(0);
