@@ -40,10 +40,10 @@ const ANSWERS: Readonly<Record<string, { readonly action: FaultAction; readonly 
   "504": { action: { kind: "respond", status: 504 }, times: 2 },
   "a connection cut before the request": { action: { kind: "cut", when: "before" }, times: 2 },
   "a connection cut after the request": { action: { kind: "cut", when: "after" }, times: 2 },
-  "an answer cut off": { action: { kind: "truncate", bytes: 40 }, times: 2 },
+  "a truncated response": { action: { kind: "truncate", bytes: 40 }, times: 2 },
   "no answer": { action: { kind: "hang", when: "before" }, times: 1 },
-  "no answer though it was carried out": { action: { kind: "hang", when: "after" }, times: 1 },
-  "an answer that is no JSON": {
+  "no response although it was carried out": { action: { kind: "hang", when: "after" }, times: 1 },
+  "a response that is not JSON": {
     action: { kind: "respond", status: 200, body: "<html>who are you?</html>" },
     times: 1,
   },
@@ -86,7 +86,7 @@ const livePath = ({ name, verb }: Cell): string => configMapPath(name, verb === 
 
 /** Every fault on every write verb, each on its own object. One daemon handles them all at once. */
 export function answerCases({ admin, proxy, start, writes }: ProxiedBed): void {
-  it.concurrent("gets over every single fault of every verb, deletes nothing else and creates nothing twice", async (context) => {
+  it.concurrent("recovers from each single fault of each verb, deletes nothing else and creates nothing twice", async (context) => {
     const set = fresh("once");
     const cells = cellsOf(set);
     const through = await proxy();
@@ -107,7 +107,11 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedBed): void {
     keelson.remove("leaves.yaml");
     await keelson.converged(admin(), stays.length);
     for (const cell of left)
-      await eventually(`${cell.fault}: it is deleted`, async () => !(await admin().get(livePath(cell))), PATIENT);
+      await eventually(
+        `${cell.fault}: the object is deleted`,
+        async () => !(await admin().get(livePath(cell))),
+        PATIENT,
+      );
 
     expect(faults.filter(({ fault }) => fault.hits === 0).map(({ cell }) => cell)).toEqual([]);
     const answers = await writes();
@@ -122,7 +126,7 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedBed): void {
     expect(keelson.isRunning).toBe(true);
   });
 
-  it.concurrent("tells of each object whose requests fail for good, converges the others, and those too once they are let", async (context) => {
+  it.concurrent("reports each object whose requests keep failing, converges the others, and converges it when the fault ends", async (context) => {
     const set = fresh("for-good");
     const through = await proxy();
     // The watch reports an executed request even though its response never arrives.
@@ -144,7 +148,7 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedBed): void {
 
     const status = await keelson.statusWhere(
       admin(),
-      "the others converged, each of the failing ones is told",
+      "the others converged, and each failing object is reported",
       ({ summary }) =>
         summary.converged === others.length + cells.length - failing.length && summary.failed === failing.length,
     );
@@ -158,7 +162,7 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedBed): void {
     await keelson.converged(admin(), cells.length + others.length);
   });
 
-  it.concurrent("waits as long as Retry-After says before it asks again", async (context) => {
+  it.concurrent("waits as long as Retry-After says before it retries", async (context) => {
     const set = fresh("throttled");
     const through = await proxy();
     const slow = through.addFault(
@@ -174,8 +178,8 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedBed): void {
       if (slow.hits === 0) refused = performance.now();
       return slow.hits > 0;
     };
-    await eventually("it was refused once", isRefused, PATIENT);
-    await eventually("it asks again", () => slow.hits >= 2, PATIENT);
+    await eventually("the request was rejected once", isRefused, PATIENT);
+    await eventually("the request is retried", () => slow.hits >= 2, PATIENT);
     const waited = performance.now() - refused;
     slow.remove();
 

@@ -7,7 +7,7 @@ import { startUpCases } from "./start-up.case.ts";
 import { watchCases } from "./watches.case.ts";
 
 describeWithControlPlane(
-  "an API server whose answers fail",
+  "an API server whose responses fail",
   (plane) => {
     let admin: Admin;
     beforeAll(async () => {

@@ -27,7 +27,7 @@ const WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigu
 const RELEASES = 15;
 const namespace = (name: string): Manifest => reconciled(manifest("v1", "Namespace", { name }, {}));
 
-describeWithControlPlane("a cluster in which things are not ready", (plane) => {
+describeWithControlPlane("a cluster whose APIs, webhooks or namespaces are not ready", (plane) => {
   let admin: Admin;
   beforeAll(async () => {
     admin = await adminOf(plane());
@@ -37,7 +37,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
   const start = (context: TestContext, options: Omit<ProcessOptions, "kubeconfig">): KeelsonProcess =>
     startKeelson(context, { kubeconfig: plane().kubeconfigFor("keelson"), ...options });
 
-  it.concurrent("has a custom resource wait for a definition that the server does not accept yet, and nothing else", async (context) => {
+  it.concurrent("delays only the custom resource whose CRD is not established", async (context) => {
     const set = fresh("crd");
     // Its short name is already in use, so the API server stores the CRD but does not serve it.
     const [rival, widget] = [`rival${set.slice(4)}`, `widget${set.slice(4)}`];
@@ -48,7 +48,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
 
     await keelson.statusWhere(
       admin,
-      "the definition and the ConfigMap converged, the custom resource waits",
+      "the CRD and the ConfigMap converged, the custom resource waits",
       ({ summary, objects }) =>
         summary.converged === 2 && objects.some(({ object, state }) => object.name === "w" && state === "waiting"),
     );
@@ -60,7 +60,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
     expect(await admin.get(`/apis/faults.dev/v1/namespaces/default/${widget}s/w`)).toBeDefined();
   });
 
-  it.concurrent("applies a custom resource as soon as somebody else installs its definition, without waiting for a pass", async (context) => {
+  it.concurrent("applies a custom resource as soon as another client installs its CRD, without waiting for a pass", async (context) => {
     const set = fresh("gadget");
     const kind = set.replace("-", "");
     const files = { "a.yaml": file(custom(kind, "g"), configMap(`${set}-other`)) };
@@ -72,7 +72,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
     await keelson.converged(admin, 2);
   });
 
-  it.concurrent("applies what one release changes in a definition and in its resources, release after release", async (context) => {
+  it.concurrent("applies a CRD and its custom resources that change together, in each of many releases", async (context) => {
     const set = fresh("release");
     const kind = set.replace("-", "");
     const keelson = start(context, { set, env: { TEST_ADDON_CHECK_INTERVAL_SEC: "600" } });
@@ -90,7 +90,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
     }
   });
 
-  it.concurrent("waits for a namespace that is being deleted, goes on with the rest, and makes it anew", async (context) => {
+  it.concurrent("waits for a terminating namespace, applies the rest, and recreates the namespace", async (context) => {
     const set = fresh("ending");
     const inside = configMapPath("inside", set);
     const files = { "a.yaml": file(namespace(set), configMap("inside", "1", set), configMap(`${set}-outside`)) };
@@ -102,14 +102,14 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
 
     await admin.delete(`/api/v1/namespaces/${set}`);
     await eventually(
-      "the namespace is emptied but for what is pinned",
+      "the namespace is empty except for the object with a finalizer",
       async () => !(await admin.get(inside)),
       PATIENT,
     );
     keelson.write("b.yaml", file(configMap(`${set}-new`)));
     await keelson.statusWhere(
       admin,
-      "both outside converged, the namespace waits, what is in it failed",
+      "both objects outside converged, the namespace waits, and its object failed",
       ({ summary, objects }) =>
         summary.converged === 2 &&
         objects.some(({ object, state }) => object.kind === "Namespace" && state === "waiting") &&
@@ -123,7 +123,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
   });
 
   it.concurrent.for(["deny", "hang"] as const)(
-    "tells of objects that a webhook does not let pass (%s), and converges the others",
+    "reports objects that a webhook blocks (%s), and converges the others",
     async (behaviour, context) => {
       const set = fresh(`webhook-${behaviour}`);
       const webhook = await startWebhook(set, behaviour);
@@ -152,7 +152,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
     },
   );
 
-  it.concurrent("tells of objects whose webhook is nowhere, and converges the others", async (context) => {
+  it.concurrent("reports objects whose webhook is unreachable, and converges the others", async (context) => {
     const set = fresh("nowhere");
     const webhook = await startWebhook(set, "deny");
     await webhook.stop();
@@ -173,7 +173,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
     await keelson.converged(admin, 2);
   });
 
-  it.concurrent("waits with one kind alone where its conversion webhook is dead, and tells it", async (context) => {
+  it.concurrent("delays and reports only the kind whose conversion webhook is down", async (context) => {
     const set = fresh("convert");
     const kind = set.replace("-", "");
     await admin.create(CRDS, crd(kind, {}, ["v1", "v2"]));
@@ -183,7 +183,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
       await admin.create(path, stored);
       return true;
     };
-    await eventually("it is served", store, PATIENT);
+    await eventually("the kind is served", store, PATIENT);
     const clientConfig = { url: "https://127.0.0.1:1/" };
     const conversion = { strategy: "Webhook", webhook: { conversionReviewVersions: ["v1"], clientConfig } };
     await admin.patch(`${CRDS}/${kind}s.faults.dev`, { spec: { conversion } });
@@ -199,7 +199,7 @@ describeWithControlPlane("a cluster in which things are not ready", (plane) => {
     await keelson.converged(admin, 2);
   });
 
-  it("goes on beside an aggregated API whose server is dead", async (context) => {
+  it("keeps working if an aggregated API server is down", async (context) => {
     const set = fresh("aggregated");
     const name = "v1.dead.faults.dev";
     await admin.create("/apis/apiregistration.k8s.io/v1/apiservices", {

@@ -152,7 +152,7 @@ describeWithControlPlane(
           await leader.says(/Revision 1:/);
           const follower = start({ env: { ...env, HOSTNAME: "cp-2", TEST_ADDON_CHECK_INTERVAL_SEC: "3600" } });
           await eventually(
-            "it has pulled",
+            "the follower has pulled the artifact",
             () => registry.requests.filter((each) => each.includes("blobs")).length === 4,
             PATIENT,
           );
@@ -216,7 +216,7 @@ describeWithControlPlane(
           metadata: { ...configMap("masked-a").metadata, finalizers: ["hidden 3"] },
         };
         await push(file(invalid));
-        await daemon.statusWhere(admin, "it is rejected", ({ summary }) => summary.failed === 1);
+        await daemon.statusWhere(admin, "the object is rejected", ({ summary }) => summary.failed === 1);
 
         const outputs = [daemon.log(), JSON.stringify(await admin.list("/api/v1/namespaces/default/events"))];
         for (const command of [["status"], ["show", "1"], ["diff", "1", "2"], ["plan"], ["audit"]])
@@ -314,7 +314,7 @@ describeWithControlPlane(
             [active, tagged, revision] = [tagged, undefined, revision + 1];
             await becomes("b", active.b);
             await eventually(
-              "it is stored",
+              "the revision is stored",
               () => admin.get(`/api/v1/namespaces/keelson-system/secrets/keelson-revision-model-${seed}.${revision}`),
               PATIENT,
             );

@@ -52,7 +52,7 @@ export function directoryCases({ admin, start, deleted }: LocalBed): void {
     return { keelson, before: await uidsOf(admin(), paths(`${set}-a`, `${set}-b`, `${set}-c`)) };
   };
 
-  it.concurrent("holds everything while its directory is renamed away, and goes on when it is back", async (context) => {
+  it.concurrent("holds all prunes while its directory is missing, and continues when it is back", async (context) => {
     const set = fresh("renamed");
     const { keelson, before } = await started(context, set);
 
@@ -67,7 +67,7 @@ export function directoryCases({ admin, start, deleted }: LocalBed): void {
     expect(await deleted(set)).toEqual([]);
   });
 
-  it.concurrent("holds everything when its directory is emptied under it", async (context) => {
+  it.concurrent("holds all prunes if its directory is emptied", async (context) => {
     const set = fresh("emptied");
     const { keelson, before } = await started(context, set);
 
@@ -80,11 +80,11 @@ export function directoryCases({ admin, start, deleted }: LocalBed): void {
     expect(await deleted(set)).toEqual([]);
   });
 
-  it.concurrent("holds everything when the file system under its directory is unmounted", async (context) => {
+  it.concurrent("holds all prunes if the file system of its directory is unmounted", async (context) => {
     const set = fresh("unmounted");
     const keelson = start(context, { set });
     const mounted = spawnSync("mount", ["-t", "tmpfs", "keelson-faults", keelson.directory], { encoding: "utf8" });
-    if (mounted.status !== 0) return context.skip(`mounting takes root rights: ${mounted.stderr ?? mounted.error}`);
+    if (mounted.status !== 0) return context.skip(`mounting needs root: ${mounted.stderr ?? mounted.error}`);
     const unmount = (): void => void spawnSync("umount", ["--lazy", keelson.directory]);
     context.onTestFinished(unmount);
     for (const [name, text] of Object.entries(three(set))) keelson.write(name, text);
@@ -98,7 +98,7 @@ export function directoryCases({ admin, start, deleted }: LocalBed): void {
     expect(await deleted(set)).toEqual([]);
   });
 
-  it.concurrent("deletes nothing of a file that was cut between two documents and then written to its end", async (context) => {
+  it.concurrent("deletes nothing if a file is truncated between two documents and then completed", async (context) => {
     const set = fresh("cut");
     const pruneSettle = { KEELSON_PRUNE_SETTLE: "5s" };
     const all = (value: string): string =>
@@ -146,7 +146,7 @@ export function directoryCases({ admin, start, deleted }: LocalBed): void {
     await expectSurvival(admin(), before);
   });
 
-  it.concurrent("takes a file that is replaced atomically, and a volume whose link is swapped, as one change", async (context) => {
+  it.concurrent("treats an atomically replaced file, and a volume whose link is swapped, as one change", async (context) => {
     const set = fresh("swap");
     const keelson = start(context, { set, files: { "a.yaml": file(configMap(`${set}-a`)) } });
     mkdirSync(keelson.path("..v1"));
@@ -180,7 +180,7 @@ export function directoryCases({ admin, start, deleted }: LocalBed): void {
     ["a link to itself", (path: string) => symlinkSync(path, path)],
     ["a FIFO", (path: string) => void spawnSync("mkfifo", [path])],
   ])(
-    "holds what was in a file that has become %s, tells of it, and applies the others",
+    "holds the prune for a file that has become %s, reports it, and applies the others",
     async ([what, make], context) => {
       const set = fresh(what.toLowerCase().replaceAll(/\W+/g, "-"));
       const keelson = start(context, {
@@ -260,7 +260,7 @@ const HOSTILE: readonly (readonly [string, boolean, (name: string) => string | U
   ],
   [
     // Like kubectl, Keelson reads it as a string and ignores the tag.
-    "a tag that would make code",
+    "a tag that would execute code",
     false,
     (name) => `${HEAD(name)}data: {a: !!js/function "function () { process.exit(1) }"}\n`,
   ],
@@ -276,7 +276,7 @@ function bomb(): string {
 
 /** Hostile content: one daemon, a file for each. */
 export function hostileCases({ admin, start, deleted }: LocalBed): void {
-  it.concurrent("survives hostile files: tells of each, deletes nothing of what was in them, and applies the others", async (context) => {
+  it.concurrent("survives hostile files: reports each, deletes none of their objects, and applies the others", async (context) => {
     const set = fresh("hostile");
     const name = (index: number): string => `${set}-${index}`;
     const fine = Object.fromEntries(HOSTILE.map((_, index) => [`f${index}.yaml`, file(configMap(name(index)))]));
@@ -309,7 +309,7 @@ export function hostileCases({ admin, start, deleted }: LocalBed): void {
     await expectSurvival(admin(), before);
   });
 
-  it.concurrent("takes keys named as parts of a JavaScript object for what they are", async (context) => {
+  it.concurrent("treats keys that are named like properties of Object as data", async (context) => {
     const set = fresh("proto");
     const text = `${HEAD(set)}data: {__proto__: "1", constructor: "2", toString: "3", hasOwnProperty: "4"}\n`;
     const keelson = start(context, { set, files: { "a.yaml": text } });
@@ -321,7 +321,7 @@ export function hostileCases({ admin, start, deleted }: LocalBed): void {
     expect((await admin().find(configMapPath(set))).data.hasOwnProperty).toBe("4");
   });
 
-  it.concurrent("reads its directory anew at SIGHUP, though nothing has told of a change", async (context) => {
+  it.concurrent("reloads its directory on SIGHUP without a file notification", async (context) => {
     const set = fresh("hup");
     const keelson = start(context, {
       set,

@@ -31,7 +31,7 @@ const at = (name: string, match: FaultMatch, when: "before" | "after"): Point =>
 
 const POINTS: readonly Point[] = [
   at(
-    "an apply that was carried out, whose answer never came",
+    "an apply was carried out, and its response never came",
     { method: "PATCH", path: /\/configmaps\/.*-b$/ },
     "after",
   ),
@@ -39,8 +39,8 @@ const POINTS: readonly Point[] = [
   { name: "half of the first journal line is written", kill: { kind: "journal", at: "within" } },
   { name: "the first journal line is written", kill: { kind: "journal", at: "after" } },
   at("all is applied, and nothing of the revision is stored", POST_SECRET, "before"),
-  at("the objects of the revision are stored, but not itself", { ...POST_SECRET, nth: 2 }, "before"),
-  at("the revision is stored, and its answer never came", { ...POST_SECRET, nth: 2 }, "after"),
+  at("the revision's objects are stored, but not its index", { ...POST_SECRET, nth: 2 }, "before"),
+  at("the revision is stored, and the response never came", { ...POST_SECRET, nth: 2 }, "after"),
 ];
 
 /**
@@ -73,7 +73,7 @@ describeWithControlPlane(
       const killed = startKeelson(context, { kubeconfig, set, files, env: { ...env, ...killing } });
       if (fault === undefined) await killed.ended();
       else {
-        await eventually("it is at the point", () => fault.hits > 0, PATIENT);
+        await eventually("the program has reached the point", () => fault.hits > 0, PATIENT);
         await killed.end("SIGKILL");
         fault.remove();
       }

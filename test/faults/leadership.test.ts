@@ -22,7 +22,7 @@ const COUNT = 300;
 const PAUSE_MS = 20_000;
 
 describeWithControlPlane(
-  "daemons that take turns",
+  "failover between daemons",
   (plane) => {
     let admin: Admin;
     beforeAll(async () => {
@@ -41,9 +41,9 @@ describeWithControlPlane(
     }
 
     const isReady = (keelson: KeelsonProcess): Promise<true> =>
-      eventually("it is ready", async () => (await keelson.health("/readyz")).status === 200, PATIENT);
+      eventually("the daemon is ready", async () => (await keelson.health("/readyz")).status === 200, PATIENT);
 
-    it("writes nothing once it sees in mid-apply that another holds the Lease; who takes over lists nothing again", async (context) => {
+    it("writes nothing after it loses the Lease in mid-apply, and its successor does not relist", async (context) => {
       const set = fresh("handed");
       await makeNamespace(set);
       await hold("cp-1_a");
@@ -81,7 +81,7 @@ describeWithControlPlane(
       ["is deleted", () => admin.delete(FOLLOWED)],
       ["loses its holder", () => hold(null)],
     ])(
-      "stops writing when the Lease %s, says so as an error, and goes on when it is held again",
+      "stops writing when the Lease %s, logs an error, and resumes when the Lease is held again",
       async ([, lose], context) => {
         const set = fresh("nobody");
         await hold("cp-1_a");
@@ -98,11 +98,11 @@ describeWithControlPlane(
         expect(await admin.get(configMapPath(set))).toBeUndefined();
         await hold("cp-1_c");
 
-        await eventually("it is made again", () => admin.get(configMapPath(set)), PATIENT);
+        await eventually("the object is recreated", () => admin.get(configMapPath(set)), PATIENT);
       },
     );
 
-    it.concurrent("writes nothing after it was stopped for a while and another took over, be it its own Lease or that which it follows", async (context) => {
+    it.concurrent("writes nothing after it was frozen and another took over, with its own Lease or with the one that it follows", async (context) => {
       const modes = ["lease", "true"] as const;
       await hold("cp-1_a");
       // kube-controller-manager renews every two seconds. It is frozen together with the daemon on its host.
@@ -120,13 +120,13 @@ describeWithControlPlane(
       await renewal;
       await hold("cp-2_b");
       for (const { second } of pairs) await second.converged(admin, COUNT);
-      await eventually("the stop has lasted", () => performance.now() - stopped > PAUSE_MS, PATIENT);
+      await eventually("the freeze has outlasted the Lease", () => performance.now() - stopped > PAUSE_MS, PATIENT);
       const before = pairs.map(({ through }) => writesThrough(through));
 
       for (const { first } of pairs) first.signal("SIGCONT");
       for (const { first } of pairs) {
         await eventually(
-          "it follows",
+          "the former leader follows",
           async () => /\[\+\]leader ok: following/.test((await first.health("/readyz")).body),
           PATIENT,
         );
@@ -135,7 +135,7 @@ describeWithControlPlane(
       // Drift for any instance that still believes it leads.
       for (const { set } of pairs) await admin.delete(configMapPath("take-1", set));
       for (const { set } of pairs)
-        await eventually("it is repaired", () => admin.get(configMapPath("take-1", set)), PATIENT);
+        await eventually("the object is recreated", () => admin.get(configMapPath("take-1", set)), PATIENT);
 
       expect(pairs.map(({ through }) => writesThrough(through))).toEqual(before);
       for (const count of before) expect(count).toBeLessThan(COUNT * 2);
@@ -166,13 +166,13 @@ describeWithControlPlane(
       const files = { "a.yaml": file(...objects) };
       const kubeconfig = plane().kubeconfigThrough(through, "keelson");
       const first = startKeelson(context, { set, files, env, kubeconfig });
-      await eventually("it is in mid-apply", () => first.said(/ConfigMap \S+ configured: /) >= 20, QUICK);
+      await eventually("the first is in mid-apply", () => first.said(/ConfigMap \S+ configured: /) >= 20, QUICK);
       const second = start(context, "controller-manager", { set, files, env: { ...env, HOSTNAME: "cp-2" } });
       expect(first.said(/ConfigMap \S+ configured: /)).toBeLessThan(COUNT);
       return { set, first, second, through };
     }
 
-    it.concurrent("refuses to act beside a live daemon without an election, and takes over from a dead one", async (context) => {
+    it.concurrent("does not run beside a live daemon without an election, and takes over from a dead one", async (context) => {
       const set = fresh("guard");
       const first = start(context, "keelson", { set, files: { "a.yaml": file(configMap(`${set}-a`)) } });
       await first.converged(admin, 1);
@@ -189,10 +189,10 @@ describeWithControlPlane(
       expect(first.isRunning).toBe(true);
       await first.end("SIGKILL");
       second.start();
-      await eventually("the second acts", () => admin.get(configMapPath(`${set}-b`)), PATIENT);
+      await eventually("the second applies its object", () => admin.get(configMapPath(`${set}-b`)), PATIENT);
     });
 
-    it.concurrent("ends, having touched nothing, at a SIGTERM while it asks whether another one is alive", async (context) => {
+    it.concurrent("exits on SIGTERM without touching an object while it checks whether another daemon is alive", async (context) => {
       const set = fresh("goodbye");
       const first = start(context, "keelson", { set, files: { "a.yaml": file(configMap(`${set}-a`)) } });
       await first.converged(admin, 1);
@@ -206,7 +206,7 @@ describeWithControlPlane(
         env: { HOSTNAME: "cp-2" },
       });
       await eventually(
-        "it asks",
+        "the daemon has sent its challenge",
         async () => (await admin.find(status)).metadata.annotations?.["keelson.dev/challenge"]?.startsWith("cp-2"),
         PATIENT,
       );

@@ -5,7 +5,7 @@ import { directoryCases, hostileCases, type LocalBed } from "./directory.case.ts
 import { machineCases } from "./machine.case.ts";
 
 describeWithControlPlane(
-  "a directory and a machine that go wrong",
+  "faults of the directory and of the machine",
   (plane) => {
     let admin: Admin;
     beforeAll(async () => {

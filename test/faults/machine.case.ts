@@ -13,20 +13,20 @@ export function machineCases({ admin, start }: LocalBed): void {
   it.concurrent.for<readonly [string, Partial<ProcessOptions>]>([
     ["a full disk under its log file", { args: ["--log-file", "/dev/full"] }],
     ["a full disk behind its stdout", { outputPath: "/dev/full" }],
-    ["a state directory that cannot be made", { args: ["--state-dir", "/proc/keelson/state"] }],
-  ])("goes on with %s", async ([what, options], context) => {
+    ["an unwritable state directory", { args: ["--state-dir", "/proc/keelson/state"] }],
+  ])("keeps working with %s", async ([what, options], context) => {
     const set = fresh(what.replaceAll(/\W+/g, "-"));
     const keelson = start(context, { set, files: { "a.yaml": file(configMap(`${set}-a`)) }, ...options });
     await keelson.converged(admin(), 1);
 
     await admin().delete(configMapPath(`${set}-a`));
-    await eventually("it is made again", () => admin().get(configMapPath(`${set}-a`)), PATIENT);
+    await eventually("the object is recreated", () => admin().get(configMapPath(`${set}-a`)), PATIENT);
 
     expect(keelson.isRunning).toBe(true);
     expect(await keelson.end()).toEqual({ code: 0, signal: null });
   });
 
-  it.concurrent("waits for nobody who does not read its log", async (context) => {
+  it.concurrent("does not block if its log is not read", async (context) => {
     const set = fresh("unread");
     const pipe = join(repositoryRoot, "test-logs", `${set}.pipe`);
     execFileSync("mkfifo", [pipe]);
@@ -50,7 +50,7 @@ export function machineCases({ admin, start }: LocalBed): void {
     expect((await fetch(`http://${address}/livez`)).status).toBe(200);
   });
 
-  it.concurrent("sees changes of its files where the kernel has no notifications left", async (context) => {
+  it.concurrent("detects file changes if the kernel has no inotify resources left", async (context) => {
     const set = fresh("inotify");
     // A user namespace's limit applies only to the processes in it.
     const limited = 'echo 0 >/proc/sys/user/max_inotify_instances && exec "$@"';
@@ -66,7 +66,7 @@ export function machineCases({ admin, start }: LocalBed): void {
     await eventually("the change is applied", async () => (await value(set)) === "2", PATIENT);
   });
 
-  it.concurrent("goes on through jumps of the wall clock, and holds its Lease", async (context) => {
+  it.concurrent("keeps working and keeps its Lease through jumps of the wall clock", async (context) => {
     const set = fresh("jump");
     const clockFile = join(repositoryRoot, "test-logs", `clock-${set}`);
     writeFileSync(clockFile, "0");
@@ -99,7 +99,7 @@ export function machineCases({ admin, start }: LocalBed): void {
     expect(keelson.log()).not.toMatch(/No longer the leader|^ERR/m);
   });
 
-  it.concurrent("is not alive any more once its reader waits for a timer that never rings", async (context) => {
+  it.concurrent("fails its liveness probe if its directory reader waits for a timer that never fires", async (context) => {
     const set = fresh("deaf");
     const deafFile = join(repositoryRoot, "test-logs", `deaf-${set}`);
     context.onTestFinished(() => rmSync(deafFile, { force: true }));
@@ -120,7 +120,7 @@ export function machineCases({ admin, start }: LocalBed): void {
     writeFileSync(deafFile, "");
 
     const stuck = await eventually(
-      "it says that it is stuck",
+      "the probe reports that the daemon is stuck",
       async () => {
         const answer = await keelson.health("/livez");
         if (answer.status !== 503) throw new TestBedError(`${answer.status} ${answer.body}`);

@@ -43,14 +43,14 @@ describeWithControlPlane(
       return keelson;
     }
 
-    it("waits for an API server that is down at the start: says so, is alive and not ready; then converges", async (context) => {
+    it("waits for an API server that is down at startup, logs that, is live but not ready, and then converges", async (context) => {
       const set = fresh("down");
       await plane().stopApiServer();
       const keelson = start(context, { set, files: { "a.yaml": file(...numbered(set, 3)) } });
 
       // Retried and logged every half second, as kube-addon-manager does.
       await keelson.saysTimes(/^WRN: == Error getting default service account, retry in 0.5 second error=/, 4);
-      await eventually("it is alive", async () => (await keelson.health("/livez")).status === 200, PATIENT);
+      await eventually("the daemon is live", async () => (await keelson.health("/livez")).status === 200, PATIENT);
       const { status, body } = await keelson.health("/readyz");
       expect({ status, body }).toEqual({ status: 503, body: expect.stringContaining("[-]api failed: waiting for") });
       await plane().startApiServer();
@@ -58,7 +58,7 @@ describeWithControlPlane(
       expect((await keelson.health("/readyz")).status).toBe(200);
     });
 
-    it("goes on where it was when the API server is killed in mid-apply and comes back", async (context) => {
+    it("resumes when the API server is killed in mid-apply and comes back", async (context) => {
       const set = fresh("killed");
       const keelson = await inMidApply(context, set, { kubectlOptions: "--request-timeout=5s" });
 
@@ -73,7 +73,7 @@ describeWithControlPlane(
       expect(keelson.said(/^ERR/)).toBe(0);
     });
 
-    it("goes on where it was when etcd is killed in mid-apply and comes back", async (context) => {
+    it("resumes when etcd is killed in mid-apply and comes back", async (context) => {
       const set = fresh("etcd");
       const keelson = await inMidApply(context, set, { kubectlOptions: "--request-timeout=5s" });
 
@@ -85,7 +85,7 @@ describeWithControlPlane(
       expectEachOnce(await ledgerOf(plane(), { namespace: set }), COUNT);
     });
 
-    it("goes on where it was when the API server hangs in mid-apply and awakes", async (context) => {
+    it("resumes when the API server hangs in mid-apply and recovers", async (context) => {
       const set = fresh("hangs");
       const keelson = await inMidApply(context, set, { kubectlOptions: "--request-timeout=3s" });
 
@@ -100,18 +100,22 @@ describeWithControlPlane(
       expectEachOnce(await ledgerOf(plane(), { namespace: set }), COUNT);
     });
 
-    it("is not ready while the API server is gone, though it has nothing to do, and finds what happened meanwhile", async (context) => {
+    it("is not ready during an API server outage even if idle, and then reverts the drift of that time", async (context) => {
       const set = fresh("idle");
       const keelson = start(context, { set, files: { "a.yaml": file(...numbered(set, 2)) } });
       await keelson.converged(admin, 2);
 
       await plane().stopApiServer("SIGKILL");
-      await eventually("it is not ready", async () => (await keelson.health("/readyz")).status === 503, PATIENT);
+      await eventually(
+        "the daemon is not ready",
+        async () => (await keelson.health("/readyz")).status === 503,
+        PATIENT,
+      );
       await plane().startApiServer();
       await admin.delete(configMapPath(`${set}-1`));
 
-      await eventually("what was deleted is made again", () => admin.get(configMapPath(`${set}-1`)), PATIENT);
-      await eventually("it is ready", async () => (await keelson.health("/readyz")).status === 200, PATIENT);
+      await eventually("the deleted object is recreated", () => admin.get(configMapPath(`${set}-1`)), PATIENT);
+      await eventually("the daemon is ready", async () => (await keelson.health("/readyz")).status === 200, PATIENT);
     });
 
     it("converges after being killed at random points of an apply, deleting nothing, creating nothing twice", async (context) => {
@@ -156,7 +160,7 @@ describeWithControlPlane(
       expect(live.filter(({ metadata }) => metadata.labels?.["addonmanager.kubernetes.io/mode"])).toHaveLength(total);
     });
 
-    it("exits on SIGTERM in mid-apply, when what is under way is done", async (context) => {
+    it("exits on SIGTERM in mid-apply, after the requests in flight have finished", async (context) => {
       const set = fresh("term");
       const keelson = await inMidApply(context, set);
 
@@ -170,7 +174,7 @@ describeWithControlPlane(
       expect(keelson.said(CREATED)).toBe(made.size);
     });
 
-    it("exits on SIGTERM though the API server answers nothing any more", async (context) => {
+    it("exits on SIGTERM although the API server no longer responds", async (context) => {
       const set = fresh("term-hung");
       const keelson = await inMidApply(context, set);
 
@@ -207,7 +211,7 @@ function created(keelson: KeelsonProcess, count: number): Promise<true> {
 
 async function terminate(keelson: KeelsonProcess): Promise<unknown> {
   keelson.signal("SIGTERM");
-  await eventually("it has exited", () => !keelson.isRunning);
+  await eventually("the daemon has exited", () => !keelson.isRunning);
   return keelson.ended();
 }
 

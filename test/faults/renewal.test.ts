@@ -56,7 +56,7 @@ describeWithControlPlane(
       startKeelson(context, { kubeconfig: plane().kubeconfigFor("keelson"), ...options });
     const textOf = async (name: string): Promise<string | undefined> => (await admin.get(configMapPath(name)))?.data?.a;
 
-    it("puts everything right within its interval when etcd was restored from an older copy", async (context) => {
+    it("reconciles everything within its interval after etcd is restored from an older backup", async (context) => {
       const set = fresh("restored");
       const [changed, added, left] = [`${set}-changed`, `${set}-added`, `${set}-left`];
       const files = { "changed.yaml": file(configMap(changed, "old")), "left.yaml": file(configMap(left)) };
@@ -68,53 +68,54 @@ describeWithControlPlane(
       keelson.write("changed.yaml", file(configMap(changed, "new")));
       keelson.write("added.yaml", file(configMap(added)));
       keelson.remove("left.yaml");
-      await eventually("what left is pruned", async () => !(await admin.get(configMapPath(left))), PATIENT);
+      await eventually("the removed object is pruned", async () => !(await admin.get(configMapPath(left))), PATIENT);
       await keelson.converged(admin, 2);
 
       await plane().restoreEtcd();
 
-      await eventually("the change is made again", async () => (await textOf(changed)) === "new", PATIENT);
-      await eventually("the addition is made again", () => textOf(added), PATIENT);
-      await eventually("the removal is made again", async () => !(await admin.get(configMapPath(left))), PATIENT);
+      await eventually("the change is applied again", async () => (await textOf(changed)) === "new", PATIENT);
+      await eventually("the added object is recreated", () => textOf(added), PATIENT);
+      await eventually(
+        "the removed object is pruned again",
+        async () => !(await admin.get(configMapPath(left))),
+        PATIENT,
+      );
       await keelson.converged(admin, 2);
     });
 
     it.for<readonly [string, (name: string) => Promise<Credentials>]>([
       ["a token", (name) => tokens(name)],
       ["a client certificate", (name) => certificates(name)],
-    ])(
-      "takes %s that was renewed when the old one is refused, and is not ready in between",
-      async ([, issue], context) => {
-        const set = fresh("renewed");
-        const { first, second, revoke } = await issue(set);
-        const kubeconfig = join(plane().directory, `${set}.kubeconfig`);
-        const write = (text: string): void => {
-          writeFileSync(`${kubeconfig}.new`, text);
-          renameSync(`${kubeconfig}.new`, kubeconfig);
-        };
-        write(first);
-        const keelson = start(context, { set, kubeconfig, files: { "a.yaml": file(configMap(`${set}-a`)) } });
-        await keelson.converged(admin, 1);
+    ])("reloads %s when the old one is rejected, and is not ready in between", async ([, issue], context) => {
+      const set = fresh("renewed");
+      const { first, second, revoke } = await issue(set);
+      const kubeconfig = join(plane().directory, `${set}.kubeconfig`);
+      const write = (text: string): void => {
+        writeFileSync(`${kubeconfig}.new`, text);
+        renameSync(`${kubeconfig}.new`, kubeconfig);
+      };
+      write(first);
+      const keelson = start(context, { set, kubeconfig, files: { "a.yaml": file(configMap(`${set}-a`)) } });
+      await keelson.converged(admin, 1);
 
-        await revoke();
-        // The API server caches a token for a few seconds, and open watches continue. So only a write is rejected.
-        let value = 1;
-        const change = async (): Promise<boolean> => {
-          value += 1;
-          keelson.write("a.yaml", file(configMap(`${set}-a`, String(value))));
-          return (await keelson.health("/readyz")).status === 503;
-        };
-        await eventually("it is refused, and not ready", change, { ...PATIENT, intervalMs: 500 });
-        keelson.write("b.yaml", file(configMap(`${set}-b`)));
-        write(second);
+      await revoke();
+      // The API server caches a token for a few seconds, and open watches continue. So only a write is rejected.
+      let value = 1;
+      const change = async (): Promise<boolean> => {
+        value += 1;
+        keelson.write("a.yaml", file(configMap(`${set}-a`, String(value))));
+        return (await keelson.health("/readyz")).status === 503;
+      };
+      await eventually("the daemon is rejected, and not ready", change, { ...PATIENT, intervalMs: 500 });
+      keelson.write("b.yaml", file(configMap(`${set}-b`)));
+      write(second);
 
-        await keelson.converged(admin, 2);
-        await eventually("it is ready", async () => (await keelson.health("/readyz")).status === 200, PATIENT);
-        expect(keelson.isRunning).toBe(true);
-      },
-    );
+      await keelson.converged(admin, 2);
+      await eventually("the daemon is ready", async () => (await keelson.health("/readyz")).status === 200, PATIENT);
+      expect(keelson.isRunning).toBe(true);
+    });
 
-    it("runs on the kubeconfig that the program makes, which holds no other right or secret", async (context) => {
+    it("runs with the output of keelson kubeconfig, which contains no other permission or secret", async (context) => {
       const set = fresh("issued");
       const kubeconfig = join(plane().directory, `${set}.kubeconfig`);
       const files = { "a.yaml": file(configMap(`${set}-a`)) };

@@ -12,7 +12,7 @@ const ROLE = "/apis/rbac.authorization.k8s.io/v1/clusterroles/someone";
 
 /** Kinds without RBAC permission, and kinds whose requests hang. */
 export function rightsCases({ admin, proxy, start }: ProxiedBed): void {
-  it.concurrent("tells of a kind that it has no right to (403), converges the rest, and that kind when the right comes", async (context) => {
+  it.concurrent("reports a forbidden kind (403), converges the rest, and converges that kind once it is permitted", async (context) => {
     const set = fresh("rights");
     const through = await proxy();
     const role = (rules: unknown): unknown => ({
@@ -50,7 +50,7 @@ export function rightsCases({ admin, proxy, start }: ProxiedBed): void {
   });
 
   it.concurrent.for([401, 403, 500])(
-    "tells of a kind that is answered %d alone, and converges the rest",
+    "reports the only kind whose requests get %d, and converges the rest",
     async (status, context) => {
       const through = await proxy();
       const set = fresh(`kind-${status}`);
@@ -59,7 +59,7 @@ export function rightsCases({ admin, proxy, start }: ProxiedBed): void {
 
       const told = await keelson.statusWhere(
         admin(),
-        "the ConfigMaps converged, the Secrets are told",
+        "the ConfigMaps converged, the Secrets are reported",
         ({ summary }) => summary.converged === 2,
       );
 
@@ -72,35 +72,32 @@ export function rightsCases({ admin, proxy, start }: ProxiedBed): void {
   it.concurrent.for<readonly [string, RegExp]>([
     ["every request hangs", /^/],
     ["every list and read hangs", /^(?!.*watch=)/],
-  ])(
-    "does not wait with the rest for a kind whose %s, nor for objects whose writes hang",
-    async ([, query], context) => {
-      const through = await proxy();
-      const set = fresh("hang");
-      const hanging = through.addFault({ path: /\/secrets(\/|$)/, query }, { kind: "hang", when: "before" });
-      const account = reconciled(manifest("v1", "ServiceAccount", { name: `${set}-s`, namespace: "default" }, {}));
-      through.addFault(
-        { method: "PATCH", path: new RegExp(`/serviceaccounts/${set}-s$`) },
-        { kind: "hang", when: "before" },
-      );
-      const job = reconciled(
-        manifest("v1", "Service", { name: `${set}-last`, namespace: "default" }, { spec: { ports: [{ port: 80 }] } }),
-      );
-      const files = { ...filesOf(set), "s.yaml": file(account, job) };
-      const keelson = start(context, through, { set, files, kubectlOptions: "--request-timeout=60s" });
+  ])("does not delay the rest for a kind whose %s, nor for objects whose writes hang", async ([, query], context) => {
+    const through = await proxy();
+    const set = fresh("hang");
+    const hanging = through.addFault({ path: /\/secrets(\/|$)/, query }, { kind: "hang", when: "before" });
+    const account = reconciled(manifest("v1", "ServiceAccount", { name: `${set}-s`, namespace: "default" }, {}));
+    through.addFault(
+      { method: "PATCH", path: new RegExp(`/serviceaccounts/${set}-s$`) },
+      { kind: "hang", when: "before" },
+    );
+    const job = reconciled(
+      manifest("v1", "Service", { name: `${set}-last`, namespace: "default" }, { spec: { ports: [{ port: 80 }] } }),
+    );
+    const files = { ...filesOf(set), "s.yaml": file(account, job) };
+    const keelson = start(context, through, { set, files, kubectlOptions: "--request-timeout=60s" });
 
-      // Both ConfigMaps, and a Service, which is of a later phase than the ServiceAccount.
-      await keelson.statusWhere(admin(), "three converged", ({ summary }) => summary.converged === 3);
-      keelson.write("a.yaml", file(configMap(`${set}-a`, "2")));
-      await eventually("a change is applied meanwhile", async () => (await value(`${set}-a`)) === "2", PATIENT);
+    // Both ConfigMaps, and a Service, which is of a later phase than the ServiceAccount.
+    await keelson.statusWhere(admin(), "three converged", ({ summary }) => summary.converged === 3);
+    keelson.write("a.yaml", file(configMap(`${set}-a`, "2")));
+    await eventually("a change is applied meanwhile", async () => (await value(`${set}-a`)) === "2", PATIENT);
 
-      expect(hanging.hits).toBeGreaterThan(0);
-      through.restore();
-      through.dropAll();
-      through.restore();
-      await keelson.converged(admin(), 6);
-    },
-  );
+    expect(hanging.hits).toBeGreaterThan(0);
+    through.restore();
+    through.dropAll();
+    through.restore();
+    await keelson.converged(admin(), 6);
+  });
 
   async function value(name: string): Promise<string | undefined> {
     return (await admin().get(`/api/v1/namespaces/default/configmaps/${name}`))?.data?.a;

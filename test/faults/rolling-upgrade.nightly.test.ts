@@ -51,7 +51,7 @@ describeWithControlPlane(
 
     const isNoted = (set: string, name: string, than?: unknown): Promise<unknown> =>
       eventually(
-        `${name} has noted what it has`,
+        `${name} has recorded its directory`,
         async () => {
           const noted = await noteOf(set, name);
           return noted !== than && noted;
@@ -72,7 +72,7 @@ describeWithControlPlane(
       return [first, second];
     }
 
-    it("keep the newest one in force whoever leads, and take a directory that lags only when it is whole", async (context) => {
+    it("keep the newest one active on any leader, and apply a lagging directory only when it is complete", async (context) => {
       const set = fresh("upgrade");
       await lead("cp-1");
       const first = node(context, "cp-1", set, release(set, "old", []));
@@ -89,11 +89,11 @@ describeWithControlPlane(
 
       // The lagging node leads, and recreates the object from the newest release.
       await admin.delete(configMapPath(`${set}-dns`));
-      await eventually("it is made again", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
+      await eventually("the object is recreated", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
       expect(await textOf(`${set}-extra`)).toBe("new");
 
       for (const [name, text] of Object.entries(release(set, "newer", ["extra", "more"]))) second.write(name, text);
-      await eventually("the next release counts", async () => (await textOf(`${set}-more`)) === "newer", PATIENT);
+      await eventually("the next release is applied", async () => (await textOf(`${set}-more`)) === "newer", PATIENT);
       expect(await textOf(`${set}-dns`)).toBe("newer");
       expect(first.log() + second.log()).not.toMatch(/ deleted: /);
     });
@@ -117,7 +117,7 @@ describeWithControlPlane(
       await lead("cp-2");
       await second.says(/this node has revision 1, the cluster is at 2/);
       await admin.delete(configMapPath(`${set}-dns`));
-      expect(await eventually("it is recreated", () => textOf(`${set}-dns`), PATIENT)).toBe("new");
+      expect(await eventually("the object is recreated", () => textOf(`${set}-dns`), PATIENT)).toBe("new");
 
       second.write("dns/r.yaml", manifests("newer"));
       await eventually("the next release is applied", async () => (await textOf(`${set}-dns`)) === "newer", PATIENT);
@@ -131,7 +131,7 @@ describeWithControlPlane(
       await first.end();
       first.write("extra.yaml", file(configMap(`${set}-extra`, "new")));
       first.start();
-      await eventually("it is applied", async () => (await textOf(`${set}-extra`)) === "new", PATIENT);
+      await eventually("the release is applied", async () => (await textOf(`${set}-extra`)) === "new", PATIENT);
       await first.end();
 
       await lead("cp-2");
@@ -142,9 +142,9 @@ describeWithControlPlane(
     });
 
     it.for([
-      { what: "that came with a fault in a file", isWholeFirst: false },
-      { what: "of which a file broke afterwards", isWholeFirst: true },
-    ])("keep a release $what, whoever leads", async ({ isWholeFirst }, context) => {
+      { what: "that came with an error in a file", isWholeFirst: false },
+      { what: "in which a file broke afterwards", isWholeFirst: true },
+    ])("keep a release $what, on any leader", async ({ isWholeFirst }, context) => {
       const set = fresh("faulty");
       const old = { ...release(set, "old", []), "log.yaml": file(configMap(`${set}-log`, "old")) };
       const [first, second] = await twoNodes(context, set, old);
@@ -166,16 +166,16 @@ describeWithControlPlane(
       await second.says(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
 
       await admin.delete(configMapPath(`${set}-dns`));
-      await eventually("it is made again", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
+      await eventually("the object is recreated", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
       expect([await textOf(`${set}-extra`), await textOf(`${set}-log`)]).toEqual(["new", "old"]);
       expect(first.log() + second.log()).not.toMatch(/ deleted: /);
     });
 
     it.for([
-      ["is cut off", file(configMap("SET-log", "old")).slice(0, 30)],
+      ["is truncated", file(configMap("SET-log", "old")).slice(0, 30)],
       ["is empty", ""],
       ["is gone", undefined],
-    ] as const)("keep a release where the node that leads lags, and a file of it %s", async ([, text], context) => {
+    ] as const)("keep a release if the leader lags, and one of its files %s", async ([, text], context) => {
       const set = fresh("old-fault");
       const old = { ...release(set, "old", []), "log.yaml": file(configMap(`${set}-log`, "old")) };
       const [first, second] = await twoNodes(context, set, old);
@@ -190,11 +190,11 @@ describeWithControlPlane(
       await second.says(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
 
       await admin.delete(configMapPath(`${set}-dns`));
-      await eventually("it is made again", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
+      await eventually("the object is recreated", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
       expect([await textOf(`${set}-extra`), await textOf(`${set}-log`)]).toEqual(["new", "old"]);
     });
 
-    it("keep a release whose node has got the next one already, while the leader lags behind both", async (context) => {
+    it("keep a release whose node already has the next one, while the leader lags behind both", async (context) => {
       const set = fresh("further");
       const old = release(set, "old", []);
       const [first, second] = await twoNodes(context, set, old);
@@ -213,7 +213,7 @@ describeWithControlPlane(
       expect(await textOf(`${set}-extra`)).toBe("new");
     });
 
-    it("go back where the node that had the newest is taken back while another one leads", async (context) => {
+    it("return to the old release if the upgraded node is reverted while another one leads", async (context) => {
       const set = fresh("taken-back");
       const old = release(set, "old", []);
       const [first, second] = await twoNodes(context, set, old);
@@ -226,11 +226,11 @@ describeWithControlPlane(
       first.remove("extra.yaml");
       first.write("dns.yaml", old["dns.yaml"] ?? "");
 
-      await eventually("it is back", async () => (await textOf(`${set}-dns`)) === "old", PATIENT);
-      await eventually("what came is gone", async () => (await textOf(`${set}-extra`)) === undefined, PATIENT);
+      await eventually("the old release is applied", async () => (await textOf(`${set}-dns`)) === "old", PATIENT);
+      await eventually("the added object is pruned", async () => (await textOf(`${set}-extra`)) === undefined, PATIENT);
     });
 
-    it("go back on purpose where no other node has the newest", async (context) => {
+    it("apply a deliberate downgrade if no other node has the newest release", async (context) => {
       const set = fresh("back");
       await lead("cp-1");
       const only = node(context, "cp-1", set, release(set, "old", []));
@@ -242,7 +242,7 @@ describeWithControlPlane(
       only.write("dns.yaml", release(set, "old", [])["dns.yaml"] ?? "");
       only.start();
 
-      await eventually("it is back", async () => (await textOf(`${set}-dns`)) === "old", PATIENT);
+      await eventually("the old release is applied", async () => (await textOf(`${set}-dns`)) === "old", PATIENT);
     });
   },
   { controllerManager: false },

@@ -78,7 +78,7 @@ const ATTACKS: readonly Attack[] = [
 ];
 
 describeWithControlPlane(
-  "somebody without a right in keelson-system",
+  "a user without permissions in keelson-system",
   (plane) => {
     let admin: Admin;
     beforeAll(async () => {
@@ -109,32 +109,44 @@ describeWithControlPlane(
     /** Removes a file and waits for its object to be pruned, which proves that pruning has run. */
     async function prunesWhatLeaves(keelson: KeelsonProcess, set: string): Promise<void> {
       keelson.remove("b.yaml");
-      await eventually("what left is pruned", async () => !(await admin.get(configMapPath(`${set}-b`))), PATIENT);
+      await eventually(
+        "the removed object is pruned",
+        async () => !(await admin.get(configMapPath(`${set}-b`))),
+        PATIENT,
+      );
     }
 
-    it.for(ATTACKS)("deletes nothing through it who may $right", async ({ act, isHeld }, context) => {
-      const set = fresh("attack");
-      await admin.create(CONFIG_MAPS, manifest("v1", "ConfigMap", { name: `${set}-victim` }, { data: { kept: "1" } }));
-      const files = { "a.yaml": file(configMap(`${set}-a`)), "b.yaml": file(configMap(`${set}-b`)) };
-      const keelson = startKeelson(context, { set, files, kubeconfig: plane().kubeconfigFor("keelson") });
-      await keelson.converged(admin, 2);
-      const before = await uidsOf(
-        admin,
-        [`${set}-a`, `${set}-victim`].map((name) => configMapPath(name)),
-      );
+    it.for(ATTACKS)(
+      "cannot make Keelson delete anything with the permission to $right",
+      async ({ act, isHeld }, context) => {
+        const set = fresh("attack");
+        await admin.create(
+          CONFIG_MAPS,
+          manifest("v1", "ConfigMap", { name: `${set}-victim` }, { data: { kept: "1" } }),
+        );
+        const files = { "a.yaml": file(configMap(`${set}-a`)), "b.yaml": file(configMap(`${set}-b`)) };
+        const keelson = startKeelson(context, { set, files, kubeconfig: plane().kubeconfigFor("keelson") });
+        await keelson.converged(admin, 2);
+        const before = await uidsOf(
+          admin,
+          [`${set}-a`, `${set}-victim`].map((name) => configMapPath(name)),
+        );
 
-      await act({ kubectl: asSomeone, set });
-      await prunesWhatLeaves(keelson, set);
+        await act({ kubectl: asSomeone, set });
+        await prunesWhatLeaves(keelson, set);
 
-      if (isHeld)
-        await keelson.statusWhere(admin, "the victim is held", ({ held }) => JSON.stringify(held).includes("-victim"));
-      await expectSurvival(admin, before);
-      expect(await admin.list(`${RBAC}/clusterrolebindings`)).not.toContainEqual(
-        expect.objectContaining({ subjects: [expect.objectContaining({ name: "someone" })] }),
-      );
-    });
+        if (isHeld)
+          await keelson.statusWhere(admin, "the victim is held", ({ held }) =>
+            JSON.stringify(held).includes("-victim"),
+          );
+        await expectSurvival(admin, before);
+        expect(await admin.list(`${RBAC}/clusterrolebindings`)).not.toContainEqual(
+          expect.objectContaining({ subjects: [expect.objectContaining({ name: "someone" })] }),
+        );
+      },
+    );
 
-    it("deletes nothing through the SR-IOV operator who may make an object look like one of its operands", async () => {
+    it("cannot make the SR-IOV operator delete an object by making it look like an operand", async () => {
       const operator = await startSriov(plane(), admin);
       onTestFinished(() => operator.stop());
       await untilRight(operator);
@@ -148,7 +160,7 @@ describeWithControlPlane(
       await operator.declared.change();
 
       // In the operator's namespace the same metadata does cause a prune, which proves that pruning has run.
-      await eventually("the operator has tidied up", async () => !(await admin.get(witness)), PATIENT);
+      await eventually("the operator has pruned the witness", async () => !(await admin.get(witness)), PATIENT);
       await untilRight(operator);
       await expectSurvival(admin, before);
     });
@@ -160,7 +172,7 @@ describeWithControlPlane(
       await plane().kubectl("apply", "--server-side", "--field-manager=keelson-sriov", "-f", "-", { input });
     }
 
-    it("is told all of this by the page on security, and nothing else", () => {
+    it("has exactly these cases in the security reference", () => {
       const page = readFileSync(join(repositoryRoot, "docs/reference/security.md"), "utf8");
       const table = page.slice(page.indexOf("## What users can do"));
 

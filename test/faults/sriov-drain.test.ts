@@ -20,7 +20,7 @@ const EACH_LIFE = 5;
 const MAX_LIVES = 20;
 
 describeWithControlPlane(
-  "drains whose program is killed",
+  "drains whose program is killed repeatedly",
   (plane) => {
     let admin: Admin;
     beforeAll(async () => {
@@ -37,7 +37,7 @@ describeWithControlPlane(
       return new Map(states.map(({ metadata }) => [metadata.name, metadata.annotations?.[CURRENT]]));
     }
 
-    it("again and again never have two nodes at once, and leave cordoned what was before", async (context) => {
+    it("never drain two nodes at once, and keep the cordons that existed before", async (context) => {
       const nodes = new Map(NAMES.map((name) => [name, new DrainedNode(admin, NAMESPACE, name)]));
       for (const [name, node] of nodes) {
         await node.create(name === CORDONED ? { unschedulable: true } : {});
@@ -56,7 +56,7 @@ describeWithControlPlane(
         // The server applies the write, but the program never gets the response.
         const fault = proxy.addFault({ query: WRITE, nth: EACH_LIFE }, { kind: "hang", when: "after" });
         const isOver = await eventually(
-          "it writes, or has nothing more to do",
+          "the operator writes, or has finished",
           async () => {
             if (fault.hits > 0) return "wrote";
             const now = await answers();

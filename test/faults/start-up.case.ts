@@ -11,9 +11,9 @@ const FAULTS: readonly (readonly [string, FaultAction])[] = [
   ["500", { kind: "respond", status: 500 }],
   ["503", { kind: "respond", status: 503 }],
   ["cut connections", { kind: "cut", when: "before" }],
-  ["answers cut off", { kind: "truncate", bytes: 30 }],
+  ["truncated responses", { kind: "truncate", bytes: 30 }],
   ["no answers", { kind: "hang", when: "before" }],
-  ["answers that are no JSON", { kind: "respond", status: 200, body: "<html>who are you?</html>" }],
+  ["responses that are not JSON", { kind: "respond", status: 200, body: "<html>who are you?</html>" }],
 ];
 
 /** The daemon's startup requests. Each gets its own fault, so that one fault does not hide the later requests. */
@@ -35,7 +35,7 @@ const REQUESTS: readonly FaultMatch[] = [
 /** Faults in the startup requests, which are sent only once. Nothing may be missing afterwards. */
 export function startUpCases({ admin, proxy, start }: ProxiedBed): void {
   it.concurrent.for(FAULTS)(
-    "starts through %s at every request of its start, and misses nothing later",
+    "starts despite %s at every request of its startup, and misses nothing later",
     async ([, action], context) => {
       const index = FAULTS.findIndex(([, each]) => each === action);
       const set = fresh(`start-${index}`);

@@ -18,7 +18,7 @@ import {
  * The API server rejects a CRD that drops a version in which objects may still be stored. If every object can be read
  * afterwards, none is stored in that version, because the server could no longer convert it.
  */
-describeWithControlPlane("a definition that drops a version in which objects are stored", (plane) => {
+describeWithControlPlane("a CRD that drops a version in which objects are stored", (plane) => {
   let admin: Admin;
   beforeAll(async () => {
     admin = await adminOf(plane());
@@ -54,7 +54,7 @@ describeWithControlPlane("a definition that drops a version in which objects are
 
   const migrated = (singular: string): Promise<boolean> =>
     eventually(
-      `${singular} has v1 alone`,
+      `${singular} has only v1`,
       async () => JSON.stringify(await versionsOf(singular)) === '[["v1"],["v1"]]',
       PATIENT,
     );
@@ -67,7 +67,7 @@ describeWithControlPlane("a definition that drops a version in which objects are
       PATIENT,
     );
 
-  it("has its 1,200 objects rewritten first, as the plan says, also where it is killed in between", async (context) => {
+  it("has its 1,200 objects rewritten first, as the plan says, also if Keelson is killed in between", async (context) => {
     const proxy = await plane().startFaultProxy();
     const kubeconfig = plane().kubeconfigThrough(proxy, "keelson");
     const keelson = startKeelson(context, { kubeconfig, set: "dial", files: files("dial", "v1beta1") });
@@ -95,7 +95,7 @@ describeWithControlPlane("a definition that drops a version in which objects are
     expect(keelson.log()).toMatch(/rewrote 1200 Dial in v1, so that v1beta1 can be dropped/);
   });
 
-  it("stays as it is where an object cannot be rewritten, which is told by name, until it can be", async (context) => {
+  it("stays unchanged while an object cannot be rewritten, and the status names that object", async (context) => {
     const kubeconfig = plane().kubeconfigFor("keelson");
     const keelson = startKeelson(context, { kubeconfig, set: "knob", files: files("knob", "v1beta1") });
     await stored(keelson, "knob", 3);
@@ -117,11 +117,11 @@ describeWithControlPlane("a definition that drops a version in which objects are
         () => false,
         () => true,
       );
-    await eventually("the policy is in force", edit, PATIENT);
+    await eventually("the policy is active", edit, PATIENT);
 
     keelson.write("crd.yaml", files("knob", "v1")["crd.yaml"] ?? "");
 
-    const told = await keelson.statusWhere(admin, "it is refused", ({ summary }) => summary.failed === 1);
+    const told = await keelson.statusWhere(admin, "the CRD change has failed", ({ summary }) => summary.failed === 1);
     expect(told.objects[0]?.message).toMatch(
       /v1beta1 cannot be dropped while objects are stored in it, and Knob\S* default\/n-1 cannot be rewritten in v1: .*n-1 is frozen/,
     );
@@ -134,7 +134,7 @@ describeWithControlPlane("a definition that drops a version in which objects are
     await readable("knob", 3);
   });
 
-  it("names the right that is missing, and drops nothing", async (context) => {
+  it("names the missing permission, and drops nothing", async (context) => {
     const rbac = "/apis/rbac.authorization.k8s.io/v1";
     const all = { apiGroups: ["*"], resources: ["*"], verbs: ["*"] };
     const but = [
@@ -157,7 +157,7 @@ describeWithControlPlane("a definition that drops a version in which objects are
 
     keelson.write("crd.yaml", files("lever", "v1")["crd.yaml"] ?? "");
 
-    const told = await keelson.statusWhere(admin, "it is refused", ({ summary }) => summary.failed === 1);
+    const told = await keelson.statusWhere(admin, "the CRD change has failed", ({ summary }) => summary.failed === 1);
     expect(told.objects[0]?.message).toMatch(/v1beta1 cannot be dropped while .*cannot patch resource "levers"/);
     expect((await versionsOf("lever"))[1]).toContain("v1beta1");
     await admin.patch(`${rbac}/clusterroles/lever`, { rules: [all] });

@@ -5,7 +5,7 @@ import { type Program, startAddons, startSriov, TROUBLES, untilRight } from "./t
 
 // Both programs go through all faults without a restart.
 describeWithControlPlane(
-  "everything is as declared again within an interval after",
+  "everything is in sync again within an interval after",
   (plane) => {
     let admin: Admin;
     let subjects: readonly Program[] = [];

@@ -20,10 +20,10 @@ const OBSTACLES: Readonly<Record<string, FaultAction>> = {
   "410 as a status": { kind: "respond", status: 410 },
   "429": { kind: "respond", status: 429, headers: { "retry-after": "1" } },
   "500": { kind: "respond", status: 500 },
-  "a refused credential": { kind: "respond", status: 401 },
+  "a rejected credential": { kind: "respond", status: 401 },
   "cut connections": { kind: "cut", when: "before" },
   "events cut off in the middle": { kind: "truncate", bytes: 120 },
-  "an event that is no JSON": { kind: "respond", status: 200, body: "<html>who are you?</html>\n" },
+  "an event that is not JSON": { kind: "respond", status: 200, body: "<html>who are you?</html>\n" },
   "a stream that ends at once": { kind: "respond", status: 200, body: "" },
   "no answer": { kind: "hang", when: "before" },
 };
@@ -50,7 +50,7 @@ export function watchCases({ admin, proxy, start }: ProxiedBed): void {
     expect(keelson.isRunning).toBe(true);
   });
 
-  it.concurrent("makes again what it made or changed while its watch was broken, and somebody deleted before it was back", async (context) => {
+  it.concurrent("recreates an object that it wrote while its watch was broken, and that was deleted before the watch recovered", async (context) => {
     const set = fresh("unlisted");
     const through = await proxy();
     const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "3600" };
@@ -60,7 +60,7 @@ export function watchCases({ admin, proxy, start }: ProxiedBed): void {
     through.addFault({ ...WATCH, query: /watch=true&.*resourceVersion=\d/ }, { kind: "respond", status: 410 });
     const silent = through.addFault(WATCH, { kind: "respond", status: 503 });
     through.cutWatches();
-    await eventually("it asks for a list", () => silent.hits > 0, PATIENT);
+    await eventually("the daemon requests a list", () => silent.hits > 0, PATIENT);
 
     keelson.write("b.yaml", file(configMap(`${set}-b`)));
     keelson.write("a.yaml", file(configMap(`${set}-a`, "2")));
@@ -70,7 +70,7 @@ export function watchCases({ admin, proxy, start }: ProxiedBed): void {
     through.restore();
 
     for (const name of ["a", "b"])
-      await eventually(`${name} is made again`, () => admin().get(configMapPath(`${set}-${name}`)), PATIENT);
+      await eventually(`${name} is recreated`, () => admin().get(configMapPath(`${set}-${name}`)), PATIENT);
   });
 
   it.concurrent("recreates an object that was deleted before a relist, if the response to its write comes after that", async (context) => {
@@ -88,7 +88,7 @@ export function watchCases({ admin, proxy, start }: ProxiedBed): void {
     await keelson.converged(admin(), 2);
     const broken = through.addFault(WATCH, { kind: "respond", status: 410 });
     through.cutWatches();
-    await eventually("it asks for a list", () => broken.hits > 2, PATIENT);
+    await eventually("the daemon requests a list", () => broken.hits > 2, PATIENT);
     let respond = (): void => {};
     const until = new Promise<void>((resolve) => {
       respond = resolve;
@@ -141,7 +141,7 @@ export function watchCases({ admin, proxy, start }: ProxiedBed): void {
     await eventually("both are read", () => reads.every(({ hits }) => hits > 0), PATIENT);
     emptyList.remove();
     const refused = broken.hits;
-    await eventually("it asks for a list", () => broken.hits > refused + 1, PATIENT);
+    await eventually("the daemon requests a list", () => broken.hits > refused + 1, PATIENT);
 
     for (const name of names) await admin().delete(configMapPath(name));
     broken.remove();
@@ -173,19 +173,23 @@ export function watchCases({ admin, proxy, start }: ProxiedBed): void {
       through.cutWatches();
       await admin().patch(configMapPath(`${set}-changed`), { data: { a: "drift" } });
       await admin().delete(configMapPath(`${set}-deleted`));
-      await eventually("its watch has met the obstacle twice", () => fault.hits >= 2, PATIENT);
+      await eventually("the watch has hit the fault twice", () => fault.hits >= 2, PATIENT);
       fault.remove();
       await eventually("drift is repaired", () => isAsDeclared(`${set}-changed`), PATIENT);
-      await eventually("the deleted one is back", () => isAsDeclared(`${set}-deleted`), PATIENT);
+      await eventually("the deleted object is recreated", () => isAsDeclared(`${set}-deleted`), PATIENT);
       keelson.remove("b.yaml");
-      await eventually("what left is pruned", async () => !(await admin().get(configMapPath(`${set}-left`))), PATIENT);
+      await eventually(
+        "the removed object is pruned",
+        async () => !(await admin().get(configMapPath(`${set}-left`))),
+        PATIENT,
+      );
 
       expect(await uidsOf(admin(), Object.keys(before))).not.toEqual(before);
       await keelson.converged(admin(), 2);
     },
   );
 
-  it.concurrent("notices that its watches are open and silent, also while they list, and goes on", async (context) => {
+  it.concurrent("notices that its watches are open but silent, also while they list, and recovers", async (context) => {
     const set = fresh("silent");
     const through = await proxy();
     const env = {
@@ -206,7 +210,7 @@ export function watchCases({ admin, proxy, start }: ProxiedBed): void {
     through.cutWatches();
     await eventually("its watches are silent", () => again.hits === 2, PATIENT);
     await admin().patch(configMapPath(`${set}-a`), { data: { a: "drift" } });
-    await eventually("drift is repaired all the same", () => isAsDeclared(`${set}-a`), PATIENT);
+    await eventually("drift is still reverted", () => isAsDeclared(`${set}-a`), PATIENT);
 
     // The repair must not come from the self-check, which would find the drift eventually.
     expect(keelson.log()).not.toMatch(/self-check/);

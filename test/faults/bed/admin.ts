@@ -45,7 +45,7 @@ export class Admin {
   /** Throws if the object does not exist. */
   async find(path: string): Promise<Live> {
     const found = await this.get(path);
-    if (found === undefined) throw new TestBedError(`${path} is not there`);
+    if (found === undefined) throw new TestBedError(`${path} does not exist`);
     return found;
   }
 
@@ -92,7 +92,7 @@ export class Admin {
     };
     return new Promise((resolve, reject) => {
       const sent = request({ host: "127.0.0.1", port, method, path, headers, agent: this.#agent, timeout: 30_000 });
-      sent.once("timeout", () => sent.destroy(new TestBedError(`${method} ${path}: no answer in 30 s`)));
+      sent.once("timeout", () => sent.destroy(new TestBedError(`${method} ${path}: no response in 30 s`)));
       sent.once("error", reject);
       sent.once("response", (response) => {
         const chunks: Buffer[] = [];

@@ -167,7 +167,7 @@ export class KeelsonProcess {
   /** Waits until its log has `times` matches. */
   async saysTimes(pattern: RegExp, times: number): Promise<void> {
     await eventually(
-      `the log says ${times} times ${pattern}`,
+      `the log matches ${pattern} ${times} times`,
       () => {
         if (this.said(pattern) >= times) return true;
         throw new TestBedError(`the log ends: ${this.log().slice(-1500)}`);

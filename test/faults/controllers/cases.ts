@@ -38,7 +38,7 @@ export function controllerCases(subject: Subject, { plane, admin }: Bed): void {
 
   const isKept = ({ running }: Started): Promise<unknown> =>
     eventually(
-      "what it keeps is there",
+      "the controller's object exists",
       async () => (await running.isRepaired?.()) ?? admin().get(running.kept),
       PATIENT,
     );
@@ -48,13 +48,13 @@ export function controllerCases(subject: Subject, { plane, admin }: Bed): void {
   async function settled(name = fresh("frame")): Promise<Started> {
     const started = await start(name);
     await isKept(started);
-    await eventually("it has told", () => started.running.hasTold(), PATIENT);
+    await eventually("the controller has reported its status", () => started.running.hasTold(), PATIENT);
     const hasBegun = async (): Promise<boolean> => !(await started.running.hasSaidGoodbye?.());
-    await eventually("what the last stop has left is put right", hasBegun, PATIENT);
+    await eventually("the status of the last stop is replaced", hasBegun, PATIENT);
     return started;
   }
 
-  it("writes nothing once its time is over, although no timer has told it so", async () => {
+  it("writes nothing once its leadership has expired, even before a timer fires", async () => {
     const started = await settled();
     const before = started.writes();
     const { elector } = started;
@@ -62,12 +62,16 @@ export function controllerCases(subject: Subject, { plane, admin }: Bed): void {
     const { asked } = elector;
 
     await disturb(started);
-    await eventually("it has wanted to write", () => elector.asked > asked || started.writes() > before, PATIENT);
+    await eventually(
+      "the controller has tried to write",
+      () => elector.asked > asked || started.writes() > before,
+      PATIENT,
+    );
 
     expect(started.writes()).toBe(before);
   });
 
-  it("writes nothing while another one leads, and repairs what happened meanwhile once it leads again", async () => {
+  it("writes nothing as a follower, and reverts the drift of that time when it leads again", async () => {
     const started = await settled();
     const before = started.writes();
     started.elector.set(LOST);
@@ -84,7 +88,7 @@ export function controllerCases(subject: Subject, { plane, admin }: Bed): void {
     const { running, proxy, elector } = started;
     const refused = proxy.addFault(running.telling, { kind: "respond", status: 403 });
     await running.change();
-    await eventually("a write was refused", () => refused.hits > 0, PATIENT);
+    await eventually("a write was rejected", () => refused.hits > 0, PATIENT);
     // After another round trip, the controller has processed the rejection.
     await admin().find(running.kept);
 
@@ -92,7 +96,7 @@ export function controllerCases(subject: Subject, { plane, admin }: Bed): void {
     refused.remove();
     elector.set(SECOND);
 
-    await eventually("it has told", () => running.hasTold(), PATIENT);
+    await eventually("the controller has reported its status", () => running.hasTold(), PATIENT);
   });
 
   it("stops and makes its last writes, even with a request that hangs", async () => {
@@ -107,7 +111,7 @@ export function controllerCases(subject: Subject, { plane, admin }: Bed): void {
     expect(await running.hasSaidGoodbye?.()).not.toBe(false);
   });
 
-  it("writes nothing at a restart where nothing has changed", async () => {
+  it("writes nothing at a restart if nothing has changed", async () => {
     const name = fresh("frame");
     const first = await settled(name);
     await first.running.stop();
@@ -117,7 +121,7 @@ export function controllerCases(subject: Subject, { plane, admin }: Bed): void {
     expect(second.writes()).toBe(0);
   });
 
-  it("repairs what happened while the API server was away", async () => {
+  it("reverts the drift that happened during an API server outage", async () => {
     const started = await settled();
     started.proxy.dropAll();
     await disturb(started);

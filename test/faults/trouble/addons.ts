@@ -97,8 +97,8 @@ export class DeclaredFiles implements Declared {
     const wrong = [...this.#declared].filter(([name, value]) => live.get(name) !== value);
     const left = [...this.#left].filter((name) => live.has(name));
     return [
-      ...wrong.map(([name, value]) => `${name} is ${live.get(name) ?? "not there"} instead of ${value}`),
-      ...left.map((name) => `${name} is still there`),
+      ...wrong.map(([name, value]) => `${name} is ${live.get(name) ?? "missing"} instead of ${value}`),
+      ...left.map((name) => `${name} still exists`),
     ];
   }
 

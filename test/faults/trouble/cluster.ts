@@ -35,7 +35,7 @@ export const clusterTroubles: readonly Trouble[] = [
   },
   {
     kind: "etcd",
-    what: "it is restored from an older copy",
+    what: "it is restored from an older backup",
     begin: async ({ plane, subjects }) => {
       plane.copyEtcd();
       // Changes that the backup does not have.
@@ -48,7 +48,7 @@ export const clusterTroubles: readonly Trouble[] = [
   },
   {
     kind: "webhooks",
-    what: "one refuses every write of theirs",
+    what: "one rejects all of their writes",
     begin: async ({ admin, subjects }) => {
       const webhook = await startWebhook("trouble", "deny", { user: "keelson" });
       await admin.create(WEBHOOKS, webhook.configuration);
@@ -59,7 +59,7 @@ export const clusterTroubles: readonly Trouble[] = [
           await declared.disturb();
           return webhook.asked > before;
         };
-        await eventually(`a write of ${name} is refused`, isRefused, { ...PATIENT, intervalMs: 250 });
+        await eventually(`a write of ${name} is rejected`, isRefused, { ...PATIENT, intervalMs: 250 });
       }
       return async () => {
         await admin.delete(`${WEBHOOKS}/trouble.faults.dev`);

@@ -39,7 +39,7 @@ export const machineTroubles: readonly Trouble[] = [
   },
   {
     kind: "disk",
-    what: "the state directory is not to be written to",
+    what: "the state directory is not writable",
     begin: forEach(async (subject) => {
       const { stateDirectory } = subject;
       mkdirSync(stateDirectory, { recursive: true });
@@ -64,7 +64,7 @@ export const machineTroubles: readonly Trouble[] = [
   },
   {
     kind: "files",
-    what: "more files change than the kernel can tell",
+    what: "more files change than inotify can report",
     begin: forEach(async (subject) => {
       subject.signal("SIGSTOP");
       // Alternates between two files, because consecutive notifications for one file are merged.
@@ -80,20 +80,20 @@ export const machineTroubles: readonly Trouble[] = [
   },
   {
     kind: "signals",
-    what: "it is told to read its files again and again",
+    what: "a flood of SIGHUP",
     begin: forEach(async (subject) => {
       let told = 0;
       const timer = setInterval(() => {
         subject.signal("SIGHUP");
         told += 1;
       }, 5);
-      await eventually("it was told often", () => told > HANGUPS, PATIENT);
+      await eventually("enough signals were sent", () => told > HANGUPS, PATIENT);
       return async () => clearInterval(timer);
     }),
   },
   {
     kind: "memory",
-    what: "somebody else makes hundreds of objects with its label",
+    what: "another client creates hundreds of objects with the mode label",
     begin: async ({ admin }) => {
       const strangers = numbered("stranger", STRANGERS);
       await Promise.all(strangers.map((each) => admin.create("/api/v1/namespaces/default/configmaps", each)));

@@ -53,7 +53,7 @@ export const networkTroubles: readonly Trouble[] = [
   },
   {
     kind: "API server",
-    what: "it answers lists from a cache that is long out of date",
+    what: "it serves lists from a very stale cache",
     begin: forEach(async (subject) => {
       const { proxy } = subject;
       const bookmark = { type: "BOOKMARK", object: { metadata: { ...OLD.metadata, annotations: END_OF_LIST } } };
@@ -72,7 +72,7 @@ export const networkTroubles: readonly Trouble[] = [
   },
   {
     kind: "credentials",
-    what: "they are refused",
+    what: "they are rejected",
     begin: forEach(async (subject) => {
       const { proxy } = subject;
       const refusal = proxy.addFault({}, { kind: "respond", status: 401 });

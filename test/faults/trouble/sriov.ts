@@ -106,7 +106,9 @@ class DeclaredNetworks implements Declared {
       ...OPERANDS.filter((_, index) => operands[index] === undefined).map(([kind, name]) => `${kind} ${name} is gone`),
       ...(isInSync(config) ? [] : [`the config is not ready: ${ready?.message}`]),
       ...(configured.length === NODES ? [] : [`${configured.length} of ${NODES} nodes are configured`]),
-      ...(vlanOf(definition) === network.spec.vlan ? [] : [`the definition has vlan ${vlanOf(definition)}`]),
+      ...(vlanOf(definition) === network.spec.vlan
+        ? []
+        : [`the NetworkAttachmentDefinition has vlan ${vlanOf(definition)}`]),
     ];
   }
 }

@@ -73,14 +73,14 @@ export async function untilMet({ name, proxy, isWatching }: Subject, count: () =
   if (!isWatching) return;
   const before = count();
   proxy.cutWatches();
-  await eventually(`${name} has met it`, () => count() > before, PATIENT);
+  await eventually(`${name} has hit the fault`, () => count() > before, PATIENT);
 }
 
 /** Waits until everything is in sync. Returns the last difference, or undefined if there never was one. */
 export async function untilRight({ name, declared }: Subject): Promise<string | undefined> {
   let last: string | undefined;
   await eventually(
-    `${name}: all is as declared`,
+    `${name}: all is in sync`,
     async () => {
       const differences = await declared.differences();
       if (differences.length === 0) return true;
