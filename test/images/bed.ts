@@ -101,7 +101,7 @@ export class Registry {
       JSON.stringify({ version: "0.1", log: { level: "error" }, storage, auth, http: { addr: address } }),
     );
     const server = spawn("docker-registry", ["serve", configuration], { stdio: "ignore" });
-    await eventually("the registry answers", async () => (await fetch(`http://${address}/`)).ok);
+    await eventually("the registry responds", async () => (await fetch(`http://${address}/`)).ok);
     return new Registry(address, server, directory);
   }
 

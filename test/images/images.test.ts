@@ -138,7 +138,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
       if (missing.includes(name)) skip(`${name} is not built: packages are not served`);
     };
 
-    it("run the program under the original's name", async ({ skip }) => {
+    it("run the program under kube-addon-manager's name", async ({ skip }) => {
       builtHere(skip);
       const image = await container(`kube-addon-manager-${name}`, architecture);
 
@@ -155,7 +155,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
       expect(existsSync(join(image.root, "opt/kube-addons-main.sh"))).toBe(true);
     });
 
-    it("are what the index resolves to, without root and shell, and small", async ({ skip }) => {
+    it("are listed in the index, are small, and have no root user or shell", async ({ skip }) => {
       builtHere(skip);
       const image = await container("keelson", architecture);
       const layout = `oci:${join(work, `images/keelson-${name}`)}`;
@@ -174,7 +174,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
     });
 
     it.for(["keelson", "keelson-sops", "kube-addon-manager"])(
-      "list what is in %s, no more and no less",
+      "have an SBOM that lists exactly the contents of %s",
       async (image, { skip }) => {
         builtHere(skip);
         const { root } = await container(nameOf(image, name), architecture);
@@ -267,7 +267,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
       expect(await digests(again)).toEqual(await digests(join(work, "images")));
     }, 300_000);
 
-    it("are made with the same files by the Dockerfile alone", async () => {
+    it("have the same files when they are built from the Dockerfile alone", async () => {
       const image = await container("keelson", named("arm"));
       const again = join(work, "roots/by-dockerfile");
       await buildByDockerfile({
@@ -283,7 +283,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
     }, 600_000);
   }
 
-  it("serve the webhook of the SR-IOV operator by its own command line", async () => {
+  it("serve the SR-IOV webhook with upstream's command line", async () => {
     const image = await container("keelson", named("amd64"));
     const { key, certificate } = createLoopbackCertificate();
     mkdirSync(join(image.root, "run/tls"));
@@ -345,7 +345,7 @@ data: {from: ${name}}
       },
     );
 
-    it("run as the manifest of the original starts them", async () => {
+    it("run with the command of kube-addon-manager's manifest", async () => {
       const image = await container("kube-addon-manager-amd64", named("amd64"));
       writeFileSync(join(directory(image), "it.yaml"), manifest("started-by-the-original"));
       const command = "exec /opt/kube-addons-main.sh 1>>/var/log/kube-addon-manager.log 2>&1";
@@ -360,7 +360,7 @@ data: {from: ${name}}
       children.push(daemon);
 
       await eventually(
-        "the object is there",
+        "the object is created",
         () => plane().kubectlJson("get", "configmap", "started-by-the-original"),
         { timeoutMs: 60_000 },
       );
@@ -399,11 +399,11 @@ data: {from: ${name}}
             reject,
           );
         });
-      expect(await eventually("the webhook answers", ready, { timeoutMs: 60_000 })).toBe(200);
+      expect(await eventually("the webhook responds", ready, { timeoutMs: 60_000 })).toBe(200);
       webhook.kill("SIGTERM");
     }, 120_000);
 
-    it("run without root, shell and a writable file", async () => {
+    it("run without root, a shell or a writable file system", async () => {
       const image = await container("keelson", named("amd64"));
       writeFileSync(join(directory(image), "it.yaml"), manifest("started-without-root"));
       await mustRun("chmod", ["0644", join(image.root, "run/kubeconfig")]);
@@ -418,9 +418,9 @@ data: {from: ${name}}
       children.push(daemon);
 
       await eventually(
-        "the object is there",
+        "the object is created",
         async () => {
-          if (daemon.exitCode !== null) throw new TypeError(`the daemon has ended: ${output}`);
+          if (daemon.exitCode !== null) throw new TypeError(`the daemon has exited: ${output}`);
           return plane().kubectlJson("get", "configmap", "started-without-root");
         },
         { timeoutMs: 60_000 },

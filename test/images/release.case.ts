@@ -39,7 +39,7 @@ export function describeRelease(under: () => ReleaseUnderTest): void {
       rmSync(home, { recursive: true, force: true });
     });
 
-    it("has all that a release page needs, with checksums", async () => {
+    it("has all release files, with checksums", async () => {
       const built = ARCHITECTURES.map(({ name }) => name).filter((name) => !under().missing.includes(name));
 
       await mustRun("sh", ["-c", 'cd "$0" && sha256sum --check --strict --quiet SHA256SUMS', under().folder]);
@@ -65,7 +65,7 @@ export function describeRelease(under: () => ReleaseUnderTest): void {
       );
     });
 
-    it("has an executable that needs no Node.js, and keeps a cluster", async () => {
+    it("has an executable that reconciles a cluster without an installed Node.js", async () => {
       expect(await keelson("version")).toMatch(/^keelson \S+ \(node v24\..*linux\/x64\)\n$/);
       const kubeconfig = join(home, "kubeconfig");
       const flags = ["--kubeconfig-out", kubeconfig, "--lease-host", hostname()];
