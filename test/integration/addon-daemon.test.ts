@@ -34,7 +34,7 @@ describeWithApiServer(
     let admin: Admin;
     beforeAll(async () => {
       admin = await Admin.of(plane());
-      await eventually("kube-system has its account", () =>
+      await eventually("kube-system has its default ServiceAccount", () =>
         admin.get("/api/v1/namespaces/kube-system/serviceaccounts/default"),
       );
       await admin.apply("/api/v1/namespaces/keelson-system", namespace("keelson-system"), "test");
@@ -61,7 +61,7 @@ describeWithApiServer(
         });
       const named = (of: KubeObject, name: string): KubeObject => ({ ...of, metadata: { ...of.metadata, name } });
 
-      it("reconciles: an edit is undone, a changed file comes through, a deleted object comes back", async () => {
+      it("Reconcile: reverts an edit, applies a changed file, and recreates a deleted object", async () => {
         const daemon = await startDaemon(plane(), {
           set: "lr",
           files: { "limits.yaml": file(reconciled(named(range("100m"), "lr"))) },
@@ -69,14 +69,14 @@ describeWithApiServer(
         await eventually("it is created", async () => (await cpuOf("lr")) === "100m");
 
         await setCpu("lr", "50m");
-        await eventually("the edit is undone", async () => (await cpuOf("lr")) === "100m");
+        await eventually("the edit is reverted", async () => (await cpuOf("lr")) === "100m");
         daemon.write("limits.yaml", file(reconciled(named(range("600m"), "lr"))));
-        await eventually("the file comes through", async () => (await cpuOf("lr")) === "600m");
+        await eventually("the changed file is applied", async () => (await cpuOf("lr")) === "600m");
         await admin.delete(`${path}/lr`);
-        await eventually("it is created again", async () => (await cpuOf("lr")) === "600m");
+        await eventually("the object is recreated", async () => (await cpuOf("lr")) === "600m");
       });
 
-      it("ensures: an edit stays, a changed file changes nothing, a deleted object comes back", async () => {
+      it("EnsureExists: keeps an edit, ignores a changed file, and recreates a deleted object", async () => {
         const other = file(reconciled(configMap("le-other")));
         const daemon = await startDaemon(plane(), {
           set: "le",
@@ -92,7 +92,7 @@ describeWithApiServer(
         });
         expect(await cpuOf("le")).toBe("50m");
         await admin.delete(`${path}/le`);
-        await eventually("it is created again, as the file says now", async () => (await cpuOf("le")) === "600m");
+        await eventually("the object is recreated from the current file", async () => (await cpuOf("le")) === "600m");
       });
 
       it("does both for the objects of one file", async () => {
@@ -104,9 +104,9 @@ describeWithApiServer(
 
         await setCpu("lm-e", "50m");
         await setCpu("lm-r", "50m");
-        await eventually("one is put back", async () => (await cpuOf("lm-r")) === "100m");
+        await eventually("the Reconcile object's drift is reverted", async () => (await cpuOf("lm-r")) === "100m");
         daemon.write("limits.yaml", both("600m"));
-        await eventually("one follows the file", async () => (await cpuOf("lm-r")) === "600m");
+        await eventually("the Reconcile object follows the file", async () => (await cpuOf("lm-r")) === "600m");
 
         expect(await cpuOf("lm-e")).toBe("50m");
       });
@@ -136,7 +136,7 @@ describeWithApiServer(
       const daemon = await startDaemon(plane(), { set: "lt", files: { "all.yaml": file(...objects) } });
       const declared = rows.filter(({ treated }) => treated !== "omitted").length;
       const status = await daemon.statusWhere(
-        "all that is declared is there",
+        "all declared objects exist",
         ({ summary }) => summary.converged === declared,
       );
 
@@ -145,7 +145,7 @@ describeWithApiServer(
         expect([at, live !== undefined]).toEqual([at, treated !== "omitted"]);
         if (live !== undefined) await admin.patch(pathOf(configMap(`lt-${at}`)), { data: { a: "9" } });
       }
-      await eventually("all Reconcile objects are put back", async () => {
+      await eventually("the drift of all Reconcile objects is reverted", async () => {
         for (const [at, { treated }] of rows.entries()) {
           if (treated === "Reconcile") expect((await admin.find(pathOf(configMap(`lt-${at}`)))).data.a).toBe("1");
         }
@@ -184,7 +184,7 @@ describeWithApiServer(
       expect(failed).toEqual([]);
     });
 
-    it("logs each change once, in the original's shape, and says nothing while nothing changes", async () => {
+    it("logs each change once, in kube-addon-manager's format, and nothing while nothing changes", async () => {
       const daemon = await startDaemon(plane(), {
         set: "log",
         files: { "a.yaml": file(reconciled(configMap("log-a"))), "b.yaml": file(reconciled(configMap("log-b"))) },
@@ -196,9 +196,9 @@ describeWithApiServer(
       expect(daemon.log.slice(quiet)).toEqual([]);
 
       await admin.patch(pathOf(configMap("log-a")), { data: { a: "9" } });
-      await eventually("the repair is told", () => daemon.log.length > quiet);
+      await eventually("the repair is logged", () => daemon.log.length > quiet);
       daemon.remove("b.yaml");
-      await eventually("the prune is told", () => daemon.log.some((line) => line.includes("deleted")));
+      await eventually("the prune is logged", () => daemon.log.some((line) => line.includes("deleted")));
 
       expect(daemon.log.slice(quiet)).toEqual([
         expect.stringMatching(/^INFO: == ConfigMap default\/log-a configured: drift: data\.a 1→9 by kubectl-edit/),
@@ -206,7 +206,7 @@ describeWithApiServer(
       ]);
     });
 
-    it("stores its status once, and writes nothing while all is as it was; a restart only changes who acts", async () => {
+    it("stores its status once and writes nothing while nothing changes; a restart only changes the instance", async () => {
       const files = { "a.yaml": file(reconciled(configMap("st-a")), ensured(configMap("st-b"))) };
       const first = await startDaemon(plane(), { set: "st", files, intervalMs: 100 });
       const status = await first.converged();
@@ -239,7 +239,7 @@ describeWithApiServer(
       await first.stop();
 
       const second = await startDaemon(plane(), { set: "st", directory: first.path, instance: "test-st_2" });
-      await eventually("it has looked at all", () => second.controller.components().every(({ ok }) => ok));
+      await eventually("all components are ready", () => second.controller.components().every(({ ok }) => ok));
       await eventually("it has claimed the set", async () => (await writes()).length >= 2);
       await pause(1_500);
 
@@ -261,7 +261,7 @@ describeWithApiServer(
       });
       await daemon.statusWhere("it has failed", ({ summary }) => summary.failed === 1);
       await daemon.recorder.flush();
-      const first = await eventually("an Event tells", async () => {
+      const first = await eventually("an Event reports the error", async () => {
         const events = await eventsAbout("ev-a");
         return events.length > 0 && events;
       });
@@ -269,9 +269,9 @@ describeWithApiServer(
       expect(first[0]).toMatchObject({ type: "Warning", reason: "Failed", involvedObject: { kind: "Service" } });
 
       daemon.write("bad.yaml", bad(70_000));
-      await eventually("another one tells of the other error", async () => (await eventsAbout("ev-a")).length === 2);
+      await eventually("a second Event reports the other error", async () => (await eventsAbout("ev-a")).length === 2);
       await admin.patch(pathOf(configMap("ev-ok")), { data: { a: "9" } });
-      await eventually("one tells of the repair", async () => {
+      await eventually("an Event reports the repair", async () => {
         const event = (await eventsAbout("ev-ok")).find(({ reason }) => reason === "DriftReverted");
         expect(event).toMatchObject({ type: "Normal" });
         expect(event?.message).toMatch(/data\.a 1→9 by kubectl-edit/);
@@ -289,7 +289,7 @@ describeWithApiServer(
 
       const { problems } = await daemon.statusWhere("it names the file", (status) => status.problems.length > 0);
       expect(problems[0]).toMatchObject({ file: "bad.yaml", line: expect.any(Number) });
-      await eventually("an Event tells", async () => {
+      await eventually("an Event reports the file", async () => {
         const [event] = await eventsAbout("keelson-status-ef", "keelson-system");
         return event?.message.includes("bad.yaml") && event.type === "Warning";
       });
@@ -300,7 +300,7 @@ describeWithApiServer(
       expect(await eventsAbout("keelson-status-ef", "keelson-system")).toHaveLength(1);
     });
 
-    it("tells no value of a Secret: not in log, Events or status", async () => {
+    it("reveals no Secret value in the log, Events or status", async () => {
       const values = ["hunter2-declared", "hunter3-foreign", "hunter4-numeric"];
       const coded = values.map((value) => Buffer.from(value).toString("base64"));
       const secret = (name: string, parts: Readonly<Record<string, unknown>>) =>
@@ -315,12 +315,12 @@ describeWithApiServer(
           "e.yaml": file(secret("sec-e", { stringdata: { password: values[0] } })),
         },
       });
-      await eventually("the first is there", () => admin.get("/api/v1/namespaces/default/secrets/sec-a"));
+      await eventually("the first Secret exists", () => admin.get("/api/v1/namespaces/default/secrets/sec-a"));
       await admin.patch("/api/v1/namespaces/default/secrets/sec-a", { data: { password: coded[1] } });
-      await eventually("the repair is told", () => daemon.log.some((line) => line.includes("drift: data.password")));
+      await eventually("the repair is logged", () => daemon.log.some((line) => line.includes("drift: data.password")));
       daemon.write("c.yaml", file(secret("sec-c", { stringData: { password: values[0] }, immutable: true })));
       await daemon.statusWhere("both bad ones have failed", ({ summary }) => (summary.failed ?? 0) >= 1);
-      await eventually("the refusals are told", () => daemon.log.some((line) => line.includes("sec-c")));
+      await eventually("the rejections are logged", () => daemon.log.some((line) => line.includes("sec-c")));
       await daemon.recorder.flush();
 
       const events = JSON.stringify(await admin.list("/api/v1/namespaces/default/events"));
@@ -331,7 +331,7 @@ describeWithApiServer(
     });
 
     describe("a confirmation in the control ConfigMap", () => {
-      it("releases exactly the list that it names, and survives a restart of the daemon", async () => {
+      it("deletes exactly the list that it names, and survives a restart of the daemon", async () => {
         const daemon = await startDaemon(plane(), {
           set: "cf",
           files: { "a.yaml": file(reconciled(configMap("cf-a"))), "b.yaml": file(reconciled(configMap("cf-b"))) },
@@ -354,7 +354,7 @@ describeWithApiServer(
 
         await confirm("v1:00000000000000000000000000000000");
         daemon.write("c.yaml", file(reconciled(configMap("cf-c"))));
-        await eventually("it goes on", () => admin.get(pathOf(configMap("cf-c"))));
+        await eventually("a later file is applied", () => admin.get(pathOf(configMap("cf-c"))));
         expect(await admin.get(pathOf(configMap("cf-a")))).toBeDefined();
         await daemon.stop();
         await confirm(held.held.digest ?? "");
@@ -368,7 +368,7 @@ describeWithApiServer(
         expect(again.log.filter((line) => line.includes("confirmed"))).toHaveLength(1);
       });
 
-      it("counts once: objects that came back and are held again have to be confirmed again", async () => {
+      it("is used once: objects that return and are held again need a new confirmation", async () => {
         const files = { "a.yaml": file(reconciled(configMap("co-a"))), "b.yaml": file(reconciled(configMap("co-b"))) };
         const daemon = await startDaemon(plane(), { set: "co", files, prune: { settleMs: 60_000 } });
         await daemon.converged();
@@ -391,7 +391,7 @@ describeWithApiServer(
         expect(daemon.log.filter((line) => line.includes("confirmed"))).toHaveLength(1);
       });
 
-      it("that cannot be read is told, and confirms nothing", async () => {
+      it("is reported if it is invalid, and confirms nothing", async () => {
         const daemon = await startDaemon(plane(), {
           set: "cb",
           files: { "a.yaml": file(reconciled(configMap("cb-a"))) },
@@ -406,7 +406,9 @@ describeWithApiServer(
           data,
         });
 
-        await eventually("it is told", () => daemon.log.some((line) => line.includes("prune-confirm.json")));
+        await eventually("the invalid entry is logged", () =>
+          daemon.log.some((line) => line.includes("prune-confirm.json")),
+        );
         expect(await admin.get(pathOf(configMap("cb-a")))).toBeDefined();
       });
     });
@@ -427,7 +429,7 @@ describeWithApiServer(
         files: { "a.yaml": file(late) },
       });
 
-      const tried = await eventually("it has tried", () =>
+      const tried = await eventually("the write was attempted", () =>
         daemon.journal.find(({ object }) => object?.name === "admission-late"),
       );
 
@@ -435,7 +437,7 @@ describeWithApiServer(
       expect(await admin.get(pathOf(late))).toBeUndefined();
     });
 
-    it("follows the lead: keeps watching without it, acts at once with it, stops at its loss", async () => {
+    it("keeps watching as a follower, writes at once as the leader, and stops when it loses leadership", async () => {
       const elector = new HandElector();
       const daemon = await startDaemon(plane(), {
         set: "lead",
@@ -450,7 +452,7 @@ describeWithApiServer(
       const before = (await requests()).length;
 
       elector.set({ kind: "leading", holder: "us", term: "1" });
-      await eventually("it acts", () => admin.get(pathOf(configMap("lead-a"))));
+      await eventually("the leader applies the file", () => admin.get(pathOf(configMap("lead-a"))));
       // The leader watches the status ConfigMap for challenges, and searches other kinds once for leftovers.
       const lists = (await requests())
         .slice(before)
@@ -479,7 +481,7 @@ describeWithApiServer(
       expect(await writes()).toBe(count);
 
       elector.set({ kind: "leading", holder: "us", term: "2" });
-      await eventually("it goes on where it was", async () => {
+      await eventually("the daemon resumes", async () => {
         return (await admin.find(pathOf(configMap("lead-a")))).data.a === "1" && admin.get(pathOf(configMap("lead-b")));
       });
     });
@@ -514,13 +516,13 @@ describeWithApiServer(
       expect(lines[0]?.uid).toBe(live.metadata.uid);
     });
 
-    it("puts down an admission control that the API server refuses", async () => {
+    it("journals an admission control that the API server rejects", async () => {
       const daemon = await startDaemon(plane(), {
         set: "admbad",
         admission: { "a.yaml": file(reconciled(object("v1", "ConfigMap", "admbad", { data: { "no key!": "x" } }))) },
       });
 
-      await eventually("the refusal is put down", () => daemon.journal.length > 0);
+      await eventually("the rejection is in the journal", () => daemon.journal.length > 0);
 
       expect(daemon.journal[0]).toMatchObject({
         action: "create",
@@ -531,17 +533,17 @@ describeWithApiServer(
       });
     });
 
-    it("ends where its source fails: a daemon that sees no directory must not look alive", async () => {
+    it("exits if its source fails, because a daemon that cannot see its directory must not look alive", async () => {
       const source: Source = {
-        load: () => Promise.reject(new TypeError("a fault of ours")),
-        look: () => Promise.reject(new TypeError("a fault of ours")),
-        watch: () => Promise.reject(new TypeError("a fault of ours")),
+        load: () => Promise.reject(new TypeError("an internal error")),
+        look: () => Promise.reject(new TypeError("an internal error")),
+        watch: () => Promise.reject(new TypeError("an internal error")),
         rescan: () => {},
       };
 
       const daemon = await startDaemon(plane(), { set: "src", source });
 
-      await expect(daemon.ended).rejects.toThrow("a fault of ours");
+      await expect(daemon.ended).rejects.toThrow("an internal error");
     });
 
     it("leaves no writer running after a stop whose last writes have failed", async () => {
@@ -560,7 +562,7 @@ describeWithApiServer(
       expect(timers.mock.calls.length).toBeLessThan(5);
     });
 
-    it("says in health what it waits for", async () => {
+    it("reports in its health checks what it waits for", async () => {
       const daemon = await startDaemon(plane(), { set: "hl", directory: "/nowhere/keelson-test" });
 
       await eventually("only the directory is missing", () => {

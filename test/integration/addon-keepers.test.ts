@@ -17,7 +17,7 @@ const CONTROLLER_MANAGER = "kube-system/kube-controller-manager";
 const OWN = "kube-system/keelson-addon";
 
 describeWithApiServer(
-  "whoever keeps a set",
+  "the instance that manages a set",
   (plane) => {
     let admin: Admin;
     beforeAll(async () => {
@@ -30,8 +30,8 @@ describeWithApiServer(
     const deletes = async (name: string) =>
       (await plane().requests({ user: "keelson" })).filter((each) => each.verb === "delete" && each.name === name);
 
-    describe("by an election", () => {
-      it("is waited for by an instance of another one: a Deployment beside a static pod deletes none of its add-ons", async () => {
+    describe("with leader election", () => {
+      it("makes an instance with another election wait, so a Deployment beside a static Pod deletes none of its add-ons", async () => {
         const [ofPod, ofDeployment] = [reconciled(configMap("els-pod")), reconciled(configMap("els-deployment"))];
         const pod = await startDaemon(plane(), {
           set: "els",
@@ -49,11 +49,11 @@ describeWithApiServer(
           lease: OWN,
           files: { "b.yaml": file(ofDeployment) },
         });
-        await eventually("it says that it waits, and for whom", () =>
+        await eventually("the second logs which instance it waits for", () =>
           deployment.log.some((line) => /^WRN: .*waits.*static-pod/.test(line)),
         );
         pod.write("c.yaml", file(reconciled(configMap("els-later"))));
-        await eventually("the first one goes on", () => admin.get(pathOf(configMap("els-later"))));
+        await eventually("the first keeps applying", () => admin.get(pathOf(configMap("els-later"))));
         expect(await admin.get(pathOf(ofDeployment))).toBeUndefined();
 
         await pod.stop();
@@ -63,7 +63,7 @@ describeWithApiServer(
         expect(await deletes("els-pod")).toEqual([]);
       });
 
-      it("is found by one that follows the same Lease on the same host", async () => {
+      it("is detected by an instance that follows the same Lease on the same host", async () => {
         const files = { "a.yaml": file(reconciled(configMap("twin-a", { by: "first" }))) };
         const options = { set: "twin", lease: CONTROLLER_MANAGER };
         const first = await startDaemon(plane(), { ...options, instance: "first", elector: leading("cp-1/1"), files });
@@ -81,8 +81,8 @@ describeWithApiServer(
       });
     });
 
-    describe("without an election", () => {
-      it("is not joined by a second one: the newcomer refuses and writes nothing, and may start once the first has stopped", async () => {
+    describe("without leader election", () => {
+      it("makes a second instance fail without a write, until the first has stopped", async () => {
         const first = await startDaemon(plane(), {
           set: "two",
           isUnelected: true,
@@ -101,13 +101,13 @@ describeWithApiServer(
         expect(metadata.annotations?.["keelson.dev/instance"]).toBeUndefined();
 
         const third = await startDaemon(plane(), { set: "two", isUnelected: true, instance: "third", files });
-        await eventually("it acts", async () => {
+        await eventually("the next instance applies its file", async () => {
           return (await admin.find(pathOf(configMap("two-a")))).data.by === "second";
         });
         await third.stop();
       });
 
-      it("is followed after five seconds where it died without a word", async () => {
+      it("is replaced after five seconds if it was killed", async () => {
         await admin.create("/api/v1/namespaces/keelson-system/configmaps", {
           ...object("v1", "ConfigMap", "keelson-status-dead", {
             metadata: { namespace: "keelson-system", annotations: { "keelson.dev/instance": "dead" } },
@@ -120,12 +120,14 @@ describeWithApiServer(
           files: { "a.yaml": file(reconciled(configMap("dead-a"))) },
         });
 
-        await eventually("it acts", () => admin.get(pathOf(configMap("dead-a"))), { timeoutMs: 15_000 });
+        await eventually("the next instance applies its file", () => admin.get(pathOf(configMap("dead-a"))), {
+          timeoutMs: 15_000,
+        });
 
         expect(performance.now() - started).toBeGreaterThan(5_000);
       });
 
-      it("stops where it finds itself replaced", async () => {
+      it("stops if another instance has replaced it", async () => {
         const daemon = await startDaemon(plane(), {
           set: "repl",
           isUnelected: true,

@@ -15,7 +15,7 @@ import {
 type Spec = Readonly<Record<string, unknown>>;
 
 // A field that a manifest ignores or omits keeps its live value, whichever manager wrote it.
-describeWithApiServer("a field that is left to others", (plane) => {
+describeWithApiServer("a field that Keelson does not manage", (plane) => {
   let admin: Admin;
   beforeAll(async () => {
     admin = await Admin.of(plane());
@@ -37,7 +37,7 @@ describeWithApiServer("a field that is left to others", (plane) => {
       return live?.metadata.annotations?.note === note;
     });
 
-  it("counts as the file says where the object is created, and as it is from then on", async () => {
+  it("gets the manifest's value at creation, and keeps its live value afterwards", async () => {
     const fields = "spec.replicas, spec.template.spec.containers[*].image";
     const made = ignoring(scaled("left-new", 2), fields);
     const daemon = await startDaemon(plane(), { set: "leftnew", files: { "a.yaml": file(made) } });
@@ -51,7 +51,7 @@ describeWithApiServer("a field that is left to others", (plane) => {
     expect(await specOf(made)).toMatchObject({ replicas: 4 });
   });
 
-  it("keeps its value where the annotation comes later", async () => {
+  it("keeps its value if ignore-fields is added later", async () => {
     const made = scaled("left-later", 3);
     const daemon = await startDaemon(plane(), { set: "leftlater", files: { "a.yaml": file(made) } });
     await daemon.converged();
@@ -62,7 +62,7 @@ describeWithApiServer("a field that is left to others", (plane) => {
     expect(await specOf(made)).toMatchObject({ replicas: 3 });
   });
 
-  it("keeps the number of replicas where the file no longer names it", async () => {
+  it("keeps the number of replicas if the manifest no longer has it", async () => {
     const made = scaled("left-out", 3);
     const daemon = await startDaemon(plane(), { set: "leftout", files: { "a.yaml": file(made) } });
     await daemon.converged();

@@ -98,7 +98,7 @@ describeWithApiServer(
       });
     });
 
-    it("adopts an unlabelled object: its fields become the file's, what it has more stays", async () => {
+    it("adopts an unlabelled object: applies the file's fields, and keeps the others", async () => {
       const before = await admin.create("/api/v1/namespaces/default/configmaps", configMap("a-a", { a: "9", b: "2" }));
 
       const daemon = await startEngine(plane(), { set: "a" });
@@ -132,7 +132,7 @@ describeWithApiServer(
     });
 
     describe("EnsureExists", () => {
-      it("leaves an object alone that was there before, unlabelled, and creates it after a delete", async () => {
+      it("leaves an existing unlabelled object unchanged, and recreates it after a delete", async () => {
         const theirs = await admin.create("/api/v1/namespaces/default/configmaps", configMap("n-a", { a: "theirs" }));
         const daemon = await startEngine(plane(), { set: "n" });
         await daemon.declare(ensured(configMap("n-a")));
@@ -154,7 +154,7 @@ describeWithApiServer(
         expect(posts.map(({ code }) => code)).toEqual([201]);
       });
 
-      it("keeps every edit, ignores file changes, survives leaving the directory", async () => {
+      it("keeps every edit, ignores file changes, and stays when it is removed from the directory", async () => {
         const daemon = await startEngine(plane(), { set: "k" });
         await daemon.declare(ensured(configMap("k-a", { a: "1" })), reconciled(configMap("k-b")));
         await daemon.converged();
@@ -171,19 +171,19 @@ describeWithApiServer(
         expect(daemon.outcomesOf("k-a")).toEqual(["created"]);
       });
 
-      it("reports a refusal of its own, whatever its neighbours do", async () => {
+      it("is reported if it is rejected, and does not block other objects", async () => {
         const daemon = await startEngine(plane(), { set: "r" });
 
         await daemon.declare(ensured(service("r-bad", { ports: [{ port: 0 }] })), ensured(configMap("r-good")));
-        await eventually("the neighbour is there", () => admin.get(pathOf(configMap("r-good"))));
-        await eventually("the failure is told", () => daemon.engine.status().failures.size === 1);
+        await eventually("the other object exists", () => admin.get(pathOf(configMap("r-good"))));
+        await eventually("the failure is reported", () => daemon.engine.status().failures.size === 1);
 
         expect([...daemon.engine.status().failures.keys()]).toEqual(["Service/default/r-bad"]);
       });
     });
 
     describe("a change of the mode", () => {
-      it("to EnsureExists keeps the object and all its data, and lets later edits be", async () => {
+      it("to EnsureExists keeps the object and all its data, and no longer reverts edits", async () => {
         const daemon = await startEngine(plane(), { set: "x" });
         await daemon.declare(reconciled(configMap("x-a", { a: "1", b: "2" })), reconciled(configMap("x-b")));
         await daemon.converged();
@@ -202,7 +202,7 @@ describeWithApiServer(
         expect([left.metadata.uid, left.data]).toEqual([uid, { a: "9", b: "2" }]);
       });
 
-      it("to Reconcile and back keeps the uid, and puts the file's fields back", async () => {
+      it("to Reconcile and back keeps the uid, and restores the file's fields", async () => {
         const daemon = await startEngine(plane(), { set: "y" });
         await daemon.declare(ensured(configMap("y-a", { a: "1", old: "2" })));
         await daemon.converged();
@@ -228,7 +228,7 @@ describeWithApiServer(
         await eventually("it is prunable again", async () => (await admin.get(pathOf(configMap("y-a")))) === undefined);
       });
 
-      it("while the daemon was down is seen at the start", async () => {
+      it("while the daemon was down is detected at startup", async () => {
         const first = await startEngine(plane(), { set: "z" });
         await first.declare(reconciled(configMap("z-a", { a: "1" })));
         await first.converged();
@@ -246,7 +246,7 @@ describeWithApiServer(
         expect(second.outcomesOf("z-a")).toEqual(["configured"]);
       });
 
-      it("of an object by the older label works the same", async () => {
+      it("works the same for an object with the deprecated label", async () => {
         const old = (mode: object) => labelled(configMap("o-a"), { [CLUSTER_SERVICE]: "true", ...mode });
         const daemon = await startEngine(plane(), { set: "o" });
         await daemon.declare(old({}), reconciled(configMap("o-b")));
@@ -279,7 +279,7 @@ describeWithApiServer(
       expect((await admin.find(pathOf(configMap("c-a")))).metadata.labels[CLUSTER_SERVICE]).toBeUndefined();
     });
 
-    it("lets go of a system namespace instead of deleting it", async () => {
+    it("orphans a system namespace instead of deleting it", async () => {
       const labels = { [MODE]: "Reconcile", [CLUSTER_SERVICE]: "true", purpose: "system" };
       const system = labelled(clusterObject("v1", "Namespace", "kube-public"), labels);
       const mine = annotated(system, { "example.dev/note": "ours" });
@@ -290,7 +290,7 @@ describeWithApiServer(
       await admin.patch("/api/v1/namespaces/kube-public", { metadata: { labels: { theirs: "1" } } });
 
       await daemon.declare(reconciled(configMap("s-b")));
-      await eventually("it is released", () => daemon.outcomesOf("kube-public").includes("released"));
+      await eventually("it is orphaned", () => daemon.outcomesOf("kube-public").includes("released"));
       await daemon.converged();
 
       const live = await admin.find("/api/v1/namespaces/kube-public");
@@ -302,22 +302,22 @@ describeWithApiServer(
       expect(daemon.outcomesOf("kube-public").filter((outcome) => outcome === "released")).toHaveLength(1);
     });
 
-    it("releases Keelson's own objects, too", async () => {
+    it("orphans Keelson's own objects too", async () => {
       const own = reconciled(labelled(configMap("p-own"), { "app.kubernetes.io/part-of": "keelson" }));
       const daemon = await startEngine(plane(), { set: "p" });
       await daemon.declare(own, reconciled(configMap("p-b")));
       await daemon.converged();
 
       await daemon.declare(reconciled(configMap("p-b")));
-      await eventually("it is released", () => daemon.outcomesOf("p-own").includes("released"));
+      await eventually("it is orphaned", () => daemon.outcomesOf("p-own").includes("released"));
 
       const live = await admin.find(pathOf(own));
       expect(live.data).toEqual({ a: "1" });
       expect(live.metadata.labels?.[MODE]).toBeUndefined();
     });
 
-    it("spares what controllers made with copied labels: Endpoints, EndpointSlices, ReplicaSets", async (context) => {
-      skipWhereEmbedded(context, plane(), "makes no Endpoints and ReplicaSets");
+    it("does not prune objects to which controllers copied the labels: Endpoints, EndpointSlices, ReplicaSets", async (context) => {
+      skipWhereEmbedded(context, plane(), "creates no Endpoints and ReplicaSets");
       const web = deployment("copy", {});
       const spec = web.spec as { template: { metadata: object } };
       const template = { ...spec.template, metadata: { labels: { app: "copy", [MODE]: "Reconcile" } } };
@@ -328,7 +328,7 @@ describeWithApiServer(
       const daemon = await startEngine(plane(), { set: "copy", prune });
       await daemon.declare(reconciled(service("copy")), labelledPods);
       await daemon.converged();
-      await eventually("the copies are there", async () => {
+      await eventually("the controllers have created their objects", async () => {
         const endpoints = await admin.get("/api/v1/namespaces/default/endpoints/copy");
         const sets = await admin.list("/apis/apps/v1/namespaces/default/replicasets?labelSelector=app%3Dcopy");
         return endpoints?.metadata.labels[MODE] === "Reconcile" && sets[0]?.metadata.labels[MODE] === "Reconcile";

@@ -160,7 +160,7 @@ describeWithApiServer(
       expect(again.objects).toEqual([]);
     });
 
-    it("searches the whole cluster once, and asks about the kinds that it knows from then on", async () => {
+    it("searches the whole cluster once, and afterwards lists only the kinds that it knows", async () => {
       const left = clusterObject("storage.k8s.io/v1", "StorageClass", "searched", { provisioner: "example.dev/none" });
       const directory = directoryOf("searched", reconciled(configMap("searched")), reconciled(left));
       await directory.apply();
@@ -185,7 +185,7 @@ describeWithApiServer(
       expect(await lists(before)).toHaveLength(4);
     });
 
-    it("finds nothing to change where the server merely writes the file's values otherwise", async () => {
+    it("finds nothing to change if the server only stores the file's values in another form", async () => {
       const resources = { requests: { cpu: "1000m", memory: "1024Mi" } };
       const directory = directoryOf(
         "text",
@@ -242,7 +242,7 @@ describeWithApiServer(
       ]);
     });
 
-    it("refuses a planned step whose object moves right before its write, and takes the others", async () => {
+    it("skips a planned step whose object changes right before its write, and runs the others", async () => {
       const [a, b] = [configMap("race-a", { a: "1" }), configMap("race-b", { a: "1" })].map(reconciled);
       if (a === undefined || b === undefined) throw new TypeError("two objects");
       const directory = directoryOf("race", a, b);
@@ -296,7 +296,7 @@ describeWithApiServer(
       expect(JSON.stringify(steps)).not.toContain(Buffer.from("two").toString("base64"));
     });
 
-    it("says in the plan what the API server refuses, and goes on", async () => {
+    it("lists in the plan what the API server rejects, and continues", async () => {
       const directory = directoryOf(
         "bad",
         reconciled(service("bad", { ports: [{ port: 0 }] })),
@@ -315,7 +315,7 @@ describeWithApiServer(
       expect(applied.objects.find(({ outcome }) => outcome === "failed")?.message).toMatch(/ports/);
     });
 
-    it("holds a namespace and a definition with what others have in them, by number and kind", async () => {
+    it("holds a Namespace and a CRD that contain others' objects, and counts those by kind", async () => {
       const inside = (name: string) => object("v1", "ConfigMap", name, { metadata: { namespace: "takes" } });
       const directory = directoryOf(
         "takes",
@@ -338,7 +338,7 @@ describeWithApiServer(
       expect(await admin.get("/api/v1/namespaces/takes")).toMatchObject({ status: { phase: "Active" } });
     });
 
-    it("looks into a namespace that has to wait until the directory is quiet", async () => {
+    it("checks the content of a Namespace whose prune still waits for the settle time", async () => {
       const directory = directoryOf("left", reconciled(namespace("left")), reconciled(configMap("left")));
       await directory.apply();
       const inside = object("v1", "ConfigMap", "one", { metadata: { namespace: "left" } });
@@ -354,7 +354,7 @@ describeWithApiServer(
       ]);
     });
 
-    it("holds for an empty directory, and deletes nothing with --no-prune", async () => {
+    it("holds the prune for an empty directory, and deletes nothing with --no-prune", async () => {
       const directory = directoryOf("hold", reconciled(configMap("hold-a")), reconciled(configMap("hold-b")));
       await directory.apply();
       directory.replace(reconciled(configMap("hold-b")));
@@ -373,7 +373,7 @@ describeWithApiServer(
       expect(await admin.get(pathOf(configMap("hold-a")))).toBeDefined();
     });
 
-    it("keeps a hold from one pass to the next", async () => {
+    it("keeps a held prune from one pass to the next", async () => {
       const directory = directoryOf("keep", reconciled(configMap("keep-a")), reconciled(configMap("keep-b")));
       await directory.apply();
       directory.replace();
@@ -411,14 +411,14 @@ describeWithApiServer(
       expect(summary).toEqual({ unchanged: 0, created: 1, deleted: 1 });
     });
 
-    describe("beside others", () => {
+    describe("beside other instances", () => {
       const follower: LeaderElector = {
         state: { kind: "following", holder: "cp-1_abc", reason: "cp-1 holds the Lease" },
         onChange: () => () => {},
         run: (signal) => new Promise((resolve) => signal.addEventListener("abort", () => resolve(), { once: true })),
       };
 
-      it("writes nothing where another host leads, and names it", async () => {
+      it("writes nothing if another host leads, and names it", async () => {
         const directory = directoryOf("follow", reconciled(configMap("follow-a")));
         const before = (await requests()).length;
 
@@ -431,7 +431,7 @@ describeWithApiServer(
         expect((await directory.apply({ isForced: true }, follower)).summary).toEqual({ unchanged: 0, created: 1 });
       });
 
-      it("challenges a daemon that it finds, and takes the set over where nobody answers", async () => {
+      it("challenges a recorded daemon, and takes the set over if it does not respond", async () => {
         const directory = directoryOf("chal", reconciled(configMap("chal-a")));
         const path = "/api/v1/namespaces/keelson-system/configmaps/keelson-status-chal";
         await admin.apply("/api/v1/namespaces/keelson-system", namespace("keelson-system"), "test");
@@ -460,7 +460,7 @@ describeWithApiServer(
         expect((await admin.find(path)).metadata.annotations?.["keelson.dev/instance"]).toBeUndefined();
       });
 
-      it("refuses beside a daemon that was elected: on the host of the leader, a pass leads too", async () => {
+      it("does not run beside an elected daemon, although a pass on the leader's host leads too", async () => {
         const kept = reconciled(configMap("bes-a"));
         const daemon = await startDaemon(plane(), { set: "bes", files: { "a.yaml": file(kept) } });
         await daemon.converged();

@@ -61,22 +61,22 @@ describeWithApiServer(
       await gone(last);
     });
 
-    it("leaves dependents to the garbage collector, which takes them in the background", async (context) => {
-      skipWhereEmbedded(context, plane(), "makes no ReplicaSets");
+    it("leaves dependents to the garbage collector, which deletes them in the background", async (context) => {
+      skipWhereEmbedded(context, plane(), "creates no ReplicaSets");
       const web = reconciled(deployment("bg"));
       const daemon = await startEngine(plane(), { set: "bg" });
       await daemon.declare(web, reconciled(configMap("bg-b")));
       await daemon.converged();
       const sets = "/apis/apps/v1/namespaces/default/replicasets?labelSelector=app%3Dbg";
-      await eventually("its ReplicaSet is there", async () => (await admin.list(sets)).length === 1);
+      await eventually("its ReplicaSet exists", async () => (await admin.list(sets)).length === 1);
 
       await daemon.declare(reconciled(configMap("bg-b")));
       await gone(web);
 
-      await eventually("its ReplicaSet goes, too", async () => (await admin.list(sets)).length === 0);
+      await eventually("its ReplicaSet is deleted too", async () => (await admin.list(sets)).length === 0);
     });
 
-    it("holds an object whose document is there without a usable label", async () => {
+    it("holds an object whose document still exists without a valid label", async () => {
       const a = configMap("r3-a");
       const daemon = await startEngine(plane(), { set: "r3" });
       await daemon.declare(reconciled(a), reconciled(configMap("r3-b")));
@@ -93,7 +93,7 @@ describeWithApiServer(
       await gone(a);
     });
 
-    it("keeps what asks for it, what a controller owns, and what the prune list does not name", async () => {
+    it("keeps protected objects, those with a controller, and kinds outside the prune list", async () => {
       const [asks, owned] = [configMap("r5-asks"), configMap("r5-owned")];
       const rest = [reconciled(configMap("r5-b"))];
       const account = object("v1", "ServiceAccount", "r5-account");
@@ -119,7 +119,7 @@ describeWithApiServer(
       await stays(daemon, account, "not-in-prune-list");
     });
 
-    it("prunes every kind that was ever applied where all kinds may be pruned, after a restart too", async () => {
+    it("prunes every kind that was ever applied with --prune-all-kinds, also after a restart", async () => {
       const account = reconciled(object("v1", "ServiceAccount", "all-account"));
       const prune = { allKinds: true };
       const first = await startEngine(plane(), { set: "all", prune });
@@ -141,7 +141,7 @@ describeWithApiServer(
         return object;
       }
 
-      it("holds left-overs of the original until they are confirmed", async () => {
+      it("holds leftovers of kube-addon-manager until they are confirmed", async () => {
         const old = await leftOver("r6-old");
         const daemon = await startEngine(plane(), { set: "r6" });
         await daemon.declare(reconciled(configMap("r6-b")));
@@ -152,7 +152,7 @@ describeWithApiServer(
         await gone(old);
       });
 
-      it("ignores labels alone, whoever asks", async () => {
+      it("ignores an object that only has the labels, even with --legacy-prune=auto", async () => {
         const mine = reconciled(configMap("r7-user"));
         await admin.create("/api/v1/namespaces/default/configmaps", mine);
         const daemon = await startEngine(plane(), { set: "r7", prune: { legacy: "auto" } });
@@ -163,7 +163,7 @@ describeWithApiServer(
         await stays(daemon, mine, undefined);
       });
 
-      it("prunes left-overs with --legacy-prune=auto", async () => {
+      it("prunes leftovers with --legacy-prune=auto", async () => {
         const old = await leftOver("r6-auto");
         const daemon = await startEngine(plane(), { set: "r6-auto", prune: { legacy: "auto" } });
 
@@ -172,7 +172,7 @@ describeWithApiServer(
         await gone(old);
       });
 
-      it("adopts a left-over that is in the directory", async () => {
+      it("adopts a leftover that is in the directory", async () => {
         const old = await leftOver("r6-dir");
         const { uid } = (await admin.find(pathOf(old))).metadata;
         const daemon = await startEngine(plane(), { set: "r6-dir", prune: { legacy: "auto" } });
@@ -197,7 +197,7 @@ describeWithApiServer(
       });
     });
 
-    it("holds what may stand in a document that cannot be read, until it reads or is gone", async () => {
+    it("holds an object that an unreadable document may declare, until that is fixed or removed", async () => {
       const [a, b] = [reconciled(configMap("r8-a")), reconciled(configMap("r8-b"))];
       const daemon = await startEngine(plane(), { set: "r8" });
       await daemon.declareFiles({ "a.yaml": file(a), "b.yaml": file(b) });
@@ -215,7 +215,7 @@ describeWithApiServer(
       await gone(a);
     });
 
-    it("is not held up by a file that was broken all along, over a restart too", async () => {
+    it("is not delayed by a file that was broken all along, also across a restart", async () => {
       const [a, b, c] = ["r8c-a", "r8c-b", "r8c-c"].map((name) => reconciled(configMap(name)));
       if (a === undefined || b === undefined || c === undefined) throw new TypeError("three");
       const broken = { "x.yaml": "x: [" };
@@ -327,7 +327,7 @@ describeWithApiServer(
     describe("the delete", () => {
       beforeEach((context) => skipWhereEmbedded(context, plane(), "has no fault proxy"));
 
-      it("spares an object that took the place of the one that was judged", async () => {
+      it("spares an object that has replaced the one that was checked", async () => {
         const proxy = await plane().startFaultProxy();
         const a = reconciled(configMap("r13-a"));
         const kubeconfig = plane().kubeconfigThrough(proxy, "keelson");
@@ -338,12 +338,12 @@ describeWithApiServer(
         const fault = proxy.addFault({ method: "DELETE", path: /r13-a/, times: 1 }, { kind: "delay", ms: 1_000 });
 
         await daemon.declare(reconciled(configMap("r13-b")));
-        await eventually("the delete is on its way", () => fault.hits > 0);
+        await eventually("the delete is in flight", () => fault.hits > 0);
         await admin.delete(pathOf(a));
         const { uid } = (await admin.create("/api/v1/namespaces/default/configmaps", a)).metadata;
         expect(uid).not.toBe(before.metadata.uid);
         await eventually(
-          "the delete was refused",
+          "the delete was rejected",
           () => daemon.engine.status().pending === 0 && proxy.requests().length,
         );
         await daemon.engine.whenIdle();
@@ -355,7 +355,7 @@ describeWithApiServer(
         expect(daemon.outcomesOf("r13-a")).not.toContain("failed");
       });
 
-      it("proves anew where somebody changed the object meanwhile, and goes through", async () => {
+      it("checks the object again if another client changed it meanwhile, and then succeeds", async () => {
         const proxy = await plane().startFaultProxy();
         const a = reconciled(configMap("r13c-a"));
         const daemon = await startEngine(plane(), {
@@ -367,15 +367,15 @@ describeWithApiServer(
         const fault = proxy.addFault({ method: "DELETE", path: /r13c-a/, times: 1 }, { kind: "delay", ms: 500 });
 
         await daemon.declare(reconciled(configMap("r13c-b")));
-        await eventually("the delete is on its way", () => fault.hits > 0);
+        await eventually("the delete is in flight", () => fault.hits > 0);
         await admin.patch(pathOf(a), { data: { theirs: "1" } });
 
         await gone(a);
-        await eventually("it is told", () => daemon.outcomesOf("r13c-a").includes("deleted"));
+        await eventually("the deletion is reported", () => daemon.outcomesOf("r13c-a").includes("deleted"));
         expect(daemon.outcomesOf("r13c-a")).not.toContain("failed");
       });
 
-      it("is not made where somebody asked to keep the object meanwhile", async () => {
+      it("is cancelled if a user protects the object meanwhile", async () => {
         const proxy = await plane().startFaultProxy();
         const a = reconciled(configMap("r13k-a"));
         const daemon = await startEngine(plane(), {
@@ -387,13 +387,13 @@ describeWithApiServer(
         const fault = proxy.addFault({ method: "DELETE", path: /r13k-a/, times: 1 }, { kind: "delay", ms: 500 });
 
         await daemon.declare(reconciled(configMap("r13k-b")));
-        await eventually("the delete is on its way", () => fault.hits > 0);
+        await eventually("the delete is in flight", () => fault.hits > 0);
         await admin.patch(pathOf(a), { metadata: { annotations: { "keelson.dev/prune": "disabled" } } });
 
         await stays(daemon, a, "prune-disabled");
       });
 
-      it("is over when the object went by itself: no failure stays behind", async () => {
+      it("leaves no failure behind if the object disappears by itself", async () => {
         const proxy = await plane().startFaultProxy();
         const a = reconciled(configMap("r13g-a"));
         const daemon = await startEngine(plane(), {
@@ -409,7 +409,7 @@ describeWithApiServer(
         const looks = proxy.addFault({ method: "GET", path: /r13g-a/, times: 1 }, { kind: "delay", ms: 500 });
 
         await daemon.declare(reconciled(configMap("r13g-b")));
-        await eventually("it is looked at again", () => looks.hits > 0);
+        await eventually("the object is read again", () => looks.hits > 0);
         await admin.delete(pathOf(a));
 
         await daemon.engine.whenIdle();
@@ -418,7 +418,7 @@ describeWithApiServer(
         expect(daemon.engine.object("ConfigMap/default/r13g-a")?.live).toBeUndefined();
       });
 
-      it("waits for finalizers without asking twice", async () => {
+      it("waits for finalizers without a second request", async () => {
         const a = reconciled(object("v1", "ConfigMap", "r13f-a", { metadata: { finalizers: ["example.dev/wait"] } }));
         const daemon = await startEngine(plane(), { set: "r13f" });
         await daemon.declare(a, reconciled(configMap("r13f-b")));
@@ -487,7 +487,7 @@ describeWithApiServer(
       expect(daemon.outcomesOf("moved")).not.toContain("deleted");
     });
 
-    it("deletes in reverse: registrations, workloads, configuration and Services, namespaces", async () => {
+    it("deletes in reverse order: webhooks and APIServices, workloads, configuration and Services, namespaces", async () => {
       const ns = { metadata: { namespace: "rev" } };
       const rules = [{ apiGroups: ["example.dev"], apiVersions: ["v1"], operations: ["CREATE"], resources: ["never"] }];
       const left = [
@@ -533,7 +533,7 @@ describeWithApiServer(
       expect(phases(created)).toEqual([...inOrder].reverse());
     });
 
-    it("keeps an annotation in the manifest in force after the manifest has gone", async () => {
+    it("honours a manifest's prune annotation after the manifest is removed", async () => {
       const a = annotated(reconciled(configMap("ann-a")), { "keelson.dev/prune": "disabled" });
       const daemon = await startEngine(plane(), { set: "ann" });
       await daemon.declare(a, reconciled(configMap("ann-b")));

@@ -22,7 +22,7 @@ import {
 type Daemon = Awaited<ReturnType<typeof startDaemon>>;
 
 // Common edits of a directory that must not delete objects. Each daemon has its own set.
-describeWithApiServer("what leaves the directory", (plane) => {
+describeWithApiServer("an object that is missing from the directory", (plane) => {
   let admin: Admin;
   beforeAll(async () => {
     admin = await Admin.of(plane());
@@ -51,7 +51,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     ["kind", "Deploymnt", (text: string) => text.replace('"ConfigMap"', '"ConfigMapp"')],
     ["apiVersion", "v11", (text: string) => text.replace('"v1"', '"v11"')],
     ["label", "Reconcil", (text: string) => text.replace('"Reconcile"', '"Reconcil"')],
-  ])("stays where a typo in its %s keeps its document from being applied", async (what, _, slip) => {
+  ])("stays if a typo in its %s keeps its document from being applied", async (what, _, slip) => {
     const set = `typo-${what.toLowerCase()}`;
     const dns = map(set);
     const daemon = await start(set, { files: { "dns.yaml": file(dns), "b.yaml": file(map(`${set}-b`)) } });
@@ -59,7 +59,10 @@ describeWithApiServer("what leaves the directory", (plane) => {
     const uid = await uidOf(dns);
 
     daemon.write("dns.yaml", slip(file(dns)));
-    await daemon.statusWhere("it is told", ({ summary, problems }) => (summary.kept ?? 0) + problems.length > 0);
+    await daemon.statusWhere(
+      "the typo is reported",
+      ({ summary, problems }) => (summary.kept ?? 0) + problems.length > 0,
+    );
     daemon.write("dns.yaml", file(dns));
     await daemon.converged();
 
@@ -67,7 +70,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     expect(deletes(daemon)).toEqual([]);
   });
 
-  it("stays where the version of its document is served no more", async () => {
+  it("stays if the apiVersion of its document is no longer served", async () => {
     const spec = { size: { type: "integer" } };
     const wheel = reconciled(object("example.dev/v1alpha1", "Hub", "left-hub", { spec: { size: 1 } }));
     const live = { ...wheel, apiVersion: "example.dev/v1" };
@@ -83,7 +86,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     const versions = (await admin.find(path)).spec.versions as { readonly name: string }[];
     const at = versions.findIndex(({ name }) => name === "v1alpha1");
     await admin.patch(path, [{ op: "replace", path: `/spec/versions/${at}/served`, value: false }], { type: "json" });
-    await daemon.statusWhere("it is told", ({ problems }) => problems.length > 0);
+    await daemon.statusWhere("the problem is reported", ({ problems }) => problems.length > 0);
     daemon.remove("b.yaml");
     await gone(map("unserved-b"));
 
@@ -91,7 +94,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     expect(deletes(daemon)).toEqual(["unserved-b"]);
   });
 
-  it("stays where its file became empty, and goes when the file is removed", async () => {
+  it("stays if its file becomes empty, and is deleted when the file is removed", async () => {
     const dns = map("emptied-a");
     const daemon = await start("emptied", { files: { "dns.yaml": file(dns), "b.yaml": file(map("emptied-b")) } });
     await daemon.converged();
@@ -124,7 +127,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     expect(deletes(daemon)).toEqual([]);
   });
 
-  it("stays where a sub-folder that was a mount of its own goes away", async (context) => {
+  it("stays if its sub-folder is unmounted", async (context) => {
     const directory = mkdtempSync(join(tmpdir(), "keelson-mount-"));
     const site = join(directory, "site");
     mkdirSync(site);
@@ -134,7 +137,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
       unmount();
       rmSync(directory, { recursive: true, force: true });
     });
-    if (mounted.status !== 0) return context.skip(`mounting takes root rights: ${mounted.stderr ?? mounted.error}`);
+    if (mounted.status !== 0) return context.skip(`mounting needs root: ${mounted.stderr ?? mounted.error}`);
     const dns = map("mount-a");
     const daemon = await start("mount", {
       directory,
@@ -149,7 +152,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     expect(await uidOf(dns)).toBeDefined();
   });
 
-  it("stays where its file was away for a moment, though nobody told that it is back", async () => {
+  it("stays if its file was missing for a moment, even without a notification of its return", async () => {
     const dns = map("away-a");
     const directory = mkdtempSync(join(tmpdir(), "keelson-away-"));
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -176,7 +179,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     expect(deletes(daemon)).toEqual([]);
   });
 
-  it("stays where a held file is mended by remove and create after a restart", async () => {
+  it("stays if its broken file is fixed by removing and recreating it after a restart", async () => {
     const dns = map("mended-a");
     const files = { "dns.yaml": file(dns), "b.yaml": file(map("mended-b")) };
     const first = await start("mended", { files, prune: { settleMs: 4_000 } });
@@ -189,7 +192,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     const second = await start("mended", { directory: first.path, prune: { settleMs: 4_000 } });
     await held(second, "dns.yaml has an error");
     second.remove("dns.yaml");
-    await eventually("it is held no more", () => second.controller.view()?.engine.status().waiting.length === 1);
+    await eventually("it is no longer held", () => second.controller.view()?.engine.status().waiting.length === 1);
     second.write("dns.yaml", file(dns));
     await desires(second, 2);
     await second.converged();
@@ -197,7 +200,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     expect(await uidOf(dns)).toBe(uid);
   });
 
-  it("stays where another directory takes over, is told, and what leaves that one later goes", async () => {
+  it("is held if another directory takes over, whose own later removals are pruned", async () => {
     const [a, b, c] = [map("source-a"), map("source-b"), map("source-c")];
     const first = await start("source", { files: { "a.yaml": file(a), "b.yaml": file(b) } });
     await first.converged();
@@ -215,7 +218,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     expect(await uidOf(a)).toBeDefined();
   });
 
-  it("goes from the same directory while the daemon was down", async () => {
+  it("is deleted if it was removed from the same directory while the daemon was down", async () => {
     const [a, b] = [map("down-a"), map("down-b")];
     const first = await start("down", { files: { "a.yaml": file(a), "b.yaml": file(b) } });
     await first.converged();
@@ -227,7 +230,7 @@ describeWithApiServer("what leaves the directory", (plane) => {
     await gone(a);
   });
 
-  it("goes beside a kustomization.yaml", async () => {
+  it("is deleted although the directory has a kustomization.yaml", async () => {
     const [a, b] = [map("kustom-a"), map("kustom-b")];
     const daemon = await start("kustom", { files: { "a.yaml": file(a), "b.yaml": file(b) } });
     await daemon.converged();

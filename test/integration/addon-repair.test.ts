@@ -65,7 +65,7 @@ const FOREIGN: readonly Foreign[] = [
     part: (live) => container(live).ports,
   },
   {
-    name: "a value of the environment into a reference",
+    name: "an environment variable's value to a reference",
     desired: (name) => deployment(name, { env: [{ name: "A", value: "1" }] }),
     edit: [
       {
@@ -124,14 +124,14 @@ const FILE_CHANGES: readonly {
     expected: ["s", undefined],
   },
   {
-    name: "one union member that is all ours to another",
+    name: "one union member that only Keelson owns to another",
     before: (name) => deployment(name, {}, { pod: { volumes: [{ name: "v", configMap: { name: "c" } }] } }),
     after: (name) => deployment(name, {}, { pod: { volumes: [{ name: "v", secret: { secretName: "s" } }] } }),
     part: (live) => [volumes(live)[0].secret.secretName, volumes(live)[0].configMap],
     expected: ["s", undefined],
   },
   {
-    name: "a volume to two, where the parent of neither is valid without the other",
+    name: "one volume to two, if neither parent field is valid without the other",
     before: (name) =>
       deployment(name, { volumeMounts: [{ name: "b", mountPath: "/b" }] }, { pod: { volumes: [{ name: "b" }] } }),
     after: (name) =>
@@ -159,7 +159,7 @@ const FILE_CHANGES: readonly {
     ],
   },
   {
-    name: "two containers to one, where somebody holds a field of the other",
+    name: "two containers to one, if another manager owns a field of the removed one",
     before: (name) =>
       withContainers(name, { name: "main", image: "m:1", args: ["--a"] }, { name: "aux", image: "aux:1" }),
     edit: [{ op: "replace", path: "/spec/template/spec/containers/1/imagePullPolicy", value: "Always" }],
@@ -182,8 +182,8 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
     expect(ours.map(({ operation }: { operation: string }) => operation)).toEqual(["Apply"]);
   }
 
-  describe("a foreign edit of", () => {
-    it.each(FOREIGN.map((each, at) => ({ ...each, id: `foreign-${at}` })))("$name is undone", async (row) => {
+  describe("another manager's edit of", () => {
+    it.each(FOREIGN.map((each, at) => ({ ...each, id: `foreign-${at}` })))("$name is reverted", async (row) => {
       const desired = reconciled(row.desired(row.id));
       const daemon = await startEngine(plane(), { set: row.id });
       await daemon.declare(desired);
@@ -192,7 +192,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
 
       const edited = await admin.patch(pathOf(desired), row.edit, { type: "json" });
       expect(() => expect(row.part(edited)).toEqual(before)).toThrow();
-      await eventually("it is as before", async () => {
+      await eventually("the edit is reverted", async () => {
         expect(row.part(await admin.find(pathOf(desired)))).toEqual(before);
         return true;
       });
@@ -206,7 +206,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
   });
 
   describe("a change of the file from", () => {
-    it.each(FILE_CHANGES.map((each, at) => ({ ...each, id: `file-${at}` })))("$name comes through", async (row) => {
+    it.each(FILE_CHANGES.map((each, at) => ({ ...each, id: `file-${at}` })))("$name is applied", async (row) => {
       const daemon = await startEngine(plane(), { set: row.id });
       await daemon.declare(reconciled(row.before(row.id)));
       await daemon.converged();
@@ -223,7 +223,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
     });
   });
 
-  it("leaves what others have added where the file is refused for another reason, too", async () => {
+  it("keeps what others have added if the manifest is also rejected for another reason", async () => {
     const daemon = await startEngine(plane(), { set: "elsewhere" });
     const before = reconciled(deployment("elsewhere", {}, { pod: { volumes: [{ name: "v" }] } }));
     await daemon.declare(before);
@@ -238,7 +238,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
     await daemon.declare(
       reconciled(deployment("elsewhere", {}, { pod: { volumes: [secret] }, spec: { replicas: -1 } })),
     );
-    await eventually("it is refused", () => daemon.outcomesOf("elsewhere").includes("failed"));
+    await eventually("it is rejected", () => daemon.outcomesOf("elsewhere").includes("failed"));
 
     const live = await admin.find(pathOf(before));
     expect(volumes(live).map(({ name }: { name: string }) => name)).toEqual(["v", "foreign"]);
@@ -271,7 +271,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
       await eventually("the old version is no longer served", async () => (await admin.get(oldPath)) === undefined);
     }
 
-    it("is repaired while running: foreign values go back, dropped fields go", async () => {
+    it("is repaired while Keelson runs: drift is reverted, and dropped fields are removed", async () => {
       const { path, desired } = await withOldEntry("gadget");
       const daemon = await startEngine(plane(), { set: "gadget" });
       await daemon.declare(desired({ a: "1", b: "2" }));
@@ -280,9 +280,11 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
       await daemon.converged();
       await dropOldVersion("gadget");
 
-      await eventually("the foreign value is put back", async () => {
+      await eventually("the drift is reverted", async () => {
         await admin.patch(path, { spec: { a: "FOREIGN" } });
-        return eventually("put back", async () => (await admin.find(path)).spec.a === "1", { timeoutMs: 5_000 });
+        return eventually("the value is restored", async () => (await admin.find(path)).spec.a === "1", {
+          timeoutMs: 5_000,
+        });
       });
       await daemon.declare(desired({ a: "1" }));
       await daemon.converged();
@@ -293,9 +295,9 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
       expect(versionsOf(live)).toEqual(["example.dev/v1"]);
     });
 
-    it("is repaired at a start, where the drift happened before", async ({ skip }) => {
+    it("is repaired at startup if the drift happened before", async ({ skip }) => {
       const { minor } = await admin.find("/version");
-      if (Number(minor) < 35) skip(`Kubernetes 1.${minor} takes an apply although an entry's version is gone`);
+      if (Number(minor) < 35) skip(`Kubernetes 1.${minor} accepts an apply although an entry's version is gone`);
       const { path, desired } = await withOldEntry("gizmo");
       const first = await startEngine(plane(), { set: "gizmo" });
       await first.declare(desired({ a: "1", b: "2" }));
@@ -303,7 +305,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
       first.stop();
       await admin.patch(path.replace("/v1/", "/v1alpha1/"), { metadata: { labels: { old: "1" } } }, { manager: "old" });
       await dropOldVersion("gizmo");
-      await eventually("an apply is refused", async () => {
+      await eventually("an apply is rejected", async () => {
         await admin.patch(path, { spec: { a: "FOREIGN" } });
         return admin.apply(`${path}`, desired({ a: "1" }), "probe").then(
           () => false,
@@ -321,7 +323,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
       expect(second.outcomesOf("x")).not.toContain("failed");
     });
 
-    it("leaves entries of versions that are served alone, also of one that came while running", async () => {
+    it("leaves entries of served versions alone, also of a version that was added while Keelson runs", async () => {
       const { path, desired } = await withOldEntry("gear");
       await applyCrd(crd("gear", { v1: properties }));
       const daemon = await startEngine(plane(), { set: "gear" });
@@ -330,7 +332,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
 
       await applyCrd(crd("gear", { v1: properties, v2: properties }, { storage: "v1" }));
       await eventually("the new version is served", () => admin.get(path.replace("/v1/", "/v2/")));
-      await eventually("its entries are taken for reliable", async () => {
+      await eventually("its entries are trusted", async () => {
         await admin.patch(path.replace("/v1/", "/v2/"), { metadata: { labels: { at: String(Date.now()) } } });
         await daemon.engine.whenIdle();
         const before = daemon.changes.length;
@@ -404,7 +406,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
         part: (live: Live) => live.roleRef.name,
         expected: "edit",
       },
-    ])("deletes and creates $name where the annotation allows it", async ({ id, before, after, part, expected }) => {
+    ])("recreates $name if the annotation allows it", async ({ id, before, after, part, expected }) => {
       const daemon = await startEngine(plane(), { set: id });
       await daemon.declare(reconciled(annotated(before, RECREATE)));
       await daemon.converged();
@@ -418,7 +420,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
       expect(live.metadata.uid).not.toBe(uid);
     });
 
-    it("does not delete an object whose successor would be refused", async () => {
+    it("does not delete an object whose successor would be rejected", async () => {
       const before = { ...configMap("r-bad", { a: "1" }), immutable: true };
       const after = { ...configMap("r-bad", { a: "2", "no key!": "x" }), immutable: true };
       const daemon = await startEngine(plane(), { set: "r-bad" });
@@ -451,7 +453,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
         before: crd("never", { v1: {} }),
         after: scoped(crd("never", { v1: {} }), "Cluster"),
       },
-    ])("never deletes and creates a $kind, annotation or not", async ({ kind, id, before, after }) => {
+    ])("never recreates a $kind, even with the annotation", async ({ kind, id, before, after }) => {
       const path =
         kind === "CustomResourceDefinition"
           ? "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/nevers.example.dev"
@@ -463,7 +465,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
       const { uid } = (await admin.find(path)).metadata;
 
       await daemon.declare(reconciled(annotated(after, RECREATE)));
-      await eventually("it is refused", () => daemon.engine.status().failures.size === 1);
+      await eventually("it is rejected", () => daemon.engine.status().failures.size === 1);
 
       expect([...daemon.engine.status().failures.values()][0]?.error).toMatchObject({
         code: "Refused",

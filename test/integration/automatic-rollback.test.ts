@@ -157,7 +157,7 @@ describeWithControlPlane("automatic rollback", (plane) => {
     expect(daemon.journal.filter(({ action }) => action === "rollback")).toEqual([]);
   });
 
-  it("does not take the readable rest of an add-on for a healthy version", async () => {
+  it("does not treat the readable rest of an add-on as a healthy version", async () => {
     const dependent = (value: string) => plain(waitingFor("a", valued("part-b", value)));
     const files = {
       "a/workload.yaml": plain(workload("part", "1")),

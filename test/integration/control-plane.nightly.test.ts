@@ -29,7 +29,7 @@ describeWithControlPlane(
 
     it("creates the default ServiceAccount of a new namespace, and finishes its deletion", async () => {
       await plane().kubectl("create", "namespace", "fresh");
-      await eventually("the account is there", async () => {
+      await eventually("the ServiceAccount exists", async () => {
         const { exitCode } = await plane().kubectl("get", "sa", "default", "-n", "fresh", { check: false });
         return exitCode === 0;
       });
@@ -92,7 +92,7 @@ describeWithControlPlane(
       });
     });
 
-    it("counts a watch once, from its first answer on", async () => {
+    it("counts a watch once, from its first response on", async () => {
       const open = new AbortController();
       const watch = request(`${plane().serverUrl}/api/v1/namespaces/default/secrets?watch=true`, {
         ca: readFileSync(plane().caPath),
@@ -102,10 +102,14 @@ describeWithControlPlane(
       watch.on("error", () => undefined).end();
       const watches = async () => (await plane().requests()).filter(({ uri }) => uri.includes("/secrets?watch"));
 
-      await eventually("the watch shows", async () => (await watches()).some(({ isComplete }) => !isComplete));
+      await eventually("the watch is in the audit log", async () =>
+        (await watches()).some(({ isComplete }) => !isComplete),
+      );
       open.abort();
 
-      await eventually("its end shows", async () => (await watches()).every(({ isComplete }) => isComplete));
+      await eventually("its end is in the audit log", async () =>
+        (await watches()).every(({ isComplete }) => isComplete),
+      );
       expect(await watches()).toHaveLength(1);
     });
 
@@ -128,7 +132,7 @@ describeWithControlPlane(
       await plane().stopEtcd();
       await plane().startEtcd();
 
-      await eventually("the API server has found etcd again", async () => {
+      await eventually("the API server has reconnected to etcd", async () => {
         const { stdout } = await plane().kubectl("get", "configmap", "stored", "-o", "name", { check: false });
         return stdout.trim() === "configmap/stored";
       });
@@ -193,7 +197,7 @@ describe.skipIf(findBinaries().kind !== "ready")("tools/control-plane/start", ()
       probe.once("error", () => resolve(false)).end();
     });
 
-  it("serves until it is told to end, and leaves nothing", async () => {
+  it("serves until it is stopped, and leaves nothing behind", async () => {
     const { program, exited, kubeconfig, server } = await startProgram("--no-controller-manager");
     expect(await isServing(server)).toBe(true);
 
@@ -214,7 +218,7 @@ describe.skipIf(findBinaries().kind !== "ready")("tools/control-plane/start", ()
     rmSync(join(repositoryRoot, `test-logs/start-${program.pid}`), { recursive: true });
   });
 
-  it("ends with its standard input where it is asked to", async () => {
+  it("exits when its standard input closes, if that is requested", async () => {
     const { program, exited, server } = await startProgram("--no-controller-manager", "--until-stdin-ends");
 
     program.stdin.end();

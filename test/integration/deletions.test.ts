@@ -23,14 +23,16 @@ describeWithControlPlane("deletions by others", (plane) => {
   afterAll(() => admin.close());
 
   // Kubernetes' token controller at once deletes the token Secret of a ServiceAccount that does not exist.
-  it("backs off from whoever deletes an object again and again, and tells it", async () => {
+  it("backs off from a client that keeps deleting an object, and reports it", async () => {
     const token = object("v1", "Secret", "d-token", {
       metadata: { annotations: { "kubernetes.io/service-account.name": "d-missing" } },
       type: "kubernetes.io/service-account-token",
     });
     const daemon = await startDaemon(plane(), { set: "d-token", files: { "a.yaml": file(reconciled(token)) } });
 
-    const said = await eventually("it is told", () => daemon.log.find((line) => line.includes("keeps deleting")));
+    const said = await eventually("the conflict is logged", () =>
+      daemon.log.find((line) => line.includes("keeps deleting")),
+    );
     const { phase, objects } = await daemon.statusWhere("it is in the status", (status) => status.objects.length > 0);
 
     expect(said).toMatch(/^WRN: .*Secret default\/d-token: another client keeps deleting it; .*ServiceAccount/);
@@ -50,10 +52,10 @@ describeWithControlPlane("deletions by others", (plane) => {
 
     for (let round = 0; round < 5; round += 1) {
       await admin.delete(pathOf(a));
-      await eventually("it is back", async () => (await admin.get(pathOf(a))) !== undefined);
+      await eventually("it is recreated", async () => (await admin.get(pathOf(a))) !== undefined);
     }
 
-    await eventually("it is told", () => daemon.fights.length > 0);
+    await eventually("the conflict is reported", () => daemon.fights.length > 0);
     expect(daemon.fights).toMatchObject([{ over: { kind: "object" }, count: 5, delayMs: 1_000 }]);
   });
 
@@ -70,7 +72,7 @@ describeWithControlPlane("deletions by others", (plane) => {
     async function finish(of: KubeObject): Promise<void> {
       const pods = "/api/v1/namespaces/default/pods";
       const selector = `?labelSelector=job-name%3D${of.metadata.name}`;
-      const [pod] = await eventually("its Pod is there", async () => {
+      const [pod] = await eventually("its Pod exists", async () => {
         const found = await admin.list(`${pods}${selector}`);
         return found.length > 0 && found;
       });
@@ -79,9 +81,9 @@ describeWithControlPlane("deletions by others", (plane) => {
     const isGone = async (of: KubeObject): Promise<boolean> => (await admin.get(pathOf(of))) === undefined;
 
     it.each([
-      { when: "while it is looked at", isStopped: false },
+      { when: "while Keelson watches", isStopped: false },
       { when: "while Keelson is down", isStopped: true },
-    ])("leaves it alone where the cluster cleans it up $when, until its manifest changes", async ({ isStopped }) => {
+    ])("does not recreate it if its TTL removes it $when, until its manifest changes", async ({ isStopped }) => {
       const set = isStopped ? "d-job-down" : "d-job";
       const a = reconciled(job(set, 2));
       const first = await startDaemon(plane(), { set, files: { "a.yaml": file(a) } });
@@ -93,7 +95,10 @@ describeWithControlPlane("deletions by others", (plane) => {
 
       const daemon = await startDaemon(plane(), { set, directory: first.path });
       daemon.write("b.yaml", file(reconciled(configMap(`${set}-later`))));
-      await daemon.statusWhere("all are well", ({ phase, summary }) => phase === "converged" && summary.ready === 2);
+      await daemon.statusWhere(
+        "all is in sync and ready",
+        ({ phase, summary }) => phase === "converged" && summary.ready === 2,
+      );
 
       expect(await isGone(a)).toBe(true);
       expect(first.log.filter((line) => line.includes(`${set} created`))).toHaveLength(1);
@@ -101,7 +106,7 @@ describeWithControlPlane("deletions by others", (plane) => {
       await eventually("it runs again", async () => !(await isGone(a)));
     });
 
-    it("runs it again where somebody deletes it", async () => {
+    it("runs it again if a user deletes it", async () => {
       const a = reconciled(job("d-again", 600));
       const daemon = await startEngine(plane(), { set: "d-again" });
       await daemon.declare(a);
@@ -112,7 +117,7 @@ describeWithControlPlane("deletions by others", (plane) => {
       await admin.delete(`${pathOf(a)}?propagationPolicy=Background`);
 
       await eventually(
-        "it is another one",
+        "it has a new uid",
         async () => ![uid, undefined].includes((await admin.get(pathOf(a)))?.metadata.uid),
       );
     });

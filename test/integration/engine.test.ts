@@ -60,7 +60,7 @@ describeWithControlPlane(
       );
       await admin.delete(pathOf(a));
       await admin.delete(pathOf(keep));
-      await eventually("both are created again", async () => (await dataOf("e-a")) && (await dataOf("e-keep")));
+      await eventually("both are recreated", async () => (await dataOf("e-a")) && (await dataOf("e-keep")));
 
       await daemon.declare(reconciled(configMap("e-b", { v: "2" })));
       await eventually("e-a is pruned", async () => (await dataOf("e-a")) === undefined);
@@ -70,7 +70,7 @@ describeWithControlPlane(
       expect(await dataOf("e-keep")).toEqual({ v: "1" });
     });
 
-    it("decides at most twice about an object for one repair of it: what is to be done, and that it is done", async () => {
+    it("decides at most twice for one repair of an object: before and after the write", async () => {
       const a = reconciled(configMap("p-a", { v: "1" }));
       const daemon = await startEngine(plane(), { set: "p" });
       await daemon.declare(a);
@@ -95,7 +95,7 @@ describeWithControlPlane(
       expect(decisions).toBe(2);
     });
 
-    it("asks for nothing in steady state, and writes nothing on a restart where nothing changed", async () => {
+    it("sends no request in steady state, and writes nothing on a restart if nothing changed", async () => {
       const objects = [
         reconciled(deployment("s-a", { resources: { limits: { cpu: "1000m" } } })),
         reconciled(service("s-a")),
@@ -126,7 +126,7 @@ describeWithControlPlane(
       expect(second.outcomesOf("s-a")).toEqual([]);
     });
 
-    it("prunes what left while it was down", async () => {
+    it("prunes an object that was removed while it was down", async () => {
       const first = await startEngine(plane(), { set: "d" });
       await first.declare(reconciled(configMap("d-a")), reconciled(configMap("d-b")));
       await first.converged();
@@ -140,7 +140,7 @@ describeWithControlPlane(
       expect(await dataOf("d-b")).toBeDefined();
     });
 
-    it("deletes a pruned object with one request, and says so once", async () => {
+    it("deletes a pruned object with one request, and reports it once", async () => {
       const daemon = await startEngine(plane(), { set: "o" });
       await daemon.declare(reconciled(configMap("o-a")), reconciled(configMap("o-b")));
       await daemon.converged();
@@ -154,7 +154,7 @@ describeWithControlPlane(
       expect(daemon.outcomesOf("o-a")).toEqual(["created", "deleted"]);
     });
 
-    it("looks at the source once more before it deletes, and keeps what is back", async () => {
+    it("reads the source again before it deletes, and keeps an object that has returned", async () => {
       const [a, b] = [reconciled(configMap("z-a")), reconciled(configMap("z-b"))];
       let looks = 0;
       const source: RemovalSource = {
@@ -172,7 +172,7 @@ describeWithControlPlane(
       const { uid } = (await admin.find(pathOf(a))).metadata;
 
       await daemon.declare(b);
-      await eventually("the source was looked at", () => looks === 1);
+      await eventually("the source was read", () => looks === 1);
       await daemon.engine.whenIdle();
       await daemon.converged();
 
@@ -181,7 +181,7 @@ describeWithControlPlane(
       expect((await admin.find(pathOf(a))).metadata.uid).toBe(uid);
     });
 
-    it("deletes nothing, and goes on, where a term ends during the last look", async () => {
+    it("deletes nothing, and continues later, if a term ends during that last read", async () => {
       const [a, b] = [reconciled(configMap("y-a")), reconciled(configMap("y-b"))];
       let looks = 0;
       const source: RemovalSource = {
@@ -200,7 +200,7 @@ describeWithControlPlane(
       daemon.engine.lead(term.signal);
 
       await daemon.declare(b);
-      await eventually("the source is being looked at", () => looks === 1);
+      await eventually("the source is being read", () => looks === 1);
       term.abort();
       await daemon.engine.whenIdle();
       expect(await admin.get(pathOf(a))).toBeDefined();
@@ -209,7 +209,7 @@ describeWithControlPlane(
       await eventually("it is gone", async () => (await admin.get(pathOf(a))) === undefined);
     });
 
-    it("creates an object again once its finalizers let go of it", async () => {
+    it("recreates an object once its finalizers are removed", async () => {
       const held = reconciled(object("v1", "ConfigMap", "f-a", { data: { a: "1" } }));
       const daemon = await startEngine(plane(), { set: "f" });
       await daemon.declare(held);
@@ -217,7 +217,7 @@ describeWithControlPlane(
       const { uid } = (await admin.patch(pathOf(held), { metadata: { finalizers: ["example.dev/wait"] } })).metadata;
 
       await admin.delete(pathOf(held));
-      await eventually("it waits, and says for what", () =>
+      await eventually("it waits, with a reason", () =>
         [...daemon.engine.status().blocked.values()].some((detail) => detail.includes("example.dev/wait")),
       );
       await admin.patch(pathOf(held), { metadata: { finalizers: null } });
@@ -226,7 +226,7 @@ describeWithControlPlane(
       expect((await admin.find(pathOf(held))).metadata.uid).not.toBe(uid);
     });
 
-    it("puts a removed label back on a Reconcile object and leaves it off an EnsureExists one", async () => {
+    it("restores a removed label on a Reconcile object, but not on an EnsureExists one", async () => {
       const [a, keep] = [reconciled(configMap("l-a")), ensured(configMap("l-keep"))];
       const daemon = await startEngine(plane(), { set: "l" });
       await daemon.declare(a, keep);
@@ -244,15 +244,15 @@ describeWithControlPlane(
       expect(live.metadata.labels).toBeUndefined();
       expect(live.data.extra).toBe("x");
       await admin.delete(pathOf(keep));
-      await eventually("it is created again", async () => (await admin.get(pathOf(keep)))?.metadata.labels);
+      await eventually("it is recreated", async () => (await admin.get(pathOf(keep)))?.metadata.labels);
     });
 
-    it("goes on with everything else where an object fails, and tries it again when its file changes", async () => {
+    it("continues with the other objects if one fails, and retries it when its file changes", async () => {
       const bad = reconciled(service("b-bad", { ports: [{ name: "http", port: 0 }] }));
       const daemon = await startEngine(plane(), { set: "b" });
 
       await daemon.declare(bad, reconciled(configMap("b-good")));
-      await eventually("the good one is there", () => dataOf("b-good"));
+      await eventually("the good one exists", () => dataOf("b-good"));
       await eventually("the bad one has failed", () => daemon.engine.status().failures.size === 1);
       expect(daemon.changes.find(({ outcome }) => outcome === "failed")?.error?.code).toBe("Invalid");
 
@@ -261,7 +261,7 @@ describeWithControlPlane(
       expect(daemon.engine.status().failures.size).toBe(0);
     });
 
-    it("keeps to a failed object's own retries although passes come in between", async () => {
+    it("keeps a failed object's back-off although passes run in between", async () => {
       const lost = reconciled(object("v1", "ConfigMap", "n-a", { metadata: { namespace: "n-late" }, data: {} }));
       const daemon = await startEngine(plane(), { set: "n" });
       await daemon.declare(lost);
@@ -285,7 +285,7 @@ describeWithControlPlane(
       await daemon.converged(1_500);
     });
 
-    it("tells of no failure where an object is tried a moment before the namespace that is declared with it", async () => {
+    it("reports no failure if an object is tried just before the namespace that is declared with it", async () => {
       const proxy = await plane().startFaultProxy();
       const daemon = await startEngine(plane(), { set: "m", kubeconfig: plane().kubeconfigThrough(proxy, "keelson") });
       proxy.addFault({ method: "GET", path: /^\/api\/v1\/namespaces$/ }, { kind: "delay", ms: 1_000 });
@@ -303,7 +303,7 @@ describeWithControlPlane(
       expect(daemon.outcomesOf("m-a")).toEqual(["created"]);
     });
 
-    it("converges a CRD and its custom resource in one go, and custom resources alone once their CRD comes", async () => {
+    it("converges a CRD and its custom resource together, and waiting custom resources once their CRD exists", async () => {
       const widgets = crd("widget", { v1: { size: { type: "integer" } } });
       const widget = reconciled(object("example.dev/v1", "Widget", "c-a", { spec: { size: 3 } }));
       const daemon = await startEngine(plane(), { set: "c" });
@@ -321,7 +321,7 @@ describeWithControlPlane(
       );
     });
 
-    it("looks at intervals at what it may not list or watch: drift, and what is gone", async () => {
+    it("polls the kinds that it may not list or watch for drift and deletions", async () => {
       const names = ["u-1", "u-2", "u-3", "u-4", "u-5"];
       const objects = names.map((name) => reconciled(configMap(name)));
       const rules = [
@@ -348,7 +348,7 @@ describeWithControlPlane(
       expect(daemon.changes.slice(before)).toEqual([]);
     });
 
-    it("says what it remembers of holds and Jobs before it has looked at anything", async () => {
+    it("reports its saved state of held prunes and Jobs before it has read anything", async () => {
       const state: EngineState = {
         missing: {
           broken: ["b.yaml@1"],
@@ -380,7 +380,7 @@ describeWithControlPlane(
       expect(engine.state()).toEqual(state);
     });
 
-    it("backs off from a writer that also drops the label it finds its objects by, not from a deletion", async () => {
+    it("backs off from a field manager that also removes the mode label, but still recreates a deleted object", async () => {
       const a = reconciled(configMap("f-a", { v: "1" }));
       const daemon = await startEngine(plane(), { set: "f" });
       await daemon.declare(a);
@@ -394,15 +394,15 @@ describeWithControlPlane(
 
       for (let round = 0; daemon.fights.length === 0 && round < 10; round += 1) {
         await overwrite(`other ${round}`);
-        await eventually("it is put back", async () => Object.is((await admin.find(pathOf(a))).data.v, "1"));
+        await eventually("the drift is reverted", async () => Object.is((await admin.find(pathOf(a))).data.v, "1"));
       }
       expect(daemon.fights).toMatchObject([{ over: { manager: "other-operator" }, count: 5 }]);
 
       await admin.delete(pathOf(a));
-      await eventually("it is created again", async () => (await dataOf("f-a")) !== undefined);
+      await eventually("it is recreated", async () => (await dataOf("f-a")) !== undefined);
     });
 
-    it("writes nothing once its term is over, and goes on in the next", async () => {
+    it("writes nothing once its term is over, and continues in the next", async () => {
       const a = reconciled(configMap("t-a"));
       const daemon = await startEngine(plane(), { set: "t" });
       const term = new AbortController();
@@ -422,7 +422,7 @@ describeWithControlPlane(
       expect(await dataOf("t-a")).toEqual({ a: "1" });
     });
 
-    it("does not confirm an object's prune for ever: one that was in the directory again is judged anew", async () => {
+    it("forgets the confirmation of a prune once the object is declared again", async () => {
       const [a, b] = [reconciled(configMap("k-a")), reconciled(configMap("k-b"))];
       const daemon = await startEngine(plane(), { set: "k" });
       await daemon.declare(a, b);

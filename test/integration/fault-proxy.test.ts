@@ -80,7 +80,7 @@ describe("the fault proxy", () => {
     return text;
   }
 
-  it("passes requests and answers on unchanged, over one connection", async () => {
+  it("passes requests and responses on unchanged, over one connection", async () => {
     const first = await ask("/api/v1/pods?limit=5&labelSelector=a%3Db", "PATCH", "kind: Pod");
     await ask("/healthz");
 
@@ -101,7 +101,7 @@ describe("the fault proxy", () => {
     expect(proxy.requests()).toEqual([]);
   });
 
-  it("refuses clients that do not trust its certificate", async () => {
+  it("is rejected by clients that do not trust its certificate", async () => {
     const stranger = new Agent();
     const refused = new Promise((_resolve, reject) => {
       request(`${proxy.url}/`, { agent: stranger }).once("error", reject).end();
@@ -110,7 +110,7 @@ describe("the fault proxy", () => {
     await expect(refused).rejects.toMatchObject({ code: "DEPTH_ZERO_SELF_SIGNED_CERT" });
   });
 
-  it("answers in the server's place with status, headers and a Status object", async () => {
+  it("responds in the server's place with status, headers and a Status object", async () => {
     proxy.addFault({ method: "GET" }, { kind: "respond", status: 429, headers: { "retry-after": "7" } });
 
     const answer = await ask("/api/v1/pods");
@@ -120,7 +120,7 @@ describe("the fault proxy", () => {
     expect(upstream.seen).toEqual([]);
   });
 
-  it("affects the nth matching request and as many after it as told", async () => {
+  it("affects the nth matching request and the configured number after it", async () => {
     const fault = proxy.addFault(
       { path: /^\/api\/v1\/pods$/, query: /limit/, nth: 2, times: 2 },
       { kind: "respond", status: 500 },
@@ -136,7 +136,7 @@ describe("the fault proxy", () => {
     expect(fault.hits).toBe(2);
   });
 
-  it("lets the first of two matching faults count, and the second after its removal", async () => {
+  it("uses the first of two matching faults, and the second after its removal", async () => {
     const first = proxy.addFault({}, { kind: "respond", status: 503 });
     proxy.addFault({}, { kind: "respond", status: 410, body: "gone" });
 
@@ -162,7 +162,7 @@ describe("the fault proxy", () => {
     expect(upstream.seen).toEqual(["POST / x"]);
   });
 
-  it("hangs without an answer, with the server having seen the request or not", async () => {
+  it("hangs without a response, before or after the server has seen the request", async () => {
     proxy.addFault({ path: /before/ }, { kind: "hang", when: "before" });
     proxy.addFault({ path: /after/ }, { kind: "hang", when: "after" });
     const outcomes: string[] = [];
@@ -190,7 +190,7 @@ describe("the fault proxy", () => {
     expect(performance.now() - start).toBeGreaterThanOrEqual(79);
   });
 
-  it("truncates an answer within its body", async () => {
+  it("truncates a response within its body", async () => {
     proxy.addFault({}, { kind: "truncate", bytes: 4 });
 
     const answer = await open("/");
@@ -204,19 +204,19 @@ describe("the fault proxy", () => {
     expect(text).toBe("0123");
   });
 
-  it("streams a watch as it comes, and lets go of it when the client leaves", async () => {
+  it("streams a watch as it arrives, and closes it when the client disconnects", async () => {
     const watch = await open("/api/v1/pods?watch=true");
     const events: string[] = [];
     watch.on("data", (chunk) => events.push(String(chunk)));
     watch.on("error", () => undefined);
-    await eventually("the first event is there", () => events.length === 1);
+    await eventually("the first event has arrived", () => events.length === 1);
 
     upstream.watches[0]?.write('{"type":"MODIFIED"}\n');
-    await eventually("the second event is there", () => events.length === 2);
+    await eventually("the second event has arrived", () => events.length === 2);
     expect(proxy.openWatches).toBe(1);
 
     watch.destroy();
-    await eventually("the server sees the client leave", () => upstream.watches[0]?.destroyed);
+    await eventually("the server sees the client disconnect", () => upstream.watches[0]?.destroyed);
     expect(proxy.openWatches).toBe(0);
   });
 
@@ -231,7 +231,7 @@ describe("the fault proxy", () => {
     expect((await ask("/")).status).toBe(200);
   });
 
-  it("ends all open watches in good order", async () => {
+  it("ends all open watches gracefully", async () => {
     const watch = await open("/pods?watch=true");
     const text = read(watch);
     await eventually("the watch streams", () => proxy.openWatches === 1);
@@ -253,7 +253,7 @@ describe("the fault proxy", () => {
     expect((await ask("/")).status).toBe(200);
   });
 
-  it("moves to another address though somebody has only begun to connect", async () => {
+  it("moves to another address although a client has only begun to connect", async () => {
     const port = Number(new URL(proxy.url).port);
     const caller = connect(port, "127.0.0.1");
     const isCut = new Promise((resolve) => caller.once("close", resolve));
@@ -269,7 +269,7 @@ describe("the fault proxy", () => {
     expect((await ask("/")).status).toBe(200);
   });
 
-  it("breaks the client's connection where the server breaks its own", async () => {
+  it("breaks the client's connection if the server breaks its own", async () => {
     const watch = await open("/pods?watch=true");
     const end = read(watch);
     await eventually("the watch streams", () => proxy.openWatches === 1);

@@ -13,7 +13,7 @@ import {
   startDaemon,
 } from "./addon-bed/index.ts";
 
-describeWithApiServer("what an older release kept in kube-system", (plane) => {
+describeWithApiServer("the state that an older release kept in kube-system", (plane) => {
   let admin: Admin;
   beforeAll(async () => {
     admin = await Admin.of(plane());
@@ -41,7 +41,7 @@ describeWithApiServer("what an older release kept in kube-system", (plane) => {
     }
   }
 
-  it("is taken over once: holds keep deletes off, revisions are history that takes a yes", async () => {
+  it("is imported once: held prunes continue, and a rollback to its revisions needs --yes", async () => {
     const a = reconciled(configMap("former-a"));
     const revisions = { namespace: "keelson-system", limit: 20 };
     const first = await startDaemon(plane(), {
@@ -68,7 +68,7 @@ describeWithApiServer("what an older release kept in kube-system", (plane) => {
     client.close();
   });
 
-  it("is waited for while its daemon answers", async () => {
+  it("is not imported while the old daemon responds", async () => {
     const path = `${rootOf("kube-system", "configmaps")}/keelson-status-older`;
     await admin.create(rootOf("kube-system", "configmaps"), {
       apiVersion: "v1",
@@ -86,10 +86,14 @@ describeWithApiServer("what an older release kept in kube-system", (plane) => {
       await admin.patch(path, { metadata: { annotations: { "keelson.dev/answer": challenge } } });
       return true;
     });
-    await eventually("it says that it waits", () => daemon.log.some((line) => line.includes("still manages this set")));
+    await eventually("the new daemon logs that it waits", () =>
+      daemon.log.some((line) => line.includes("still manages this set")),
+    );
     expect(await admin.get(pathOf(configMap("older-a")))).toBeUndefined();
 
     await admin.delete(path);
-    await eventually("it acts", () => admin.get(pathOf(configMap("older-a"))), { timeoutMs: 20_000 });
+    await eventually("the new daemon applies its file", () => admin.get(pathOf(configMap("older-a"))), {
+      timeoutMs: 20_000,
+    });
   });
 });

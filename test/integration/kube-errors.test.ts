@@ -65,7 +65,7 @@ describeWithControlPlane(
       for (const made of clients) made.close();
     });
 
-    it("tells who may not, and who is not known", async () => {
+    it("distinguishes a forbidden user from an unauthenticated one", async () => {
       const [someone, unknown] = [await clientOf("someone"), await clientOf("no-such-token")];
       const configMaps = await resource("", "ConfigMap");
       const target = { namespace: "default", name: "x" };
@@ -85,14 +85,14 @@ describeWithControlPlane(
       ["a text for a number", deployment("x", {}, { replicas: "two" }), "expected numeric"],
       ["a bad quantity", deployment("x", { resources: { limits: { cpu: "much" } } }), "failed to convert new object"],
       ["bad base64", { ...configMap("x", { binaryData: { a: "%%" } }) }, "failed to convert new object"],
-    ])("takes %s for a SchemaError, and asks once", async (_, object, message) => {
+    ])("classifies %s as SchemaError, without a retry", async (_, object, message) => {
       const result = apply(object);
 
       await refused(result, "SchemaError", message);
       await expect(result).rejects.toMatchObject({ disposition: "user" });
     });
 
-    it("takes a duplicate YAML key and, on create, an unknown field for a SchemaError", async () => {
+    it("classifies a duplicate YAML key and, on create, an unknown field as SchemaError", async () => {
       const configMaps = await resource("", "ConfigMap");
       const target = { namespace: "default", name: "x" };
       const twice = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x, name: x}\n";
@@ -105,7 +105,7 @@ describeWithControlPlane(
       );
     });
 
-    it("takes a duplicate value, and a taken address, for Invalid with its causes", async () => {
+    it("classifies a duplicate value, and an address in use, as Invalid with its causes", async () => {
       await apply(service("taken", { clusterIP: "10.96.77.7" }));
       const ports = [
         { name: "http", port: 80 },
@@ -119,7 +119,7 @@ describeWithControlPlane(
       await refused(apply(service("late", { clusterIP: "10.96.77.7" })), "Invalid", "already allocated");
     });
 
-    it("takes every spelling of an immutable field for Immutable", async () => {
+    it("classifies every message for an immutable field as Immutable", async () => {
       const binding = (role: string) => ({
         apiVersion: "rbac.authorization.k8s.io/v1",
         kind: "ClusterRoleBinding",
@@ -161,7 +161,7 @@ describeWithControlPlane(
       }
     });
 
-    it("takes a precondition that fails for Conflict, whatever its words", async () => {
+    it("classifies a failed precondition as Conflict, whatever its message", async () => {
       const { object } = await apply(configMap("guarded"));
       const configMaps = await resource("", "ConfigMap");
       const target = { namespace: "default", name: "guarded" };
@@ -193,7 +193,7 @@ describeWithControlPlane(
       );
     });
 
-    it("takes a field of another manager for Conflict, with the manager in the cause, unless it forces", async () => {
+    it("classifies another manager's field as Conflict, with the manager in the cause, unless the apply is forced", async () => {
       await apply(configMap("shared"));
       const configMaps = await resource("", "ConfigMap");
       const body = JSON.stringify(configMap("shared", { data: { a: "2" } }));
@@ -207,7 +207,7 @@ describeWithControlPlane(
       });
     });
 
-    it("tells an object that exists from one that does not", async () => {
+    it("distinguishes an existing object from a missing one", async () => {
       await apply(configMap("there"));
       const configMaps = await resource("", "ConfigMap");
       const [there, absent] = [
@@ -222,7 +222,7 @@ describeWithControlPlane(
       expect(await client.delete(configMaps, there)).toMatchObject({ kind: "deleted" });
     });
 
-    it("tells an object that finalizers hold from one that is gone", async () => {
+    it("distinguishes an object that waits for finalizers from one that is gone", async () => {
       const { object } = await apply({
         ...configMap("held"),
         metadata: { name: "held", namespace: "default", finalizers: ["test.dev/hold"] },
@@ -254,7 +254,7 @@ describeWithControlPlane(
       });
     });
 
-    it("tells a namespace that is missing, or going away, from a missing object", async () => {
+    it("distinguishes a missing or terminating namespace from a missing object", async () => {
       await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: "going" } });
       const [configMaps, namespaces] = [await resource("", "ConfigMap"), await resource("", "Namespace")];
       const body = (namespace: string) => JSON.stringify({ ...configMap("x"), metadata: { name: "x", namespace } });
@@ -280,7 +280,7 @@ describeWithControlPlane(
       await refused(client.get(namespaces, { namespace: "", name: "nowhere" }), "NotFound");
     });
 
-    it("takes a kind that is not served for NoMatch, in a built-in group and in any other", async () => {
+    it("classifies a kind that is not served as NoMatch, in a built-in group and in any other", async () => {
       const configMaps = await resource("", "ConfigMap");
       const target = { namespace: "default", name: "x" };
       const unknown: readonly ApiResource[] = [
@@ -294,7 +294,7 @@ describeWithControlPlane(
       }
     });
 
-    it("takes what the server cannot read for BadRequest", async () => {
+    it("classifies a request that the server cannot parse as BadRequest", async () => {
       const configMaps = await resource("", "ConfigMap");
       const target = { namespace: "default", name: "x" };
       const send = (body: unknown) => client.apply(configMaps, target, JSON.stringify(body), options);
@@ -312,7 +312,7 @@ describeWithControlPlane(
       await refused(client.patch(configMaps, target, { type: "json", body: "no" }, options), "BadRequest");
     });
 
-    it("takes an object that is too large, or lacks a field manager, for Invalid", async () => {
+    it("classifies an object that is too large, or lacks a field manager, as Invalid", async () => {
       const configMaps = await resource("", "ConfigMap");
 
       await refused(apply(configMap("big", { data: { a: "x".repeat((1 << 20) + 1) } })), "Invalid", "Too long");
@@ -322,7 +322,7 @@ describeWithControlPlane(
       );
     });
 
-    it("hands out the server's warnings", async () => {
+    it("returns the server's warnings", async () => {
       const metadata = { name: "old", namespace: "default" };
       const spec = { containers: [{ name: "c", image: "i" }], nodeSelector: { "beta.kubernetes.io/os": "linux" } };
 
@@ -346,7 +346,7 @@ describeWithControlPlane(
       });
     }
 
-    it("takes managedFields of a version that is gone for TrackingUnreliable", async () => {
+    it("classifies managedFields of a removed version as TrackingUnreliable", async () => {
       const old = { name: "v1alpha1", storage: false, spec: { a: text } };
       const current = { name: "v1", storage: true, spec: { a: text } };
       const widget = (version: string, a: string) => ({
@@ -363,13 +363,13 @@ describeWithControlPlane(
         client.discovery.invalidate();
         return (await client.discovery.versions({ group: "test.dev", kind: "Widget" })).length === 1;
       });
-      await eventually("an apply meets the old entry", async () => {
+      await eventually("an apply fails on the old entry", async () => {
         await refused(apply(widget("v1", "2")), "TrackingUnreliable", "invalid group/version");
         return true;
       });
     });
 
-    it("takes managedFields that another version's new default makes unreadable for TrackingUnreliable", async () => {
+    it("classifies managedFields that another version's new default makes unreadable as TrackingUnreliable", async () => {
       const old = { name: "v1alpha1", storage: true, spec: { a: text } };
       const current = { name: "v1", storage: false, spec: { a: text } };
       const gadget = (version: string, a: string) => ({
@@ -394,7 +394,7 @@ describeWithControlPlane(
         ]),
       );
 
-      await eventually("an apply meets the old entry", async () => {
+      await eventually("an apply fails on the old entry", async () => {
         await refused(apply(gadget("v1", String(Math.random()))), "TrackingUnreliable", "field not declared in schema");
         return true;
       });

@@ -97,7 +97,7 @@ contexts: [{name: c, context: {cluster: cl, user: u}}]
           { as: "jane", asGroup: ["x", "y"], asUid: "8" },
           ["--as=jane", "--as-group=x", "--as-group=y", "--as-uid=8"],
         ],
-      ])("%s is who kubectl is", async (_, user, flags, args) => {
+      ])("%s authenticates as the same user as in kubectl", async (_, user, flags, args) => {
         const token = plane().tokenFor("keelson");
         const path = write("identity", kubeconfig(user()));
 
@@ -111,7 +111,7 @@ contexts: [{name: c, context: {cluster: cl, user: u}}]
         );
       });
 
-      it("a token file is read again when it rotates, and the request that was refused goes through", async () => {
+      it("a token file is reloaded when it rotates, and the rejected request then succeeds", async () => {
         write("rotating/token", "expired");
         const config = await load({ kubeconfig: write("rotating/config", kubeconfig("tokenFile: token")) });
         await expect(ourWhoAmI(config)).rejects.toMatchObject({ code: "Unauthorized" });
@@ -124,7 +124,7 @@ contexts: [{name: c, context: {cluster: cl, user: u}}]
         expect((await client.raw("GET", "/api")).status).toBe(200);
       });
 
-      it("an exec plugin beside the kubeconfig identifies us as it does kubectl", async () => {
+      it("an exec plugin beside the kubeconfig gives the same identity as in kubectl", async () => {
         const script = write(
           "plugin/bin/login",
           `#!/bin/sh
@@ -139,7 +139,7 @@ echo '{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","s
         expect(await ourWhoAmI(await load({ kubeconfig: path }))).toEqual(await theirWhoAmI(path, []));
       });
 
-      it("a service account's token, authority and namespace are found in the Pod's folder, and the token rotates", async () => {
+      it("a ServiceAccount's token, CA and namespace are found in the Pod's folder, and the token rotates", async () => {
         await plane().kubectl("create", "serviceaccount", "robot");
         const tokenOf = async (): Promise<string> => (await plane().kubectl("create", "token", "robot")).stdout.trim();
         const folder = dirname(write("pod/namespace", "kube-system"));
@@ -165,8 +165,8 @@ echo '{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","s
 
     describe("trust", () => {
       it.each<[string, () => string, boolean]>([
-        ["an authority inline", () => `certificate-authority-data: ${caData()}`, true],
-        ["an authority in a file", () => `certificate-authority: ${plane().caPath}`, true],
+        ["an inline CA", () => `certificate-authority-data: ${caData()}`, true],
+        ["a CA in a file", () => `certificate-authority: ${plane().caPath}`, true],
         ["no verification", () => "insecure-skip-tls-verify: true", true],
         [
           "a server name that the certificate has",
@@ -174,12 +174,12 @@ echo '{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","s
           true,
         ],
         [
-          "a server name that it has not",
+          "a server name that the certificate lacks",
           () => `certificate-authority: ${plane().caPath}, tls-server-name: other.example`,
           false,
         ],
         ["the system's roots, which do not know it", () => "disable-compression: true", false],
-      ])("%s is trusted where kubectl trusts it", async (_, cluster, isTrusted) => {
+      ])("%s is trusted only if kubectl trusts it", async (_, cluster, isTrusted) => {
         const path = write("trust", kubeconfig(`token: ${plane().tokenFor("keelson")}`, cluster()));
 
         const ours = await ourWhoAmI(await load({ kubeconfig: path })).then(
@@ -213,7 +213,7 @@ echo '{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","s
           true,
         ],
         [
-          "--server and --insecure-skip-tls-verify, which clears the authority",
+          "--server and --insecure-skip-tls-verify, which clears the CA",
           (_, server) => [
             { user: "good", server, insecureSkipTlsVerify: true },
             ["--user=good", `--server=${server}`, "--insecure-skip-tls-verify"],
@@ -221,11 +221,11 @@ echo '{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","s
           true,
         ],
         [
-          "--tls-server-name that the certificate has not",
+          "a --tls-server-name that the certificate lacks",
           () => [{ context: "good", tlsServerName: "no.example" }, ["--context=good", "--tls-server-name=no.example"]],
           false,
         ],
-      ])("%s: the request succeeds where kubectl's does", async (_, flagsOf, succeeds) => {
+      ])("%s: the request succeeds only if kubectl's does", async (_, flagsOf, succeeds) => {
         const [server, ca] = [plane().serverUrl, caData()];
         const wrongCa = Buffer.from("-----BEGIN CERTIFICATE-----\n-----END CERTIFICATE-----\n").toString("base64");
         const path = write(
@@ -306,11 +306,11 @@ ${extra}`;
         ["a user that does not exist", two(), { user: "x" }, ["--user=x"]],
         ["a name twice", two().replace("name: two,", "name: one,"), {}, []],
         ["a token that is a number", two().replace("token: t", "token: 1"), {}, []],
-        ["a token that YAML takes for a boolean", two().replace("token: t", "token: yes"), {}, []],
+        ["a token that YAML reads as a boolean", two().replace("token: t", "token: yes"), {}, []],
         ["a mapping for a list", two().replace(/users: .*/, "users: {}"), {}, []],
         ["another kind", two("kind: Pod\napiVersion: v1"), {}, []],
         ["no base64", two().replace(base64("CA"), "'*'"), {}, []],
-      ])("refuses %s as kubectl does", async (_, text, flags, args) => {
+      ])("rejects %s as kubectl does", async (_, text, flags, args) => {
         const path = write("broken", text);
 
         const theirs = await plane().kubectl("get", "--raw=/api", "--request-timeout=1s", ...args, {

@@ -90,7 +90,7 @@ describeWithControlPlane(
     });
 
     describe("list and watch", () => {
-      it("pages hold each object once, and name the version of the whole", async () => {
+      it("pages contain each object once, and have the resourceVersion of the whole list", async () => {
         for (const name of ["a", "b", "c"]) await put(name, "1");
         const names: (string | undefined)[] = [];
         const versions = new Set<string>();
@@ -105,7 +105,7 @@ describeWithControlPlane(
         expect(versions.size).toBe(1);
       });
 
-      it("initial events end with a bookmark, and the stream in order at its time", async ({ skip }) => {
+      it("initial events end with a bookmark, and the stream ends gracefully at its timeout", async ({ skip }) => {
         const { minor } = JSON.parse((await client.raw("GET", "/version")).body);
         skip(Number.parseInt(minor, 10) < 34, "WatchList is off by default");
         await put("a", "1");
@@ -123,7 +123,7 @@ describeWithControlPlane(
         expect(events.slice(0, 2)).toMatchObject([{ type: "ADDED" }, { type: "BOOKMARK", initialEventsEnd: true }]);
       });
 
-      it("metadata alone comes where it is asked for, managedFields included", async () => {
+      it("only metadata is returned on request, managedFields included", async () => {
         await put("a", "1");
 
         const got = await client.get(configMaps, at("a"), { metadataOnly: true });
@@ -149,7 +149,7 @@ describeWithControlPlane(
         await put("a", "3", { watched: "no" });
         await put("a", "3");
         await client.delete(configMaps, at("b"));
-        await eventually("all events have come", () => story().length === 7);
+        await eventually("all events have arrived", () => story().length === 7);
 
         expect(story()).toEqual([
           "upsert a=1",
@@ -171,11 +171,11 @@ describeWithControlPlane(
 
         for (const value of values) await put("a", value);
 
-        await eventually("the last event has come", () => story().includes("upsert a=19"));
+        await eventually("the last event has arrived", () => story().includes("upsert a=19"));
         expect(story().slice(before)).toEqual(values.map((value) => `upsert a=${value}`));
       });
 
-      it("lists anew after a restart of the API server, and tells what happened meanwhile", async () => {
+      it("relists after a restart of the API server, and reports what happened meanwhile", async () => {
         await put("same", "1");
         await put("changed", "1");
         await put("gone", "1");
@@ -224,7 +224,7 @@ describeWithControlPlane(
         const { story, reflector } = reflect({ client: through });
         await eventually("it is synced", () => reflector.synced);
         await put("a", "2");
-        await eventually("the event has come", () => story().includes("upsert a=2"));
+        await eventually("the event has arrived", () => story().includes("upsert a=2"));
         proxy.clearRequests();
 
         proxy.dropAll();
@@ -237,10 +237,10 @@ describeWithControlPlane(
         expect(proxy.requests().every(({ query }) => !query.includes("sendInitialEvents"))).toBe(true);
       });
 
-      it("tells a missing right once, and goes on by itself when it is granted", async () => {
+      it("reports a missing permission once, and continues when it is granted", async () => {
         const someone = await clientOf(plane().kubeconfigFor("someone"));
         const { story, reflector } = reflect({ client: someone });
-        await eventually("it is told", () => story().length === 1);
+        await eventually("the error is reported", () => story().length === 1);
 
         await plane().kubectl("create", "clusterrole", "watcher", "--verb=list,watch", "--resource=configmaps");
         await plane().kubectl(
@@ -255,7 +255,7 @@ describeWithControlPlane(
         expect(story()).toEqual(["unavailable Forbidden", "synced"]);
       });
 
-      it("falls back to lists where the server has no WatchList", async () => {
+      it("falls back to lists if the server has no WatchList", async () => {
         const proxy = await plane().startFaultProxy();
         const refused = {
           kind: "Status",
@@ -272,7 +272,7 @@ describeWithControlPlane(
         const { story, reflector } = reflect({ client: through, pageSize: 2 });
         await eventually("it is synced", () => reflector.synced);
         await put("a", "2");
-        await eventually("the event has come", () => story().includes("upsert a=2"));
+        await eventually("the event has arrived", () => story().includes("upsert a=2"));
 
         expect(story()).toEqual(["upsert a=1", "upsert b=1", "upsert c=1", "synced", "upsert a=2"]);
       });
@@ -282,7 +282,7 @@ describeWithControlPlane(
       const text = { type: "string" };
       const kind = { group: "test.dev", kind: "Widget" };
 
-      it("learns of a kind when its CRD comes, and of its end when that goes", async () => {
+      it("discovers a kind when its CRD is created, and forgets it when the CRD is deleted", async () => {
         const crds = (await client.discovery.preferred({
           group: "apiextensions.k8s.io",
           kind: "CustomResourceDefinition",
@@ -305,7 +305,7 @@ describeWithControlPlane(
         const widget = { apiVersion: "test.dev/v1", kind: "Widget", metadata: { name: "w" }, spec: { a: "1" } };
         await client.apply(widgets, { namespace: "", name: "w" }, JSON.stringify(widget), options);
         await client.delete(crds, target);
-        await eventually("it is served no more", async () => {
+        await eventually("it is no longer served", async () => {
           client.discovery.invalidate();
           return (await client.discovery.versions(kind)).length === 0;
         });
@@ -322,7 +322,7 @@ describeWithControlPlane(
         ]);
       });
 
-      it("names a group whose API server does not answer, and still knows all others", async () => {
+      it("names a group whose API server does not respond, and still knows all others", async () => {
         await plane().kubectl("apply", "-f", "-", {
           input: `apiVersion: apiregistration.k8s.io/v1
 kind: APIService

@@ -83,12 +83,12 @@ interface LeaseObject {
 }
 
 describeWithControlPlane(
-  "an election by a Lease of our own",
+  "an election by Keelson's own Lease",
   (plane) => {
     const readLease = (): Promise<LeaseObject> =>
       plane().kubectlJson<LeaseObject>("get", "lease", "keelson-addon", "-n", "kube-system");
 
-    it("has one leader, and passes the lead on when it is released", async () => {
+    it("has one leader, and fails over when the Lease is released", async () => {
       const kubeconfig = plane().kubeconfigFor("keelson");
       const a = await hold(kubeconfig, "a");
       await untilLeading(a);
@@ -106,7 +106,7 @@ describeWithControlPlane(
       expect((await readLease()).spec.holderIdentity).toBeUndefined();
     });
 
-    it("ends the lead of one that is cut off before another one takes it", async () => {
+    it("ends the term of a leader that is cut off before another one takes over", async () => {
       const proxy = await plane().startFaultProxy();
       const a = await hold(plane().kubeconfigThrough(proxy, "keelson"), "a");
       await untilLeading(a);
@@ -124,7 +124,7 @@ describeWithControlPlane(
       await eventually("a follows", () => a.elector.state.kind === "following");
     });
 
-    it("keeps the lead through edits by others and a restart of the API server", async () => {
+    it("keeps its leader through edits by others and a restart of the API server", async () => {
       const a = await hold(plane().kubeconfigFor("keelson"), "a");
       await untilLeading(a, 30_000);
       const before = a.states.length;
@@ -144,7 +144,7 @@ describeWithControlPlane(
       for (const { at } of lost) expect(at - stopped).toBeGreaterThan(7000);
     });
 
-    it("begins another term where the Lease was deleted", async () => {
+    it("begins another term if the Lease was deleted", async () => {
       const a = await hold(plane().kubeconfigFor("keelson"), "a");
       await untilLeading(a, 30_000);
       const before = a.elector.state;
@@ -154,7 +154,7 @@ describeWithControlPlane(
       await eventually("another term", () => isLeading(a) && a.elector.state !== before);
     });
 
-    it("acts where there is no controller manager's Lease, on the only control-plane node, until there is one", async () => {
+    it("leads on the only control-plane node while kube-controller-manager has no Lease", async () => {
       const client = await clientOf(plane().kubeconfigFor("keelson"));
       const lines: string[] = [];
       const clock = new ManualClock();
@@ -222,7 +222,7 @@ describeWithControlPlane(
       expect(one.states).toHaveLength(1);
     });
 
-    it("follows the Lease wherever it goes", async () => {
+    it("follows every change of the Lease's holder", async () => {
       await plane().stopControllerManager();
       const one = await follow(plane().kubeconfigFor("keelson"), "cp-1");
       await eventually("it follows", () => one.elector.state.kind === "following");

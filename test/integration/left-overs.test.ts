@@ -37,7 +37,7 @@ describeWithApiServer("left-overs", (plane) => {
 
   const rest = { "rest.yaml": file(reconciled(configMap("rest"))) };
 
-  it("lists what is of a kind that nobody declares any more, over a restart too, until somebody has it deleted", async () => {
+  it("lists an object of a kind that is no longer declared, also after a restart, until a user confirms its deletion", async () => {
     const left = binding("left-admin");
     const first = await startDaemon(plane(), { set: "left", files: { ...rest, "admin.yaml": file(reconciled(left)) } });
     await first.converged();
@@ -60,7 +60,7 @@ describeWithApiServer("left-overs", (plane) => {
     expect((await second.statusWhere("nothing left", ({ summary }) => summary.leftOver === 0)).phase).toBe("converged");
   });
 
-  it("finds them where the state was lost, and those of the original, which are no trouble either", async () => {
+  it("finds them after the state was lost, and those of kube-addon-manager, and stays converged", async () => {
     const [left, original] = [binding("lost-admin"), binding("lost-original")];
     const first = await startDaemon(plane(), { set: "lost", files: { ...rest, "admin.yaml": file(reconciled(left)) } });
     await first.converged();
@@ -78,7 +78,7 @@ describeWithApiServer("left-overs", (plane) => {
     await admin.delete(pathOf(original));
   });
 
-  it("asks before it deletes what had left before every kind was pruned, and deletes what leaves afterwards", async () => {
+  it("needs a confirmation for objects removed before --prune-all-kinds, and deletes those removed afterwards", async () => {
     const [before, after] = [binding("all-before"), binding("all-after")];
     const files = { ...rest, "before.yaml": file(reconciled(before)), "after.yaml": file(reconciled(after)) };
     const first = await startDaemon(plane(), { set: "all-kinds", files });
@@ -91,7 +91,10 @@ describeWithApiServer("left-overs", (plane) => {
     const second = await startDaemon(plane(), { set: "all-kinds", directory: first.path, prune });
     second.remove("after.yaml");
 
-    await eventually("what left now is gone", async () => (await admin.get(pathOf(after))) === undefined);
+    await eventually(
+      "the object that was removed later is gone",
+      async () => (await admin.get(pathOf(after))) === undefined,
+    );
     const status = await second.statusWhere("asked", ({ summary }) => summary.desired === 1 && summary.leftOver === 1);
     expect(names(status)).toEqual(["ClusterRoleBinding/all-before"]);
     expect(await admin.get(pathOf(before))).toBeDefined();

@@ -73,7 +73,7 @@ describeWithControlPlane("packages of release manifests", (plane) => {
 
     await gone(placed);
     const { held } = await daemon.holding(definition.metadata.name!, /only after confirmation/);
-    await eventually("its render is forgotten", async () => (await renders("life")).length === 0);
+    await eventually("its render is deleted", async () => (await renders("life")).length === 0);
     await daemon.confirm(held.digest);
     await gone(definition);
     expect((await live(namespace("life-ns")))?.status.phase).toBe("Active");
@@ -195,7 +195,7 @@ describeWithControlPlane("packages of release manifests", (plane) => {
       await eventually("it is orphaned", async () => (await admin.find(pathOf(each))).metadata.labels === undefined);
       expect(await managersOf(each)).not.toContain("keelson-package.adopt");
     }
-    await eventually("its render is forgotten", async () => (await renders("adopt")).length === 0);
+    await eventually("its render is deleted", async () => (await renders("adopt")).length === 0);
   });
 
   it("rolls one add-on back, but not its CRDs, while the others follow the directory", async () => {

@@ -325,7 +325,7 @@ function differences(texts: readonly string[]): {
 describe.skipIf(kubectl === undefined)("the dialect, against kubectl itself", () => {
   it.each([
     ["documents", documents, 0.2],
-    ["documents with a slip", mangled, 0.05],
+    ["documents with a typo", mangled, 0.05],
     ["JSON", jsonTexts, 0.9],
   ])("is the same for generated %s", (_, arbitrary, leastRead) => {
     const texts = fc.sample(arbitrary, TEXTS).map((text, index) => text.replace(NAME, nameOf(index)));

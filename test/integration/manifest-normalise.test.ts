@@ -38,7 +38,7 @@ describeWithControlPlane(
 
     storedFormCases(plane);
 
-    it("follow a table of keyed lists that is this server's own", async () => {
+    it("use a table of keyed lists that matches this server's schema", async () => {
       const { stdout } = await plane().kubectl("get", "--raw", "/openapi/v3");
       const { paths } = JSON.parse(stdout) as { paths: Record<string, { serverRelativeURL: string }> };
       const documents: unknown[] = [];
@@ -71,7 +71,7 @@ spec:
         volumeMounts: [{name: v, mountPath: /v}, {name: v, mountPath: /v, readOnly: true}]
 `;
 
-    it("are accepted where the file repeats keys of lists, which the server refuses", async () => {
+    it("are accepted if the file repeats list keys, which the server rejects", async () => {
       const raw = await apply(deployment);
       const normalised = await apply(bodyOf(deployment));
 
@@ -123,7 +123,7 @@ spec:
       expect(second.metadata.generation).toBe(first.metadata.generation);
     });
 
-    it("are accepted where the file is an export from the cluster", async () => {
+    it("are accepted if the file is an export from the cluster", async () => {
       await plane().kubectl("create", "configmap", "exported", "-n", "default", "--from-literal=a=1");
       const { stdout } = await plane().kubectl(
         "get",

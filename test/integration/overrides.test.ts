@@ -143,7 +143,7 @@ describeWithControlPlane("overrides", (plane) => {
     expect(await keelson("apply", addons)).toMatchObject({ code: 0 });
     expect((await dataOf("omit")).v).toBe("vendor");
     expect(await apply()).toMatchObject({ code: 0 });
-    expect(await keelson("apply", addons), "a confirmation counts once").toMatchObject({ code: 1 });
+    expect(await keelson("apply", addons), "a confirmation is used only once").toMatchObject({ code: 1 });
   });
 
   it("keeps the last good result through each error and a restart, without revisions", async () => {

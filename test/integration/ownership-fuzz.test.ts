@@ -14,7 +14,7 @@ const edits = Number(process.env.KEELSON_FUZZ_EDITS ?? 2000);
 const budgetMs = process.env.KEELSON_FUZZ_EDITS === undefined ? 60_000 : 3_600_000;
 
 describeWithControlPlane(
-  "drift detection under random foreign edits",
+  "drift detection under random edits by other managers",
   (plane) => {
     let api: Api;
 

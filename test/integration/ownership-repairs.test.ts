@@ -148,7 +148,7 @@ describeWithControlPlane(
       expect(takeOver(applied, { manager: MANAGER })).toBeUndefined();
     });
 
-    it("a stale migration is refused as a conflict", async () => {
+    it("a stale migration is rejected as a conflict", async () => {
       const live = await create(CONFIG_MAPS, configMap("stale", { a: "1" }), MANAGER);
       await ok(send(`${CONFIG_MAPS}/stale`, "merge", { data: { a: "2" } }, "other"));
 
@@ -161,7 +161,7 @@ describeWithControlPlane(
       expect([answer.status, answer.body.reason]).toEqual([409, "Conflict"]);
     });
 
-    it("an ensured object that becomes reconciled loses what is not desired", async () => {
+    it("an EnsureExists object that becomes Reconcile loses the fields that are not declared", async () => {
       const live = await create(CONFIG_MAPS, configMap("ensured", { a: "1", b: "2" }), MANAGER);
 
       await ok(
@@ -177,7 +177,7 @@ describeWithControlPlane(
       expect(applied.metadata.managedFields).toHaveLength(1);
     });
 
-    it("a released object keeps all values but our marks, and nothing of our name", async () => {
+    it("an orphaned object keeps all values except Keelson's metadata and managedFields entries", async () => {
       const path = `${CONFIG_MAPS}/released`;
       const desired = configMap("released", { a: "1" }, { [MODE]: "Reconcile", ours: "x", shared: "y" });
       await ok(api.apply(path, desired));
@@ -193,7 +193,7 @@ describeWithControlPlane(
       expect(released.metadata.managedFields?.map(({ manager }) => manager)).toEqual(["other"]);
     });
 
-    it("a released object of which we were the only manager has no entry left", async () => {
+    it("an orphaned object whose only manager was Keelson has no entry left", async () => {
       const path = `${CONFIG_MAPS}/released-alone`;
       const live = await ok(api.apply(path, configMap("released-alone", { a: "1" }, { [MODE]: "Reconcile" })));
 
@@ -205,7 +205,7 @@ describeWithControlPlane(
       expect(released.metadata.managedFields).toBeUndefined();
     });
 
-    it("what an apply leaves behind after the entries were wiped is removed as a leak", async () => {
+    it("fields that an apply leaves behind after managedFields were wiped are removed", async () => {
       const path = `${CONFIG_MAPS}/leak`;
       const before = await ok(api.apply(path, configMap("leak", { a: "1", b: "2" })));
       await ok(send(path, "merge", { metadata: { managedFields: [{}] } }, "cleaner"));
@@ -220,7 +220,7 @@ describeWithControlPlane(
     });
 
     it.each(STUCK)(
-      "a foreign change of $name is repaired by replacing its parent",
+      "another manager's change of $name is repaired by replacing its parent",
       async ({ name, path, desired, edit }) => {
         const id = name.replaceAll(/[^a-z]/g, "-");
         const first = await ok(api.apply(`${path}/${id}`, desired(id)));
@@ -250,7 +250,7 @@ describeWithControlPlane(
         deployment("file-b", { ...container({}), volumes: [{ name: "v" }] }),
         deployment("file-b", { ...container({}), volumes: [{ name: "v", secret: { secretName: "s" } }] }),
       ],
-    ])("a change of the file alone is repaired so too: %s", async (_, before, after) => {
+    ])("a change of the file alone is repaired in the same way: %s", async (_, before, after) => {
       const path = `${DEPLOYMENTS}/${before.metadata.name}`;
       const live = await ok(api.apply(path, before));
       const refused = await api.apply(path, after);
@@ -279,7 +279,7 @@ describeWithControlPlane(
       await ok(send(`${old}/t`, "merge", { metadata: { labels: { x: "y" } } }, "somebody"));
       await ok(send(`${definitions}/things.gone.keelson.test`, "merge", { spec: thingDefinition(["v1"]).spec }));
       await eventually("the old version is gone", async () => (await api.get(old)).status === 404);
-      const live = await eventually("applies are refused", async () => {
+      const live = await eventually("applies are rejected", async () => {
         const refused = await api.apply(`${collection}/t`, thing({ a: "1" }));
         return refused.status === 500 ? ok(api.get(`${collection}/t`)) : undefined;
       });

@@ -57,7 +57,7 @@ describeWithControlPlane(
       (await plane().requests({ user: "keelson" })).filter((each) => each.verb === "patch" && each.name === name)
         .length;
 
-    it("keep a failurePolicy that another manager closed, through repairs and a restart, until an upgrade", async () => {
+    it("keep a failurePolicy that another manager set to Fail, through repairs and a restart, until an upgrade", async () => {
       const gate = webhook("gate", 5);
       const path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/gate";
       const set = (field: string, value: unknown) =>

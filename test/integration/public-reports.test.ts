@@ -37,7 +37,7 @@ describeWithControlPlane(
     let admin: Admin;
     beforeAll(async () => {
       admin = await Admin.of(plane());
-      await eventually("kube-system has its account", () =>
+      await eventually("kube-system has its default ServiceAccount", () =>
         admin.get("/api/v1/namespaces/kube-system/serviceaccounts/default"),
       );
     });
@@ -45,7 +45,7 @@ describeWithControlPlane(
 
     const isThere = async (of: KubeObject): Promise<boolean> => (await admin.get(pathOf(of))) !== undefined;
     const gone = (of: KubeObject) => eventually(`${of.metadata.name} is gone`, async () => !(await isThere(of)));
-    const there = (of: KubeObject) => eventually(`${of.metadata.name} is there`, () => isThere(of));
+    const there = (of: KubeObject) => eventually(`${of.metadata.name} exists`, () => isThere(of));
     const requests = async () => plane().requests({ user: "keelson" });
     const writesSince = async (count: number) =>
       (await requests()).slice(count).filter(({ verb, uri }) => WRITES.includes(verb) && !uri.includes("dryRun"));
@@ -77,7 +77,7 @@ describeWithControlPlane(
       });
 
       it.each(["empty", "missing"])(
-        "deletes nothing where it is %s at a start, nor when its files return",
+        "deletes nothing if it is %s at startup, nor when its files return",
         async (how) => {
           const objects = [1, 2].map((n) => reconciled(configMap(`start-${how}-${n}`)));
           const files = Object.fromEntries(objects.map((of, at) => [`${at}.yaml`, file(of)]));
@@ -92,7 +92,10 @@ describeWithControlPlane(
           const blocked = await second.statusWhere("all is held", ({ summary }) => summary.held === 2);
           expect(blocked.phase).toBe("degraded");
           second.write("0.yaml", files["0.yaml"] ?? "");
-          await second.statusWhere("half has come", ({ summary }) => summary.converged === 1 && summary.held === 1);
+          await second.statusWhere(
+            "half of the files have returned",
+            ({ summary }) => summary.converged === 1 && summary.held === 1,
+          );
           second.write("1.yaml", files["1.yaml"] ?? "");
           await second.converged();
 
@@ -102,7 +105,7 @@ describeWithControlPlane(
     });
 
     // kubernetes/kubernetes#98966: the leader is stopped in the middle of an apply, and another one has taken over.
-    it("writes nothing more once the lead is lost, requests under way included", async () => {
+    it("writes nothing more once leadership is lost, including requests in flight", async () => {
       const proxy = await plane().startFaultProxy();
       const elector = new HandElector();
       const kubeconfig = plane().kubeconfigThrough(proxy, "keelson");
@@ -110,7 +113,7 @@ describeWithControlPlane(
       const daemon = await startDaemon(plane(), { set: "lost", elector, kubeconfig, files: { "a.yaml": file(a) } });
       const fault = proxy.addFault({ method: "PATCH", path: /lost-a/ }, { kind: "delay", ms: 1_000 });
       elector.set({ kind: "leading", holder: "us", term: "1" });
-      await eventually("the apply is on its way", () => fault.hits > 0);
+      await eventually("the apply is in flight", () => fault.hits > 0);
 
       elector.set({ kind: "following", holder: "them", reason: "they lead" });
       fault.remove();
@@ -124,7 +127,7 @@ describeWithControlPlane(
     });
 
     // kubernetes/kubernetes#108313: since 1.24 a ServiceAccount has no token Secret.
-    it("starts with a service account that has no secret", async () => {
+    it("starts with a ServiceAccount that has no Secret", async () => {
       const account = await admin.find("/api/v1/namespaces/kube-system/serviceaccounts/default");
       expect(account.secrets).toBeUndefined();
 
@@ -139,7 +142,7 @@ describeWithControlPlane(
 
     // kubernetes/kubernetes#67743, gardener#358: the backend was deleted, its webhook stayed, and nothing could be
     // created.
-    it("deletes a webhook before its backend, where all kinds may be pruned", async () => {
+    it("deletes a webhook before its backend with --prune-all-kinds", async () => {
       const rules = [{ apiGroups: ["example.dev"], apiVersions: ["v1"], operations: ["CREATE"], resources: ["never"] }];
       const webhook = clusterObject("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "hook", {
         webhooks: [
@@ -172,7 +175,7 @@ describeWithControlPlane(
     });
 
     // kubernetes/kubernetes#110893: prune missed the objects that server-side apply had created.
-    it("prunes what it made by server-side apply", async () => {
+    it("prunes an object that it created by server-side apply", async () => {
       const a = reconciled(configMap("ssa-a"));
       const daemon = await startEngine(plane(), { set: "ssa" });
       await daemon.declare(a, reconciled(configMap("ssa-b")));
@@ -195,7 +198,7 @@ describeWithControlPlane(
       const before = (await requests()).length;
 
       const second = await startDaemon(plane(), { set: "again", directory: first.path });
-      await eventually("it has looked at all", () => second.controller.components().every(({ ok }) => ok));
+      await eventually("all components are ready", () => second.controller.components().every(({ ok }) => ok));
       second.write("b.yaml", file(reconciled(configMap("again-b"))));
       await there(configMap("again-b"));
 
@@ -206,7 +209,7 @@ describeWithControlPlane(
     });
 
     // k0sproject/k0s#262
-    it("prunes a file that went while the daemon was down", async () => {
+    it("prunes the objects of a file that was removed while the daemon was down", async () => {
       const [a, b] = [reconciled(configMap("down-a")), reconciled(configMap("down-b"))];
       const first = await startDaemon(plane(), { set: "down", files: { "a.yaml": file(a), "b.yaml": file(b) } });
       await first.converged();
@@ -220,7 +223,7 @@ describeWithControlPlane(
     });
 
     // k3s-io/k3s#1971, kubernetes/kops#6656: roles and CRDs stayed behind when an add-on was switched off.
-    it("leaves nothing of an add-on behind whose file goes, where all kinds may be pruned", async () => {
+    it("leaves nothing of a removed add-on behind with --prune-all-kinds", async () => {
       const account = object("v1", "ServiceAccount", "whole");
       const role = clusterObject("rbac.authorization.k8s.io/v1", "ClusterRole", "whole", { rules: [] });
       const definition = crd("spoke", { v1: {} });
@@ -236,11 +239,11 @@ describeWithControlPlane(
       daemon.remove("whole.yaml");
 
       for (const each of [deployment("whole"), service("whole"), account, role]) await gone(each);
-      await eventually("the definition is gone", async () => (await admin.get(spokes)) === undefined);
+      await eventually("the CRD is gone", async () => (await admin.get(spokes)) === undefined);
     });
 
     // rancher/rke2#6830: commenting out a namespace deleted it, deleting the file did not.
-    it.each(["comments it out", "deletes its file"])("deletes a namespace whoever %s", async (how) => {
+    it.each(["comments it out", "deletes its file"])("deletes a namespace if a user %s", async (how) => {
       const ns = reconciled(namespace(how === "comments it out" ? "gone-1" : "gone-2"));
       const rest = reconciled(configMap(`${ns.metadata.name}-rest`));
       const beside = reconciled(configMap(`${ns.metadata.name}-beside`));
@@ -267,7 +270,7 @@ describeWithControlPlane(
 
       await admin.delete(pathOf(a));
 
-      await eventually("it is back", () => isThere(a));
+      await eventually("it is recreated", () => isThere(a));
     });
 
     // kubernetes/kubernetes#89539: a Pod that was declared before its namespace stopped the rest.
@@ -311,18 +314,20 @@ describeWithControlPlane(
 
       for (let round = 2; round <= 6; round += 1) {
         await resize(String(round));
-        await eventually("it is put back", async () => (await cpuOf()) === "1");
+        await eventually("the drift is reverted", async () => (await cpuOf()) === "1");
       }
       await resize("7");
 
-      const warning = await eventually("it is told", () => daemon.log.find((line) => line.includes("keeps changing")));
+      const warning = await eventually("the conflict is logged", () =>
+        daemon.log.find((line) => line.includes("keeps changing")),
+      );
       expect(warning).toMatch(/^WRN: .*addon-resizer keeps changing .*resources\.limits\.cpu/);
       const { objects, phase } = await daemon.statusWhere("it is in the status", (status) => status.objects.length > 0);
       expect([phase, objects[0]?.state]).toEqual(["degraded", "fighting"]);
       expect(daemon.log.filter((line) => line.includes("keeps changing"))).toHaveLength(1);
     });
 
-    it("leaves a field that the manifest does not name to whoever sets it", async () => {
+    it("leaves a field that the manifest omits to the manager that sets it", async () => {
       const { spec, ...rest } = deployment("hpa");
       const { replicas: _none, ...open } = spec as { replicas: number };
       const daemon = await startDaemon(plane(), {
@@ -333,7 +338,10 @@ describeWithControlPlane(
 
       await admin.patch(pathOf(deployment("hpa")), { spec: { replicas: 0 } }, { manager: "horizontal-pod-autoscaler" });
       daemon.write("b.yaml", file(reconciled(configMap("hpa-b", { a: "2" }))));
-      await eventually("it goes on", async () => (await admin.find(pathOf(configMap("hpa-b")))).data.a === "2");
+      await eventually(
+        "a later change is applied",
+        async () => (await admin.find(pathOf(configMap("hpa-b")))).data.a === "2",
+      );
 
       expect((await admin.find(pathOf(deployment("hpa")))).spec.replicas).toBe(0);
     });
@@ -343,17 +351,17 @@ describeWithControlPlane(
       { name: "no EnsureExists object", files: { "a.yaml": file(reconciled(configMap("calm-a"))) } },
       { name: "no Reconcile object", files: { "a.yaml": file(ensured(configMap("calm-b"))) } },
       { name: "no object at all", files: { "readme.yaml": "# nothing yet\n" } },
-    ])("logs no error and no warning where there is $name", async ({ name, files }) => {
+    ])("logs no error and no warning if there is $name", async ({ name, files }) => {
       const daemon = await startDaemon(plane(), { set: `calm${name.length}`, files });
 
-      await eventually("it has looked at all", () => daemon.controller.components().every(({ ok }) => ok));
+      await eventually("all components are ready", () => daemon.controller.components().every(({ ok }) => ok));
       await eventually("it has written its status", () => daemon.status());
 
       expect(daemon.log.filter((line) => !line.startsWith("INFO:"))).toEqual([]);
     });
 
     // kubernetes/kubectl#1376: one kind that could not be listed stopped the prune of all others.
-    it("prunes the rest where one kind may not be listed, and warns once", async () => {
+    it("prunes the rest if one kind may not be listed, and warns once", async () => {
       const all = ["get", "list", "watch", "create", "patch", "delete"];
       const kubeconfig = await restrictedUser(plane(), "limited", [
         { apiGroups: [""], resources: ["configmaps", "events"], verbs: all },
@@ -393,7 +401,7 @@ describeWithControlPlane(
     });
 
     // kubernetes/kops#11933, #15192: one failing add-on stopped the others, and prune.
-    it("goes on with every other add-on and with prune where one fails", async () => {
+    it("keeps applying and pruning the other add-ons if one fails", async () => {
       const [a, b] = [reconciled(configMap("iso-a")), reconciled(configMap("iso-b"))];
       const daemon = await startDaemon(plane(), {
         set: "iso",
@@ -413,7 +421,7 @@ describeWithControlPlane(
       await gone(a);
 
       const { summary, phase } = await daemon.statusWhere(
-        "all is told",
+        "the failure is reported",
         (status) => status.summary.failed === 2 && status.summary.desired === 4,
       );
       expect(phase).toBe("degraded");

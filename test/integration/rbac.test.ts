@@ -96,7 +96,7 @@ class World {
       if (line === undefined) throw new TypeError(this.log.slice(-12).join("\n"));
       return line;
     };
-    return eventually(`the log says ${pattern}`, look, { timeoutMs });
+    return eventually(`the log matches ${pattern}`, look, { timeoutMs });
   }
 
   #settings(command: "run" | "rbac" | "apply", more: Readonly<Record<string, string>>, kubeconfig?: string): Settings {
@@ -150,11 +150,11 @@ function saidOf({ verb, resource }: { readonly verb: string; readonly resource: 
 /** Permissions that the daemon uses only later or in other situations, each with the reason. */
 const LATER: Readonly<Record<string, string>> = {
   "patch events": "a count is written a minute later (event-recorder.test.ts)",
-  "get leases": "asked a minute after the last event (lease-follower.test.ts)",
-  "list pods": "asked where a rollout is not done (removals.test.ts)",
-  "list statefulsets": "of a kind that may not be seen there is no rollout of the set",
+  "get leases": "used a minute after the last event (lease-follower.test.ts)",
+  "list pods": "used while a rollout is not done (removals.test.ts)",
+  "list statefulsets": "a kind that may not be listed has no rollout in the set",
   "list daemonsets": "as above",
-  "delete roles": "asked when somebody prunes left-overs (left-overs.test.ts)",
+  "delete roles": "used when a user prunes leftovers (left-overs.test.ts)",
   "delete rolebindings": "as above",
 };
 
@@ -163,16 +163,16 @@ function reasonToSkip(right: RbacReport["rights"][number]): string | undefined {
   const { verb, resource, names, namespace: ns } = right;
   const later = LATER[`${verb} ${resource}`];
   if (later !== undefined) return later;
-  if (resource === "nodes") return "asked where a directory lags behind another node's (rolling-upgrade.test.ts)";
+  if (resource === "nodes") return "used if a directory lags behind another node's (rolling-upgrade.test.ts)";
   const isFormer =
     ns === "kube-system" && resource === "configmaps" && names.some((name) => name.startsWith("keelson-"));
   if (isFormer && (verb === "patch" || names[0]?.startsWith("keelson-control")))
-    return "asked where an older release was (former-home.test.ts)";
+    return "used to import an older release's state (former-home.test.ts)";
   const isRevision = resource === "secrets" && ns === "keelson-system";
-  if (isRevision && verb === "get") return "asked when a revision is read: rollback, history";
-  if (isRevision && verb === "delete") return "asked when there are too many revisions, 20 by default";
+  if (isRevision && verb === "get") return "used when a revision is read: rollback, history";
+  if (isRevision && verb === "delete") return "used when there are too many revisions, 20 by default";
   const isOwn = names.length > 0 || ["customresourcedefinitions", "apiservices"].includes(resource);
-  if (verb === "list" && isOwn) return "asked of API servers without WatchList only (reflector.test.ts)";
+  if (verb === "list" && isOwn) return "used only on API servers without WatchList (reflector.test.ts)";
   return ns === "kube-system" && resource === "leases" && verb === "list" ? "as above" : undefined;
 }
 
@@ -216,9 +216,9 @@ describeWithControlPlane(
     }
 
     it.for([
-      ["with rights to the cluster for the namespace that the directory declares", false],
-      ["with rights within the namespace that was made with them", true],
-    ] as const)("prints rights with which the directory converges, %s", async ([, hasNamespaces]) => {
+      ["cluster-wide for the namespace that the directory declares", false],
+      ["within that namespace if it is created with them", true],
+    ] as const)("prints permissions with which the directory converges, %s", async ([, hasNamespaces]) => {
       const name = hasNamespaces ? "rbac-inside" : "rbac-across";
       const world = await worldIn(name);
       const own = `${name}-own`;
@@ -250,7 +250,7 @@ describeWithControlPlane(
 
       const status = `/api/v1/namespaces/keelson-system/configmaps/keelson-status-${name}`;
       await eventually(
-        "all is as declared",
+        "all is in sync",
         async () => {
           const { phase, asDeclared, summary } = JSON.parse((await admin.find(status)).data["status.json"]);
           if (asDeclared && summary.converged === 10) return true;
@@ -262,7 +262,7 @@ describeWithControlPlane(
       await admin.patch(settings, { data: { a: "2" } });
       await eventually("drift is repaired", async () => (await admin.find(settings)).data.a === "1");
       rmSync(join(world.path, "config.yaml"));
-      await eventually("what left is pruned", async () => (await admin.get(settings)) === undefined);
+      await eventually("the removed object is pruned", async () => (await admin.get(settings)) === undefined);
       await end();
 
       const user = `system:serviceaccount:default:${name}`;
@@ -275,7 +275,7 @@ describeWithControlPlane(
       expect(clusterWide).toBe(!hasNamespaces);
     });
 
-    it("names each right that is missing: each one is taken away once", { timeout: 240_000 }, async () => {
+    it("names each missing permission, when they are removed one at a time", { timeout: 240_000 }, async () => {
       const example = await worldIn("rbac-all");
       example.write(filesOf("rbac-all"));
       const { rights } = await example.rights();
@@ -373,7 +373,7 @@ describeWithControlPlane(
       const right = report.rights.find(
         (each) => each.namespace.endsWith("-system") && each.resource === resource && each.verb === verb,
       );
-      if (right === undefined) throw new TypeError("no such right");
+      if (right === undefined) throw new TypeError("no such permission");
       const kubeconfig = await world.grant(admin, without(report, right));
       const end = world.run(kubeconfig);
 

@@ -24,7 +24,7 @@ async function restore(admin: Admin, release: string, directory: string) {
 }
 
 describeWithControlPlane("state that a released version stored", (plane) => {
-  it.each(["a8975de", "df04a6d"])("of %s keeps its rollback, pause, holds and revisions", async (set) => {
+  it.each(["a8975de", "df04a6d"])("of %s keeps its rollback, pause, held prunes and revisions", async (set) => {
     const [admin, client] = [await Admin.of(plane()), await clientOf(plane())];
     const directory = mkdtempSync(join(tmpdir(), "keelson-released-"));
     onTestFinished(() => {

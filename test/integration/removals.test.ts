@@ -30,7 +30,7 @@ describeWithControlPlane("removals", (plane) => {
   });
   afterAll(() => admin.close());
 
-  it("lets go of what another set applies, and takes nothing from it", async () => {
+  it("orphans an object that another set applies, and removes none of its fields", async () => {
     const a = reconciled(configMap("m4-a"));
     const [former, next] = [
       await startEngine(plane(), { set: "m4-former" }),
@@ -42,7 +42,7 @@ describeWithControlPlane("removals", (plane) => {
     await next.converged();
 
     await former.declare(reconciled(configMap("m4-b")));
-    await eventually("it is let go of", () => former.outcomesOf("m4-a").includes("released"));
+    await eventually("it is orphaned", () => former.outcomesOf("m4-a").includes("released"));
     await next.converged();
 
     const { labels, managedFields = [] } = (await admin.find(pathOf(a))).metadata;
@@ -50,7 +50,7 @@ describeWithControlPlane("removals", (plane) => {
     expect(managedFields.map(({ manager }: { manager: string }) => manager)).toEqual(["keelson.m4-next"]);
   });
 
-  it("holds what somebody else applies, and names them", async () => {
+  it("holds an object that another tool applies, and names that manager", async () => {
     const a = reconciled(configMap("m4-flux"));
     const daemon = await startEngine(plane(), { set: "m4" });
     await daemon.declare(a, reconciled(configMap("m4-c")));
@@ -62,10 +62,10 @@ describeWithControlPlane("removals", (plane) => {
 
     expect(daemon.engine.status().kept[0]).toMatchObject({ reason: expect.stringContaining("flux") });
     daemon.engine.confirm([(await admin.find(pathOf(a))).metadata.uid]);
-    await eventually("it goes once a person says so", async () => (await admin.get(pathOf(a))) === undefined);
+    await eventually("it is deleted after a confirmation", async () => (await admin.get(pathOf(a))) === undefined);
   });
 
-  it("does not take a copy that was restored elsewhere, managedFields and all, for its own", async () => {
+  it("does not treat a copy that was restored elsewhere with its managedFields as its own", async () => {
     const a = reconciled(configMap("m5-a"));
     const daemon = await startEngine(plane(), { set: "m5" });
     await daemon.declare(a);
@@ -76,12 +76,12 @@ describeWithControlPlane("removals", (plane) => {
     await admin.create("/api/v1/namespaces/m5-restored/configmaps", { ...copy, data: { a: "1" } });
 
     await admin.patch(pathOf(copy), { metadata: { managedFields } });
-    await eventually("it is let go of", () => daemon.outcomesOf("m5-a").includes("released"));
+    await eventually("it is orphaned", () => daemon.outcomesOf("m5-a").includes("released"));
 
     expect((await admin.find(pathOf(copy))).data).toEqual({ a: "1" });
   });
 
-  it("leaves what was there before an add-on named it", async () => {
+  it("orphans an object that existed before an add-on declared it", async () => {
     const a = configMap("m5-theirs", { theirs: "1" });
     await admin.create("/api/v1/namespaces/default/configmaps", a);
     const rest = reconciled(configMap("m5-rest"));
@@ -92,16 +92,16 @@ describeWithControlPlane("removals", (plane) => {
     await daemon.converged();
 
     await daemon.declare(rest);
-    await eventually("it is let go of", () => daemon.outcomesOf("m5-theirs").includes("released"));
+    await eventually("it is orphaned", () => daemon.outcomesOf("m5-theirs").includes("released"));
 
     const { metadata, data } = await admin.find(pathOf(a));
     expect([data, metadata.labels, metadata.annotations]).toEqual([{ theirs: "1", ours: "2" }, undefined, undefined]);
   });
 
   it.each([
-    { what: "somebody else applies, too", name: "bolt", next: reconciled },
-    { what: "only has to exist by now", name: "screw", next: ensured },
-  ])("holds a definition with what $what", async ({ name, next }) => {
+    { what: "another tool also applies", name: "bolt", next: reconciled },
+    { what: "has become EnsureExists", name: "screw", next: ensured },
+  ])("holds a CRD with a custom resource that $what", async ({ name, next }) => {
     const definition = reconciled(crd(name, { v1: { size: { type: "integer" } } }));
     const resource = object("example.dev/v1", kindOf(name), name, { spec: { size: 1 } });
     const rest = reconciled(configMap(`m7-${name}`));
@@ -123,7 +123,7 @@ describeWithControlPlane("removals", (plane) => {
     expect((await admin.find(pathOf(resource))).metadata.deletionTimestamp).toBeUndefined();
   });
 
-  it("holds a Namespace with what others made in it, until a person confirms just that", async () => {
+  it("holds a Namespace that contains others' objects, until a user confirms exactly that", async () => {
     const ns = reconciled(namespace("m7"));
     const ours = reconciled(object("v1", "ConfigMap", "m7-ours", { metadata: { namespace: "m7" }, data: {} }));
     const rest = reconciled(configMap("m7-rest"));
@@ -148,7 +148,7 @@ describeWithControlPlane("removals", (plane) => {
     );
   });
 
-  it("keeps a Namespace and a definition that declared objects would go with", async () => {
+  it("keeps a Namespace and a CRD that declared objects would be deleted with", async () => {
     const parts = [reconciled(namespace("m7-declared")), reconciled(crd("cog", { v1: { size: { type: "integer" } } }))];
     const inside = [
       reconciled(object("v1", "ConfigMap", "m7-a", { metadata: { namespace: "m7-declared" }, data: {} })),
@@ -170,9 +170,9 @@ describeWithControlPlane("removals", (plane) => {
   });
 
   it.each([
-    { when: "that left with them", name: "m11" },
-    { when: "that left a commit later", name: "m11-later" },
-  ])("deletes custom resources before the operator and the definition $when", async ({ name }) => {
+    { when: "that were removed with them", name: "m11" },
+    { when: "that were removed a commit later", name: "m11-later" },
+  ])("deletes custom resources before the operator and the CRD $when", async ({ name }) => {
     const gadgets = reconciled(crd("gadget", { v1: { size: { type: "integer" } } }));
     const gadget = reconciled(object("example.dev/v1", "Gadget", name, { spec: { size: 1 } }));
     const operator = reconciled(deployment(`${name}-operator`));
@@ -190,7 +190,7 @@ describeWithControlPlane("removals", (plane) => {
 
     if (name === "m11-later") {
       await daemon.declare(gadgets, operator, rest);
-      await eventually("the resource has left", () => daemon.outcomesOf(name).includes("deleted"));
+      await eventually("the resource's deletion has begun", () => daemon.outcomesOf(name).includes("deleted"));
     }
     await daemon.declare(rest);
     await eventually("the resource is being deleted", () => daemon.outcomesOf(name).includes("deleted"));
@@ -200,11 +200,11 @@ describeWithControlPlane("removals", (plane) => {
     expect(await admin.get(pathOf(gadgets))).toBeDefined();
     await admin.patch(pathOf(gadget), { metadata: { finalizers: null } });
 
-    await eventually("the operator goes", async () => (await admin.get(pathOf(operator))) === undefined);
-    await eventually("the definition goes", async () => (await admin.get(pathOf(gadgets))) === undefined);
+    await eventually("the operator is deleted", async () => (await admin.get(pathOf(operator))) === undefined);
+    await eventually("the CRD is deleted", async () => (await admin.get(pathOf(gadgets))) === undefined);
   });
 
-  it("keeps a ConfigMap that running Pods mention until the rollout is done", async () => {
+  it("keeps a ConfigMap that running Pods use until the rollout is done", async () => {
     const web = (mounted: string): KubeObject => {
       const volumes = [{ name: "config", configMap: { name: mounted } }];
       return reconciled(deployment("m11-web", {}, { spec: { replicas: 1 }, pod: { volumes } }));
@@ -236,10 +236,10 @@ describeWithControlPlane("removals", (plane) => {
     expect(waiting.reason).toMatch(/rollout of Deployment m11-web is not done/);
     expect(await admin.get(pathOf(former))).toBeDefined();
     await eventually("the rollout is done", isRolledOut);
-    await eventually("it goes", async () => (await admin.get(pathOf(former))) === undefined);
+    await eventually("it is deleted", async () => (await admin.get(pathOf(former))) === undefined);
   });
 
-  it("tells by name in the status what hangs on a finalizer, and is not converged until it is gone", async () => {
+  it("names an object that waits for a finalizer in the status, and is not converged until it is gone", async () => {
     const a = reconciled(configMap("m-hangs"));
     const files = { "a.yaml": file(a), "rest.yaml": file(reconciled(configMap("m-rest"))) };
     const daemon = await startDaemon(plane(), { set: "m-hang", files });
@@ -247,7 +247,7 @@ describeWithControlPlane("removals", (plane) => {
     await admin.patch(pathOf(a), { metadata: { finalizers: ["example.dev/wait"] } });
 
     daemon.remove("a.yaml");
-    const { phase, objects } = await daemon.statusWhere("it is told", ({ objects }) => objects.length > 0);
+    const { phase, objects } = await daemon.statusWhere("it is in the status", ({ objects }) => objects.length > 0);
 
     expect(phase).toBe("degraded");
     expect(objects).toMatchObject([
@@ -257,7 +257,7 @@ describeWithControlPlane("removals", (plane) => {
     await daemon.converged();
   });
 
-  it("keeps the Pods of a StatefulSet that is deleted and created for an immutable field", async () => {
+  it("keeps the Pods of a StatefulSet that is recreated for an immutable field", async () => {
     const statefulSet = (serviceName: string): KubeObject => {
       const template = {
         metadata: { labels: { app: "m-sts" } },
@@ -271,11 +271,11 @@ describeWithControlPlane("removals", (plane) => {
     const daemon = await startEngine(plane(), { set: "m-sts" });
     await daemon.declare(before);
     const pod = "/api/v1/namespaces/default/pods/m-sts-0";
-    const { uid } = await eventually("its Pod is there", async () => (await admin.get(pod))?.metadata);
+    const { uid } = await eventually("its Pod exists", async () => (await admin.get(pod))?.metadata);
     const { uid: first } = (await admin.find(pathOf(before))).metadata;
 
     await daemon.declare(statefulSet("two"));
-    await eventually("it is another one", async () => (await admin.get(pathOf(before)))?.metadata.uid !== first);
+    await eventually("it has a new uid", async () => (await admin.get(pathOf(before)))?.metadata.uid !== first);
     await daemon.converged();
 
     const { uid: second } = (await admin.find(pathOf(before))).metadata;

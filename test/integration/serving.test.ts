@@ -17,7 +17,7 @@ describeWithControlPlane(
 
     afterAll(() => served.stop());
 
-    it("tells who has the right how things stand, in numbers", async () => {
+    it("serves metrics to a user with the permission", async () => {
       const body = await served.shows(scraper, /^keelson_converged\{controller="addon"\} 1$/m);
 
       for (const line of [
@@ -35,7 +35,7 @@ describeWithControlPlane(
       }
     });
 
-    it("counts revisions and what the journal fares", async () => {
+    it("has metrics for revisions and the journal", async () => {
       const body = await served.shows(scraper, /^keelson_revision\{controller="addon"\} 1$/m);
 
       for (const line of [
@@ -53,21 +53,21 @@ describeWithControlPlane(
       ["no token", {}, 401],
       ["a wrong token", { authorization: "Bearer eyJhbGciOiJub25lIn0.e30." }, 401],
       ["a password", { authorization: "Basic YWRtaW46YWRtaW4=" }, 401],
-    ])("answers %s with 401 and nothing else", async (_, headers, status) => {
+    ])("rejects %s with 401 and no details", async (_, headers, status) => {
       const answer = await served.get("/metrics", headers);
 
       expect(answer.status).toBe(status);
       expect(answer.body).not.toMatch(/keelson_|default|kube/);
     });
 
-    it("answers 403 to an account without the right, by its name", async () => {
+    it("rejects a ServiceAccount without the permission with 403, and names it", async () => {
       expect(await served.scrape(stranger)).toMatchObject({
         status: 403,
         body: 'user "system:serviceaccount:default:stranger" may not get the path "/metrics"\n',
       });
     });
 
-    it("leaves probes open, and keeps their reasons to itself", async () => {
+    it("serves probes without authentication, and without their reasons", async () => {
       const [live, ready] = [await served.get("/livez?verbose"), await served.get("/readyz?verbose")];
 
       expect(live).toMatchObject({
@@ -80,7 +80,7 @@ describeWithControlPlane(
       });
     });
 
-    it("counts a repair by kind and by whoever had changed the object", async () => {
+    it("counts a repair by kind and by the field manager that caused the drift", async () => {
       await served.shows(scraper, /^keelson_converged\{controller="addon"\} 1$/m);
       const patch = ["patch", "configmap", "a", "--type", "merge", "-p", '{"data":{"v":"2"}}'];
       await plane().kubectl("-n", "default", ...patch, "--field-manager=mallory");
@@ -97,7 +97,7 @@ describeWithControlPlane(
       );
     });
 
-    it("speaks OpenMetrics to a scraper that wants it", async () => {
+    it("serves OpenMetrics to a scraper that requests it", async () => {
       const { type, body } = await served.scrape(
         scraper,
         "application/openmetrics-text;version=1.0.0,text/plain;q=0.5",
@@ -107,7 +107,7 @@ describeWithControlPlane(
       expect(body).toMatch(/# EOF\n$/);
     });
 
-    it("costs the API server nothing: twenty scrapes, no request but what is asked once in a while", async () => {
+    it("sends the API server only occasional requests for twenty scrapes", async () => {
       await served.shows(scraper, /^keelson_converged\{controller="addon"\} 1$/m);
       const ours = async (): Promise<readonly string[]> => {
         const requests = await plane().requests({ user: "keelson" });

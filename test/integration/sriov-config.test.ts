@@ -79,7 +79,7 @@ describeWithControlPlane(
       await ended(operator);
     });
 
-    it("applies every operand of the default, within the requests that it may take, and then rests", async () => {
+    it("applies every default operand with a bounded number of requests, and then sends none", async () => {
       const namespace = await createNamespace(admin);
       const operator = await startOperator(plane(), admin, { namespace });
       await eventually("its watches are warm", () => operator.manager.components().every(({ ok }) => ok));
@@ -111,7 +111,7 @@ describeWithControlPlane(
       await ended(operator);
     });
 
-    it("takes the injector and the webhook away and brings them back", async () => {
+    it("removes the injector and the webhook, and restores them", async () => {
       const operator = await started();
       const [injector, webhook] = [DEFAULT_OPERANDS.slice(0, 8), DEFAULT_OPERANDS.slice(8, 16)];
 
@@ -214,7 +214,7 @@ describeWithControlPlane(
       await ended(operator);
     });
 
-    it("runs the metrics exporter behind its gate, with what Prometheus needs where it is there", async () => {
+    it("runs the metrics exporter behind its feature gate, with the objects for Prometheus if those are enabled", async () => {
       const operator = await started();
       expect(await operator.missing(METRICS_OPERANDS)).toHaveLength(METRICS_OPERANDS.length);
 
@@ -327,20 +327,20 @@ describeWithControlPlane(
       await ended(operator);
     });
 
-    it("logs by the operator's scale, at run time", async () => {
+    it("follows the operator's log levels at run time", async () => {
       const operator = await started();
       expect(operator.log.some((line) => line.includes("Reconciling SriovOperatorConfig"))).toBe(true);
       expect(operator.log.some((line) => line.includes("Start to sync webhook objects"))).toBe(true);
 
       await operator.patchSpec({ logLevel: 0 });
 
-      await eventually("it says so", () =>
+      await eventually("the new level is logged", () =>
         operator.log.some((line) => line.includes('{"new-level": 0, "current-level": 2}')),
       );
       await ended(operator);
     });
 
-    it.each(["restart", "failover"])("writes nothing at a %s but what the stop has changed", async (change) => {
+    it.each(["restart", "failover"])("writes at a %s only what the stop has changed", async (change) => {
       const operator = await started();
       await operator.stop();
       const stopped = await operator.where("Validating", "sriov-operator-webhook-config");
@@ -410,7 +410,7 @@ describeWithControlPlane(
       expect(conditionOf(config, "Ready").status).toBe("False");
       await operator.where("DaemonSet", "sriov-network-config-daemon");
       expect(await operator.get("DaemonSet", "sriov-device-plugin")).toBeUndefined();
-      await eventually("an Event tells", async () =>
+      await eventually("an Event reports it", async () =>
         (await operator.events()).some(({ message }) => message.includes("SRIOV_DEVICE_PLUGIN_IMAGE")),
       );
       await ended(operator);

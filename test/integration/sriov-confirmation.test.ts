@@ -128,7 +128,7 @@ describeWithControlPlane(
       expect(await content()).not.toEqual(before);
     });
 
-    it("adopts what is in sync for good, until upstream writes again after a rollback", async () => {
+    it("adopts objects that are in sync permanently, unless upstream writes again after a rollback", async () => {
       await leftByUpstream();
       const before = await content();
 

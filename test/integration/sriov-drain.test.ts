@@ -31,7 +31,10 @@ describeWithControlPlane("drains for config daemons", (plane) => {
     const object = { apiVersion: "policy/v1", kind: "PodDisruptionBudget", metadata: { name: `${app}-budget` }, spec };
     await admin.create(budgets, object);
     const path = `${budgets}/${app}-budget`;
-    await eventually("the budget counts its Pods", async () => (await admin.find(path)).status?.currentHealthy === 1);
+    await eventually(
+      "the PodDisruptionBudget counts its Pods",
+      async () => (await admin.find(path)).status?.currentHealthy === 1,
+    );
     return path;
   }
 
@@ -42,11 +45,11 @@ describeWithControlPlane("drains for config daemons", (plane) => {
     await startDrains(plane(), { namespace });
 
     await held.ask("Drain_Required");
-    const state = await eventually("the condition tells", async () => {
+    const state = await eventually("the condition reports them", async () => {
       const now = await admin.find(held.statePath);
       return conditionOf(now, "Draining")?.reason === "EvictionRefused" ? now : undefined;
     });
-    const events = await eventually("Events tell", async () => {
+    const events = await eventually("Events report them", async () => {
       const all = await admin.list(`/api/v1/namespaces/${namespace}/events`);
       const notes = all.map(({ message }) => message);
       return notes.some((note) => note.includes("database-budget")) ? notes : undefined;
@@ -56,7 +59,7 @@ describeWithControlPlane("drains for config daemons", (plane) => {
 
     expect(conditionOf(state, "Draining").message).toMatch(/\/database: .*database-budget/);
     expect(events).toContain("node drain operation was not completed");
-    expect(await admin.get(pod), "nobody evicts it now").toBeDefined();
+    expect(await admin.get(pod), "the Pod is no longer evicted").toBeDefined();
     expect(await held.isCordoned()).toBe(false);
     expect(conditionOf(await admin.find(held.statePath), "Draining").reason).toBe("Idle");
   });
@@ -76,7 +79,7 @@ describeWithControlPlane("drains for config daemons", (plane) => {
     expect([await cordoned.isCordoned(), await open.isCordoned()]).toEqual([true, false]);
   });
 
-  it("go on after an outage in the middle, and after another process has taken over", async () => {
+  it("continue after an outage in the middle, and after another process has taken over", async () => {
     const [drained] = [await createNode("n1"), await createNode("n2")];
     await drained.runPod("database");
     const budget = await hold("database");
@@ -97,7 +100,7 @@ describeWithControlPlane("drains for config daemons", (plane) => {
     expect(await drained.isCordoned()).toBe(false);
   });
 
-  it("are made by one of two replicas, and by the other one when that stops in the middle", async () => {
+  it("are run by one of two replicas, and by the other one when that stops in the middle", async () => {
     const [held, next] = [await createNode("n1"), await createNode("n2")];
     const pods = [await held.runPod("database"), await next.runPod("cache")];
     const budget = await hold("database");
@@ -125,7 +128,7 @@ describeWithControlPlane("drains for config daemons", (plane) => {
     await first.answered("DrainComplete");
     await second.ask("Drain_Required");
     await eventually(
-      "it is told what it waits for",
+      "the node reports what it waits for",
       async () => conditionOf(await admin.find(second.statePath), "Draining")?.reason === "WaitingForSlot",
     );
     proxy.clearRequests();

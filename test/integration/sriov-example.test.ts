@@ -25,7 +25,7 @@ describeWithControlPlane(
     });
     afterAll(() => admin.close());
 
-    it("makes what its README says, and takes the injector away", async () => {
+    it("creates the objects that its README lists, and removes the injector", async () => {
       const lines = readFileSync(join(FOLDER, "operator.env"), "utf8").split("\n");
       const variables = lines.filter((line) => /^[A-Z]/.test(line)).map((line) => line.split("=", 2));
       const operator = await startOperator(plane(), admin, {

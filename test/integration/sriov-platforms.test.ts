@@ -90,7 +90,7 @@ describeWithControlPlane(
         message: expect.stringContaining("systemd mode is not supported on hypershift"),
       });
       expect(await operator.missing()).toEqual(["DaemonSet sriov-network-config-daemon"]);
-      await eventually("an Event tells", async () =>
+      await eventually("an Event reports it", async () =>
         (await operator.events()).some(({ reason }) => reason === "UnsupportedConfiguration"),
       );
       const before = (await requests()).length;
@@ -103,7 +103,7 @@ describeWithControlPlane(
       await ended(operator);
     });
 
-    it("makes the MachineConfig in systemd mode, takes it away, and never lists or watches the kind", async () => {
+    it("creates the MachineConfig in systemd mode, removes it, and never lists or watches the kind", async () => {
       await setTopology("HighlyAvailable");
       await installDefinitions(plane(), [definitionOf(MACHINE_CONFIG)]);
       const operator = await started(OPENSHIFT, {
@@ -148,7 +148,7 @@ describeWithControlPlane(
       expect(conditionOf(config, "Progressing").message).toContain("ServiceMonitor");
       expect(conditionOf(config, "Degraded").status).toBe("False");
       expect(await operator.missing(PROMETHEUS_OPERANDS)).toHaveLength(2);
-      await eventually("an Event tells", async () =>
+      await eventually("an Event reports it", async () =>
         (await operator.events()).some(({ reason }) => reason === "KindNotServed"),
       );
 
@@ -244,7 +244,7 @@ describeWithControlPlane(
       await ended(operator);
     });
 
-    it("takes 20 changes in a second together", async () => {
+    it("coalesces 20 changes within a second", async () => {
       const operator = await started();
       await operator.ready();
       const before = (await requests()).length;
@@ -275,7 +275,7 @@ describeWithControlPlane(
       }));
       await admin.patch(path, remove, { type: "json" });
       await eventually(
-        "the schema is in force",
+        "the schema is active",
         async () => {
           const { definitions } = JSON.parse((await plane().kubectl("get", "--raw", "/openapi/v2")).stdout);
           const names = Object.keys(definitions).filter((name) => name.endsWith("SriovOperatorConfig"));
@@ -288,7 +288,7 @@ describeWithControlPlane(
       const config = await operator.where("Config", "default", ({ status }) => status?.injector === "Enabled");
 
       expect(config.status).toEqual({ injector: "Enabled", operatorWebhook: "Enabled", ...more });
-      await eventually("an Event tells", async () =>
+      await eventually("an Event reports it", async () =>
         (await operator.events()).some(({ message }) => message.includes("SRIOV_DEVICE_PLUGIN_IMAGE is not set")),
       );
       await ended(operator);

@@ -102,7 +102,7 @@ describeWithControlPlane(
       });
     });
 
-    it("#560: a document that renders to nothing is no object, with and without its flag", async () => {
+    it("#560: a document that renders to nothing creates no object, with and without its flag", async () => {
       const templates = mkdtempSync(join(tmpdir(), "keelson-templates-"));
       onTestFinished(() => rmSync(templates, { recursive: true }));
       cpSync(join(repositoryRoot, "templates/sriov"), templates, { recursive: true });
@@ -138,11 +138,11 @@ describeWithControlPlane(
       expect(after.metadata.resourceVersion).toBe(before.metadata.resourceVersion);
     });
 
-    it("#617, #624: without a config nothing is made, and nothing is wrong", async () => {
+    it("#617, #624: without a config nothing is created, and there is no error", async () => {
       const namespace = await createNamespace(admin);
 
       const operator = await startOperator(plane(), admin, { namespace });
-      await eventually("it has looked", () => operator.manager.components().every(({ ok }) => ok));
+      await eventually("all components are ready", () => operator.manager.components().every(({ ok }) => ok));
 
       expect(await admin.get(operator.path("Config", "default"))).toBeUndefined();
       expect(await operator.missing()).toHaveLength(DEFAULT_OPERANDS.length);
@@ -162,7 +162,7 @@ describeWithControlPlane(
       expect(policies).toEqual(["Fail 1", "Ignore 0", "Fail 1"]);
     });
 
-    it("#926, #950, #898: network policies for the webhooks are there while they are on, and go with them", async () => {
+    it("#926, #950, #898: network policies for the webhooks exist while those are enabled, and are deleted with them", async () => {
       const operator = await started();
       const names = [
         "network-resources-injector-allow-traffic-api-server",

@@ -14,7 +14,7 @@ import {
 const NAMESPACE = "sriov-network-operator";
 
 describeWithControlPlane(
-  "the SriovOperatorConfig controller with the rights of deploy/sriov",
+  "the SriovOperatorConfig controller with the permissions of deploy/sriov",
   (plane) => {
     let admin: Admin;
     let token: string;
@@ -52,7 +52,9 @@ describeWithControlPlane(
       expect(conditionOf(degraded, "Degraded").message).toContain("device-plugin");
 
       await admin.patch(role, { rules });
-      await eventually("it goes on", async () => (await operator.ready()) !== undefined, { timeoutMs: 30_000 });
+      await eventually("the operator continues", async () => (await operator.ready()) !== undefined, {
+        timeoutMs: 30_000,
+      });
       await admin.delete(operator.path("Config", "default"));
       await operator.gone("Config", "default");
       await operator.stop();

@@ -83,7 +83,7 @@ describeWithControlPlane(
       ];
       await plane().kubectl("apply", "-f", "-", { input: file(...objects) });
       for (const [name, status] of Object.entries(AS_KUBELET)) await speakAsKubelet(admin, name, status);
-      await eventually("both refusals are told", async () => {
+      await eventually("both rejections are reported", async () => {
         const { status } = await admin.find("/apis/apps/v1/namespaces/tight/deployments/refused");
         const events = await admin.list("/api/v1/namespaces/tight/events?fieldSelector=reason=FailedCreate");
         const told = new Set(events.map(({ involvedObject }) => involvedObject.kind));
@@ -92,7 +92,7 @@ describeWithControlPlane(
     });
     afterAll(() => admin.close());
 
-    it("is said in the words of kubelet, quota and the container itself, with four requests each at most", async () => {
+    it("quotes the kubelet, the quota and the container's log, with at most four requests each", async () => {
       const before = (await plane().requests({ user: "admin" })).length;
 
       const told = await reasons("admin");
@@ -107,7 +107,7 @@ describeWithControlPlane(
       expect((await plane().requests({ user: "admin" })).length - before).toBeLessThanOrEqual(5 * 4);
     });
 
-    it("costs no request where all is healthy", async () => {
+    it("costs no request if all is healthy", async () => {
       const before = (await plane().requests({ user: "admin" })).length;
 
       await reasons("admin", { ...REPORT, healthy: true });
@@ -115,7 +115,7 @@ describeWithControlPlane(
       expect((await plane().requests({ user: "admin" })).length).toBe(before);
     });
 
-    it("is said as far as a user may see: without Pods, what the workload itself tells", async () => {
+    it("shows what the user may read: without Pods, the workload's own conditions", async () => {
       const nothing = {
         image: undefined,
         secret: undefined,
@@ -129,7 +129,7 @@ describeWithControlPlane(
       await plane().kubectl("create", "clusterrole", "workloads", "--verb=get", kinds);
       await plane().kubectl("create", "clusterrolebinding", "workloads", "--clusterrole=workloads", "--user=someone");
 
-      await eventually("the right is there", async () => (await reasons("someone")).refused !== undefined);
+      await eventually("the permission is active", async () => (await reasons("someone")).refused !== undefined);
       expect(await reasons("someone")).toEqual({ ...nothing, refused: expect.stringMatching(/exceeded quota/) });
     });
   },

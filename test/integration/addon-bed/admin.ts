@@ -52,7 +52,7 @@ export class Admin {
   /** Throws if the object does not exist. */
   async find(path: string): Promise<Live> {
     const found = await this.get(path);
-    if (found === undefined) throw new TypeError(`${path} is not there`);
+    if (found === undefined) throw new TypeError(`${path} does not exist`);
     return found;
   }
 

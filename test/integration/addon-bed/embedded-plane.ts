@@ -44,7 +44,7 @@ export function describeWithApiServer(
     });
     afterAll(() => plane?.stop());
     declare(() => {
-      if (plane === undefined) throw new TestBedError("the API server is there within hooks and tests only");
+      if (plane === undefined) throw new TestBedError("the API server is available only in hooks and tests");
       return plane;
     });
   });

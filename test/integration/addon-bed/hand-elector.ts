@@ -6,7 +6,7 @@ export class HandElector implements LeaderElector {
   #asked = 0;
   readonly #listeners: Set<(state: LeaderState) => void> = new Set();
 
-  constructor(state: LeaderState = { kind: "unknown", reason: "not told yet" }) {
+  constructor(state: LeaderState = { kind: "unknown", reason: "not set yet" }) {
     this.#state = state;
   }
 

@@ -52,7 +52,7 @@ export class ServedDaemon {
     const facts = { hostname: "serving", home: "/" };
     const settings = loadSettings({ command: "run", flags, kubectlFlags, environment: {}, facts });
     this.#running = operations.run(settings, this.#io()).catch(() => 1);
-    const line = await eventually("it serves", () => {
+    const line = await eventually("the daemon serves HTTP", () => {
       const found = this.log.find((each) => each.includes("Serving HTTPS"));
       if (found === undefined) throw new TypeError(this.log.join("\n"));
       return found;

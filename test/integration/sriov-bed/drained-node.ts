@@ -83,7 +83,7 @@ export class DrainedNode {
 
   async answered(current: string): Promise<Live> {
     return eventually(
-      `${this.name} is answered ${current}`,
+      `${this.name} has the current state ${current}`,
       async () => {
         const state = await this.#admin.find(this.statePath);
         const answer = state.metadata.annotations?.[`${GROUP}/current-state`];

@@ -217,7 +217,7 @@ export async function installDefinitions(plane: ControlPlane, others: readonly o
   await plane.kubectl("apply", "-f", "-", { input });
   // kubectl wait fails on a CRD that has no status yet.
   await eventually(
-    "the definitions are established",
+    "the CRDs are established",
     () => plane.kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=30s"),
     { timeoutMs: 60_000, intervalMs: 200 },
   );
