@@ -19,7 +19,7 @@ const SHRINKING_MS = 600_000;
 const ONE = { numRuns: 1, endOnFailure: COUNT > 1, interruptAfterTimeLimit: SHRINKING_MS };
 
 describeWithControlPlane(
-  "whatever happens to files, cluster and daemon",
+  "random changes to files, cluster and daemon",
   (plane) => {
     let admin: Admin;
     beforeAll(async () => {
@@ -27,7 +27,7 @@ describeWithControlPlane(
     });
     afterAll(() => admin?.close());
 
-    it("nothing of a person is lost, and everything becomes as declared", {
+    it("lose no user's object or field, and end in sync", {
       timeout: COUNT * SEQUENCE_MS + SHRINKING_MS,
     }, async () => {
       const bed = { admin, kubeconfig: plane().kubeconfigFor("keelson") };

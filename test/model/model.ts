@@ -171,12 +171,12 @@ function difference(of: {
   if (demand.kind === "either") return undefined;
   if (live === undefined) {
     const mayLack = known.uid === undefined && (demand.kind === "stays" || !isServed);
-    return mayLack ? undefined : "is not there";
+    return mayLack ? undefined : "does not exist";
   }
-  if (known.uid !== undefined && live.metadata.uid !== known.uid) return "was deleted and made anew";
+  if (known.uid !== undefined && live.metadata.uid !== known.uid) return "was deleted and recreated";
   const fields = fieldsOf(live);
   for (const [field, value] of known.own)
-    if (fields[field] !== value) return `has lost a person's ${field}: ${fields[field]} instead of ${value}`;
+    if (fields[field] !== value) return `has lost a user's ${field}: ${fields[field]} instead of ${value}`;
   if (demand.kind === "stays" || demand.mode === "EnsureExists" || fields.a === encoded(demand.value)) return;
   return `has ${fields.a} instead of ${encoded(demand.value)}`;
 }

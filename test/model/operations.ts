@@ -48,31 +48,31 @@ const FILES: readonly Operation[] = [
     run: ({ directory }, random) => directory.write(random.pick(PATHS), addons(random)),
   },
   {
-    what: "the definition gets a file of its own",
+    what: "the CRD gets a file of its own",
     weight: 3,
     run: ({ directory }, random) => directory.write("definition.yaml", [addon(DEFINITION, random)]),
   },
   { what: "a file is removed", weight: 2, run: onFile((directory, path) => directory.remove(path)) },
-  { what: "a file is removed and written anew", run: onFile((directory, path) => directory.rewrite(path)) },
+  { what: "a file is removed and written again", run: onFile((directory, path) => directory.rewrite(path)) },
   {
     what: "a file is moved",
     run: onFile((directory, path, random) => directory.move(path, random.pick(PATHS))),
   },
   {
-    what: "a document leaves a file",
+    what: "a document is removed from a file",
     run: onFile((directory, path) => directory.write(path, directory.addonsOf(path).slice(1))),
   },
   {
-    what: "a file is spoilt",
+    what: "a file is corrupted",
     weight: 3,
     run: onFile((directory, path, random) => directory.spoil(path, random.pick(FAULTS))),
   },
   {
-    what: "a file is mended",
+    what: "a file is fixed",
     weight: 2,
     run: onFile((directory, path) => directory.write(path, directory.addonsOf(path))),
   },
-  { what: "the directory gives way to a copy", run: ({ directory }) => directory.swap() },
+  { what: "the directory is replaced with a copy", run: ({ directory }) => directory.swap() },
 ];
 
 const CLUSTER: readonly Operation[] = [
@@ -81,12 +81,12 @@ const CLUSTER: readonly Operation[] = [
     run: ({ cluster }, random) => cluster.edit(random.pick(KEYS), "a", "drift"),
   },
   {
-    what: "a person adds a field",
+    what: "a user adds a field",
     run: ({ cluster }, random) => cluster.edit(random.pick(KEYS), "own", String(random.below(100))),
   },
   { what: "an object is deleted", run: ({ cluster }, random) => cluster.delete(random.pick(KEYS)) },
   {
-    what: "a person makes an object",
+    what: "a user creates an object",
     weight: 2,
     run: ({ cluster }, random) => cluster.make(random.pick(KEYS), "by hand"),
   },
@@ -94,30 +94,36 @@ const CLUSTER: readonly Operation[] = [
     what: "a copy is restored elsewhere",
     run: ({ cluster }, random) => cluster.copy(random.pick(KEYS), random.pick(KEYS)),
   },
-  { what: "somebody else applies an object, too", run: ({ cluster }, random) => cluster.share(random.pick(KEYS)) },
-  { what: "somebody else takes an object over", run: ({ cluster }, random) => cluster.takeOver(random.pick(KEYS)) },
-  { what: "the definition is deleted", run: ({ cluster }) => cluster.delete(DEFINITION) },
+  {
+    what: "another field manager applies an object too",
+    run: ({ cluster }, random) => cluster.share(random.pick(KEYS)),
+  },
+  {
+    what: "another field manager takes an object over",
+    run: ({ cluster }, random) => cluster.takeOver(random.pick(KEYS)),
+  },
+  { what: "the CRD is deleted", run: ({ cluster }) => cluster.delete(DEFINITION) },
 ];
 
 const DAEMON: readonly Operation[] = [
   {
-    what: "it is killed and started",
+    what: "the daemon is killed and started",
     run: async ({ daemon }) => {
       await daemon.end("SIGKILL");
       daemon.start();
     },
   },
   {
-    what: "it is stopped and started",
+    what: "the daemon is stopped and started",
     run: async ({ daemon }) => {
       daemon.signal("SIGCONT");
       await daemon.end();
       daemon.start();
     },
   },
-  { what: "it is frozen", run: ({ daemon }) => daemon.signal("SIGSTOP") },
+  { what: "the daemon is frozen", run: ({ daemon }) => daemon.signal("SIGSTOP") },
   { what: "it thaws", run: ({ daemon }) => daemon.signal("SIGCONT") },
-  { what: "it is told to read its files", run: ({ daemon }) => daemon.signal("SIGHUP") },
+  { what: "the daemon gets SIGHUP", run: ({ daemon }) => daemon.signal("SIGHUP") },
 ];
 
 const TIME: Operation = { what: "time passes", weight: 4, run: (_, random) => pause(random.pick(PAUSES_MS)) };
@@ -129,4 +135,4 @@ export const WITHOUT_FILES: readonly Operation[] = [...CLUSTER, ...DAEMON, TIME]
 export const OPERATIONS: readonly Operation[] = [...FILES, ...WITHOUT_FILES];
 
 /** A step that waits until the cluster matches the model, and records that in the model. */
-export const SETTLE = "all becomes as it must be";
+export const SETTLE = "the cluster settles";

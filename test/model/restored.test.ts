@@ -9,7 +9,7 @@ import { stepsOf } from "./steps.ts";
 const parts = fc.tuple(stepsOf(6), stepsOf(6), stepsOf(6));
 
 describeWithControlPlane(
-  "whatever happens before and after etcd is restored from a copy",
+  "random changes before and after etcd is restored from a backup",
   (plane) => {
     let admin: Admin;
     beforeAll(async () => {
@@ -17,7 +17,7 @@ describeWithControlPlane(
     });
     afterAll(() => admin?.close());
 
-    it("nothing is lost that people had then, and everything becomes as declared", { timeout: ROUNDS_MS }, async () => {
+    it("lose nothing that users had at the backup, and end in sync", { timeout: ROUNDS_MS }, async () => {
       const bed = { admin, kubeconfig: plane().kubeconfigFor("keelson") };
       await sideBySide(bed, { name: "restored", parts }, async (each) => {
         await each((sequence, [before]) => sequence.take(before));

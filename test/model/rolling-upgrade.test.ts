@@ -21,10 +21,10 @@ const parts = fc.record({
 });
 
 /** Ensures that the directory declares an object, because an empty one is not a release. */
-const A_RELEASE = ["the definition gets a file of its own", 0] as const;
+const A_RELEASE = ["the CRD gets a file of its own", 0] as const;
 
 describeWithControlPlane(
-  "whatever happens while control-plane nodes get a release one after the other",
+  "random changes while control-plane nodes get a release one after the other",
   (plane) => {
     let admin: Admin;
     beforeAll(async () => {
@@ -32,7 +32,7 @@ describeWithControlPlane(
     });
     afterAll(() => admin?.close());
 
-    it("the newest files stay in force until every node was taken back", { timeout: ROUNDS_MS }, async () => {
+    it("leave the newest files active until every node is reverted", { timeout: ROUNDS_MS }, async () => {
       const env = { ADDON_MANAGER_LEADER_ELECTION: "true", KEELSON_SOURCE: "release" };
       const bed = { admin, kubeconfig: plane().kubeconfigFor("keelson"), env };
       await sideBySide(bed, { name: "release", parts }, async (each) => {

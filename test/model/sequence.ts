@@ -160,14 +160,15 @@ export class Sequence {
     await eventually("nothing is written any more", () => this.#isQuiet(), PATIENT);
     const differences = this.#model.differences(await this.#look());
     if (differences.length > 0)
-      throw new TestBedError(`it was as it must be, and is no more: ${differences.join("; ")}`);
+      throw new TestBedError(`the cluster matched the model, and no longer does: ${differences.join("; ")}`);
   }
 
   async #isQuiet(): Promise<true> {
     const before = await this.#versions();
     await pause(QUIET_MS);
     const after = await this.#versions();
-    if (after !== before) throw new TestBedError(`it writes though nothing changes: ${before} became ${after}`);
+    if (after !== before)
+      throw new TestBedError(`the daemon writes although nothing changes: ${before} became ${after}`);
     return true;
   }
 
@@ -183,7 +184,7 @@ export class Sequence {
 
   async #settle(): Promise<void> {
     const seen = await eventually(
-      "all is as it must be",
+      "the cluster matches the model",
       async () => {
         await supervise(this.#hands.daemon);
         const look = await this.#look();
@@ -223,6 +224,6 @@ async function supervise(daemon: KeelsonProcess): Promise<void> {
   daemon.signal("SIGCONT");
   if (daemon.isRunning) return;
   const { code, signal } = await daemon.ended();
-  if (signal !== "SIGHUP") throw new TestBedError(`it has ended by itself: ${signal ?? code}`);
+  if (signal !== "SIGHUP") throw new TestBedError(`the daemon has exited by itself: ${signal ?? code}`);
   daemon.start();
 }
