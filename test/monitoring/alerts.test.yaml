@@ -3,7 +3,7 @@ rule_files:
   - ../../deploy/monitoring/keelson.rules.yaml
 evaluation_interval: 1m
 tests:
-  - name: nobody is scraped
+  - name: no instance is scraped
     interval: 1m
     input_series: []
     alert_rule_test:
@@ -18,7 +18,7 @@ tests:
               summary: No Keelson instance is scraped
               description: Keelson is not running, or Prometheus cannot reach it.
 
-  - name: all is well with a leader and a follower, who knows less
+  - name: a healthy leader, and a follower that reports fewer metrics
     interval: 1m
     input_series:
       - { series: 'keelson_build_info{job="k",instance="a"}', values: "1x60" }
@@ -39,7 +39,7 @@ tests:
       - { eval_time: 60m, alertname: KeelsonApiUnreachable, exp_alerts: [] }
       - { eval_time: 60m, alertname: KeelsonStuck, exp_alerts: [] }
 
-  - name: nobody leads
+  - name: no instance leads
     interval: 1m
     input_series:
       - { series: 'keelson_leader{job="k",instance="a",controller="addon"}', values: "0x20" }
@@ -54,7 +54,7 @@ tests:
               summary: "Keelson has no leader: addon"
               description: Drift is not reverted and files are not applied. Check /readyz?verbose of each instance, and the Lease.
 
-  - name: the leader sees something that is not as declared
+  - name: the leader reports objects that are out of sync
     interval: 1m
     input_series:
       - { series: 'keelson_leader{job="k",instance="a",controller="addon"}', values: "1x60" }
@@ -80,7 +80,7 @@ tests:
               summary: "Objects that cannot be applied: 2, Forbidden (addon)"
               description: "`keelson status` names them. Error codes: docs/reference/errors.md."
 
-  - name: all is as declared, and not healthy
+  - name: all is in sync, but not healthy
     interval: 1m
     input_series:
       - { series: 'keelson_leader{job="k",instance="a",controller="addon"}', values: "1x60" }
@@ -110,7 +110,7 @@ tests:
               summary: "Stuck loops in Keelson on a: 1"
               description: /livez?verbose names them. The liveness probe restarts Keelson; please report this bug.
 
-  - name: somebody works against it
+  - name: one field manager causes much drift
     interval: 1m
     input_series:
       - {
@@ -154,7 +154,7 @@ tests:
               summary: 20% of the requests of Keelson on a fail
               description: Code 0 means no response, 403 a missing permission, 429 throttling.
 
-  - name: memory of Keelson, and of nobody else
+  - name: the memory of Keelson, and not of other jobs
     interval: 1m
     input_series:
       - { series: 'keelson_build_info{job="k",instance="a"}', values: "1x30" }

@@ -25,7 +25,7 @@ function dashboardQueries(): readonly string[] {
 
 function declare(): void {
   describe("alert rules", () => {
-    it("are rules, as promtool sees them", () => {
+    it("pass promtool's check", () => {
       expect(promtool("check", "rules", RULES)).toMatch(/^ok\n.*SUCCESS: \d+ rules found/s);
     });
 
@@ -38,7 +38,7 @@ function declare(): void {
     const served = new ServedDaemon();
     let started: Prometheus | undefined;
     const prometheus = (): Prometheus => {
-      if (started === undefined) throw new TestBedError("Prometheus is there within tests only");
+      if (started === undefined) throw new TestBedError("Prometheus is available only in tests");
       return started;
     };
     let token = "";
@@ -67,8 +67,8 @@ function declare(): void {
       await served.stop();
     });
 
-    it("scrapes a daemon with the token of its account", async () => {
-      const [sample] = await eventually("it is up and converged", async () => {
+    it("scrapes a daemon with its ServiceAccount's token", async () => {
+      const [sample] = await eventually("the daemon is up and converged", async () => {
         const result = await query("keelson_converged == 1");
         if (result.length === 0) throw new TypeError(JSON.stringify(await prometheus().get("targets")));
         return result;
@@ -78,7 +78,7 @@ function declare(): void {
       expect(await query("up == 1")).toHaveLength(1);
     });
 
-    it("learns type and meaning of every metric", async () => {
+    it("gets the type and help text of every metric", async () => {
       const metadata = (await prometheus().get("metadata")) as Record<
         string,
         readonly { type: string; help: string }[]
@@ -94,11 +94,11 @@ function declare(): void {
       }
     });
 
-    it("answers every query of the dashboard", async () => {
+    it("evaluates every query of the dashboard", async () => {
       const queries = dashboardQueries();
       expect(queries.length).toBeGreaterThan(30);
 
-      const answers = await eventually("most have something to show", async () => {
+      const answers = await eventually("most queries have results", async () => {
         const found = await Promise.all(queries.map(async (text) => ({ text, series: (await query(text)).length })));
         const empty = found.filter(({ text, series }) => series === 0 && !/keelson_(package|addon)_/.test(text));
         // Some queries count events that have not happened here: failures, field manager conflicts, rollbacks.
@@ -109,7 +109,7 @@ function declare(): void {
       expect(answers).toHaveLength(queries.length);
     });
 
-    it("has no rule that fails, and none that fires where all is well", async () => {
+    it("has no rule that fails, and none that fires for a healthy daemon", async () => {
       const groups = await eventually("the rules were evaluated", async () => {
         const answer = (await prometheus().get("rules")) as {
           groups: readonly { rules: readonly { name: string; health: string; lastError?: string }[] }[];
@@ -129,6 +129,6 @@ function declare(): void {
 const missing = whyNoPrometheus();
 if (missing === undefined) describe("monitoring", declare);
 else {
-  process.stderr.write(`\n*** SKIPPED for want of ${missing}: monitoring (apt-get install prometheus) ***\n\n`);
+  process.stderr.write(`\n*** SKIPPED without ${missing}: monitoring (apt-get install prometheus) ***\n\n`);
   describe.skip(`monitoring (skipped: no ${missing})`, declare);
 }
