@@ -26,7 +26,7 @@ const STILL = 50;
 const MORE_MEMORY = 1.2;
 
 describeWithControlPlane(
-  "both programs through half an hour of churn and trouble",
+  "both programs through half an hour of churn and faults",
   (plane) => {
     let admin: Admin;
     let addons: Program;
@@ -79,7 +79,7 @@ describeWithControlPlane(
       return after.reduce((slowest, each) => (each.seconds > slowest.seconds ? each : slowest));
     }
 
-    it("ends as declared, with flat memory and nothing lost", {
+    it("end in sync, with flat memory and nothing lost", {
       timeout: (MINUTES + 5) * MINUTE_MS,
     }, async (context) => {
       context.onTestFailed(() => {
@@ -101,7 +101,7 @@ describeWithControlPlane(
         const megabytes = subjects.map(({ keelson }) => residentMegabytesOf(keelson.pid));
         const what = `${trouble.kind}: ${trouble.what}`;
         rounds.push({ what, seconds, megabytes });
-        const told = `right after ${seconds.toFixed(1)} s, ${megabytes.map((each) => each.toFixed(0)).join(" and ")} MB`;
+        const told = `in sync after ${seconds.toFixed(1)} s, ${megabytes.map((each) => each.toFixed(0)).join(" and ")} MB`;
         process.stderr.write(`${what}: ${told}; last: ${last}\n`);
         await churn(Math.max(0, MINUTE_MS - (performance.now() - start)));
       }
@@ -129,7 +129,7 @@ function chooser(troubles: readonly Trouble[], random: () => number): () => Trou
   return () => {
     if (left.length === 0) left = [...troubles];
     const [picked] = left.splice(Math.floor(random() * left.length), 1);
-    if (picked === undefined) throw new TypeError("there are no troubles");
+    if (picked === undefined) throw new TypeError("there are no faults");
     return picked;
   };
 }
