@@ -230,7 +230,8 @@ describe("keelson demo", () => {
     const { status, stdout, stderr } = keelson("demo");
 
     expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
-    expect(stdout).toMatch(/data\.text Welcome aboard→Out of order by somebody at \S+ file=banner\.yaml/);
+    const manager = "somebody";
+    expect(stdout).toMatch(new RegExp(`data\\.text Welcome aboard→Out of order by ${manager} at \\S+ file=banner\\.yaml`));
     expect(stdout).toMatch(/Deployment intranet\/web created: was deleted/);
     expect(stdout).toMatch(/"language":"de"/);
     expect(stdout).toMatch(/The prune of ConfigMap intranet\/banner is held/);

@@ -180,16 +180,16 @@ describeWithApiServer("an object that is missing from the directory", (plane) =>
   });
 
   it("stays if its broken file is fixed by removing and recreating it after a restart", async () => {
-    const dns = map("mended-a");
-    const files = { "dns.yaml": file(dns), "b.yaml": file(map("mended-b")) };
-    const first = await start("mended", { files, prune: { settleMs: 4_000 } });
+    const dns = map("fixed-a");
+    const files = { "dns.yaml": file(dns), "b.yaml": file(map("fixed-b")) };
+    const first = await start("fixed", { files, prune: { settleMs: 4_000 } });
     await first.converged();
     const uid = await uidOf(dns);
     first.write("dns.yaml", "a: [");
     await held(first, "dns.yaml has an error");
     await first.stop();
 
-    const second = await start("mended", { directory: first.path, prune: { settleMs: 4_000 } });
+    const second = await start("fixed", { directory: first.path, prune: { settleMs: 4_000 } });
     await held(second, "dns.yaml has an error");
     second.remove("dns.yaml");
     await eventually("it is no longer held", () => second.controller.view()?.engine.status().waiting.length === 1);

@@ -115,7 +115,7 @@ export class Directory {
   }
 
   /** Fixes every corrupted file, or removes it if it has no documents. */
-  mend(): void {
+  fix(): void {
     for (const path of this.paths) {
       if (this.addonsOf(path).length === 0) this.remove(path);
       else this.write(path, this.addonsOf(path));

@@ -49,10 +49,10 @@ describeWithControlPlane(
         await holdFollowed(admin, "cp-2_x");
         await each(async (sequence, { lagging, fault, isTakenBack }) => {
           sequence.changeNode();
-          const mend = fault === null ? undefined : sequence.breakFile(fault);
+          const fix = fault === null ? undefined : sequence.breakFile(fault);
           await sequence.take(lagging);
           await sequence.end();
-          mend?.();
+          fix?.();
           if (isTakenBack) sequence.takeBack();
           else sequence.upgrade();
           await sequence.end();

@@ -91,7 +91,7 @@ export class Sequence {
    */
   async addNode(name: string): Promise<void> {
     const { daemon, directory } = this.#hands;
-    directory.mend();
+    directory.fix();
     this.#model.filesChanged(KEYS);
     await this.end();
     const added = daemon.onAnotherNode(name);

@@ -25,16 +25,16 @@ export function fsckCases({ directory, apply, inSet, kubectl }: Bed): void {
     });
     expect(apply("explain", path).code).toBe(0);
     const more = '{"data":{"key":"two","theirs":"1"}}';
-    await kubectl("patch", "cm", "explain-a", "--type=merge", "-p", more, "--field-manager=somebody");
+    await kubectl("patch", "cm", "explain-a", "--type=merge", "-p", more, "--field-manager=an-editor");
 
     const { out, code } = inSet("explain", "plan", path, "--explain", "configmap/default/explain-a");
     const json = JSON.parse(inSet("explain", "plan", path, "--explain", "explain-b", "-o", "json").out);
 
     expect(code).toBe(0);
     expect(out).toContain("Declared:  a.yaml:1, Reconcile");
-    expect(out).toMatch(/Action: +apply: drift: data\.key one→two by somebody/);
+    expect(out).toMatch(/Action: +apply: drift: data\.key one→two by an-editor/);
     expect(out).toMatch(/Ours \(keelson\.explain, Apply.*\n {2}metadata\.annotations/);
-    expect(out).toMatch(/somebody \(Update, .*\n {2}data\.key\n {2}data\.theirs/);
+    expect(out).toMatch(/an-editor \(Update, .*\n {2}data\.key\n {2}data\.theirs/);
     expect(json).toMatchObject({ mode: "Reconcile", decision: "nothing: it is in sync", diff: [] });
     expect(json.owners[0]).toMatchObject({ manager: "keelson.explain", isOurs: true });
     expect(json.owners[0].fields).toContain("data.key");
