@@ -45,11 +45,19 @@ const CHECKED = [
   "src/source/directory",
   "bench",
   "image",
+  "test",
   "tools",
 ];
 
 /** Folders inside those that are not rewritten yet. */
-const NOT_YET = ["src/apiserver/controllers", "src/converge/prune", "tools/node"];
+const NOT_YET = [
+  "src/apiserver/controllers",
+  "src/converge/prune",
+  "test/integration/chart-life-cycle.test.ts",
+  "test/node",
+  "test/simulation",
+  "tools/node",
+];
 
 /** Data, generated files, and this check with its test. */
 const NOT_PROSE = /\/testdata$|\.(?:json|txt|sum)$|^bench\/RESULTS\.md$|^tools\/plain-words\./;

@@ -11,7 +11,7 @@ function check(files: Readonly<Record<string, string>>, without?: string): { sta
   const folders = ["src", "src/source"].flatMap((parent) =>
     readdirSync(join(import.meta.dirname, "..", parent)).map((name) => `${parent}/${name}`),
   );
-  for (const folder of [...folders, "bench", "image", "tools", ...Object.keys(files).map(dirname)]) {
+  for (const folder of [...folders, "bench", "image", "test", "tools", ...Object.keys(files).map(dirname)]) {
     if (folder !== without) mkdirSync(join(root, folder), { recursive: true });
   }
   for (const [path, text] of Object.entries(files)) writeFileSync(join(root, path), text);
