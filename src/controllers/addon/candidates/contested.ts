@@ -2,7 +2,7 @@ import type { Fight } from "../../../converge/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
 import { fieldOf, isJsonObject, parseJson } from "../../../object/index.ts";
 
-/** A field that a manifest names although another controller of the cluster sets it. */
+/** A field that a manifest sets although another controller manages it. */
 export interface ContestedField {
   readonly manifest: ManifestObject;
   readonly message: string;
@@ -11,8 +11,8 @@ export interface ContestedField {
 const AUTOSCALED: ReadonlySet<string> = new Set(["Deployment", "StatefulSet", "ReplicaSet"]);
 
 /**
- * Fields that the manifests of a directory name and that another controller will set otherwise, again and again: the
- * `replicas` of what a HorizontalPodAutoscaler of the directory scales.
+ * Finds fields that would cause a permanent field manager conflict: the `replicas` of a workload that a
+ * HorizontalPodAutoscaler in the same directory scales.
  */
 export function contestedFields(snapshot: Pick<ManifestSnapshot, "objects">): readonly ContestedField[] {
   const scaled = new Map<string, string>();
@@ -38,9 +38,11 @@ function scaledMessage(manifest: ManifestObject, scaled: ReadonlyMap<string, str
   return `HorizontalPodAutoscaler ${autoscaler} scales it: leave spec.replicas out of the manifest, or each keeps reverting the other's value`;
 }
 
-/** Who sets a field again whatever happens, and what to do about it; undefined where it may have been a person. */
+/**
+ * Advice for a conflict with a known controller, which will always set the field again. Undefined if it may be a user.
+ */
 export function knownRival(path: string, manager: string, subresource = ""): string | undefined {
-  // `kubectl scale` writes there as well: a person, who may give up.
+  // Check the manager too, because `kubectl scale` also writes to this subresource.
   if (path === "spec.replicas" && subresource === "scale" && manager === "kube-controller-manager")
     return "an autoscaler scales it: leave spec.replicas out of the manifest";
   if (/(?:^|\.)caBundle$/.test(path) && /cert|ca-?injector|service-ca/.test(manager))
@@ -48,7 +50,7 @@ export function knownRival(path: string, manager: string, subresource = ""): str
   return undefined;
 }
 
-/** How a tug of war about an object ends. */
+/** Advice on how to end a field manager conflict. */
 export function adviceOn(over: Fight["over"]): string {
   if (over.kind === "object")
     return "remove it from the directory, or find the client in the API server's audit log (a token Secret is deleted if its ServiceAccount is missing)";

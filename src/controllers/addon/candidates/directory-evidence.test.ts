@@ -6,7 +6,7 @@ import { snapshotOf } from "../samples.case.ts";
 import { DirectoryEvidence } from "./directory-evidence.ts";
 import { desiredAddons } from "./labels.ts";
 
-/** Evidence of a directory whose changes are told one by one. */
+/** A fixture whose directory changes are reported one at a time. */
 function bed() {
   const clock = new ManualClock();
   let looks = 0;

@@ -13,12 +13,12 @@ import type { SourceState } from "../state/saved-state.ts";
 import { factsOf, type SourceFacts, type SourceIdentity, type SourceParts } from "./source-facts.ts";
 import { SourceMemory } from "./source-memory.ts";
 
-/** What {@link DirectoryEvidence} works with. */
+/** The dependencies of {@link DirectoryEvidence}. */
 export interface EvidencePorts extends SourceIdentity {
   readonly clock: Clock;
-  /** Milliseconds without a change before anything that left is deleted. */
+  /** How long the directory must be unchanged before a removed object is deleted, in milliseconds. */
   readonly pruneSettleMs: number;
-  /** Looks at the directory now; resolves when what it says is declared. */
+  /** Scans the directory now, and resolves when the result is declared. */
   readonly look: (signal: AbortSignal) => Promise<void>;
   /** The objects of the newest revision, by key. Default: there is none. */
   readonly newestMembers?: (signal: AbortSignal) => Promise<ReadonlyMap<string, { readonly file: string }>>;
@@ -30,23 +30,23 @@ export interface RestlessFile {
   readonly minutes: number;
 }
 
-/** For how long a directory may be restless before it is worth a word. */
+/** How long the directory may keep changing before that is reported. */
 const RESTLESS_MS = 5 * 60_000;
 
-/** Answers for the directory when something is to be deleted because it is no longer declared. */
+/** Gives prune the facts about the source, so that it can check whether a missing object was really removed. */
 export class DirectoryEvidence implements RemovalSource {
   /** Shared with the engine. */
   readonly inventory: Inventory = new Inventory();
   readonly #ports: EvidencePorts;
   readonly #memory: SourceMemory;
-  /** What each snapshot says that has not come into force yet, or is in force, by its number. */
+  /** The facts of the active snapshot and of newer ones, by sequence number. */
   readonly #facts: Map<number, SourceFacts> = new Map();
   #snapshot: ManifestSnapshot | undefined;
-  /** Monotonic milliseconds: when something that held objects ended, though no file changed. */
+  /** When an error that held prunes last ended without a file change; monotonic milliseconds. */
   #endedAt = Number.NEGATIVE_INFINITY;
-  /** Since when changes have followed each other within the settle time. */
+  /** The start of the current run of changes that are less than the settle time apart. */
   #restlessSince = Number.NEGATIVE_INFINITY;
-  /** Why nothing that is said here counts now. */
+  /** Why all deletions are suspended, if they are. */
   #suspended: string | undefined;
 
   constructor(ports: EvidencePorts, state?: SourceState) {
@@ -54,7 +54,7 @@ export class DirectoryEvidence implements RemovalSource {
     this.#memory = new SourceMemory(state, this.inventory);
   }
 
-  /** Takes note of a snapshot, before it is declared. */
+  /** Records a snapshot before it is declared. */
   seen(snapshot: ManifestSnapshot, addons: SourceParts): void {
     const before = this.#snapshot?.lastChange?.at ?? Number.NEGATIVE_INFINITY;
     const at = snapshot.lastChange?.at ?? before;
@@ -63,7 +63,7 @@ export class DirectoryEvidence implements RemovalSource {
     this.#facts.set(snapshot.sequence, factsOf(snapshot, addons, this.#ports));
   }
 
-  /** A set comes into force. */
+  /** Called when a desired set takes effect. */
   declaring(desired: DesiredSet): void {
     const { snapshot = 0 } = desired;
     const facts = this.#facts.get(snapshot);
@@ -72,7 +72,7 @@ export class DirectoryEvidence implements RemovalSource {
     if (this.#memory.advance(desired, facts)) this.#endedAt = this.#ports.clock.monotonic();
   }
 
-  /** Nothing is deleted for this reason; undefined: the directory speaks for itself. */
+  /** Suspends all deletions for this reason. Undefined ends the suspension. */
   suspend(reason: string | undefined): void {
     this.#suspended = reason;
   }
@@ -89,7 +89,10 @@ export class DirectoryEvidence implements RemovalSource {
     return this.#memory.lastingDoubtOf(ref, ignored);
   }
 
-  /** An object whose file stays unknown is held by more rules, so a revision that cannot be read is no error. */
+  /**
+   * Looks up the objects' files in the newest revision. If that cannot be read, more rules hold the objects, so it is
+   * not an error.
+   */
   async recall(keys: readonly string[], signal: AbortSignal): Promise<void> {
     const members = await this.#ports.newestMembers?.(signal).catch((error: unknown): undefined => {
       if (!isKeelsonError(error)) throw error;
@@ -101,7 +104,7 @@ export class DirectoryEvidence implements RemovalSource {
     }
   }
 
-  /** Whether nothing in the source may hide a package that it lacks. */
+  /** Whether a package was really removed: it is missing, and no error in the source could hide it. */
   isRemoved(name: string): boolean {
     return this.#memory.lacksPackage(name) && this.doubtOf(packageRef(name)) === undefined;
   }
@@ -139,11 +142,11 @@ export class DirectoryEvidence implements RemovalSource {
     return this.#ports.look(signal);
   }
 
-  /** The file that has kept everything from being deleted for minutes; undefined where there is none. */
+  /** The file that has delayed all deletions for minutes by changing constantly; undefined if there is none. */
   restless(): RestlessFile | undefined {
     const now = this.#ports.clock.monotonic();
     const last = this.#snapshot?.lastChange;
-    // The end of an error also delays a prune, but it is no change of a file.
+    // The end of an error also delays a prune, but it is not a file change.
     if (last === undefined || last.at + this.#ports.pruneSettleMs <= now) return undefined;
     if (now - this.#restlessSince < RESTLESS_MS) return undefined;
     return { file: last.file, minutes: Math.floor((now - this.#restlessSince) / 60_000) };

@@ -5,7 +5,7 @@ import { type Environment, parseEnvironment } from "../state/environment.ts";
 import type { OwnConfigMap } from "../state/own-config-map.ts";
 import { environmentConflict, environmentError, isInUse } from "./environment-rules.ts";
 
-/** What an {@link EnvironmentGuard} works with. */
+/** The dependencies of an {@link EnvironmentGuard}. */
 export interface EnvironmentPorts {
   /** `--environment` */
   readonly given: Environment | undefined;
@@ -18,7 +18,7 @@ export interface EnvironmentPorts {
 /** The files that may be used. */
 export interface Admitted {
   readonly files: ManifestSnapshot;
-  /** They stand in for a source that must not be used. */
+  /** The source was rejected, and `files` is its replacement. */
   readonly isRefused: boolean;
 }
 
@@ -67,7 +67,10 @@ export class EnvironmentGuard {
     return before?.join() !== this.#stored?.join();
   }
 
-  /** In place of files that must not be used: the last good ones, as for a registry that is unavailable. */
+  /**
+   * Checks the files against the environment. Rejected files are replaced by the last good ones, as in a registry
+   * outage.
+   */
   admit(files: ManifestSnapshot): Admitted {
     const [{ isPreview }, selected, conflict] = [this.#ports, this.#selected, this.conflict];
     const read = files.environments?.selected.map(({ name }) => name) ?? [];

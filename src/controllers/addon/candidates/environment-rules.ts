@@ -8,7 +8,7 @@ import type { OwnConfigMap } from "../state/own-config-map.ts";
 import { packageFoldersOf } from "../state/package-folders.ts";
 import { STATUS_KEY } from "../state/saved-state.ts";
 
-/** What the user and the cluster say about the environment. */
+/** The environment that the user gave, and the one that the cluster has stored. */
 export interface EnvironmentFacts {
   /** `--environment` */
   readonly given: Environment | undefined;

@@ -4,13 +4,13 @@ import { CLUSTER_SERVICE_LABEL, editDistance, MODE_LABEL } from "../../../object
 import { DESCRIPTOR_API_VERSION, DESCRIPTOR_FILE } from "../../../source/index.ts";
 import { APPLYSET_PART_OF_LABEL } from "../state/identity.ts";
 
-/** What an object's labels say (spec of the addon manager: the label table). Values are case-sensitive. */
+/** How an object is treated according to kube-addon-manager's labels. Label values are case-sensitive. */
 export type Treatment =
   | { readonly kind: "declared"; readonly mode: Exclude<Mode, "Absent">; readonly isDeprecated: boolean }
-  /** No label selects it; `hint` where a value looks like a slip. */
+  /** No label selects it. `hint` is set if a label looks like a typo. */
   | { readonly kind: "omitted"; readonly hint: string | undefined };
 
-/** Reads the labels of an object. Total: every combination has a treatment. */
+/** Reads an object's labels. Every combination has a treatment. */
 export function treatmentOf(labels: Readonly<Record<string, string>>): Treatment {
   const mode = labels[MODE_LABEL];
   if (labels[CLUSTER_SERVICE_LABEL] === "true") {
@@ -69,15 +69,18 @@ export interface OmittedObject {
   readonly hint: string | undefined;
 }
 
-/** What a snapshot asks for. */
+/** The desired objects of a snapshot, and those that were skipped. */
 export interface DesiredAddons {
   readonly input: DesiredInput;
   readonly omitted: readonly OmittedObject[];
-  /** Objects that are declared by the deprecated label alone. */
+  /** Objects that only the deprecated label selects. */
   readonly deprecated: readonly ManifestObject[];
 }
 
-/** Reads the labels of every object of a snapshot; `applySet` is the id of the set where its members are marked. Pure. */
+/**
+ * Reads the labels of every object in a snapshot. `applySet` is the ApplySet's id, if members are labelled with it.
+ * Pure.
+ */
 export function desiredAddons(snapshot: ManifestSnapshot, applySet?: string): DesiredAddons {
   const declared: Declared[] = [];
   const refused: RefusedObject[] = [];

@@ -23,7 +23,7 @@ type Renders = Omit<OverrideStagePorts["packages"], "views"> & {
   load(signal: AbortSignal): Promise<void>;
 };
 
-/** What a {@link Pipeline} works with. */
+/** The dependencies of a {@link Pipeline}. */
 export interface PipelinePorts {
   readonly packages: Renders;
   readonly overrides: Omit<OverrideStagePorts, "packages">;
@@ -38,7 +38,7 @@ export interface PipelinePorts {
   readonly declare: (result: AddonSnapshot) => Promise<void>;
 }
 
-/** What a directory asks for at one moment. Immutable. */
+/** The desired state of a directory at one moment. Immutable. */
 export interface AddonSnapshot {
   /** Its files, with the active render of each package in place of that package's files. */
   readonly snapshot: ManifestSnapshot;
@@ -54,9 +54,12 @@ export interface AddonSnapshot {
   readonly heldOverrides?: HeldOverrides | undefined;
   /** The directories of overrides that take effect, environments included. */
   readonly overrideRoots?: readonly string[] | undefined;
-  /** What identifies each package without rendering it: its input and overrides. A package that fails stands for its active render. */
+  /**
+   * Identifies each package without rendering it, by its input and overrides. A failed package has the digest of its
+   * active render.
+   */
   readonly packageInputs: Readonly<Record<string, Digest>>;
-  /** What another release of Keelson may have stored in place of each of those. */
+  /** The other digests that another Keelson release may have stored for those inputs. */
   readonly packageAliases?: Readonly<Record<string, readonly Digest[]>> | undefined;
 }
 
@@ -90,7 +93,7 @@ export function loadOverrides(): Promise<typeof import("../overrides/index.ts")>
 export class Pipeline {
   readonly #ports: PipelinePorts;
   readonly #environment: EnvironmentGuard;
-  /** As the source has delivered them, and as the environment allows them. */
+  /** `#offered` are the files as the source delivered them, and `#files` those that the environment guard admitted. */
   #offered: ManifestSnapshot | undefined;
   #files: ManifestSnapshot | undefined;
   #overrides: OverrideStage | undefined;
@@ -123,7 +126,7 @@ export class Pipeline {
     return this.#current;
   }
 
-  /** Takes the directory's files; resolves when what they ask for is declared. */
+  /** Takes the directory's files. Resolves when their objects are declared. */
   take(files: ManifestSnapshot, signal: AbortSignal): Promise<void> {
     return this.#run(async () => {
       // The watch and the last check before a deletion may deliver the same snapshot, in either order.
@@ -261,7 +264,7 @@ export class Pipeline {
       ),
     };
     this.#declared = declare(this.#current);
-    // Whoever waits for it gets the error.
+    // Callers that await it get the error.
     this.#declared.catch(() => {});
   }
 }

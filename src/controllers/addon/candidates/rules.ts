@@ -1,4 +1,4 @@
-// What the annotations `keelson.dev/after` and `keelson.dev/rollback-after` ask for. Pure.
+// Parses the annotations `keelson.dev/after` and `keelson.dev/rollback-after`. Pure.
 
 import { millisecondsOf } from "../../../async/index.ts";
 import type { ManifestObject, ManifestSnapshot, Origin, Problem } from "../../../manifest/index.ts";
@@ -28,7 +28,7 @@ export interface UpgradeRules {
   readonly problems: readonly Problem[];
 }
 
-/** A package, as far as the rules concern it. */
+/** The parts of a package that the rules need. */
 export interface RuledPackage extends Pick<PackageContent, "folder" | "annotations"> {
   readonly name: string;
 }

@@ -4,32 +4,35 @@ import type { ObjectRef } from "../../../object/index.ts";
 import { SAME_SOURCE } from "../state/saved-state.ts";
 import { type SourceFacts, type Unresolved, unservedIn } from "./source-facts.ts";
 
-/** Since which desired set something is so, by what it is. */
+/** Maps each condition of the source to the number of the desired set in which it began. */
 export type Since = ReadonlyMap<string, number>;
 
 /** When and where an object was declared last. */
 export interface LastDeclared {
-  /** All that did at the same time; empty: not known. */
+  /** All files that declared it at that time; empty if they are unknown. */
   readonly files: readonly string[];
-  /** The last set that did. */
+  /** The number of the last desired set that declared it. */
   readonly set: number;
 }
 
-/** What {@link doubtsOf} looks at. */
+/** The input of {@link doubtsOf}. */
 interface Seen {
   readonly desired: DesiredSet;
   readonly facts: SourceFacts;
   /** The number of this set. */
   readonly set: number;
-  /** Since when was so what was so before. */
+  /** The conditions as of the previous set. */
   readonly before: Since;
-  /** Folders that ever were mounts. */
+  /** Folders that have ever been mount points. */
   readonly mounts: ReadonlySet<string>;
-  /** The source before. */
+  /** The name of the previous source. */
   readonly source: string | undefined;
 }
 
-/** Why objects may be missing from a source though nobody took them out. Looked up, never searched: asked for each of thousands. */
+/**
+ * The reasons (doubts) why objects may be missing from a source without having been removed. They are indexed, because
+ * they are queried for thousands of objects.
+ */
 export interface Doubts {
   readonly since: Since;
   /** The set since which a file is unreadable or empty. */
@@ -45,10 +48,10 @@ interface Doubt {
   readonly reason: string;
 }
 
-/** Notes that something is so, and gives since when: as before, where nothing else is said. */
+/** Records a condition, and returns the set in which it began. By default an ongoing condition keeps its start. */
 type Note = (what: string, began?: number) => number;
 
-/** Judges a source by what it says now and what it said before. Pure. */
+/** Computes the doubts from a source's current and previous state. Pure. */
 export function doubtsOf(seen: Seen): Doubts {
   const since = new Map<string, number>();
   const note: Note = (what, began = seen.before.get(what) ?? seen.set) => {
@@ -65,7 +68,7 @@ export function doubtsOf(seen: Seen): Doubts {
     since,
     faultySince: (file) => byFile.get(file)?.since ?? since.get(`blank ${file}`),
     doubtOf({ files, set }, ignored) {
-      // What is wrong with the object's own file says more than an error elsewhere.
+      // An error in the object's own file is more informative than an error elsewhere.
       const own = [...files.map((file) => byFile.get(file)), ...at(files)];
       return firstAfter(set, files.length === 0 ? [...anywhere, ...own] : [...own, ...anywhere], ignored);
     },
@@ -92,7 +95,7 @@ function firstAfter(
   )?.reason;
 }
 
-/** What holds until a person decides: the files that are there now do not say what was there before. */
+/** Doubts that remain until a user confirms, because the current files cannot show what was there before. */
 function lastingDoubts({ desired, facts, set, before, source }: Seen, note: Note): readonly Doubt[] {
   const doubts = [
     {
@@ -119,7 +122,7 @@ function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { read
   }));
 }
 
-/** What is wrong where an object was declared last, or anywhere where that is not known. */
+/** Doubts about the files that last declared an object, or about any file if those are unknown. */
 function doubtsByPlace(
   { facts, mounts }: Seen,
   note: Note,
@@ -175,8 +178,9 @@ function unresolvedByName({ facts, desired }: Seen, note: Note): ReadonlyMap<str
 }
 
 /**
- * Whether a document may be what an object was made from: the same kind in any group, version and namespace, or whatever
- * its file declared before. One that stood beside the object's own document was another one, but for the very same name.
+ * Whether an unresolved document may be this object's manifest: it has the same kind (in any group, version or
+ * namespace), or it is in a file that declared the object. A document that existed together with the object's own
+ * manifest is a different one, unless its kind and namespace match exactly.
  */
 function mayMean(document: Named, ref: ObjectRef, { files, set }: LastDeclared): boolean {
   const isKind = document.kind === ref.kind;

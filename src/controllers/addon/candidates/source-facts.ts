@@ -4,48 +4,48 @@ import { DESCRIPTOR_FILE, isInFolder } from "../../../source/index.ts";
 import type { DesiredAddons } from "./labels.ts";
 import type { PackageView } from "./package-view.ts";
 
-/** A document that is in the directory and does not become an object: it protects what it names. */
+/** A document in the directory that yields no object. It protects the object that it names from pruning. */
 export interface Unresolved {
   readonly file: string;
   readonly line: number;
-  /** undefined where it gives none that can be read. */
+  /** Undefined if it has no readable kind. */
   readonly kind: string | undefined;
-  /** The default one where none is written; undefined if that is not known. */
+  /** The default namespace if the document has none; undefined if that is unknown. */
   readonly namespace: string | undefined;
   readonly name: string;
   /** Why, as a phrase: `no label selects it`. */
   readonly why: string;
 }
 
-/** What a snapshot says that may explain why an object is missing from it. */
+/** The facts of a snapshot that may explain why an object is missing from it. */
 export interface SourceFacts {
-  /** Which source it is. */
+  /** The source's name. */
   readonly source: string;
-  /** Files by the keys of the problems behind which any object may stand. */
+  /** The problems that could hide any object: problem key to file. */
   readonly unreadable: ReadonlyMap<string, string>;
-  /** Files that are there and declare nothing. */
+  /** Files that exist but declare nothing. */
   readonly blank: ReadonlySet<string>;
-  /** Folders that are mounts of their own. */
+  /** Folders that are mount points. */
   readonly mounts: ReadonlySet<string>;
   readonly unresolved: readonly Unresolved[];
   /** The descriptor of each package, by name. Default: there is none. */
   readonly packages?: ReadonlyMap<string, string>;
 }
 
-/** Which source it is, and where its objects go that name no namespace. */
+/** Identifies a source, together with the namespace for objects that have none. */
 export interface SourceIdentity {
   readonly source: string;
   readonly defaultNamespace: string;
 }
 
-/** What the pipeline has made of a snapshot. */
+/** The pipeline's results for a snapshot. */
 export interface SourceParts extends Pick<DesiredAddons, "omitted"> {
   readonly packages?: readonly PackageView[];
   /** The objects of all files as they were read, those of packages included. */
   readonly written?: readonly ManifestObject[];
 }
 
-/** Collects them. Pure. */
+/** Collects the facts of a snapshot. Pure. */
 export function factsOf(
   snapshot: ManifestSnapshot,
   { omitted, packages = [], written = [] }: SourceParts,
@@ -70,7 +70,10 @@ export function factsOf(
   return { source, unreadable, blank: snapshot.blank, mounts: snapshot.mounts, unresolved, packages: descriptors };
 }
 
-/** The readable documents of a failed package that its last good render lacks. However old the failure is, they may have moved there. */
+/**
+ * The readable documents of a failed package that its last good render lacks. Objects may have moved into them, however
+ * old the failure is.
+ */
 function waitingIn({ name: addon, folder, objects }: PackageView, written: readonly ManifestObject[]): Unresolved[] {
   const rendered = new Set(objects.map(({ kind, name }) => `${kind} ${name}`));
   return written
@@ -84,7 +87,7 @@ function waitingIn({ name: addon, folder, objects }: PackageView, written: reado
     }));
 }
 
-/** Declared objects that no API server serves: a typo in their kind, or a version that is gone. Pure. */
+/** Declared objects that the API server does not serve, because of a typo in the kind or a removed version. Pure. */
 export function unservedIn({ objects }: DesiredSet): readonly Unresolved[] {
   return [...objects.values()]
     .filter(({ resource, mode }) => resource === undefined && mode !== "Absent")

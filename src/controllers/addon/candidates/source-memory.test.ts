@@ -10,7 +10,7 @@ import { SourceMemory } from "./source-memory.ts";
 
 const LABELS = "labels: {addonmanager.kubernetes.io/mode: Reconcile}";
 
-/** A document; `without` takes a text out of it. */
+/** A document. `without` is removed from its text. */
 function manifest(kind: string, name: string, without = ""): string {
   const group = kind === "Deployment" ? "apps/v1" : "v1";
   return `apiVersion: ${group}\nkind: ${kind}\nmetadata: {name: ${name}, ${LABELS}}\n`.replace(without, "");
@@ -23,7 +23,7 @@ const ref = (kind: string, name: string, namespace = "default"): ObjectRef => ({
   name,
 });
 
-/** What happens to a directory, as one process after the other remembers it. */
+/** A directory's history, as successive processes remember it. */
 class Story {
   memory: SourceMemory;
   readonly #kinds: Set<string> = new Set(["ConfigMap", "Deployment", "Service"]);
@@ -49,7 +49,7 @@ class Story {
     return desired;
   }
 
-  /** The API server serves this kind no more. */
+  /** The API server stops serving this kind. */
   withdraw(kind: string): void {
     this.#kinds.delete(kind);
   }
@@ -64,7 +64,7 @@ const DNS = "Deployment.apps/default/dns";
 const whole = { "dns.yaml": manifest("Deployment", "dns"), "other.yaml": manifest("ConfigMap", "other") };
 const rest = { "other.yaml": manifest("ConfigMap", "other") };
 
-/** A story that has begun with everything declared. */
+/** A history that starts with everything declared. */
 async function begun(): Promise<Story> {
   const story = new Story();
   await story.declare(whole);

@@ -6,9 +6,9 @@ import { type Doubts, doubtsOf, type LastDeclared, type Since } from "./source-d
 import type { SourceFacts } from "./source-facts.ts";
 
 /**
- * Notes in the inventory which files declared an object last, and remembers since when something about the source may hide objects. Time is counted
- * in desired sets: what is younger than the last set that declared an object may explain why it is missing; what is older
- * cannot, for the object was declared beside it.
+ * Records in the inventory which files last declared each object, and tracks since when each error in the source could
+ * hide objects. Time is counted in desired sets. An error that began after an object was last declared may explain why
+ * it is missing. An older error cannot, because the object was declared in spite of it.
  */
 export class SourceMemory {
   #set = 0;
@@ -27,7 +27,10 @@ export class SourceMemory {
     if (state !== undefined) this.#restore(state);
   }
 
-  /** Takes in the set that comes into force, and what its source says beside it. True where something hides objects no more. */
+  /**
+   * Records the desired set that takes effect, and its source's facts. Returns true if a condition that hid objects has
+   * ended.
+   */
   advance(desired: DesiredSet, facts: SourceFacts): boolean {
     this.#noteLeft(desired.objects);
     this.#restored = new Map(restoredIn(desired).map((key) => [key, this.#restored.get(key) ?? this.#set]));
@@ -38,7 +41,7 @@ export class SourceMemory {
     const next = this.#set + 1;
     this.#doubts = doubtsOf({ desired, facts, set: next, before, mounts: this.#mounts, source });
     this.#since = this.#doubts.since;
-    // Sets beside which nothing new is wrong need not be told apart: so a restart finds, and stores, what was there.
+    // Advance the counter only if a new condition began, so that a restart with the same source stores the same state.
     if ([...this.#since.values()].includes(next)) this.#set = next;
     this.#mounts = new Set([...this.#mounts, ...facts.mounts]);
     this.#source = facts.source;
@@ -47,7 +50,7 @@ export class SourceMemory {
     return false;
   }
 
-  /** Goes on from what another process has noted meanwhile; what is so here and now is judged anew against it. */
+  /** Continues from the state that another process has stored, and evaluates the current source against it again. */
   remember(state: SourceState): void {
     const last = this.#last;
     const wasEmptyHere = (this.#since.get("was empty") ?? -1) > this.#known;
@@ -81,7 +84,7 @@ export class SourceMemory {
     return this.#lastDeclared(refKey(ref)).files[0];
   }
 
-  /** Whether the set in force comes from a source without this package. */
+  /** Whether the active set comes from a source without this package. */
   lacksPackage(name: string): boolean {
     return this.#last !== undefined && this.#last.facts.packages?.has(name) !== true;
   }
@@ -93,12 +96,15 @@ export class SourceMemory {
     return new Set([...unreadable.values(), ...blank, ...unresolved.map(({ file }) => file)]);
   }
 
-  /** Whether the source before this one declared it, and this one never did. */
+  /** Whether the previous source declared the object, and the current one never did. */
   wasElsewhere(ref: ObjectRef): boolean {
     return (this.#since.get("other source") ?? -1) > this.#lastDeclared(refKey(ref)).set;
   }
 
-  /** What has to survive a restart; `undesired` are the keys of the objects that are in the cluster and not declared. */
+  /**
+   * The state that must survive a restart. `undesired` are the keys of the objects that are in the cluster but not
+   * declared.
+   */
   state(undesired: Iterable<string>): SourceState {
     const left = new Map<string, [file: string, set: number, keys: string[]]>();
     for (const key of [...undesired].sort()) {
@@ -153,8 +159,8 @@ export class SourceMemory {
   }
 
   /**
-   * An object that a pin kept was not declared beside the errors that arose meanwhile, so they may hide it. After a restart
-   * the start of the pin is unknown, but an error in the object's own file still counts.
+   * Errors that arose during a pin may hide an object that only the pin kept. After a restart the pin's start is
+   * unknown, but an error in the object's own file still counts.
    */
   #lastSetOf(key: string, file: string): number {
     const restored = this.#restored.get(key);
@@ -175,7 +181,7 @@ function restoredIn({ objects, isHeld, policies }: DesiredSet): readonly string[
   return keys;
 }
 
-/** Of each object that is declared more than once, the files that do. */
+/** For each object that is declared more than once, the files that declare it. */
 function filesOfRepeated({ remarks }: DesiredSet): ReadonlyMap<string, ReadonlySet<string>> {
   const files = new Map<string, Set<string>>();
   for (const { code, key, origin } of remarks) {

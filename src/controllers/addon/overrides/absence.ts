@@ -12,18 +12,18 @@ export interface HeldOverrides {
   readonly reason: string;
 }
 
-/** The layers that take effect, and what is held of them. */
+/** The layers that take effect, and the held removal of a layer, if any. */
 export interface Presence {
   readonly layers: readonly Layer[];
   readonly held?: HeldOverrides & {
-    /** Where it is reported. */
+    /** The path at which it is reported. */
     readonly root: string;
     /** The files that a confirmation forgets. */
     readonly keys: readonly string[];
   };
 }
 
-/** What is remembered of the overrides. */
+/** The stored state of the overrides. */
 interface Remembered {
   readonly files: ActiveFiles["files"];
   readonly generation: string;
@@ -78,7 +78,7 @@ export function presenceOf(given: readonly Layer[], { files, generation, paths }
   return { layers: given };
 }
 
-/** So many `--overrides` layers, without their files. */
+/** Placeholders for `count` `--overrides` layers, without their files. */
 export function unreadLayers(count: number, paths: readonly string[]): readonly Layer[] {
   return Array.from({ length: count }, (_, at) => ({
     id: String(at + 1),

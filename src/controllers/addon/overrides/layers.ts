@@ -6,7 +6,7 @@ import { ENVIRONMENTS_FOLDER, isEnvironmentPath, overrideDirectories } from "../
 
 /** One directory of overrides. */
 export interface Layer {
-  /** The same on every machine: `_environments/NAME`, or the position of an `--overrides`, from 1. */
+  /** The same on every machine: `_environments/NAME`, or the 1-based position of an `--overrides`. */
   readonly id: string;
   readonly root: string;
   /** Undefined if it is not read, so that its last good files stay. */

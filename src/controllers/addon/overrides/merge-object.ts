@@ -26,7 +26,7 @@ export function mergeObject(target: ManifestObject, overrides: readonly Override
   if ("message" in merged) return merged;
   const blame = (message: string): Problem => problemIn(culpritOf(merged, message) ?? last, message);
   const { apiVersion, kind, name, namespace, origin, warnings, generated } = target;
-  // `$patch: replace` must not take the identity away.
+  // Restore the name and namespace, which `$patch: replace` would remove.
   const metadata = { ...(merged.tree as KubeObject).metadata, name, ...(namespace && { namespace }) };
   const {
     objects: [loaded],
@@ -46,7 +46,7 @@ export function mergeObject(target: ManifestObject, overrides: readonly Override
   return { manifest, warnings: [...merged.warnings, ...added.map(({ message }) => blame(message))] };
 }
 
-/** With the fields of `keelson.dev/ignore-fields`: an override may change that list. */
+/** Includes the fields listed in `keelson.dev/ignore-fields`, because an override may change that list. */
 function wholeTree({ initial, body }: ManifestObject): KubeObject {
   return parseJson(initial ?? body) as KubeObject;
 }

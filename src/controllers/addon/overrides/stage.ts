@@ -15,7 +15,7 @@ import { type MergeCache, overrideObjects } from "./objects.ts";
 import { isForAddon, overrideProblem, targetKey } from "./override.ts";
 import { parseOverrides } from "./parse.ts";
 
-/** What an {@link OverrideStage} works with. */
+/** The dependencies of an {@link OverrideStage}. */
 export interface OverrideStagePorts {
   readonly store: Pick<OverrideStore, "load" | "save">;
   readonly packages: {
@@ -31,7 +31,7 @@ export interface OverrideStagePorts {
   readonly usesStored?: boolean | undefined;
 }
 
-/** What the status remembers of the overrides, and how the source is used. */
+/** The status's record of the overrides, and how the source is used. */
 export interface TakeContext {
   /** The `--overrides` that the set was last applied with. */
   readonly paths: readonly string[];
@@ -44,7 +44,7 @@ export interface TakeContext {
 /** The add-on directory with its renders and overrides. */
 interface Overridden {
   readonly snapshot: ManifestSnapshot;
-  /** Of the overrides of objects, whichever files they are in; undefined if there are none. */
+  /** The digest of the object overrides, regardless of their files; undefined if there are none. */
   readonly digest: Digest | undefined;
   /** Whether an override has switched anything off. */
   readonly hasDisabled: boolean;
@@ -103,7 +103,7 @@ export class OverrideStage {
     return this.#taken?.read.overrides.filter((each) => isForAddon(each) && each.name === addon) ?? [];
   }
 
-  /** A term begins: another leader may have stored other files. */
+  /** Called when a term begins, because another leader may have stored other files. */
   reset(): void {
     this.#isLoaded = false;
   }
@@ -202,7 +202,10 @@ export class OverrideStage {
     };
   }
 
-  /** Other objects than the directory's after the active overrides, without those that are disabled or do not fit. */
+  /**
+   * Applies the active overrides to objects that are not in the directory. Omits those that are disabled or fail to
+   * merge.
+   */
   mergeInto(objects: readonly ManifestObject[]): readonly ManifestObject[] {
     if (this.#taken === undefined) return objects;
     const { addons, read } = this.#taken;
@@ -254,7 +257,9 @@ export class OverrideStage {
     return file === undefined ? [] : [overrideProblem({ file }, this.#loadError, "Unreadable")];
   }
 
-  /** An environment costs an unchanged pass no request. */
+  /**
+   * Skips reading the stored copy if the digest matches, so that an environment adds no request to an unchanged pass.
+   */
   async #loadIfNeeded(
     given: readonly Layer[],
     { paths, storedDigest }: TakeContext,
