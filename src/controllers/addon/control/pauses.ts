@@ -6,12 +6,12 @@ import type { Pause, PauseTarget } from "../state/control.ts";
 import { targetId } from "../state/control.ts";
 import { currentTarget } from "./renamed-pauses.ts";
 
-/** What {@link Pauses} work on. Times of pauses are wall clock. */
+/** The dependencies of {@link Pauses}. Pause times are wall-clock times. */
 export interface PausesPorts {
   readonly engine: Pick<Engine, "setPauses" | "desired">;
   readonly clock: Clock;
   readonly log: Logger;
-  /** A pause began, or ended (by a person, or with its time). */
+  /** Called when a pause begins, is ended by a user, or expires. */
   readonly onChange: (change: PauseChange) => void;
 }
 
@@ -27,7 +27,7 @@ const MESSAGES = {
   over: "{target} is no longer paused: the pause expired",
 } as const;
 
-/** Keeps the engine told of what is paused, and ends each pause when its time is over. */
+/** Passes the active pauses to the engine, and ends each pause when it expires. */
 export class Pauses {
   readonly #ports: PausesPorts;
   #pauses: ReadonlyMap<string, Pause> = new Map();
@@ -38,7 +38,7 @@ export class Pauses {
     this.#ports = ports;
   }
 
-  /** What is paused now, under its current name. */
+  /** The active pauses, each with its target's current name. */
   get current(): readonly Pause[] {
     const { engine } = this.#ports;
     return [...this.#pauses.values()].map((pause) =>
@@ -46,7 +46,7 @@ export class Pauses {
     );
   }
 
-  /** Takes what people have said; times that are over count for nothing. */
+  /** Replaces the pauses with those that users have requested. Expired ones are ignored. */
   set(said: readonly Pause[]): void {
     const { clock } = this.#ports;
     const now = clock.now();
@@ -68,7 +68,7 @@ export class Pauses {
     this.#cancel = clock.after(soonest - now, () => this.set([...next.values()]));
   }
 
-  /** Suspends further writes for a cause that is no pause; undefined ends that. */
+  /** Suspends writes for a cause other than a user's pause. Undefined ends the suspension. */
   suspend(cause: "versions" | "import" | "invalid" | "hooks", suspended: PausedUntil | undefined): void {
     if (this.#suspensions.get(cause) === suspended) return;
     this.#suspensions.set(cause, suspended);
@@ -82,7 +82,8 @@ export class Pauses {
       engine.setPauses(pausedUntil(stated, ...suspensions));
       return;
     }
-    // The engine asks while it takes a new set, before it writes anything under a new name.
+    // Resolve renamed targets lazily: the engine calls this while it takes a new set, before it writes under a new
+    // name.
     let last: { readonly desired: DesiredSet; readonly until: PausedUntil | undefined } | undefined;
     engine.setPauses((...object) => {
       const { desired } = engine;
@@ -92,7 +93,7 @@ export class Pauses {
     });
   }
 
-  /** Forgets the timer. */
+  /** Cancels the expiry timer. */
   stop(): void {
     this.#cancel?.();
   }
@@ -130,7 +131,7 @@ function targetKey(target: PauseTarget): string {
   return `${target.kind} ${targetId(target)}`;
 }
 
-/** What is paused, in words. */
+/** Describes a pause's target for users. */
 export function describeTarget(target: PauseTarget): string {
   if (target.kind === "object") return describeRef(target.ref);
   return target.kind === "file" ? `file ${target.file}` : `add-on ${target.addon}`;

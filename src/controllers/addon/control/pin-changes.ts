@@ -9,7 +9,7 @@ export type PinChange =
   | { readonly kind: "refused"; readonly pin: Pin; readonly error: KeelsonError }
   | { readonly kind: "resumed"; readonly pin: Pin; readonly resumed: Authored | undefined };
 
-/** What began or ended between two states of the pins. Pure. */
+/** The pins that began or ended between two states. Pure. */
 export function pinChanges(
   before: ReadonlyMap<string, LoadedPin>,
   after: ReadonlyMap<string, LoadedPin>,
@@ -25,7 +25,7 @@ export function pinChanges(
   ];
 }
 
-/** A change in words, for the journal and as the cause of the next revision. */
+/** Describes a pin change, for the journal and as the cause of the next revision. */
 export function describePinChange(change: PinChange): string {
   if (change.kind !== "resumed") return describeRollback(change.pin);
   return `resume${change.pin.addon === undefined ? "" : ` of ${change.pin.addon}`} by ${change.resumed?.by ?? "unknown"}`;

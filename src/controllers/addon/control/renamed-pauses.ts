@@ -1,4 +1,4 @@
-// A pause names a folder or file, and must outlast its renaming. Pure.
+// A pause names a folder or file, and must keep applying after that is renamed. Pure.
 import { addonOf, type ManifestObject } from "../../../manifest/index.ts";
 import { type Pause, type PauseTarget, targetId } from "../state/control.ts";
 
@@ -12,7 +12,10 @@ export function objectsOfTarget(target: PauseTarget, objects: Objects): readonly
   return keysByName(target, objects).get(targetId(target))?.slice(0, MAX_OBJECTS);
 }
 
-/** The target of a pause. If that declares nothing any more, it is the folder or file that mostly consists of its objects. */
+/**
+ * The current target of a pause. If the original declares nothing any more, it is the folder or file that consists
+ * mostly of the paused objects.
+ */
 export function currentTarget({ target, objects: paused }: Pause, objects: Objects): PauseTarget {
   if (paused === undefined) return target;
   const [byName, wasPaused] = [keysByName(target, objects), new Set(paused)];

@@ -1,4 +1,4 @@
-// Writes that are suspended although no valid pause says so.
+// The cases in which writes are suspended without a valid pause.
 import { type PausedUntil, UNTIL_RESUMED } from "../../../converge/index.ts";
 import type { RevisionStore } from "../../../history/index.ts";
 import { refKey } from "../../../object/index.ts";
@@ -43,7 +43,10 @@ export function suspendedByUnknownVersions(decisions: Decisions): PausedUntil | 
     of?.addon === undefined || decisions.of(of.addon).version.kind === "unknown" ? UNTIL_RESUMED : undefined;
 }
 
-/** Drift repair yields to the pre hooks of a package, unless a user has pinned it. They need its `crds/` and Namespace, and may upgrade its other CRDs. */
+/**
+ * Suspends reverting drift while a package's pre hooks run, unless a user has pinned the package. Its `crds/` and
+ * Namespace are still applied, because the hooks need them. The hooks may upgrade its other CRDs.
+ */
 export function suspendedByHooks(...all: readonly (Decided | undefined)[]): PausedUntil | undefined {
   const ends = new Map<string | undefined, number>();
   for (const { directory, decisions } of all.filter((each) => each !== undefined))

@@ -9,10 +9,7 @@ const GRANTING: Readonly<Record<string, string>> = {
   ClusterRoleBinding: "the verb bind on the role",
 };
 
-/**
- * What to say of an object that failed, beside its name: what is wrong, and what to do where the API server's words leave
- * that open.
- */
+/** The error text for a failed object, without its name. Adds a remedy if the API server's message has none. */
 export function failureText(ref: ObjectRef, error: KeelsonError): string {
   const remedy = remedyFor(ref, error);
   const what = withoutLongValues(withoutSubject(ref, error.message));
@@ -27,13 +24,16 @@ function remedyFor(ref: ObjectRef, { code }: KeelsonError): string | undefined {
       ? `undo the change, or let Keelson delete and recreate the object: ${RECREATE_ANNOTATION}: allowed`
       : `undo the change: Keelson never recreates a ${ref.kind}`;
   }
-  // The API server does not name the verb that would let somebody write a role beyond the rights that he has himself.
+  // The API server's error does not name the verb (escalate or bind) that allows granting permissions that the client
+  // lacks.
   const verb = ref.group === "rbac.authorization.k8s.io" ? GRANTING[ref.kind] : undefined;
   if (code !== "Forbidden" || verb === undefined) return undefined;
   return `writing a ${ref.kind} also requires ${verb}, or every permission that it grants`;
 }
 
-/** The client names the object and what was asked, and the API server names it once more: the reader knows it already. */
+/**
+ * Removes the object's name and the verb, which both the client and the API server add and the reader already knows.
+ */
 function withoutSubject(ref: ObjectRef, message: string): string {
   const subject = `${describeRef(ref)}: `;
   const said = message.startsWith(subject) ? message.slice(subject.length).replace(ASKED, "") : message;

@@ -8,7 +8,7 @@ import { addonOf } from "../../../manifest/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import { AFTER_ANNOTATION, APPLIED_ANNOTATION } from "../../../object/index.ts";
 
-/** What an {@link ObjectGate} works with. */
+/** The dependencies of an {@link ObjectGate}. */
 export interface ObjectGatePorts {
   readonly client: KubeReader;
   /** Undefined if no revisions are kept. */
@@ -23,8 +23,8 @@ const PARALLEL_READS = 8;
 const READS_WITHIN_MS = 10_000;
 
 /**
- * Keeps each object with `keelson.dev/after` at the version that is applied until its new version is released. The engine goes on
- * reconciling the applied version, so drift repair never waits.
+ * Keeps each object with `keelson.dev/after` at its applied version until its dependencies are ready. The engine keeps
+ * reconciling the applied version, so drift is still reverted during the wait.
  */
 export class ObjectGate {
   readonly #ports: ObjectGatePorts;
@@ -137,7 +137,9 @@ export class ObjectGate {
   }
 }
 
-/** Only the source's versions wait: a rollback never does, nor the revision that is active in place of a directory that lags. */
+/**
+ * Only versions from the source wait. A rollback never does, nor does the revision that replaces a lagging directory.
+ */
 function gatedIn({ objects, isHeld, snapshot, policies }: DesiredSet): readonly DesiredObject[] {
   if (isHeld || snapshot === undefined) return [];
   return [...objects.values()].filter(({ manifest }) => {
