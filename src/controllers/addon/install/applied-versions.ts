@@ -1,4 +1,4 @@
-// Which version of a chart runs, according to its live objects.
+// Finds out from a chart's live objects which of its versions is running.
 import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
 import { APPLIED_ANNOTATION, type KubeObject, MODE_LABEL, PACKAGE_LABEL } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
@@ -6,8 +6,9 @@ import type { DryRunContext } from "./take-over-dry-run.ts";
 import { locate, mapInParallel } from "./take-over-managers.ts";
 
 /**
- * Whether a chart's objects were applied from a version that its restored record does not have. Applying the record would then
- * downgrade them. Missing objects contradict nothing: a backup also restores the passwords of an empty cluster.
+ * Whether a chart's objects were applied from a version that its restored record does not have. Applying the record
+ * would then downgrade them. Missing objects are not a contradiction: a backup may be restoring the passwords into an
+ * empty cluster.
  */
 export async function isContradicted(
   { name, active, next }: PackageRecord,
@@ -26,7 +27,10 @@ export async function isContradicted(
   });
 }
 
-/** Whether no object of the active render has replaced those of an earlier one: the API server rejected them, or the leader ended. */
+/**
+ * Whether the earlier render still runs because no object of the active one was applied: the API server rejected them,
+ * or the leader stopped.
+ */
 export async function stillRuns(earlier: Render, active: Render, context: DryRunContext): Promise<boolean> {
   const known = new Set(context.overridden(earlier.objects).map(({ digest }) => digest));
   const changed = context

@@ -8,7 +8,7 @@ import { SYSTEM_NAMESPACE } from "../state/identity.ts";
 import type { LiveObjects } from "./live-objects.ts";
 import { identified } from "./record-sync.ts";
 
-/** What {@link ClusterValues} work with. */
+/** The dependencies of {@link ClusterValues}. */
 export interface ClusterValuesPorts {
   readonly client: KubeReader;
   readonly clock: Clock;
@@ -41,7 +41,7 @@ const READ_WITHIN_MS = 10_000;
 export class ClusterValues {
   readonly #ports: ClusterValuesPorts;
   readonly #followed: Map<string, Followed> = new Map();
-  /** Until an object changes: a package is looked at far more often. */
+  /** Cached until an object changes, because packages are resolved far more often. */
   #resolved: WeakMap<FoundPackage, Resolved> = new WeakMap();
 
   constructor(ports: ClusterValuesPorts) {
@@ -61,7 +61,10 @@ export class ClusterValues {
     return result;
   }
 
-  /** Starts to follow the new objects of these packages, and waits until they are read. Rejects only with `Aborted`. */
+  /**
+   * Starts to watch the objects that these packages newly refer to, and waits until they are read. Rejects only with
+   * `Aborted`.
+   */
   async add(packages: readonly FoundPackage[], signal: AbortSignal): Promise<void> {
     const reads = packages
       .flatMap(referencesOf)
@@ -70,13 +73,16 @@ export class ClusterValues {
       await waitFor(Promise.all(reads), withTimeout(signal, READ_WITHIN_MS)).catch(() => throwIfAborted(signal));
   }
 
-  /** Stops following all other objects. */
+  /** Stops watching the objects that these packages do not refer to. */
   keepOnly(packages: readonly FoundPackage[]): void {
     const wanted = new Set(packages.flatMap(referencesOf).map(keyOf));
     for (const [key, { stop }] of this.#followed) if (!wanted.has(key) && this.#followed.delete(key)) stop();
   }
 
-  /** A single pass gets no event for its own writes, so it takes an object of the set as it will be applied. */
+  /**
+   * A single pass gets no event for its own writes, so for an object of the set it uses the content that will be
+   * applied.
+   */
   #objectOf(reference: ValuesReference): ValuesObject {
     const live = this.#followed.get(keyOf(reference))?.object ?? NOT_READ;
     const declared = this.#declared(reference);

@@ -1,5 +1,5 @@
-// Whether a package has the chart and values of a Helm revision. Outputs cannot tell: they also depend on `IsUpgrade`,
-// `lookup` and the time. Pure.
+// Compares a package's chart and values with those of a Helm revision. Comparing outputs would not work, because they
+// also depend on `IsUpgrade`, `lookup` and the time. Pure.
 
 import { readDocuments } from "../../../manifest/index.ts";
 import { equalJson, fieldOf, formatPath, isJsonObject, type JsonObject, stringifyJson } from "../../../object/index.ts";
@@ -34,7 +34,7 @@ export function inputDifferences(revision: HelmRevision, inputs: Inputs): readon
   ];
 }
 
-/** Compares the values that templates see, so that a default may be repeated. */
+/** Compares the merged values that templates see, so repeating a default is not a difference. */
 function changedValues({ chart, config }: HelmRevision, { files, values }: Inputs): readonly string[] {
   const own = mappingOf(files.get("values.yaml"));
   // Helm has merged the defaults of the enabled subcharts into the chart's stored defaults.

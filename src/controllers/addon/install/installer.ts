@@ -26,10 +26,10 @@ import { type AliasedPackage, detailsOf, keepingAlias, needsMasking, synced } fr
 import { isRemoval, latestOf, newRun, withRender } from "./records.ts";
 import type { TakeOverContext } from "./take-over.ts";
 
-/** As long as a prune confirmation lasts. */
+/** An adoption is valid for as long as a prune confirmation. */
 const ADOPTION_VALID_MS = 3_600_000;
 
-/** What an {@link Installer} works with. */
+/** The dependencies of an {@link Installer}. */
 export interface InstallerPorts extends HookPorts {
   readonly retry: BackoffOptions;
   readonly isSinglePass: boolean;
@@ -42,7 +42,7 @@ export interface InstallerPorts extends HookPorts {
   readonly onChange: () => void;
 }
 
-/** Something that holds only for the inputs that it was made from. */
+/** A result that is valid only for the inputs that it was computed from. */
 type ForInputs<T> = T & { readonly inputs: string };
 
 /** Takes one package through its steps, one at a time. A change takes effect only after it is stored. */
@@ -71,14 +71,15 @@ export class Installer {
 
   get state(): PackageState {
     const situation = this.#ports.situation();
-    // Nothing is rendered under a pin, so the next leader would not know this error either.
+    // Hide a render error while the package is pinned: nothing is rendered then, so the next leader would not report it
+    // either.
     const failure = this.#failure?.kind === "render" && !situation.isFollowing ? undefined : this.#valid(this.#failure);
     const [error, warning] =
       failure?.kind === "rerender" ? [undefined, failure.message] : [failure?.message, undefined];
     return { record: this.#record, situation, error, warning };
   }
 
-  /** As it is stored. */
+  /** The stored record. */
   get record(): PackageRecord {
     return this.#record;
   }
@@ -108,7 +109,7 @@ export class Installer {
     const inputs = this.#inputs;
     try {
       if (this.#record.isRestored === true) this.#record = await this.#verified(term);
-      // A plan shows what a pause withholds.
+      // A plan also shows the changes that a pause delays.
       if ((obstacleOf(this.#record, situation) ?? "pause") !== "pause") return;
       if (needsRender(this.#record, situation))
         this.#preview = { inputs, record: await this.#render(found, term, true) };
@@ -146,7 +147,10 @@ export class Installer {
     if (!this.#isSaving) await this.#ports.save(this.#record, term);
   }
 
-  /** A hook may never end, and a template may loop: neither delays the change that follows. */
+  /**
+   * Whether to abort a running step. A hook may never end and a template may loop, and neither must delay the next
+   * change.
+   */
   #isUnwanted(step: PackageStep): boolean {
     const situation = this.#ports.situation();
     const { found, isFollowing } = situation;
@@ -217,7 +221,7 @@ export class Installer {
     return { ...this.#record, isRestored: undefined, verifiedAt: clock.now() };
   }
 
-  /** The record if the files are those of a stored version that runs or has begun. That is no upgrade. */
+  /** The new record if the files match a stored version that is running or has begun. That is not an upgrade. */
   async #returned(found: AliasedPackage, term: Term): Promise<PackageRecord | undefined> {
     const [record, situation, { store, programs, overridden }] = [this.#record, this.#ports.situation(), this.#ports];
     const { active, next } = record;
@@ -235,11 +239,14 @@ export class Installer {
         ? continuingWith(record, kept, randomUUID())
         : undefined;
     const render = kept ?? (await (await programs()).fromRevision(running, found, context));
-    // A rollback has brought the objects back after an uninstall, but not what their install hooks had made.
+    // After an uninstall, a rollback restores the objects but not the effects of their install hooks.
     return render && (record.isInstalled ? continuingWith : withRender)(record, render, randomUUID());
   }
 
-  /** The installation of a package whose volumes and passwords an uninstall has left. Equal input reuses the render. */
+  /**
+   * Reinstalls a package whose volumes and passwords remain from an uninstall. If the input is unchanged, the render is
+   * reused.
+   */
   async #reinstalled(found: AliasedPackage, term: Term, isPlan: boolean): Promise<PackageRecord> {
     const { programs, overridden, situation } = this.#ports;
     const { refresh = this.#record.refreshed } = situation().requests;
@@ -261,7 +268,7 @@ export class Installer {
     return changed.active === active ? { ...changed, active: undefined } : changed;
   }
 
-  /** What a recent `keelson adopt` has accepted. */
+  /** The Helm revision that a recent `keelson adopt` has accepted. */
   get #accepted(): string | undefined {
     const { requests, now } = this.#ports.situation();
     return requests.adopt !== undefined && now - requests.adopt.at < ADOPTION_VALID_MS

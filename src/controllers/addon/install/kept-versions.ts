@@ -1,4 +1,5 @@
-// The versions that a package's record keeps beside its newest, so that an input which returns finds its render and hook progress. Pure.
+// The earlier versions in a package's record. If an earlier input returns, its render and hook progress are reused.
+// Pure.
 import { type EarlierRender, type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
 import { isRemoval, newRun } from "./records.ts";
 
@@ -6,7 +7,7 @@ import { isRemoval, newRun } from "./records.ts";
 const MAX_EARLIER = 4;
 const MAX_ATTEMPTS = 5;
 
-/** What {@link withHistory} needs beside the records. */
+/** The further inputs of {@link withHistory}. */
 export interface HistoryContext {
   /** The id of the render that a revision runs in place of the active one. */
   readonly runningId: string | undefined;
@@ -14,7 +15,7 @@ export interface HistoryContext {
   readonly now: number;
 }
 
-/** A changed record of a chart that remembers the render and the upgrade which the change replaces. */
+/** Adds the render and the upgrade attempt that a change replaces to the history in a chart's record. */
 export function withHistory(changed: PackageRecord, before: PackageRecord, context: HistoryContext): PackageRecord {
   const identified = (render: Render | undefined): Render | undefined =>
     render?.chart === undefined || render.id !== undefined ? render : { ...render, id: renderId(render) };
@@ -26,7 +27,7 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
   );
   const added = replaced && context.asEarlier(replaced);
   const all = [...(before.earlier ?? []).filter((each) => !(added && isSame(each, added))), added ?? []].flat();
-  // The render that runs ran last, however many others were rolled back to it.
+  // Sort the running render last, so that it is kept however many upgrades were rolled back to it.
   const earlier = all
     .filter((each) => record.active === undefined || !isSame(each, record.active))
     .toSorted((a, b) => Number(a.id === context.runningId) - Number(b.id === context.runningId))
@@ -62,7 +63,10 @@ export function continuingNext(record: PackageRecord): PackageRecord | undefined
   return next?.progress && { ...record, next: { ...next, progress: undefined }, run: next.progress };
 }
 
-/** The record if the files are those of a render that was applied: no upgrade, but its post hooks still have to succeed. */
+/**
+ * The new record if the files match a render that was applied. That is not an upgrade, but its post hooks must still
+ * succeed.
+ */
 export function continuingWith(record: PackageRecord, render: Render, runId: string): PackageRecord {
   // An earlier release kept no progress.
   const isOwed = render === record.active && record.owesHooks === true;

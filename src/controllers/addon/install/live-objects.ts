@@ -14,9 +14,9 @@ import { holdsData, refKey } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import type { Decided } from "../versions/desired.ts";
 
-/** What the engine knows about the objects of a package. No question costs a request. */
+/** Queries about a package's objects. They read the engine's state and send no requests. */
 export interface LiveObjects {
-  /** Whether it has an object that no uninstall leaves behind. */
+  /** Whether it has a live object of a kind that an uninstall would delete. */
   isRunning(name: string): boolean;
   /** The kinds of its objects that exist and are not being deleted. */
   remainingKinds(name: string): readonly string[];
@@ -26,13 +26,19 @@ export interface LiveObjects {
   isPaused(name: string): boolean;
   /** The desired version of an object, unless a pause keeps it from being applied. */
   desired(key: string): DesiredObject | undefined;
-  /** Whether what has to precede the hooks of a run is applied. It need not be ready: that may depend on the hooks. */
+  /**
+   * Whether the objects that must precede a run's hooks are applied. They need not be ready, because that may depend on
+   * the hooks.
+   */
   isReadyFor(name: string, run: HookRun): boolean;
   /** Whether a user has confirmed the removal of a package that has delete hooks. */
   isRemovalConfirmed(name: string): boolean;
-  /** Whether all that remains of a package stays for good: leftovers, and protected or EnsureExists objects. */
+  /** Whether only permanent objects remain of a package: leftovers, and protected or EnsureExists objects. */
   isUninstalled(name: string): boolean;
-  /** The same, but objects may still be terminating: a post-delete hook may be what removes their finalizers. */
+  /**
+   * Like `isUninstalled`, but objects may still be terminating, because a post-delete hook may be needed to remove
+   * their finalizers.
+   */
   isDeleted(name: string): boolean;
 }
 
@@ -41,7 +47,7 @@ export function stageOf({ id, event, startedAt }: HookRun): string {
   return `${event} ${id}${startedAt === undefined ? "" : " started"}`;
 }
 
-/** Answers from an engine. */
+/** Implements {@link LiveObjects} on an engine. */
 export function liveObjects(engine: Engine, enforced: () => Decided | undefined): LiveObjects {
   const standings = (name: string): readonly Standing[] =>
     [...engine.objects].filter(({ live }) => live?.package === name).map(({ key }) => engine.standingOf(key));
@@ -77,7 +83,8 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       [...engine.objects].every((row) => row.desired?.manifest.package?.name !== name || isDone(row, run, engine)),
     isRemovalConfirmed(name) {
       const all = standings(name);
-      // A check of a Namespace or CRD that is repeated may wait for the very hooks.
+      // A hold on a Namespace or CRD that is checked again later does not count, because it may be waiting for these
+      // hooks.
       const hasHolds = all.some(
         (each) => each.kind === "kept" && isHeld(each) && !(isData(each) && each.untilMs !== undefined),
       );
@@ -99,7 +106,7 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
 
 function isDone({ key, desired, live, decision, failure }: ObjectRow, { event }: HookRun, engine: Engine): boolean {
   if (desired === undefined || decision.kind === "converged" || live?.applied === desired.digest) return true;
-  // A custom resource whose kind is not served waits alone.
+  // A custom resource whose kind is not served does not block the hooks.
   if (engine.desired.remarks.some((remark) => remark.key === key && remark.code === "NoMatch")) return true;
   // An error of the previous render must not block the upgrade that fixes it.
   const isStuck = failure !== undefined || decision.kind === "blocked" || decision.kind === "paused";

@@ -12,7 +12,10 @@ interface Progress {
   readonly step: PackageStep | undefined;
 }
 
-/** Withholds new webhook configurations while other packages are being installed: without a backend they would block those. */
+/**
+ * Withholds new webhook configurations while other packages are being installed, because a webhook without a backend
+ * would block them.
+ */
 export class NewWebhooks {
   readonly #clock: Clock;
   /** By package. */

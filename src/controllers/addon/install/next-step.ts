@@ -9,12 +9,14 @@ import { passwordsOf } from "./passwords.ts";
 import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
 import { hasHooks, isRemoval, isSkipped, latestOf } from "./records.ts";
 
-/** What the source, the users and the cluster currently ask of one package. */
+/** The current state of the source, the users' requests and the cluster for one package. */
 export interface Situation {
   /** Undefined if the package was removed. */
   readonly found: FoundPackage | undefined;
   readonly isBeingWritten: boolean;
-  /** The source has settled without it, no error may hide it, and pruning is on. Only then may its record go. */
+  /**
+   * The source has settled without it, no error could hide it, and pruning is on. Only then may its record be deleted.
+   */
   readonly isRemoved?: boolean;
   /** The dependencies that have to be ready before new files are rendered. */
   readonly awaited?: string | undefined;
@@ -22,13 +24,13 @@ export interface Situation {
   readonly isFollowing: boolean;
   /** The revision that runs in place of its active render: after a rollback, until the source's version is ready. */
   readonly running?: Revision | undefined;
-  /** The inputs that were rolled back automatically, and that no user has asked for since. */
+  /** The inputs that were rolled back automatically, and that no user has resumed since. */
   readonly barred: readonly Digest[];
   readonly isPaused: boolean;
   /** The status ConfigMap names its folder. */
   readonly isListed: boolean;
   readonly requests: PackageRequests;
-  /** Of the package's Namespace, if the engine knows it. */
+  /** The uid of the package's Namespace, if the engine knows it. */
   readonly namespaceUid?: string | undefined;
   /** Undefined until they are known. */
   readonly capabilities: Capabilities | undefined;
@@ -43,7 +45,7 @@ export type PackageStep =
   | { readonly kind: "hook"; readonly run: HookRun }
   | { readonly kind: "verify" | "migrate" | "orphan" | "uninstall" | "forget" };
 
-/** What to do about a package now; undefined if there is nothing, or it has to wait. */
+/** The package's next step; undefined if there is none, or it has to wait. */
 export function nextStep(record: PackageRecord, situation: Situation, live: LiveObjects): PackageStep | undefined {
   const { found, isFollowing, isListed } = situation;
   const { name, run } = record;
@@ -67,12 +69,15 @@ function renderStep(record: PackageRecord, found: AliasedPackage, situation: Sit
   if (isBeingWritten || obstacleOf(record, situation) !== undefined) return undefined;
   if (needsRender(record, situation)) return { kind: "render", found };
   if (!isListed || latestOf(record)?.folder !== found.folder) return { kind: "sync", found };
-  // A render that does not run would become another version, and that would end its rollback.
+  // Do not render again while a revision runs instead: the result would be a new version, which would end the rollback.
   if (run !== undefined || running !== undefined) return undefined;
   return isOutdated(active?.capabilities, capabilities) ? { kind: "rerender", found } : undefined;
 }
 
-/** Whether the record lags behind files that need no render. That also counts while the package is pinned or a hook runs. */
+/**
+ * Whether the files have a change that needs no render and is not in the record yet. This applies even while the
+ * package is pinned or a hook runs.
+ */
 export function needsSync(
   record: PackageRecord,
   { found, isBeingWritten, isFollowing, namespaceUid }: Situation,
@@ -93,7 +98,7 @@ function lacksAlias({ aliases }: PackageRecord, { input, aliasOf }: AliasedPacka
   return aliasOf !== undefined && aliases?.[aliasOf] !== input;
 }
 
-/** Whether the package's Namespace was deleted, with all that its hooks had made there. */
+/** Whether the package's Namespace was deleted, together with everything that its hooks had created there. */
 export function hasLostNamespace(record: PackageRecord, { namespaceUid }: Situation): boolean {
   return namespaceUid !== undefined && (record.namespaceUid ?? namespaceUid) !== namespaceUid && hasSetupHooks(record);
 }
@@ -111,7 +116,7 @@ export function needsRender(record: PackageRecord, situation: Situation): boolea
   return isInterrupted || latestOf(record)?.input !== found.input || isRefreshed(record, situation);
 }
 
-/** Whether a `keelson refresh` has not been followed yet. */
+/** Whether a `keelson refresh` is still pending. */
 export function isRefreshed({ refreshed }: PackageRecord, { requests: { refresh } }: Situation): boolean {
   return refresh !== undefined && refresh !== refreshed;
 }
@@ -128,7 +133,10 @@ export function hasInput({ inputs, source }: Revision, found: AliasedPackage): b
   return key === undefined ? source?.packages[found.name] === found.input : key === inputKey(mergedOf(found));
 }
 
-/** Why an installation or upgrade cannot begin. Files that equal a stored version which runs or has begun are neither. */
+/**
+ * Why an installation or upgrade cannot begin. Files that match a stored version that is running or has begun are never
+ * blocked.
+ */
 export function obstacleOf(
   record: PackageRecord,
   situation: Situation,
@@ -175,14 +183,17 @@ function removalStep(record: PackageRecord, situation: Situation, live: LiveObje
   return record.isUninstalled === true && keepsRender(record, live) ? undefined : { kind: "forget" };
 }
 
-/** Whether a password of an uninstalled package still exists. One that a hook made is not watched, and lasts as long as the claims. */
+/**
+ * Whether a password of an uninstalled package still exists. One that a hook created is not watched, so it is assumed
+ * to exist while the claims do.
+ */
 export function keepsRender(record: PackageRecord, live: LiveObjects): boolean {
   const passwords = [...passwordsOf(record)];
   if (passwords.some((key) => live.exists(key))) return true;
   return passwords.length > 0 && live.remainingKinds(record.name).includes("PersistentVolumeClaim");
 }
 
-/** Whether a hook has failed, and neither its time nor `keelson retry` lets it run again. */
+/** Whether a failed hook is still in its back-off, which `keelson retry` has not ended. */
 export function isBackingOff({ failure }: HookRun, { now, requests }: Situation): boolean {
   return failure !== undefined && failure.retryAt > now && failure.retry === requests.retry;
 }

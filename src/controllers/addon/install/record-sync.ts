@@ -1,4 +1,5 @@
-// What a record takes from its package without a render: all that the input digest does not cover. Pure.
+// Updates a record with the changes of its package that need no render, because the input digest does not cover them.
+// Pure.
 
 import type { PackageRecord, Render, RenderDetails } from "../../../history/index.ts";
 import { inPackage, type ManifestObject, type PackageRef } from "../../../manifest/index.ts";
@@ -12,7 +13,7 @@ import {
   renderManifests,
 } from "../../../source/index.ts";
 
-/** A record keeps the aliases of so many layouts of its files. */
+/** The number of input aliases that a record keeps. */
 const MAX_ALIASES = 20;
 
 /** A package with the digests that its record compares. `input` may be an alias. */
@@ -35,15 +36,15 @@ export function identified(found: PackageWithValues): AliasedPackage {
   };
 }
 
-/** What identifies the input of a package or render, wherever its values came from. */
+/** The digest of a package's or render's input, regardless of where its values came from. */
 export function mergedOf({ merged, input }: Pick<RenderDetails, "merged" | "input">): Digest {
   return merged ?? input;
 }
 
 /**
- * A package as its record knows it. Files go by the digest of a stored render with the same merged input. While a render of an
- * earlier release is stored, they go by their legacy digest, as in that release's pins and revisions. The next write stores the
- * alias, which earlier releases follow too.
+ * Gives a package the input digest that its record uses. If a stored render has the same merged input, that render's
+ * digest is used. While a render of an earlier release is stored, the legacy digest is used, as in that release's pins
+ * and revisions. The next write stores the alias, which earlier releases honour too.
  */
 export function withAlias(found: AliasedPackage, record: PackageRecord): AliasedPackage {
   const { aliases, earlier = [], active, next } = record;
@@ -67,7 +68,7 @@ export function keepingAlias(record: PackageRecord, { input, aliasOf }: AliasedP
   return { ...record, aliases: Object.fromEntries([...others, [aliasOf, input]].slice(-MAX_ALIASES)) };
 }
 
-/** What a new render takes from its package. */
+/** The details that a new render copies from its package. */
 export function detailsOf(found: AliasedPackage): RenderDetails {
   const {
     folder,

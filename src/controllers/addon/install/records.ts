@@ -55,7 +55,9 @@ export function isRemoval(run: HookRun | undefined): boolean {
   return run?.event.endsWith("-delete") === true;
 }
 
-/** Begins the installation of a render, or the upgrade to it. A migrated release is applied once before it is upgraded. */
+/**
+ * Begins the installation of a render, or the upgrade to it. A migrated release is applied once before it is upgraded.
+ */
 export function withRender(record: PackageRecord, next: Render, id: string): PackageRecord {
   const run = newRun(id, record.isInstalled ? "pre-upgrade" : "pre-install");
   const begun = { ...record, next, run };
@@ -70,7 +72,7 @@ export function withStart(record: PackageRecord, run: HookRun, now: number): Pac
   return { ...record, hookObjects, run: { ...run, startedAt: now } };
 }
 
-/** What follows when all hooks of a run have succeeded. */
+/** The record after all hooks of a run have succeeded. */
 export function afterHooks(record: PackageRecord, { id, event }: HookRun): PackageRecord {
   if (event === "pre-delete") return { ...record, run: newRun(id, "post-delete") };
   if (event.startsWith("post-")) return { ...record, run: undefined, owesHooks: false, isInstalled: true };
@@ -108,7 +110,7 @@ export function hookObjectsOf({ hookObjects = [], active, next }: PackageRecord)
   return [...new Map(all.map((each) => [hookKey(each), each])).values()];
 }
 
-/** Names hooks of a render; by default all. */
+/** References to hooks of a render; by default to all of them. */
 export function hookRefs(
   render: Render | undefined,
   hooks: readonly ManifestObject[] = render?.hooks ?? [],

@@ -6,13 +6,16 @@ interface Seen {
   /** Changes with any of its files. */
   readonly content: string;
   readonly files: number;
-  /** Monotonic. */
+  /** When it last changed, on the monotonic clock. */
   readonly changedAt: number;
   /** It lost files, and has not been unchanged for the whole time since. */
   readonly hasShrunk: boolean;
 }
 
-/** Notices packages that lost files. One may be half copied, so it is rendered only once it has not changed for `settleMs`. */
+/**
+ * Detects packages that lost files. Such a package may be half copied, so it is rendered only after `settleMs` without
+ * a change.
+ */
 export class ShrunkPackages {
   readonly #clock: Clock;
   readonly #settleMs: number;

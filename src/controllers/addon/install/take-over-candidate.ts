@@ -11,9 +11,9 @@ export interface Renders {
   again(isUpgrade: boolean): Promise<Render>;
 }
 
-/** What a take-over works with. */
+/** The dependencies of a take-over. */
 export interface TakeOverContext extends DryRunContext {
-  /** What `keelson adopt` has accepted: a Helm revision, by the uid of its Secret, or `NO_RELEASE`. */
+  /** The Helm revision that `keelson adopt` has accepted (the uid of its Secret), or `NO_RELEASE`. */
   readonly accepted: string | undefined;
   readonly renders: Renders;
 }
@@ -25,7 +25,10 @@ export interface Candidate {
   readonly runs: readonly DryRun[];
   /** How a message names it. */
   readonly subject: string;
-  /** Why it needs `keelson adopt`, beside the changes of its dry runs. Each continues the subject. */
+  /**
+   * The reasons why it needs `keelson adopt`, other than the changes in its dry runs. Each continues the sentence that
+   * `subject` starts.
+   */
   readonly obstacles: readonly string[];
   /** An installation of it has succeeded. */
   readonly isInstalled: boolean;

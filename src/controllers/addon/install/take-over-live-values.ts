@@ -1,4 +1,4 @@
-// Objects of a render with values from the cluster. Pure.
+// Fills in values from the cluster in the objects of a render. Pure.
 
 import { inPackage, loadText, type ManifestObject } from "../../../manifest/index.ts";
 import {
@@ -59,7 +59,7 @@ function fromLive(value: unknown, [a, b]: readonly [unknown, unknown], live: unk
   );
 }
 
-/** A webhook may have added containers or variables, so a name counts before a position. */
+/** Matches by name before position, because a webhook may have added containers or variables. */
 function counterpart(item: unknown, at: number, list: unknown): unknown {
   if (!Array.isArray(list)) return undefined;
   const name = fieldOf(item, "name");

@@ -27,7 +27,7 @@ const APPLIER = /^(?:argocd-(?:application-)?controller|kubectl(?:-client-side-a
 const MAX_CONFLICTS = 5;
 const PARALLEL_REQUESTS = 16;
 
-/** An object of a render, and what the cluster has of it. */
+/** An object of a render, and its live object. */
 export interface Located {
   readonly object: ManifestObject;
   /** Undefined if its kind is not served. */
@@ -46,7 +46,7 @@ export function helmControllerOf(live: KubeObject): string | undefined {
   return entriesOf(live).find(({ manager = "" }) => HELM_CONTROLLER.test(manager))?.manager;
 }
 
-/** The entries of any set of Keelson. */
+/** The managedFields entries of any Keelson set. */
 export function keelsonEntries(live: KubeObject): readonly ManagedFieldsEntry[] {
   const { isOtherSet } = addonIdentity(namesOf(""));
   return entriesOf(live).filter(({ manager = "" }) => isOtherSet?.(manager));
@@ -93,7 +93,10 @@ export async function mapInParallel<T, R>(items: readonly T[], task: (item: T) =
   return Promise.all(results);
 }
 
-/** Gives Keelson the fields of the objects' installer. With Keelson's labels before the first apply, none counts as adopted. */
+/**
+ * Transfers the installer's fields to Keelson. It also sets Keelson's labels, so that the first apply does not treat
+ * the objects as adopted.
+ */
 export async function absorb(
   objects: readonly ManifestObject[],
   writers: readonly string[],
