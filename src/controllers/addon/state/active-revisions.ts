@@ -11,13 +11,13 @@ export type ActiveRevision = readonly [addon: string, revision: number, isAutoma
 const ANNOTATION = "keelson.dev/active-revisions";
 const LIST = v.pipe(v.string(), v.parseJson(), v.array(v.tuple([v.string(), v.number(), v.boolean()])));
 
-/** Reads them from the status ConfigMap. */
+/** Reads the active revisions from the status ConfigMap. */
 export function activeRevisionsOf(status: OwnConfigMap | undefined): readonly ActiveRevision[] {
   const parsed = v.safeParse(LIST, status?.annotations[ANNOTATION]);
   return parsed.success ? parsed.output : [];
 }
 
-/** Writes them to it. */
+/** Writes the active revisions to the status ConfigMap. */
 export async function writeActiveRevisions(
   { client, signal }: Term,
   names: SetNames,
@@ -37,7 +37,10 @@ const REPORT = v.pipe(
   }),
 );
 
-/** Whether the last leader was a release that ignores them. It has then applied other versions. Its status has no stages. */
+/**
+ * Whether the last leader was a release that ignores active revisions, and so has applied other versions. Its status
+ * has no stages.
+ */
 export function wereIgnored(status: OwnConfigMap | undefined): boolean {
   const report = activeRevisionsOf(status).length === 0 ? undefined : v.safeParse(REPORT, status?.data[STATUS_KEY]);
   if (report?.success !== true) return false;

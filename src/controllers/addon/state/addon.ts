@@ -1,7 +1,10 @@
 import { addonOfFile } from "../../../manifest/index.ts";
 import { isEnvironmentPath, isInFolder } from "../../../source/index.ts";
 
-/** What users install, upgrade, pause, roll back and remove: a package, else a top-level folder, else a top-level file. */
+/**
+ * The unit that users install, upgrade, pause, roll back and remove: a package, else a top-level folder, else a
+ * top-level file.
+ */
 export interface Addon {
   /** `calico`, `dns/` or `web.yaml`: see `addonOf`. */
   readonly name: string;

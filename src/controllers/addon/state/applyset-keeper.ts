@@ -21,51 +21,51 @@ import { APPLYSET_PART_OF_LABEL, type Membership, type SetNames } from "./identi
 import { CONFIG_MAPS } from "./own-config-map.ts";
 import { withinInterval } from "./retry.ts";
 
-/** What {@link ApplySetKeeper} works with. */
+/** The dependencies of {@link ApplySetKeeper}. */
 export interface ApplySetPorts {
   readonly client: Pick<KubeClient, "get" | "apply">;
   readonly clock: Clock;
-  /** No retry waits longer. */
+  /** The longest delay between retries. */
   readonly intervalMs?: number | undefined;
   readonly changeLog: ChangeLog;
   readonly names: SetNames;
   /** Name and version of this program. */
   readonly tooling: string;
-  /** {@link ApplySetKeeper.problem} is another one. Default: not told. */
+  /** Called when {@link ApplySetKeeper.problem} changes. */
   readonly onProblem?: () => void;
 }
 
 type Followed = Pick<Engine, "desired" | "objects" | "status" | "isBusy">;
 
-/** kubectl's own is `kubectl-applyset`. */
+/** The parent's field manager. kubectl uses `kubectl-applyset`. */
 const MANAGER = "keelson-applyset";
-/** The add-ons do not wait longer for their parent. */
+/** The add-ons wait at most this long for a write of the parent. */
 const WRITE_WITHIN_MS = 5_000;
-/** Each look walks over all objects. */
+/** The time between checks, each of which iterates over all objects. */
 const LOOK_MS = 1_000;
 const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
 
 /**
- * Keeps the parent of the set's ApplySet: before members are applied it names the kinds and namespaces of the old set and
- * of the new one, after convergence those of the members alone. Writes nothing where it says so already. A parent that is
- * another tool's is left as it is, and the set is no ApplySet until a restart; one that cannot be written keeps no add-on
- * waiting.
+ * Maintains the parent of the set's ApplySet. Before members are applied, the parent lists the kinds and namespaces of
+ * both the old and the new set; after convergence, only those of the members. It is written only if that changes. If
+ * another tool owns the parent, it is left unchanged and the set is not an ApplySet until a restart. A parent that
+ * cannot be written does not block the add-ons.
  */
 export class ApplySetKeeper implements Membership {
   readonly id: string;
   readonly #ports: ApplySetPorts;
   readonly #ref: ObjectRef;
   readonly #burst: Burst;
-  /** What the parent says; undefined: there is none, or an older release wrote it. */
+  /** The parent's current inventory; undefined if there is no parent, or an older release wrote it. */
   #written: ApplySetInventory | undefined;
   #known: ApplySetInventory = NO_INVENTORY;
   #problem: string | undefined;
   #isRefused = false;
   #engine: Followed | undefined;
   #signal: AbortSignal | undefined;
-  /** The set that is about to come into force, or has. */
+  /** The set that is taking effect, or has taken effect. */
   #declaring: DesiredSet | undefined;
-  /** The set whose members are exactly what the parent says. */
+  /** The set whose members exactly match the parent's inventory. */
   #exactFor: DesiredSet | undefined;
   #turn: Promise<void> = Promise.resolve();
 
@@ -82,17 +82,17 @@ export class ApplySetKeeper implements Membership {
     });
   }
 
-  /** Nothing is marked as a member. Once it is so, it stays so. */
+  /** If true, no object is labelled as a member. It never becomes false again. */
   get isRefused(): boolean {
     return this.#isRefused;
   }
 
-  /** What keeps the set from being an ApplySet, in words. */
+  /** Why the set cannot be an ApplySet. */
   get problem(): string | undefined {
     return this.#problem;
   }
 
-  /** Reads the parent, before anything is judged by it. Rejects where the API server does not answer. */
+  /** Reads the parent before anything depends on it. Rejects if the API server does not respond. */
   async open(signal: AbortSignal): Promise<void> {
     try {
       await this.#read(signal);
@@ -102,7 +102,10 @@ export class ApplySetKeeper implements Membership {
     }
   }
 
-  /** A term begins: the parent is read again, another leader may have written it, and names what the engine desires. */
+  /**
+   * Called when a term begins. Reads the parent again, because another leader may have written it, and adds the
+   * engine's desired objects.
+   */
   async begin(engine: Followed, signal: AbortSignal): Promise<void> {
     this.#engine = engine;
     this.#signal = signal;
@@ -114,18 +117,21 @@ export class ApplySetKeeper implements Membership {
     });
   }
 
-  /** Another set comes into force when this resolves. */
+  /** Adds a new set's members to the parent. The set takes effect when this resolves. */
   async declaring(desired: DesiredSet): Promise<void> {
     this.#declaring = desired;
     await this.#inTurnOrLater((soon) => this.include(inventoryOf(membersOf(desired)), soon));
   }
 
-  /** Names these as well. Rejects where that fails; does nothing where the parent is another tool's. */
+  /**
+   * Adds these kinds and namespaces to the parent. Rejects if that fails, and does nothing if another tool owns the
+   * parent.
+   */
   async include(inventory: ApplySetInventory, signal: AbortSignal): Promise<void> {
     await this.#write(unionOf(this.#known, inventory), signal);
   }
 
-  /** Writes from now on what nobody waits for, until the term ends. */
+  /** Starts the background writes, which continue until the term ends. */
   follow(term: Term): void {
     this.#burst.begin(term);
   }
@@ -135,7 +141,7 @@ export class ApplySetKeeper implements Membership {
     if (this.#engine !== undefined && this.#engine.desired !== this.#exactFor) this.#burst.changed();
   }
 
-  /** The parent names the members alone, if nothing is to be done any more. */
+  /** Narrows the parent to the current members, if no work is pending. */
   async settled(): Promise<void> {
     await this.#inTurnOrLater((soon) => this.#narrow(soon));
   }
@@ -153,7 +159,7 @@ export class ApplySetKeeper implements Membership {
     return turn;
   }
 
-  /** The same for those who do not wait for it: a failure is told, and tried again while a term is followed. */
+  /** Like `#inTurn`, but never rejects: a failure is reported, and retried in the background during a term. */
   async #inTurnOrLater(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
     await this.#inTurn(work).catch((error: unknown) => {
       if (this.#signal?.aborted !== false) return;
@@ -172,16 +178,16 @@ export class ApplySetKeeper implements Membership {
     if (engine === undefined || engine.isBusy) return;
     const { desired } = engine;
     const isComing = this.#declaring !== undefined && this.#declaring !== desired;
-    // Of a directory that is missing nothing is known to have left.
+    // A missing directory does not show that any object was removed.
     if (isComing || desired.isEmpty) return;
     const { isSynced, pending, waiting, failures, unavailable } = engine.status();
     if (!isSynced || pending + waiting.length + failures.size + unavailable.size > 0) {
-      // What failed before may have been the parent itself.
+      // An earlier write of the parent may have failed, so retry it.
       await this.include(inventoryOf(membersOf(desired)), signal);
       return;
     }
     const own = inventoryOf(membersOf(desired));
-    // What prune holds is ours as long as it is there.
+    // A held object remains a member for as long as it exists.
     const live = [...engine.objects].flatMap((row) => (row.live?.hasApplyEntry === true ? [row.live.ref] : []));
     const exact = unionOf(own, inventoryOf(live));
     await this.#write(exact, signal);
@@ -218,7 +224,7 @@ export class ApplySetKeeper implements Membership {
       await client.apply(CONFIG_MAPS, this.#ref, body, { ...options, force: false });
     } catch (error) {
       if (!isKeelsonError(error, "Conflict")) throw error;
-      // Somebody has written to it: if that was another tool, it is that tool's now.
+      // Another client has written the parent. If it was another tool, that tool owns it now.
       await this.#read(signal);
       if (this.#isRefused) return;
       await client.apply(CONFIG_MAPS, this.#ref, body, { ...options, force: true });

@@ -8,27 +8,27 @@ import {
 } from "../../../object/index.ts";
 import { KUBE_SYSTEM, type SetNames } from "./identity.ts";
 
-// The format is kubectl's code (pkg/cmd/apply/applyset.go), which differs from the text of KEP-3659 in domain, in the
-// form of the id and in where the tooling stands.
+// The format follows kubectl's code (pkg/cmd/apply/applyset.go), which differs from KEP-3659 in the domain, the form of
+// the id, and the location of the tooling.
 
 /** Label of a parent: its own id. */
 export const APPLYSET_ID_LABEL = "applyset.kubernetes.io/id";
 /** Annotation of a parent: `NAME/VERSION` of the one tool that may change it. */
 export const TOOLING_ANNOTATION = "applyset.kubernetes.io/tooling";
 const GROUP_KINDS_ANNOTATION = "applyset.kubernetes.io/contains-group-kinds";
-/** The former one: plurals. */
+/** The deprecated annotation, which lists plurals. */
 const GROUP_RESOURCES_ANNOTATION = "applyset.kubernetes.io/contains-group-resources";
 const NAMESPACES_ANNOTATION = "applyset.kubernetes.io/additional-namespaces";
 
-/** Where members are looked for: sorted, each once. */
+/** The kinds and namespaces in which members are found; sorted and without duplicates. */
 export interface ApplySetInventory {
   /** `Deployment.apps`, `ConfigMap`. */
   readonly groupKinds: readonly string[];
-  /** Without the parent's own. */
+  /** Excludes the parent's own namespace. */
   readonly namespaces: readonly string[];
 }
 
-/** What a parent says; undefined where it lacks it. */
+/** The labels and annotations of a parent. Missing ones are undefined. */
 export interface ApplySetParent {
   readonly id: string | undefined;
   readonly tooling: string | undefined;
@@ -38,7 +38,7 @@ export interface ApplySetParent {
   readonly namespaces: readonly string[];
 }
 
-/** Nothing yet. */
+/** An empty inventory. */
 export const NO_INVENTORY: ApplySetInventory = { groupKinds: [], namespaces: [] };
 
 /** The id of the ApplySet whose parent is this object. */
@@ -47,7 +47,10 @@ export function applySetId({ name, namespace, kind, group }: ObjectRef): string 
   return `applyset-${hash.digest("base64url")}-v1`;
 }
 
-/** The parent of a set of ours. Its namespace is part of the id that every member carries, and commands nothing. */
+/**
+ * The parent of a Keelson set. Its namespace is part of the id on every member. Its content never controls what Keelson
+ * applies.
+ */
 export function parentRefOf({ applySetConfigMap }: SetNames): ObjectRef {
   return { group: "", kind: "ConfigMap", namespace: KUBE_SYSTEM, name: applySetConfigMap };
 }
@@ -68,13 +71,13 @@ export function parseParent({ metadata }: Pick<KubeObject, "metadata">): ApplySe
   };
 }
 
-/** The tool of a `NAME/VERSION`: all before the last slash. */
+/** The tool's name in `NAME/VERSION`: everything before the last slash. */
 export function toolNameOf(tooling: string): string {
   const slash = tooling.lastIndexOf("/");
   return slash < 0 ? tooling : tooling.slice(0, slash);
 }
 
-/** Why a parent is not the one of `id` that `tooling` may change; undefined where it is. */
+/** Why `wanted.tooling` may not use this parent for the ApplySet `wanted.id`; undefined if it may. */
 export function faultOfParent(
   { id, tooling }: ApplySetParent,
   wanted: { readonly id: string; readonly tooling: string },
@@ -85,7 +88,7 @@ export function faultOfParent(
   return id === wanted.id ? undefined : `its id ${id} does not match the id derived from its name, ${wanted.id}`;
 }
 
-/** Where these members are, for a parent in kube-system. */
+/** The inventory of these members, for a parent in kube-system. */
 export function inventoryOf(members: Iterable<ObjectRef>): ApplySetInventory {
   const groupKinds = new Set<string>();
   const namespaces = new Set<string>();
@@ -96,7 +99,7 @@ export function inventoryOf(members: Iterable<ObjectRef>): ApplySetInventory {
   return { groupKinds: sorted(groupKinds), namespaces: sorted(namespaces) };
 }
 
-/** What either holds. */
+/** The union of two inventories. */
 export function unionOf(a: ApplySetInventory, b: ApplySetInventory): ApplySetInventory {
   return {
     groupKinds: sorted([...a.groupKinds, ...b.groupKinds]),
@@ -108,7 +111,7 @@ export function isSameInventory(a: ApplySetInventory, b: ApplySetInventory): boo
   return a.groupKinds.join() === b.groupKinds.join() && a.namespaces.join() === b.namespaces.join();
 }
 
-/** The parent of a set of ours, as it is applied. kubectl wants both lists, also where they are empty. */
+/** The manifest of a set's parent. kubectl requires both lists, even if they are empty. */
 export function parentTree(
   names: SetNames,
   { tooling, inventory }: { readonly tooling: string; readonly inventory: ApplySetInventory },

@@ -13,7 +13,10 @@ export function formatEnvironment(environment: Environment): string {
   return environment.join(",") || "none";
 }
 
-/** The inverse of {@link formatEnvironment}. A name that was damaged by hand is a missing environment. */
+/**
+ * The inverse of {@link formatEnvironment}. A name that was mistyped in a manual edit is reported as a missing
+ * environment.
+ */
 export function parseEnvironment(text: string | undefined): Environment | undefined {
   if (text === undefined) return undefined;
   return text.trim() === "none" ? [] : text.split(",").map((name) => name.trim());

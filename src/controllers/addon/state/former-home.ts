@@ -13,7 +13,7 @@ import { decodeState, encodeState, SAME_SOURCE, type SavedState, STATE_KEY, STAT
 // Release a8975de kept its state in kube-system, which others can write to. What is imported from there is untrusted: it can
 // hold deletions and suspend writes, but nothing in it is applied.
 
-/** What the import works with. */
+/** The dependencies of the import. */
 export interface MovePorts {
   readonly client: KubeClient;
   readonly clock: Clock;
@@ -24,14 +24,14 @@ export interface MovePorts {
   readonly path?: string | undefined;
 }
 
-/** What an older release left in kube-system. */
+/** The state that an older release left in kube-system. */
 export interface FormerState {
   readonly state: SavedState | undefined;
   /** See `suspendingEntries`. */
   readonly control: Readonly<Record<string, string>>;
 }
 
-/** On the status ConfigMap: kube-system was checked, and never is again. */
+/** An annotation of the status ConfigMap: kube-system has been checked, and is never checked again. */
 const IMPORTED = "keelson.dev/imported";
 const STATUS = v.pipe(v.string(), v.parseJson(), v.object({ path: v.string() }));
 
@@ -60,7 +60,7 @@ export async function readFormer(ports: MovePorts, signal: AbortSignal): Promise
   return { state: holdsOf(stored, ports.path), control: control === undefined ? {} : suspendingEntries(control) };
 }
 
-/** Copies it to keelson-system, and notes that this is done. */
+/** Copies the former state to keelson-system, and records that the import is done. */
 export async function importFormer(
   ports: MovePorts,
   former: FormerState | undefined,
@@ -113,8 +113,8 @@ function formerNames(names: SetNames): SetNames {
 }
 
 /**
- * Whatever was held stays held, and nothing counts as confirmed. If the older release read the same directory, that is not
- * another source: a file that is removed with the upgrade is a normal removal.
+ * Imports only the holds: held objects stay held, and no confirmation is carried over. If the older release read the
+ * same directory, it counts as the same source, so a file that is removed with the upgrade is a normal removal.
  */
 function holdsOf(stored: OwnConfigMap, path: string | undefined): SavedState | undefined {
   const state = decodeState(stored.data[STATE_KEY]);

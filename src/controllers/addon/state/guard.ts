@@ -11,15 +11,18 @@ const TERM = "keelson.dev/term";
 const CHALLENGE = "keelson.dev/challenge";
 const ANSWER = "keelson.dev/answer";
 
-/** How long a live owner may take to answer, and how often a challenger looks. */
+/** How long a running owner may take to answer a challenge. */
 const ANSWER_WITHIN_MS = 5_000;
-/** The same of an owner in our own term: nearly always it is what we are the restart of, and add-ons wait for this. */
+/**
+ * The timeout for an owner in the same term. It is shorter, because that owner is nearly always this instance before a
+ * restart, and the add-ons are waiting.
+ */
 const TWIN_ANSWERS_WITHIN_MS = 1_000;
 const LOOK_EVERY_MS = 200;
-/** Who waits asks again after this time: an owner that was killed gives nothing up. */
+/** A waiting instance challenges again after this time, because an owner that was killed never releases its claim. */
 const ASK_AGAIN_MS = 15_000;
 
-/** What an instance acts by. Of one Lease, two terms are never at the same time. */
+/** The election that made an instance the leader. Two terms of one Lease never overlap. */
 export interface Election {
   /** `NAMESPACE/NAME`. */
   readonly lease: string;
@@ -27,22 +30,22 @@ export interface Election {
   readonly term: string;
 }
 
-/** What a guard works with. */
+/** The dependencies of a guard. */
 export interface GuardOptions {
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly names: SetNames;
   /** Unique to this process. */
   readonly instance: string;
-  /** Undefined for who acts without one. */
+  /** Undefined if the instance runs without an election. */
   readonly election?: Election | undefined;
 }
 
 /**
- * Keeps two instances apart that would both act. An election does so only for those who take part in the same one: a static
- * pod follows another Lease than a Deployment, a single pass on the leader's host leads as well, and some have none. The
- * status ConfigMap names the owner; a newcomer writes a challenge there, which a live owner, who watches that object, answers.
- * In steady state nothing is written.
+ * Prevents two instances from managing the same set. Leader election only covers instances in the same election: a
+ * static Pod and a Deployment use different Leases, a single pass on the leader's host also counts as leader, and some
+ * instances have no election. So the status ConfigMap names the owner. A new instance writes a challenge there, which a
+ * running owner sees through its watch and answers. Nothing is written in steady state.
  */
 export class InstanceGuard {
   readonly #options: GuardOptions;
@@ -51,7 +54,7 @@ export class InstanceGuard {
     this.#options = options;
   }
 
-  /** Throws `AnotherInstance` where a live owner answers; writes nothing where there is none. */
+  /** Throws `AnotherInstance` if a running owner answers. Writes nothing if there is no owner. */
   async challenge(signal: AbortSignal): Promise<void> {
     const { client, clock, names, instance } = this.#options;
     const stored = await readOwn(client, names.statusConfigMap, signal);
@@ -69,7 +72,7 @@ export class InstanceGuard {
     throw new KeelsonError("AnotherInstance", message);
   }
 
-  /** Becomes the owner, without asking. */
+  /** Becomes the owner without a challenge. */
   async announce(signal: AbortSignal, resourceVersion?: string): Promise<void> {
     const { instance, election } = this.#options;
     const by = { [LEASE]: election?.lease ?? null, [TERM]: election?.term ?? null };
@@ -95,13 +98,13 @@ export class InstanceGuard {
     }
   }
 
-  /** Whether the status ConfigMap names an owner, who may be dead. */
+  /** Whether the status ConfigMap names an owner, which may have stopped. */
   async isClaimed(signal: AbortSignal): Promise<boolean> {
     const { client, names } = this.#options;
     return ownerOf(await readOwn(client, names.statusConfigMap, signal)) !== undefined;
   }
 
-  /** Resolves when no live owner answers any more; tells `onRefused` of each that does. */
+  /** Resolves once no running owner answers. Calls `onRefused` each time one does. */
   async untilFree(onRefused: (error: KeelsonError) => void, signal: AbortSignal): Promise<void> {
     for (;;) {
       try {
@@ -114,13 +117,13 @@ export class InstanceGuard {
     }
   }
 
-  /** Answers a challenger that the status ConfigMap names; tells `onLost` where another instance took over. */
+  /** Answers a challenge in the status ConfigMap. Calls `onLost` if another instance has taken over. */
   defend(own: OwnConfigMap, onLost: (error: KeelsonError) => void, signal: AbortSignal): void {
     const { instance } = this.#options;
     const owner = ownerOf(own);
     const challenger = own.annotations[CHALLENGE];
     if (owner !== undefined && owner !== instance) {
-      // The Lease itself tells who has lost it.
+      // If the owner is in another term of the same Lease, leader election decides which instance stops.
       if (!this.#isOfAnotherTerm(own))
         onLost(new KeelsonError("AnotherInstance", `instance ${owner} took over while this one was not responding`));
     } else if (challenger !== undefined && challenger !== instance && own.annotations[ANSWER] !== challenger) {
@@ -128,7 +131,7 @@ export class InstanceGuard {
     }
   }
 
-  /** Gives the ownership up, where it is still ours. */
+  /** Releases the ownership, if this instance still has it. */
   async release(signal: AbortSignal): Promise<void> {
     const { client, names, instance } = this.#options;
     try {
@@ -139,7 +142,7 @@ export class InstanceGuard {
     }
   }
 
-  /** Resolves when the owner has given up, or it is time to ask again. */
+  /** Resolves when the owner has released the set, or it is time to challenge again. */
   async #untilOwnerGoes(signal: AbortSignal): Promise<void> {
     const { client, clock, names } = this.#options;
     const { controller, unlink } = linkedController(signal);
@@ -155,13 +158,13 @@ export class InstanceGuard {
     throwIfAborted(signal);
   }
 
-  /** Whether the owner acts by our Lease in another term: then it has lost, or we have. */
+  /** Whether the owner uses the same Lease in another term. If so, one of the two instances has lost leadership. */
   #isOfAnotherTerm({ annotations }: OwnConfigMap): boolean {
     const { election } = this.#options;
     return election !== undefined && annotations[LEASE] === election.lease && annotations[TERM] !== election.term;
   }
 
-  /** Whether the owner acts by our Lease and in our term. */
+  /** Whether the owner uses the same Lease in the same term. */
   #isTwin({ annotations }: OwnConfigMap): boolean {
     const { election } = this.#options;
     return election !== undefined && annotations[LEASE] === election.lease && annotations[TERM] === election.term;

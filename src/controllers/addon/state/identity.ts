@@ -7,33 +7,32 @@ import {
   PACKAGE_LABEL,
 } from "../../../object/index.ts";
 
-/** Names that a set's objects of ours go by; `set` is "" for the only one, else a DNS label. */
+/** The names of Keelson's own objects for one set. `set` is "" for the default set, and otherwise a DNS label. */
 export interface SetNames {
   /** Field manager of its applies. */
   readonly manager: string;
-  /** ConfigMap: what the daemon says of itself. */
+  /** The ConfigMap in which the daemon reports its status. */
   readonly statusConfigMap: string;
-  /** ConfigMap: what people tell the daemon. */
+  /** The ConfigMap with users' requests to the daemon. */
   readonly controlConfigMap: string;
-  /** ConfigMap: which set each node's directory holds. */
+  /** The ConfigMap with each node's directory digest. */
   readonly nodesConfigMap: string;
-  /** ConfigMap in kube-system: the set as other tools read it (`--applyset`). */
+  /** The ApplySet parent in kube-system, which other tools read (`--applyset`). */
   readonly applySetConfigMap: string;
-  /** Own Lease (`--leader-elect=lease`), as passed to the leader election. */
+  /** The set's name, from which leader election derives its Lease (`--leader-elect=lease`). */
   readonly set: string;
 }
 
-/** Field manager of the only set; those of named sets begin with it. */
+/** The field manager of the default set, and the prefix of those of named sets. */
 const MANAGER = "keelson";
-/** The same for the objects of packages. */
+/** Like `MANAGER`, for the objects of packages. */
 const PACKAGE_MANAGER = "keelson-package";
 
 /**
- * Namespace of Keelson's own objects. Whoever can write to them decides what is applied, with all of Keelson's rights; many
- * may write to ConfigMaps and Secrets of kube-system.
+ * The namespace of Keelson's own objects. Anyone who can write to them controls what is applied, with all of Keelson's
+ * permissions. It is not kube-system, because many clients can write ConfigMaps and Secrets there.
  */
 export const SYSTEM_NAMESPACE = "keelson-system";
-/** The cluster's own namespace. */
 export const KUBE_SYSTEM = "kube-system";
 
 /** The names of a set. */
@@ -60,13 +59,14 @@ export const APPLYSET_PART_OF_LABEL = "applyset.kubernetes.io/part-of";
 /** The ApplySet that the members of a set are marked with. */
 export interface Membership {
   readonly id: string;
-  /** Another tool keeps the parent: nothing is marked. */
+  /** Another tool owns the parent, so no object is labelled as a member. */
   readonly isRefused: boolean;
 }
 
 /**
- * How add-ons are found and proven. The class that the original prunes: mode `Reconcile`, or the older label
- * `kubernetes.io/cluster-service=true` with any mode but `EnsureExists`.
+ * The selectors and field managers that identify a set's objects. The prunable objects are the same as in
+ * kube-addon-manager: mode `Reconcile`, or the older label `kubernetes.io/cluster-service=true` with any mode except
+ * `EnsureExists`.
  */
 export function addonIdentity(names: SetNames, membership?: Membership): SetIdentity {
   const ofSet = membership === undefined ? [] : [APPLYSET_PART_OF_LABEL];
@@ -90,7 +90,7 @@ function markedWith(object: JsonObject, { id, isRefused }: Membership): JsonObje
   return { ...object, metadata: { ...metadata, labels: { ...labels, [APPLYSET_PART_OF_LABEL]: id } } };
 }
 
-// One array for each case: every live record holds one.
+// Shared arrays save memory, because every live record refers to one.
 const NO_LABELS: readonly string[] = [];
 const BY_MODE: readonly string[] = [MODE_LABEL];
 const BY_SERVICE: readonly string[] = [CLUSTER_SERVICE_LABEL];

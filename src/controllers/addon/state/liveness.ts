@@ -9,11 +9,11 @@ import { type OwnConfigMap, pollOwn, watchOwn, writeOwn } from "./own-config-map
 const ASKED = "keelson.dev/asked";
 const ANSWERED = "keelson.dev/answered";
 
-/** A daemon that watches answers within milliseconds. */
+/** A running daemon watches the ConfigMap, and answers within milliseconds. */
 const ANSWER_WITHIN_MS = 2_000;
 const LOOK_EVERY_MS = 100;
 
-/** Of which cluster and set. */
+/** Identifies the cluster and the set. */
 export interface LivenessPorts {
   readonly client: KubeClient;
   readonly clock: Clock;
@@ -21,8 +21,8 @@ export interface LivenessPorts {
 }
 
 /**
- * Answers who asks, in the status ConfigMap, whether anybody still acts for the set. In steady state a status is not
- * written, so that its age tells nothing; a heartbeat would cost writes for ever, a question costs two when it is put.
+ * Answers a liveness check in the status ConfigMap. The status is not written in steady state, so its age does not show
+ * whether the daemon is running. A heartbeat would cost constant writes; a check costs two, and only on request.
  */
 export function answerQuestion(
   { client, names }: Pick<LivenessPorts, "client" | "names">,
@@ -35,7 +35,10 @@ export function answerQuestion(
   writeOwn(client, names.statusConfigMap, write).catch(() => {});
 }
 
-/** Asks whether anybody acts for the set; undefined where we may not ask. The status ConfigMap must be there. */
+/**
+ * Checks whether a daemon manages the set. Returns undefined without permission to write the check. The status
+ * ConfigMap must exist.
+ */
 export async function askForAnswer(
   { client, clock, names }: LivenessPorts,
   signal: AbortSignal,

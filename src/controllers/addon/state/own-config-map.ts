@@ -14,25 +14,25 @@ import {
 import { compareText, isJsonObject, type KubeObject, PART_OF_LABEL } from "../../../object/index.ts";
 import { SYSTEM_NAMESPACE } from "./identity.ts";
 
-/** Served by every API server: no discovery needed. */
+/** Every API server serves ConfigMaps, so no discovery is needed. */
 export const CONFIG_MAPS: ApiResource = defineResource("v1", "ConfigMap", "configmaps");
 
-/** A ConfigMap of ours: text by key. */
+/** The content of one of Keelson's own ConfigMaps. */
 export interface OwnConfigMap {
   readonly data: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
   readonly resourceVersion: string | undefined;
-  /** The field manager that wrote each key last, where managedFields tell. */
+  /** The field manager that last wrote each key, if managedFields show it. */
   readonly writers: ReadonlyMap<string, string>;
 }
 
-/** `NAME`, or `NAMESPACE/NAME` where it is not in the namespace of ours. */
+/** Parses `NAME`, or `NAMESPACE/NAME` for a ConfigMap outside Keelson's namespace. */
 function targetOf(name: string): Target {
   const [first = "", second] = name.split("/");
   return second === undefined ? { namespace: SYSTEM_NAMESPACE, name } : { namespace: first, name: second };
 }
 
-/** Reads a ConfigMap of ours; undefined where there is none. */
+/** Reads one of Keelson's ConfigMaps; undefined if it does not exist. */
 export async function readOwn(
   client: KubeReader,
   name: string,
@@ -46,13 +46,13 @@ export async function readOwn(
   }
 }
 
-/** Whose requests, and by which clock they are waited for. */
+/** The client and the clock for polling and watching. */
 export interface OwnPorts {
   readonly client: KubeReader;
   readonly clock: Clock;
 }
 
-/** Reads it every `everyMs` until `look` finds something in it; undefined where `withinMs` pass without that. */
+/** Reads a ConfigMap every `everyMs` until `look` returns a value. Returns undefined after `withinMs`. */
 export async function pollOwn<T>(
   { client, clock }: OwnPorts,
   poll: {
@@ -72,13 +72,13 @@ export async function pollOwn<T>(
   return undefined;
 }
 
-/** Watches a ConfigMap of ours until `signal` fires. */
+/** Watches one of Keelson's ConfigMaps until `signal` aborts. */
 export async function watchOwn(
   { client, clock }: OwnPorts,
   watch: {
     readonly name: string;
     readonly onEvent: (event: ReflectorEvent<OwnConfigMap>) => void;
-    /** Without its data. Default false. */
+    /** Watches only the metadata. Default false. */
     readonly metadataOnly?: boolean;
   },
   signal: AbortSignal,
@@ -121,15 +121,16 @@ function writersOf({ metadata }: KubeObject): ReadonlyMap<string, string> {
   return writers;
 }
 
-/** What a write puts into a ConfigMap of ours; keys and annotations that are left out are not touched. */
+/** The changes to one of Keelson's ConfigMaps. Omitted keys and annotations are left unchanged. */
 export interface OwnContent {
   readonly data?: Readonly<Record<string, string | null>>;
   readonly annotations?: Readonly<Record<string, string | null>>;
 }
 
 /**
- * Writes parts of a ConfigMap of ours by a merge patch, creating it, and its namespace, where it is absent. Not an apply: the
- * parts belong to different writers (daemon, command line, challenger). With `resourceVersion` it is a compare-and-swap.
+ * Updates parts of one of Keelson's ConfigMaps with a merge patch, and creates it and its namespace if they are
+ * missing. It is not an apply, because the parts have different writers (daemon, command line, challenger). With
+ * `resourceVersion` it is a compare-and-swap.
  */
 export async function writeOwn(
   client: KubeClient,
@@ -154,7 +155,7 @@ export async function writeOwn(
   }
 }
 
-/** Creates the ConfigMap; where another writer was first, the patch goes onto theirs. */
+/** Creates the ConfigMap, or patches it if another writer has just created it. */
 export async function createOwn(
   client: KubeClient,
   name: string,

@@ -13,13 +13,13 @@ const FOLDERS = v.pipe(v.string(), v.parseJson(), v.array(v.tuple([v.string(), v
 /** Folders by package name. */
 export type PackageFolders = ReadonlyMap<string, string>;
 
-/** Reads them from the status ConfigMap. */
+/** Reads the package folders from the status ConfigMap. */
 export function packageFoldersOf(status: OwnConfigMap | undefined): PackageFolders {
   const parsed = v.safeParse(FOLDERS, status?.annotations[ANNOTATION]);
   return new Map(parsed.success ? parsed.output : []);
 }
 
-/** Writes them to it. */
+/** Writes the package folders to the status ConfigMap. */
 export async function writePackageFolders(
   { client, signal }: Term,
   names: SetNames,

@@ -14,7 +14,7 @@ beforeEach(async () => {
   client = await embeddedClient();
 });
 
-/** The client of somebody who may create nothing while `isBarred` says so. */
+/** A client whose creates are forbidden while `isBarred` returns true. */
 function barredClient(isBarred: () => boolean): KubeClient {
   const create: KubeClient["create"] = (...args) =>
     isBarred() ? Promise.reject(new KeelsonError("Forbidden", "no right")) : client.create(...args);

@@ -10,40 +10,41 @@ import { answerQuestion } from "./liveness.ts";
 import { type OwnConfigMap, watchOwn } from "./own-config-map.ts";
 import { withinInterval } from "./retry.ts";
 
-/** What a {@link SetClaim} works with. */
+/** The dependencies of a {@link SetClaim}. */
 export interface SetClaimOptions {
   readonly client: KubeClient;
   readonly clock: Clock;
-  /** No retry waits longer. */
+  /** The longest delay between retries. */
   readonly intervalMs?: number | undefined;
   readonly changeLog: ChangeLog;
   readonly names: SetNames;
   readonly instance: string;
   /** The directory. */
   readonly path?: string;
-  /** Undefined where nobody is elected. */
+  /** Undefined if there is no election. */
   readonly election: Election | undefined;
 }
 
-/** What a claim tells while it lasts. */
+/** The callbacks of a claim. */
 export interface SetClaimListener {
-  /** Another instance acts on the set. */
+  /** Called when another instance manages the set. */
   readonly onLost: (error: KeelsonError) => void;
-  /** Challenges and questions are not seen. */
+  /** Called when the watch fails, so that challenges and liveness checks are not seen. */
   readonly onUnavailable: (error: KeelsonError) => void;
-  /** Whether this instance speaks for the set: only then it answers who asks. */
+  /** Whether this instance is the active leader. Only then does it answer liveness checks. */
   readonly isLeading: () => boolean;
   /** The status ConfigMap was deleted. */
   readonly onDeleted?: () => void;
-  /** Deletes nothing while its state cannot be stored. */
+  /** Pruning is turned off in this engine while the state cannot be stored. */
   readonly engine: Pick<Engine, "setPrune">;
 }
 
 const CLAIM_BACKOFF = { baseMs: 500, maxMs: 10_000 } as const;
 
 /**
- * This instance as the one that acts on the set, during one term. Nothing is done before the set is ours. Where another one keeps
- * it by another election, we wait for its end; without any election we refuse. What an older release left is taken over first.
+ * This instance's exclusive claim on the set during one term. Nothing is applied before the set is claimed. If another
+ * instance has the set through another election, this one waits for it to end; without an election, it fails. The state
+ * of an older release is imported first.
  */
 export class SetClaim {
   readonly #options: SetClaimOptions;
@@ -54,7 +55,10 @@ export class SetClaim {
     this.#guard = new InstanceGuard(options);
   }
 
-  /** Resolves when this instance may act. Unelected, it rejects with `AnotherInstance` where another live one answers. */
+  /**
+   * Resolves when this instance may write. Without an election, it rejects with `AnotherInstance` if another running
+   * instance answers.
+   */
   async begin(listener: SetClaimListener, signal: AbortSignal): Promise<void> {
     await new Promise<void>((ready, refused) => {
       this.#claim(listener.engine, ready, signal).catch((error: unknown) => {
@@ -66,8 +70,9 @@ export class SetClaim {
   }
 
   /**
-   * The claim of a single pass: it waits for nobody, and rejects with `AnotherInstance` if a live instance responds. A forced pass
-   * runs beside that instance instead. A claim that cannot be written is only logged: the pass may be the fix for that.
+   * Claims the set for a single pass. It does not wait, and rejects with `AnotherInstance` if a running instance
+   * responds; a forced pass runs alongside that instance instead. A failure to write the claim is only logged, because
+   * the pass may be the fix for it.
    */
   async beginOnce(
     { isForced, onLost }: Pick<SetClaimListener, "onLost"> & { readonly isForced: boolean },
@@ -113,8 +118,8 @@ export class SetClaim {
   }
 
   /**
-   * Makes the set ours, again and again until that is written. Calls `ready` when add-ons may be applied: also where the state
-   * may not be stored, so that they are kept true all the same.
+   * Retries until the claim is written. Calls `ready` when add-ons may be applied, which includes the case that the
+   * state cannot be stored, so that they are still reconciled.
    */
   async #claim(engine: SetClaimListener["engine"], ready: () => void, signal: AbortSignal): Promise<void> {
     const { clock, changeLog, election } = this.#options;
@@ -122,7 +127,7 @@ export class SetClaim {
     for (let isActing = false; ; ) {
       try {
         await moveIn(this.#options, signal);
-        // Whoever acts already cannot wait with that.
+        // An instance that is already applying cannot wait for the other one.
         const refuses = election === undefined || isActing;
         await (refuses ? this.#guard.challenge(signal) : this.#guard.untilFree((by) => this.#sayWaiting(by), signal));
         await this.#guard.announce(signal);
@@ -139,7 +144,7 @@ export class SetClaim {
         };
         const message = "cannot claim this set in {configMap}: {error}; nothing is deleted until the claim succeeds";
         changeLog.report({ key: "claim", level: "warn", message, fields });
-        // An elected one is needed, perhaps to mend what refuses the write.
+        // An elected leader must proceed, because it may have to fix whatever rejects the write.
         if (election !== undefined || isKeelsonError(error, "Forbidden")) {
           isActing = true;
           engine.setPrune(false);

@@ -9,7 +9,7 @@ export class TermClients {
   readonly reader: KubeReader;
   /** For parts that outlive a term. Outside one, each write fails with `NotLeader` before it is sent. */
   readonly fenced: KubeClient;
-  /** The one exception besides the Lease: a follower, too, notes what its directory contains. */
+  /** The only exception besides the Lease: followers also record their directory digest. */
   readonly forNodeNote: KubeClient;
   #term: Pick<ManagedTerm, "check"> | undefined;
 

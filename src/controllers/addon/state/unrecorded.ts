@@ -4,7 +4,7 @@ import type { Term } from "../../../controller/index.ts";
 import type { SetNames } from "./identity.ts";
 import { type OwnConfigMap, writeOwn } from "./own-config-map.ts";
 
-/** The add-ons whose version is newer than the revision `after`. Any later revision makes it void. */
+/** The add-ons whose version is newer than the revision `after`. Any later revision makes this record obsolete. */
 export interface Unrecorded {
   readonly after: number;
   readonly addons: readonly string[];
@@ -19,7 +19,7 @@ const SCHEMA = v.pipe(
   v.object({ after: v.number(), addons: v.array(v.string()), node: v.optional(v.string()) }),
 );
 
-/** Reads it from the status ConfigMap. */
+/** Reads the unrecorded add-ons from the status ConfigMap. */
 export function unrecordedOf(status: OwnConfigMap | undefined): Unrecorded | undefined {
   const parsed = v.safeParse(SCHEMA, status?.annotations[ANNOTATION]);
   return parsed.success ? parsed.output : undefined;
@@ -30,7 +30,7 @@ export function unrecordedSince(newest: number | undefined, stored: Unrecorded |
   return stored !== undefined && stored.after === newest ? stored.addons : [];
 }
 
-/** Writes it to the status ConfigMap. */
+/** Writes the unrecorded add-ons to the status ConfigMap. */
 export async function writeUnrecorded({ client, signal }: Term, names: SetNames, value: Unrecorded): Promise<void> {
   const annotations = { [ANNOTATION]: value.addons.length === 0 ? null : JSON.stringify(value) };
   await writeOwn(client, names.statusConfigMap, { annotations, manager: `${names.manager}-status`, signal });
