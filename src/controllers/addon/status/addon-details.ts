@@ -4,17 +4,20 @@ import type { FieldChange, JsonObject, ObjectRef } from "../../../object/index.t
 import type { Descriptor, ShownValue } from "../../../source/index.ts";
 import type { Dependency } from "../candidates/rules.ts";
 
-/** What is known about an add-on beyond its status. */
+/** The data about an add-on that is not in its status. */
 export interface AddonDetails {
-  /** Of a valid package, with its overrides. */
+  /** The descriptor with its overrides, if the add-on is a valid package. */
   readonly descriptor: Descriptor | undefined;
   readonly hooks: readonly HookReport[];
   /** The overrides of its descriptor. */
   readonly overrides: readonly { readonly origin: Origin; readonly patch: JsonObject }[];
-  /** The masked values of its chart, if it has one. These two are computed only for its own page. */
+  /**
+   * The masked values of its chart, if it has one. `values` and `pending` are functions, because only the add-on's own
+   * page needs them.
+   */
   readonly values: () => readonly ShownValue[] | undefined;
   readonly pending: () => readonly PendingChange[];
-  /** Of the whole set. */
+  /** The dependencies of the whole set. */
   readonly dependencies: readonly Dependency[];
 }
 

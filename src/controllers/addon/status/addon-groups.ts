@@ -1,9 +1,9 @@
-// The short form in which the status ConfigMap keeps the state of add-ons that it has no room to describe. Pure.
+// A short form for the state of add-ons that do not fit into the status ConfigMap in full. Pure.
 import { compareText } from "../../../object/index.ts";
 import { addonNamed } from "../state/addon.ts";
 import type { AddonGroup, AddonStatus, StatusReport } from "./status-reports.ts";
 
-/** The first add-ons whose short form fits into so many bytes, grouped by state. */
+/** The first add-ons whose short form fits into `bytes`, grouped by state. */
 export function groupedAddons(addons: readonly AddonStatus[], bytes: number): readonly AddonGroup[] {
   const groups = new Map<string, AddonGroup & { readonly addons: string[] }>();
   let left = bytes;
@@ -19,7 +19,7 @@ export function groupedAddons(addons: readonly AddonStatus[], bytes: number): re
   return [...groups.values()];
 }
 
-/** A stored status with its grouped add-ons among the others. */
+/** Expands the grouped add-ons of a stored status into its list of add-ons. */
 export function withGroupedAddons({ moreAddons, ...report }: StatusReport): StatusReport {
   if (moreAddons === undefined) return report;
   const more = moreAddons.flatMap(({ addons, ...shared }) =>

@@ -3,7 +3,7 @@ import { canonicalJson, compareText, isJsonObject, type JsonObject } from "../..
 import { latestReverted, revertedBy } from "./reverted-drift.ts";
 import type { ChangeNote, RevertedDrift, StatusReport } from "./status-reports.ts";
 
-/** What was last done for the objects of one file. */
+/** The last change and the last reverted drift among one file's objects. */
 export interface Noted {
   readonly lastChange?: ChangeNote;
   readonly lastDrift?: ChangeNote;
@@ -22,7 +22,7 @@ export class ChangeMemory {
   #reverted: readonly RevertedDrift[] = [];
   #recent: readonly ChangeNote[] = [];
 
-  /** Takes in what a status (JSON) remembers, as far as nothing newer is known; a damaged one says nothing. */
+  /** Merges in the changes from a stored status (JSON), unless newer ones are known. A damaged status is ignored. */
   restore(text: string | undefined): void {
     const before = parsed(text);
     this.#all = merged(noted(before), this.#all);
@@ -37,7 +37,7 @@ export class ChangeMemory {
     }
   }
 
-  /** Takes note of an executed step; one that failed or changed nothing leaves no trace. */
+  /** Records an executed step, unless it failed or changed nothing. */
   note(change: Change): void {
     const { outcome, step, ref, origin, at, reason } = change;
     if (outcome === "failed" || outcome === "unchanged" || outcome === "skipped") return;
@@ -56,7 +56,7 @@ export class ChangeMemory {
     if (origin !== undefined) this.#files.set(origin.file, { ...this.#files.get(origin.file), ...noted });
   }
 
-  /** Of the whole set. */
+  /** The changes of the whole set. */
   get all(): Noted & Pick<StatusReport, "reverted" | "recent"> {
     const [reverted, recent] = [this.#reverted, this.#recent];
     return { ...this.#all, ...(reverted.length > 0 && { reverted }), ...(recent.length > 0 && { recent }) };
@@ -66,7 +66,7 @@ export class ChangeMemory {
     return this.#files.get(file) ?? NOTHING;
   }
 
-  /** Forgets files that are no more. */
+  /** Forgets all files except these. */
   keep(files: ReadonlySet<string>): void {
     for (const file of this.#files.keys()) if (!files.has(file)) this.#files.delete(file);
   }
@@ -99,7 +99,7 @@ function merged(before: Noted, now: Noted): Noted {
   return { ...(lastChange === undefined ? {} : { lastChange }), ...(lastDrift === undefined ? {} : { lastDrift }) };
 }
 
-/** Times are ISO 8601 in UTC: their order is that of their texts. */
+/** Times are ISO 8601 in UTC, so they can be compared as strings. */
 function later(a: ChangeNote | undefined, b: ChangeNote | undefined): ChangeNote | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   return a.at > b.at ? a : b;

@@ -9,7 +9,7 @@ import { activeChart } from "../versions/desired.ts";
 import type { AddonRecords } from "../versions/records.ts";
 import { problemReports } from "./status.ts";
 
-/** Before the engine is built: nothing is known. */
+/** The metrics before the engine exists. */
 const NOTHING_YET: EngineFigures = {
   isSynced: false,
   isReachable: false,
@@ -26,7 +26,7 @@ const NOTHING_YET: EngineFigures = {
   unavailableKinds: 0,
 };
 
-/** The parts of the controller that are counted. */
+/** The parts of the controller that metrics are read from. */
 export interface CountedParts {
   readonly engine: { readonly desired: Pick<DesiredSet, "remarks">; figures(): EngineFigures };
   readonly revisions: { readonly newest: number | undefined; readonly made: number } | undefined;
@@ -37,7 +37,7 @@ export interface CountedParts {
   readonly pauses: { readonly current: readonly unknown[] };
 }
 
-/** The controller in numbers; `parts` are undefined before the cluster has answered. */
+/** The controller's metrics. `parts` is undefined until the cluster has responded. */
 export function controllerFigures(of: {
   readonly parts: CountedParts | undefined;
   /** See `StatusInput.errors`. */
@@ -47,7 +47,7 @@ export function controllerFigures(of: {
 }): ControllerFigures {
   const { parts, errors, leader, journal } = of;
   const directory = parts?.pipeline.current;
-  // Kinds that are unavailable have a figure of their own.
+  // Unavailable kinds have their own metric.
   const told = { remarks: parts?.engine.desired.remarks ?? [], unavailable: new Map<string, never>() };
   return {
     controller: "addon",

@@ -2,16 +2,16 @@ import type { HealthComponent } from "../../../controller/index.ts";
 import type { EngineStatus } from "../../../converge/index.ts";
 import type { SnapshotState } from "../../../manifest/index.ts";
 
-/** What health is judged by. */
+/** The input of the health checks. */
 export interface HealthInput {
-  /** Undefined while the start-up waits are on. */
+  /** Undefined during the startup waits. */
   readonly engine: Pick<EngineStatus, "isReachable" | "isSynced"> | undefined;
-  /** Whether the API server answered the last request; undefined where nobody tells. */
+  /** Whether the API server responded to the last request; undefined if that is not tracked. */
   readonly isAnswering: boolean | undefined;
   readonly source: SnapshotState | undefined;
 }
 
-/** The parts of health, but for who leads. Pure. */
+/** The health checks, except the one for leadership. Pure. */
 export function healthComponents(input: HealthInput): readonly HealthComponent[] {
   return [api(input), caches(input), source(input)];
 }

@@ -47,7 +47,7 @@ class FindingTable {
   readonly findings: HeldFinding[] = [];
   readonly #places: Map<string, number> = new Map();
 
-  /** The first entries that fit into so many bytes together with their new findings. */
+  /** The first entries that fit into `bytes` together with their new findings. */
   within<S, T>(
     sources: readonly S[],
     bytes: number,
@@ -114,7 +114,7 @@ function sizeOf(item: unknown): number {
   return Buffer.byteLength(JSON.stringify(item)) * 1.2 + 40;
 }
 
-/** The first items whose indented JSON fits into so many bytes. */
+/** The first items whose indented JSON fits into `bytes`. */
 export function within<T>(items: readonly T[], bytes: number): readonly T[] {
   let left = bytes;
   const fitting: T[] = [];

@@ -22,22 +22,24 @@ import { type SetNames, SYSTEM_NAMESPACE } from "../state/identity.ts";
 import { explainRemoval } from "./held-explanation.ts";
 import type { Spectator } from "./view.ts";
 
-/** Where a reporter says things. */
+/** The outputs of a reporter. */
 export interface AddonReporterOptions {
   readonly log: Logger;
-  /** Says a thing once until it changes. */
+  /** Logs each message once until it changes. */
   readonly changeLog: ChangeLog;
   readonly recorder: EventRecorder;
   readonly names: SetNames;
-  /** Prune holds an object back that it did not hold back before: for the journal. */
+  /** Called when an object's prune is newly held, for the journal. */
   readonly onHoldBack?: (kept: EngineStatus["kept"][number]) => void;
   readonly spectator?: Spectator | undefined;
 }
 
-/** Puts what the engine and the source tell into log lines and Events: changes once each, unchanged objects never. */
+/**
+ * Turns engine and source events into log lines and Events. Each change is reported once, and unchanged objects never.
+ */
 export class AddonReporter implements EngineListener {
   readonly #options: AddonReporterOptions;
-  /** What was said of the source, so that what is over can be forgotten. */
+  /** The keys of the messages logged about the source, so that resolved ones can be cleared. */
   #sourceKeys: ReadonlySet<string> = new Set();
   #holdKeys: ReadonlySet<string> = new Set();
   #pauseKeys: ReadonlySet<string> = new Set();
@@ -70,7 +72,7 @@ export class AddonReporter implements EngineListener {
     this.#warnOfRival(change);
   }
 
-  /** Where a controller that never gives up has set a field, the first repair already says how it ends. */
+  /** If a known controller set the drifted field, it will do so again, so the first revert already logs advice. */
   #warnOfRival({ step: { reason }, key, ref, origin }: Change): void {
     if (reason.kind !== "drifted") return;
     for (const { path, owner } of reason.fields) {
@@ -151,7 +153,7 @@ export class AddonReporter implements EngineListener {
     this.#options.log.error(message, { object: describeRef(parseRefKey(key)) });
   }
 
-  /** Problems, warnings and remarks of the source: each once until it changes. */
+  /** Logs the source's problems, warnings and remarks, each once until it changes. */
   onDirectory(directory: AddonSnapshot): void {
     const keys = new Set<string>();
     for (const { key, level, message, place, event } of sayings(directory)) {
@@ -164,7 +166,7 @@ export class AddonReporter implements EngineListener {
     this.#sourceKeys = keys;
   }
 
-  /** What shows only beside the other objects or beside the cluster. */
+  /** Logs the problems that appear only when objects are compared with each other or with the cluster. */
   onDeclared(remarks: readonly SetRemark[]): void {
     for (const { key, code, severity, message, origin } of remarks) {
       const level = severity === "error" ? "error" : "warn";
@@ -178,13 +180,13 @@ export class AddonReporter implements EngineListener {
     }
   }
 
-  /** Logs what is newly held or paused. */
+  /** Logs the objects that are newly held or paused. */
   onEngineStatus({ kept, paused }: EngineStatus): void {
     this.#holds(kept);
     this.#paused(paused);
   }
 
-  /** Objects that prune holds until somebody decides: each once, until its reason changes or it is held no longer. */
+  /** Logs each prune that waits for a confirmation once, until its reason changes or it is no longer held. */
   #holds(kept: EngineStatus["kept"]): void {
     const keys = new Set<string>();
     for (const each of kept) {
@@ -213,7 +215,7 @@ export class AddonReporter implements EngineListener {
     this.#holdKeys = keys;
   }
 
-  /** What is not done because it is paused: each once, until it is another thing or done. */
+  /** Logs each step that a pause skips once, until the step changes or runs. */
   #paused(paused: EngineStatus["paused"]): void {
     const keys = new Set<string>();
     for (const { step, until } of paused) {
@@ -264,7 +266,7 @@ export class AddonReporter implements EngineListener {
     this.#options.recorder.record({ regarding: { apiVersion, kind, namespace, name, uid }, type, action, ...text });
   }
 
-  /** A file has no object: its Events are about the status ConfigMap. */
+  /** A file is not an object, so its Events refer to the status ConfigMap. */
   #sourceEvent(reason: string, note: string): void {
     const name = this.#options.names.statusConfigMap;
     const regarding = { apiVersion: "v1", kind: "ConfigMap", namespace: SYSTEM_NAMESPACE, name };
@@ -283,7 +285,7 @@ const ACTIONS: Readonly<Record<Change["step"]["kind"], string>> = {
   release: "Release",
 };
 
-/** The Event of a step that was done. A first convergence makes many alike: those are minor. */
+/** The Event for a completed step. The first sync produces many similar ones, which are marked as minor. */
 function eventOf({ outcome, step }: Change, note: string): EventText {
   const { reason } = step;
   if (reason.kind === "drifted") {
@@ -296,18 +298,18 @@ function eventOf({ outcome, step }: Change, note: string): EventText {
   return { reason: outcome === "created" ? "Created" : "Configured", note, isMinor: true };
 }
 
-/** An object that nobody declares any more is known by group and kind; all kinds that are pruned have a version 1. */
+/** For an object that is no longer declared, only group and kind are known. All pruned kinds have a version v1. */
 function apiVersionIn({ group }: { readonly group: string }): string {
   return apiVersionOf({ group, version: "v1" });
 }
 
-/** One thing to say about the source. */
+/** One message about the source. */
 interface Saying {
   readonly key: string;
   readonly level: "info" | "warn" | "error";
   readonly message: string;
   readonly place?: Place;
-  /** Reason of the Event that goes with it. */
+  /** The reason of the accompanying Event. */
   readonly event?: string;
 }
 

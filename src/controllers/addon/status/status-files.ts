@@ -3,17 +3,17 @@ import { type Engine, readinessIn } from "../../../converge/index.ts";
 import type { ChangeMemory } from "./change-memory.ts";
 import type { FileState, FileStatus, ProblemReport, UnreadyReport } from "./status-reports.ts";
 
-/** The objects of an engine, and how each stands. */
+/** An engine's objects and their states. */
 export type KnownObjects = Pick<Engine, "object" | "objects" | "standingOf" | "addonOf">;
 
-/** What the state of each file is worked out from. */
+/** The data from which each file's state is computed. */
 export interface FilesInput {
   readonly known: KnownObjects;
   readonly problems: readonly ProblemReport[];
   readonly memory: ChangeMemory | undefined;
 }
 
-/** Objects that a file is shown to wait for. */
+/** The number of unready objects that are listed for a file. */
 const SHOWN = 3;
 
 interface Tally {
@@ -26,7 +26,7 @@ interface Tally {
   readonly unready: UnreadyReport[];
 }
 
-/** One line for each file (an add-on, as a rule): how many objects, how many as declared, how many ready. Pure. */
+/** One status for each file, with its numbers of objects, objects in sync and ready objects. Pure. */
 export function fileStatuses(input: FilesInput): readonly FileStatus[] {
   const { known, memory } = input;
   const tallies = new Map<string, Tally>();
@@ -48,7 +48,7 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
     tally.objects += 1;
     if (isTroubled) tally.failed += 1;
     if (isConverged) tally.converged += 1;
-    // Of what only its metadata was seen of (an EnsureExists object without labels) it is enough that it is there.
+    // If only the metadata is known (an unlabelled EnsureExists object), the object is ready once it exists.
     const readiness = readinessIn(row) ?? "Current";
     if (readiness === "Current") tally.ready += 1;
     else if (tally.unready.length < SHOWN)
@@ -87,7 +87,7 @@ function stateOf({ objects, converged, ready, failed, problems, unready }: Tally
   return ready < objects ? "waiting" : "ready";
 }
 
-/** Files in the order of what a reader should see where not all can be shown: trouble first. */
+/** Sorts by urgency, so that failures remain visible if the list is truncated. */
 export function byUrgency<T extends Pick<FileStatus, "state">>(files: readonly T[]): readonly T[] {
   return [...files].sort((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state));
 }

@@ -4,11 +4,14 @@ import { isAddonFile } from "../state/addon.ts";
 
 /** The overrides of a set. Their errors are listed with the other problems. */
 export interface OverridesReport {
-  /** The first of {@link paths}, or else the folder of the first environment: with it, older releases keep the stored overrides. */
+  /**
+   * The first of {@link paths}, or else the first environment's folder. Older releases keep the stored overrides only
+   * if this is set.
+   */
   readonly path: string;
   /** Each `--overrides`, absolute. Older releases leave it out. */
   readonly paths?: readonly string[];
-  /** In a status: of the files that the cluster has a copy of. */
+  /** Only in a status: the digest of the files that the cluster has a copy of. */
   readonly digest?: string;
   /** Overrides without a target, and fields that are overridden twice: the first 50. */
   readonly warnings: readonly { readonly file: string; readonly line: number; readonly message: string }[];

@@ -56,9 +56,9 @@ describe("StatusWriter", () => {
   const writes = (): number => server.requests.filter((request) => !request.startsWith("GET")).length;
   const written = (): { summary: { desired: number } } =>
     JSON.parse(server.objects.get(MAP)?.data["status.json"] ?? "{}");
-  /** Lets the writer's requests come back; they are real, its timers are not. */
+  /** Waits for the writer's requests, which are real although its timers are not. */
   const settled = (count: number): Promise<void> => vi.waitFor(() => expect(writes()).toBe(count), { interval: 2 });
-  /** Gives a write that should not be the time to show. */
+  /** Gives an unexpected write time to appear. */
   async function quiet(): Promise<void> {
     await clock.advance(60_000);
     await server.client.raw("GET", "/marker").catch(() => {});

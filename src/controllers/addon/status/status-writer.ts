@@ -9,39 +9,41 @@ import { decodeState, encodeState, type SavedState, STATE_KEY, STATUS_KEY } from
 import { type StatusInput, statusContent, urgentContent } from "./status.ts";
 import type { StatusReport } from "./status-reports.ts";
 
-/** What a writer works with. */
+/** The dependencies of a status writer. */
 export interface StatusWriterOptions {
   readonly clock: Clock;
-  /** No retry waits longer. */
+  /** The longest delay between retries. */
   readonly intervalMs?: number | undefined;
   readonly names: SetNames;
-  /** Computes what there is to say now; with `isUrgentOnly` no more than what is worth a write at once. */
+  /** Computes the current status. With `isUrgentOnly`, only the parts whose change needs an immediate write. */
   readonly report: (options?: Pick<StatusInput, "isUrgentOnly">) => StatusReport;
   readonly state: () => SavedState;
-  /** The ConfigMap has this state now. */
+  /** Called after this state was written to the ConfigMap. */
   readonly onStored?: (state: SavedState) => void;
   readonly onError: (error: KeelsonError) => void;
-  /** Told of each report that is computed. */
+  /** Called with each computed report. */
   readonly onReport?: (report: StatusReport) => void;
 }
 
-/** Changes come in bursts: they are written together, this long after the first. */
+/** Changes come in bursts, so they are written together, this long after the first. */
 const TOGETHER_MS = 1_000;
-/** While much is under way each status is soon outdated, and each looks at every object. */
+/**
+ * The longer delay while the engine is busy: each status would soon be outdated, and computing it reads every object.
+ */
 const UNDER_WAY_MS = 5_000;
 const RETRY = { baseMs: 10_000, maxMs: 10_000, jitter: 0 } as const;
-/** Readiness flaps and drift comes in rows: where nothing else moved, they wait for each other this long. */
+/** Readiness flaps and drift comes in bursts. If nothing else has changed, such changes are batched for this long. */
 const CALM_MS = 5_000;
-/** Above so many characters nobody reads it in an editor, and indents only cost. */
+/** A longer status is not indented: it is too long to read, and indentation only adds size. */
 const INDENTED = 200_000;
 
-/** Keeps the status ConfigMap current: one write for a burst of changes, none where nothing differs. */
+/** Keeps the status ConfigMap up to date, with one write for a burst of changes and none if nothing differs. */
 export class StatusWriter {
   readonly #options: StatusWriterOptions;
   readonly #burst: Burst;
-  /** Digest of what was written: the text is large where there are thousands of objects. */
+  /** The digest of the last write. The text itself is large if there are thousands of objects. */
   #written = "";
-  /** The part of what was written that is worth a write at once, and when (monotonic) that was. */
+  /** The urgent part of the last write; `#writtenAt` is its monotonic time. */
   #urgent = "";
   #writtenAt = Number.NEGATIVE_INFINITY;
   #isUnderWay = false;
@@ -62,19 +64,19 @@ export class StatusWriter {
     });
   }
 
-  /** Writes from now on, until the term ends. Another leader may have written since what is known was read. */
+  /** Starts writing for this term. The ConfigMap is read again first, because another leader may have written it. */
   begin(term: Term): void {
     this.#mustRead = true;
     this.#burst.begin(term);
   }
 
-  /** Something may have changed. `isAwaited`: a step, or a user's `keelson wait`, depends on its being stored soon. */
+  /** Schedules a write. Set `isAwaited` if a step or a user's `keelson wait` needs it soon. */
   changed(isAwaited = false): void {
     this.#isAwaited ||= isAwaited;
     this.#burst.changed(this.#isUnderWay && !isAwaited ? UNDER_WAY_MS : TOGETHER_MS);
   }
 
-  /** Writes what is due now. Rejects where that fails. */
+  /** Writes any pending change now. Rejects if that fails. */
   async flush(term: Term): Promise<void> {
     const { names, report, state } = this.#options;
     if (this.#mustRead) {
@@ -84,7 +86,7 @@ export class StatusWriter {
     await this.#write(report(), state(), term);
   }
 
-  /** What is due now, unless it can wait; then it is written later. */
+  /** Writes a pending change now if it is urgent, and otherwise later. */
   async #flushSoon(term: Term): Promise<ReconcileOutcome> {
     const { report, state, clock } = this.#options;
     const rest = this.#writtenAt + CALM_MS - clock.monotonic();
@@ -119,7 +121,7 @@ function textOf(report: StatusReport): string {
   return text.length > INDENTED ? text : JSON.stringify(report, undefined, 2);
 }
 
-/** The digest of what is stored, as a new status is compared with it; "" where it cannot be read. */
+/** The digest of the stored status, for comparison with a new one; "" if it cannot be read. */
 function contentOf(stored: OwnConfigMap | undefined): string {
   const status = stored?.data[STATUS_KEY];
   const decoded = decodeState(stored?.data[STATE_KEY]);

@@ -4,7 +4,7 @@ import type { ManifestObject } from "../../../manifest/index.ts";
 import { groupVersionKindOf, refKey } from "../../../object/index.ts";
 import type { WaitingObject, WaitingReport } from "./status-reports.ts";
 
-/** Objects that are listed one by one; the numbers count all. */
+/** The number of objects that are listed. The counts include all. */
 const SHOWN = 100;
 
 interface Member extends SetMember {
