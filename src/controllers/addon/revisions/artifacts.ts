@@ -17,7 +17,7 @@ export function activeArtifact(decided: Decided | undefined): Artifact | undefin
   return version?.kind === "revision" ? version.revision.artifact : decided?.directory.snapshot.artifact;
 }
 
-/** What a status says about artifacts. Pure. */
+/** The artifact fields of a status. Pure. */
 export function artifactReport(
   decided: Decided | undefined,
   pins: AddonRecords["pins"],

@@ -7,7 +7,7 @@ import type { Facts } from "../versions/decide.ts";
 import type { RecordsPorts } from "../versions/records.ts";
 import type { Lag, NodeSets } from "./node-sets.ts";
 
-/** What a {@link LagCheck} works with. */
+/** The dependencies of a {@link LagCheck}. */
 export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
   /** Undefined if the source is not a node's own directory. */
   readonly nodes: Pick<NodeSets, "look"> | undefined;
@@ -27,14 +27,17 @@ const UPGRADED_MS = 10_000;
 const TRANSIENT = ["Unreachable", "Timeout", "ServerError", "TooManyRequests", "Unauthorized"] as const;
 
 /**
- * Finds out whether this node's files may be older than the cluster's: its directory in a rolling upgrade, or its artifact
- * while the tag cannot be checked.
+ * Detects whether this node's files may be older than the cluster's: a directory during a rolling upgrade, or an
+ * artifact while its tag cannot be checked.
  */
 export class LagCheck {
   readonly #ports: LagCheckPorts;
   #directory: AddonSnapshot | undefined;
   #lag: Facts["lag"];
-  /** What is active while the source fails. A leader that had the newest files when it began needs none. */
+  /**
+   * The revision that stays active while the source fails. Not needed if this leader had the newest files when the
+   * failure began.
+   */
   #fallback: Facts["lag"];
   #isKnown = false;
   #cancel: () => void = () => {};
@@ -118,7 +121,10 @@ export class LagCheck {
     }
   }
 
-  /** A lag ends if the directory has changed and settled, or if two checks in a row find no node ahead. `why` names the first half. */
+  /**
+   * A lag ends once the directory has changed and settled, or two checks in a row find no node ahead. `why` is set once
+   * the change or the first such check has happened.
+   */
   #checkLater(why: string | undefined): void {
     this.#cancel();
     if (this.#lag !== undefined) this.#cancel = this.#ports.clock.after(UPGRADED_MS, () => void this.#checkAgain(why));

@@ -10,10 +10,13 @@ import { type OwnConfigMap, readOwn, writeOwn } from "../state/own-config-map.ts
 import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
 import type { SetDigests } from "./set-digests.ts";
 
-/** Of a directory that declares nothing: a node that is new, or whose disk is not mounted. */
+/** The digest of a directory that declares nothing, as on a new node or with an unmounted disk. */
 const NOTHING = setDigest([]);
 
-/** The digests of the directories of deleted revisions, shortened, oldest first. Earlier releases take every data key for a node. */
+/**
+ * The shortened directory digests of deleted revisions, oldest first. An annotation, because earlier releases treat
+ * every data key as a node.
+ */
 const EXPIRED_ANNOTATION = "keelson.dev/expired-directories";
 const MAX_EXPIRED = 1_000;
 const SHORT_DIGEST = 15;
@@ -31,7 +34,7 @@ export interface Lag {
   readonly unrecorded?: readonly string[];
 }
 
-/** What {@link lagOf} compares. */
+/** The input of {@link lagOf}. */
 export interface LagInput {
   readonly node: string;
   /** Digest of this node's directory. */
@@ -59,7 +62,7 @@ export function lagOf({ node, directory, revisions, noted, expired = [], unrecor
   if (!isKnown(directory)) return undefined;
   const changed = unrecordedSince(newest.revision, unrecorded);
   const isNewest = newest.digest === directory;
-  // The newest revision is superseded only by what its last leader has applied since.
+  // If this node has the newest revision, only the last leader's unrecorded changes can be ahead of it.
   const others = [...noted].filter(
     ([name]) => name !== node && (!isNewest || (changed.length > 0 && name === unrecorded?.node)),
   );
@@ -76,12 +79,12 @@ export function lagOf({ node, directory, revisions, noted, expired = [], unrecor
 
 const NODES = defineResource("v1", "Node", "nodes", { namespaced: false });
 
-/** What {@link NodeSets} work with. */
+/** The dependencies of {@link NodeSets}. */
 export interface NodeSetsPorts {
   readonly client: KubeClient;
   readonly store: Pick<RevisionStore, "list" | "members">;
   readonly names: SetNames;
-  /** A plan notes nothing, and compares only a node that has a note: any other host is a workstation. */
+  /** A plan records nothing, and compares only a node that has an entry. Any other host is a workstation. */
   readonly isReadOnly: boolean;
   readonly digests: SetDigests;
   readonly unrecorded: () => Unrecorded | undefined;
@@ -92,22 +95,22 @@ export interface NodeSetsPorts {
 }
 
 /**
- * Which set each control-plane node's directory holds, as its daemon notes it, followers too: in a rolling upgrade the lead
- * may move to a node that has not got the new release yet.
+ * Tracks the directory digest of each control-plane node. Followers record theirs too, because during a rolling upgrade
+ * leadership may fail over to a node that does not have the new release yet.
  */
 export class NodeSets {
   readonly #ports: NodeSetsPorts;
   #noted: Digest | undefined;
   /** The directories that this process knows of, oldest first. */
   #known: readonly string[] = [];
-  /** Notes are written one after the other: the last one stands. */
+  /** Serialises the writes, so that the last one wins. */
   #turn: Promise<void> = Promise.resolve();
 
   constructor(ports: NodeSetsPorts) {
     this.#ports = ports;
   }
 
-  /** Notes what this node's directory contains. `desired` is its objects, if they are resolved already. */
+  /** Records this node's directory digest. `desired` has its objects, if they are already resolved. */
   async note(
     { addons, packageInputs }: AddonSnapshot,
     desired: DesiredSet | undefined,
@@ -117,7 +120,7 @@ export class NodeSets {
     await this.#note(digests.of(desired ?? (await resolve(addons.input, signal)), packageInputs).digest, signal);
   }
 
-  /** Notes what this node's directory contains, and reports whether it lags behind the cluster now. */
+  /** Records this node's directory digest, and reports whether it lags behind the cluster now. */
   async look({ addons, packageInputs, packageAliases }: AddonSnapshot, signal: AbortSignal): Promise<Lag | undefined> {
     const { client, store, names, node } = this.#ports;
     const own = await readOwn(client, names.nodesConfigMap, signal);
@@ -162,7 +165,10 @@ export class NodeSets {
     await writeOwn(client, names.nodesConfigMap, write);
   }
 
-  /** After the notes and revisions were lost: a node that is down must still be found to lag when it returns. */
+  /**
+   * Stores the digests again after the state was lost, so that a node that is down is still detected as lagging when it
+   * returns.
+   */
   async storeAgain(signal: AbortSignal): Promise<void> {
     const own = this.#noted;
     if (own === undefined) return;
@@ -174,8 +180,8 @@ export class NodeSets {
   }
 
   /**
-   * The set that a directory counts as. One that no revision has may be an old one with a fault, such as a file that broke: all
-   * that it holds is in a superseded revision then, and not in the newest.
+   * The set that a directory is treated as. A directory that matches no revision may be an old one with an error, such
+   * as a broken file. In that case a superseded revision contains all its objects, and the newest does not.
    */
   async #standsFor(
     {
@@ -198,7 +204,7 @@ export class NodeSets {
     return own;
   }
 
-  /** Whether a revision has all plain objects of a set, as they are there. One that is damaged, or gone by now, tells nothing. */
+  /** Whether a revision contains all plain objects of a set, unchanged. False if the revision is damaged or deleted. */
   async #holdsAll(revision: number, { objects }: DesiredSet, signal: AbortSignal): Promise<boolean> {
     try {
       const plain = new Map([...objects].filter(([, { manifest }]) => manifest.package === undefined));
@@ -210,14 +216,14 @@ export class NodeSets {
     }
   }
 
-  /** Without a directory, it writes the last note again. */
+  /** Without a directory, writes the last digest again. */
   #note(directory: Digest | undefined, signal: AbortSignal): Promise<void> {
     const turn = this.#turn.then(() => this.#write(directory, signal));
     this.#turn = turn.catch(() => {});
     return turn;
   }
 
-  /** One write a change, none where it stands there. */
+  /** Writes once per change, and not at all if the ConfigMap already has the digest. */
   async #write(changed: Digest | undefined, signal: AbortSignal): Promise<void> {
     const directory = changed ?? this.#noted;
     if (directory === undefined || this.#noted === changed || this.#ports.isReadOnly) return;
@@ -236,7 +242,10 @@ export class NodeSets {
     this.#known = appended(this.#known, [directory]);
   }
 
-  /** Whether a node was taken out of the cluster. Where this one is not found by its name either, nothing is proven. */
+  /**
+   * Whether a node was removed from the cluster. If this node cannot be found by its name either, absence proves
+   * nothing.
+   */
   async #isGone(name: string, signal: AbortSignal): Promise<boolean> {
     if ((await this.#look(name, signal)) !== "absent") return false;
     return (await this.#look(this.#ports.node, signal)) === "there";

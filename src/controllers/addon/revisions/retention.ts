@@ -11,7 +11,7 @@ import {
 } from "../../../history/index.ts";
 import type { NodeSets } from "./node-sets.ts";
 
-/** What {@link Retention} works with. */
+/** The dependencies of {@link Retention}. */
 export interface RetentionPorts {
   readonly store: Pick<RevisionStore, "list" | "members" | "prune">;
   /** Undefined if the source is not a node's own directory. */

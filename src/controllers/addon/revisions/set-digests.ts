@@ -12,7 +12,7 @@ export function objectsOf({ objects }: Pick<DesiredSet, "objects">): readonly Re
 }
 
 /**
- * What identifies a directory: its plain objects and the inputs and overrides of its packages, so that a follower need not
+ * Identifies a directory by its plain objects and its packages' inputs and overrides, so that a follower need not
  * render. Without packages this is the digest of the set.
  */
 export function sourceOf(
@@ -29,7 +29,9 @@ export function sourceOf(
   return { digest: digestOf([setDigest(plain), inputs]), packages: inputs };
 }
 
-/** {@link sourceOf} for the set that was asked for last: it walks over all objects, and several parts need it after each change. */
+/**
+ * Caches {@link sourceOf} for the last set. It iterates over all objects, and several parts need it after each change.
+ */
 export class SetDigests {
   #last: { readonly desired: DesiredSet; readonly source: RevisionSource } | undefined;
 
@@ -39,7 +41,7 @@ export class SetDigests {
     return this.#last.source;
   }
 
-  /** A set that lacks what its directory hides counts as the revision that has all of these objects. */
+  /** Treats a set whose directory hides objects as equal to the revision that has all of `objects`. */
   standsFor(desired: DesiredSet, objects: readonly RevisionObject[], inputs: RevisionSource["packages"]): void {
     this.#last = { desired, source: sourceOf(desired, objects, inputs) };
   }

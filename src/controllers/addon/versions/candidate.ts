@@ -1,4 +1,4 @@
-// What the source offers for one add-on, in the terms of `decide`. Pure.
+// Describes the source's version of one add-on, as input for `decide`. Pure.
 import { addonOf } from "../../../manifest/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { type AddonSnapshot, hasInvalidFiles } from "../candidates/pipeline.ts";
@@ -8,7 +8,10 @@ import { digestsOf } from "./digests.ts";
 
 const WAITS = { rejected: "waiting", dependency: "waiting", pause: "paused", orphaning: "orphaning" } as const;
 
-/** The candidate of an add-on. Its digests cost a walk over all objects, so only a record with rejected versions gets them. */
+/**
+ * The candidate of an add-on. Computing its digests iterates over all objects, so that is done only for a pinned add-on
+ * or one with rejected versions.
+ */
 export function candidateOf(
   { addon = "", active, pin, rejected }: AddonRecord,
   directory: AddonSnapshot,

@@ -14,7 +14,10 @@ export interface Objects {
 
 /** How an object of the source relates to a rollback that does not simply cover its add-on. */
 export interface Move {
-  /** The rolled-back add-on that it counts for; undefined if it moved into one, and is no part of the version that was undone. */
+  /**
+   * The rolled-back add-on that the object counts for. Undefined if it moved into such an add-on and was not part of
+   * the undone version.
+   */
   readonly addon: string | undefined;
   /** The undone change did not introduce it, or another add-on may need it. */
   readonly isKept: boolean;

@@ -1,4 +1,4 @@
-// Which version of an add-on is active, and why. The daemon, `apply` and `plan` ask nothing else. Pure.
+// Decides which version of an add-on is active, and why. The daemon, `apply` and `plan` all use only this. Pure.
 import type { Revision } from "../../../history/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import { describeRollback, type Pin } from "../state/control.ts";
@@ -8,7 +8,7 @@ export type Version =
   /** The source's: plain files, or the active render of a package, with their overrides. */
   | { readonly kind: "source" }
   | RevisionVersion
-  /** They cannot be read, so nothing is written to the add-on. */
+  /** The objects cannot be read, so nothing is written to the add-on. */
   | { readonly kind: "unknown" };
 
 /** An add-on as a revision has it. `isAutomatic`: no user has reviewed the rollback. */
@@ -20,7 +20,7 @@ export interface RevisionVersion {
   readonly covers?: readonly string[] | undefined;
 }
 
-/** What the cluster stores about one add-on. */
+/** The cluster's stored state for one add-on. */
 export interface AddonRecord {
   /** "" for all add-ons that have no record of their own. */
   readonly addon?: string;
@@ -31,13 +31,13 @@ export interface AddonRecord {
   readonly controlError?: string | undefined;
   /** The version digest that was healthy last. */
   readonly healthy?: Digest | undefined;
-  /** Inputs that were rolled back automatically, and that no user has asked for since. */
+  /** Inputs that were rolled back automatically, and that no user has resumed since. */
   readonly rejected: readonly Digest[];
-  /** Those that a user has asked for since. */
+  /** The rejected inputs that a user has resumed. */
   readonly resumed?: readonly Digest[];
 }
 
-/** What the source offers for one add-on. */
+/** The source's version of one add-on. */
 export interface Candidate {
   readonly stage: Extract<
     Stage,
@@ -54,7 +54,7 @@ export interface Candidate {
   readonly isRefused?: boolean;
 }
 
-/** What is true of the whole set. */
+/** Facts about the whole set. */
 export interface Facts {
   /** The newest revision, if this node's source is older than the cluster's. */
   readonly lag?: Lagging | undefined;
@@ -65,7 +65,7 @@ export interface Facts {
 /** The source is older than the cluster's. */
 export interface Lagging {
   readonly reason: string;
-  /** The newest one; undefined if it cannot be read. */
+  /** The newest revision; undefined if it cannot be read. */
   readonly revision: Revision | undefined;
   /** The add-ons that have changed since that revision. */
   readonly unrecorded?: readonly string[] | undefined;
@@ -94,7 +94,7 @@ export interface Decision {
   readonly reason?: string | undefined;
   /** The version differs from the record's and becomes its active one: that is stored before it is applied. */
   readonly activates?: true;
-  /** What the leader writes to the control ConfigMap. */
+  /** The change that the leader writes to the control ConfigMap. */
   readonly action?: "pin" | "unpin" | undefined;
 }
 
@@ -130,7 +130,7 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   return { version: SOURCE, activates: true, action: pin && "unpin", stage, reason };
 }
 
-/** The rows that match whatever the source offers. If one does, no package renders or runs a hook. */
+/** The table rows that match regardless of the source. If one does, no package renders or runs a hook. */
 export function overrule(
   { addon = "", active, pin, controlError }: AddonRecord,
   { lag }: Pick<Facts, "lag">,

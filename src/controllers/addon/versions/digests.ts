@@ -39,7 +39,10 @@ export function inputKey(merged: Digest): Digest {
   return digestOf(["input", merged]);
 }
 
-/** What an automatic rollback rejects. The input is not at fault if the healthy version has it too: a refresh or an override is. */
+/**
+ * The digests that an automatic rollback rejects. If the healthy version has the same input, a refresh or an override
+ * caused the failure, so the input is not rejected.
+ */
 export function rejectedBy(
   { input, key }: NonNullable<Candidate["digests"]>,
   healthy: Pick<HealthyVersion, "key"> | undefined,

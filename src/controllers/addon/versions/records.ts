@@ -13,7 +13,7 @@ export type LoadedPin = { readonly pin: Pin } & (
   | { readonly revision?: undefined; readonly error: KeelsonError }
 );
 
-/** What {@link AddonRecords} read. */
+/** The dependencies of {@link AddonRecords}. */
 export interface RecordsPorts {
   readonly store: Pick<RevisionStore, "list" | "load">;
   /** Runs a read. The daemon repeats it until it succeeds. */
@@ -53,12 +53,15 @@ export class AddonRecords {
     return this.#pins;
   }
 
-  /** What ran before this process led: the newest revision's objects. Read only if an add-on is rolled back. */
+  /**
+   * The objects that ran before this process became leader: those of the newest revision. Read only if an add-on is
+   * rolled back.
+   */
   get ranBefore(): Revision["contents"] | undefined {
     return this.#ranBefore;
   }
 
-  /** What the status ConfigMap has to say. */
+  /** The active revisions to store in the status ConfigMap. */
   get activeRevisions(): readonly ActiveRevision[] {
     return [...this.#active.values()].map(({ stored }) => stored);
   }
