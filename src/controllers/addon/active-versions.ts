@@ -22,7 +22,7 @@ import { type Decided, desiredInput, type RemovalGuards } from "./versions/desir
 import { digestsOf } from "./versions/digests.ts";
 import type { AddonRecords } from "./versions/records.ts";
 
-/** What {@link ActiveVersions} work with. */
+/** The dependencies of {@link ActiveVersions}. */
 export interface ActiveVersionsPorts {
   readonly engine: Pick<Engine, "declare">;
   readonly records: AddonRecords;
@@ -46,14 +46,14 @@ export interface ActiveVersionsPorts {
   readonly onError: (error: unknown) => void;
 }
 
-/** Decides about every add-on, gives the result to the engine, and stores it first. */
+/** Chooses the active version of every add-on, stores that choice, and passes the result to the engine. */
 export class ActiveVersions {
   readonly #ports: ActiveVersionsPorts;
   readonly #loads: Limiter = new Limiter(1);
   readonly #writes: Limiter = new Limiter(1);
   readonly #byInput: WeakMap<DesiredInput, Decided> = new WeakMap();
   #directory: AddonSnapshot | undefined;
-  /** What the status ConfigMap has; undefined before it is read. */
+  /** The active revisions in the status ConfigMap; undefined until it is read. */
   #stored: readonly ActiveRevision[] | undefined;
   #latest: (Decided & { readonly declared: Promise<void> }) | undefined;
   #enforced: Decided | undefined;
@@ -72,7 +72,7 @@ export class ActiveVersions {
     return this.#latest?.decisions ?? new Decisions();
   }
 
-  /** What the engine's desired set was made from. */
+  /** The decisions behind the engine's current desired set. */
   get enforced(): Decided | undefined {
     return this.#enforced;
   }
@@ -94,7 +94,7 @@ export class ActiveVersions {
 
   /** Takes a new state of the source. Resolves when the result is declared. */
   async onDirectory(directory: AddonSnapshot): Promise<void> {
-    // A pin also changes the views of packages, and stays the cause until a revision has it.
+    // A pin also changes the package views, so it remains the cause until a revision has recorded it.
     const isRecorded = this.#enforced?.cause === this.#cause && this.#ports.isRecorded?.() !== false;
     if (isRecorded || directory.filesSequence !== this.#directory?.filesSequence) this.#cause = undefined;
     this.#directory = directory.isBlocked ? undefined : directory;
@@ -104,9 +104,10 @@ export class ActiveVersions {
   }
 
   /**
-   * Takes the control ConfigMap, and the stored active revisions if they were read again. Resolves when the result is declared.
+   * Takes the control ConfigMap, and the stored active revisions if they were read again. Resolves when the result is
+   * declared.
    *
-   * @param valid those of the stored ones that still hold
+   * @param valid the stored active revisions that are still valid
    */
   async onControl(control: Control, stored?: readonly ActiveRevision[], valid: typeof stored = stored): Promise<void> {
     const { records, log, onPinChange } = this.#ports;
@@ -150,7 +151,7 @@ export class ActiveVersions {
     return this.#latest.declared;
   }
 
-  /** What an input was made from. */
+  /** The decisions behind an engine input. */
   decidedFor(input: DesiredInput): Decided | undefined {
     return this.#byInput.get(input);
   }
@@ -160,7 +161,7 @@ export class ActiveVersions {
     this.#enforced = this.#byInput.get(input);
   }
 
-  /** Writes what the decisions ask for: the active revisions, and the beginning or end of automatic pins. */
+  /** Stores the results of the decisions: the active revisions, and automatic pins that begin or end. */
   store(term: Term): Promise<void> {
     const { records, names } = this.#ports;
     return this.#writes.run(async () => {

@@ -1,4 +1,4 @@
-// What a user asks about one add-on: the values of its chart, and what its pending version changes. From memory.
+// Details of one add-on for users: its chart's values, and the changes in its pending version. Read from memory.
 
 import { isKeelsonError } from "../../errors/index.ts";
 import { addonOf, type ManifestObject, namespaceOf, treeOf } from "../../manifest/index.ts";
@@ -40,7 +40,7 @@ export function pendingChanges({ packages, pipeline, engine }: SetParts, addon: 
     new Map(manifests.filter((each) => addonOf(each) === addon).map((each) => [refKey(refOf(each)), each]));
   const declared = byKey(pipeline.current?.addons.input.declared.map(({ manifest }) => manifest) ?? []);
   const active = byKey([...engine.desired.objects.values()].map(({ manifest }) => manifest));
-  // A package's Namespace is no part of its render.
+  // A package's Namespace is not part of its render.
   const namespaces = [...declared.values()].filter(
     ({ kind, name }) => kind === "Namespace" && name === next?.namespace,
   );

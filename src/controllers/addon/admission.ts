@@ -15,13 +15,13 @@ import { describeRef } from "../../object/index.ts";
 import { isSkippedHook, treatmentOf } from "./candidates/labels.ts";
 import { type AdmissionResult, type AdmissionStep, admissionEntry, type Entry } from "./journal-entries.ts";
 
-/** The original's patience with one file. */
+/** The retry limits for one file, the same as in kube-addon-manager. */
 const MAX_TRIES = 100;
 const RETRY_MS = 10_000;
-/** Objects of admission controls live here; one that names another namespace is an error of its file. */
+/** Admission controls are applied in this namespace. An object that names another one is an error in its file. */
 const NAMESPACE = "default";
 
-/** Never proof for prune: what this manager applied is never deleted. */
+/** Prune never accepts this field manager as proof of ownership, so admission controls are never deleted. */
 const IDENTITY: SetIdentity = {
   manager: "keelson-admission",
   selectors: [],
@@ -30,23 +30,23 @@ const IDENTITY: SetIdentity = {
   modeLabel: undefined,
 };
 
-/** What applying the admission controls needs. */
+/** The dependencies for applying the admission controls. */
 export interface AdmissionOptions {
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Reads the directory anew, so that a file that is mended between two tries is seen. */
+  /** Reloads the directory, so that a retry sees a file that was fixed meanwhile. */
   readonly load: (signal: AbortSignal) => Promise<ManifestSnapshot>;
-  /** Takes a line for the journal, for each write that was made or refused; default: nothing is put down. */
+  /** Receives a journal entry for each successful or rejected write. By default nothing is recorded. */
   readonly note?: ((entry: Entry) => void) | undefined;
 }
 
 /**
- * Applies the admission controls, each file by itself: its Reconcile objects, then the others, which are only ensured.
- * A file that fails is tried again every ten seconds, a hundred times at most.
+ * Applies the admission controls file by file: first a file's Reconcile objects, then the others, which are only
+ * created if missing. A file that fails is retried every ten seconds, for at most a hundred attempts.
  *
- * `firstTry` resolves when every file has succeeded or failed once, `done` when no file is left to try; both with the files
- * that have failed so far. Neither rejects but for an abort.
+ * `firstTry` resolves when every file has had one attempt, and `done` when no retries remain. Both give the files that
+ * have failed so far, and reject only on abort.
  */
 export function applyAdmissionControls(
   options: AdmissionOptions,
@@ -54,7 +54,7 @@ export function applyAdmissionControls(
 ): { readonly firstTry: Promise<readonly AdmissionFailure[]>; readonly done: Promise<readonly AdmissionFailure[]> } {
   const files = options.load(signal).then((snapshot) => [...filesOf(snapshot)].sort());
   const runs = files.then((names) => names.map((file) => tryFile(options, file, signal)));
-  // A directory that cannot be read is told by `files`.
+  // `files` reports an unreadable directory.
   runs.catch(() => {});
   const all = async (
     pick: (run: FileRun) => Promise<KeelsonError | undefined>,
@@ -71,7 +71,7 @@ export interface AdmissionFailure {
   readonly error: KeelsonError;
 }
 
-/** How a file's tries end: with its last error, or undefined where it succeeded. */
+/** The results of a file's first and last attempt: the error, or undefined on success. */
 interface FileRun {
   readonly firstTry: Promise<KeelsonError | undefined>;
   readonly done: Promise<KeelsonError | undefined>;
@@ -101,7 +101,7 @@ function tryFile(options: AdmissionOptions, file: string, signal: AbortSignal): 
   return { firstTry: first, done: rest() };
 }
 
-/** One try of one file; the error that it fails with, or undefined. */
+/** Makes one attempt to apply a file. Returns the error, or undefined on success. */
 async function attempt(
   options: AdmissionOptions,
   file: string,
@@ -138,7 +138,7 @@ async function applyFile(options: AdmissionOptions, file: string, signal: AbortS
   }
 }
 
-/** One write, with its line in log and journal. */
+/** Runs one write, and records it in the log and the journal. */
 async function execute(
   { log, clock, note }: AdmissionOptions,
   { cluster, step }: { readonly cluster: Cluster; readonly step: AdmissionStep },
@@ -159,7 +159,7 @@ async function execute(
   }
 }
 
-/** What the labels of admission controls say: unlabelled objects are ensured, too. */
+/** Reads the mode labels of admission controls. Unlabelled objects are treated as EnsureExists. */
 export function treatedAdmission({ objects }: Pick<ManifestSnapshot, "objects">): DesiredInput {
   const declared = objects
     .filter((manifest) => !isSkippedHook(manifest))

@@ -4,8 +4,8 @@ import { onTestFinished } from "vitest";
 import { systemClock } from "../../async/index.ts";
 import { createClient, type KubeClient } from "../../kube/index.ts";
 
-// A server that holds ConfigMaps of kube-system. Deviations from an API server: it knows GET of one, POST and merge
-// PATCH, checks nothing, and has no watch; the integration tests have the real one.
+// A fake server for ConfigMaps in kube-system. Unlike an API server, it supports only GET of one object, POST and merge
+// PATCH, validates nothing, and has no watch. The integration tests use a real one.
 
 interface Stored {
   data: Record<string, string>;
@@ -18,11 +18,11 @@ export interface ConfigMapServer {
   /** Method and name of every request, in order. */
   readonly requests: readonly string[];
   readonly objects: ReadonlyMap<string, Stored>;
-  /** Answers with this status from now on; undefined: as it should. */
+  /** Responds with this status from now on. Undefined restores normal responses. */
   fail(status: number | undefined): void;
 }
 
-/** Starts one that ends with the test. */
+/** Starts a server that stops when the test ends. */
 export async function startConfigMapServer(): Promise<ConfigMapServer> {
   const objects = new Map<string, Stored>();
   const requests: string[] = [];

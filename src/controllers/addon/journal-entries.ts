@@ -6,10 +6,10 @@ import { describeTarget } from "./control/pauses.ts";
 import { describePinChange, type PinChange } from "./control/pin-changes.ts";
 import type { Authored } from "./state/control.ts";
 
-/** What the controller puts into the journal; set and instance are the journal's. */
+/** A journal entry from the controller. The journal adds the set and the instance. */
 export type Entry = Omit<JournalEntry, "set" | "instance">;
 
-/** The line of an executed step: one that was made, or one that the API server refused. Pure. */
+/** The entry for an executed step, whether it succeeded or the API server rejected it. Pure. */
 export function changeEntry(change: Change, revision: number | undefined): Entry {
   const { at, step, ref, uid, outcome, error, ms, remarks, fields } = change;
   return {
@@ -27,14 +27,14 @@ export function changeEntry(change: Change, revision: number | undefined): Entry
 /** A write of an admission control. */
 export type AdmissionStep = Extract<Step, { readonly kind: "create" | "ensure" }>;
 
-/** What became of it. */
+/** The result of that write. */
 export interface AdmissionResult {
   readonly outcome: Outcome;
   readonly uid: string | undefined;
   readonly error: KeelsonError | undefined;
 }
 
-/** The line of an admission control that was written, or refused. Pure. */
+/** The entry for a successful or rejected write of an admission control. Pure. */
 export function admissionEntry(
   { kind, desired }: AdmissionStep,
   { outcome, uid, error, at, ms }: AdmissionResult & { readonly at: number; readonly ms: number },
@@ -50,7 +50,7 @@ export function admissionEntry(
   };
 }
 
-/** How a write ended. */
+/** The result fields of a write's entry. */
 function resultOf({
   outcome,
   error,
@@ -87,7 +87,7 @@ function fieldEntry({ path, before, after, owner }: ChangedField): JournalField 
   return { path, ...values, by };
 }
 
-/** The line of a rollback or of its end. Pure. */
+/** The entry for a rollback or a resume. Pure. */
 export function pinEntry(change: PinChange, at: number): Entry {
   const cause = describePinChange(change);
   if (change.kind === "resumed")
@@ -97,7 +97,7 @@ export function pinEntry(change: PinChange, at: number): Entry {
   return { at, action: "rollback", cause, result: "refused", error: { code, message } };
 }
 
-/** The line of a pause or of its end. Pure. */
+/** The entry for the start or end of a pause. Pure. */
 export function pauseEntry({ kind, pause }: PauseChange, at: number): Entry {
   const { target, until, by, reason } = pause;
   const object = target.kind === "object" ? { object: target.ref } : {};
@@ -110,7 +110,7 @@ export function pauseEntry({ kind, pause }: PauseChange, at: number): Entry {
   return { at, action: kind === "began" ? "pause" : "unpause", ...object, cause, result: "accepted" };
 }
 
-/** The line of a confirmed prune. Pure. */
+/** The entry for a confirmed prune. Pure. */
 export function confirmationEntry({ by }: Authored, objects: number | "change", at: number): Entry {
   const what =
     objects === "change"
@@ -120,7 +120,7 @@ export function confirmationEntry({ by }: Authored, objects: number | "change", 
   return { at, action: "confirm", cause, result: "accepted" };
 }
 
-/** The line of a delete that a guard holds back. Pure. */
+/** The entry for a held prune. Pure. */
 export function holdBackEntry(
   kept: { readonly live: { readonly ref: JournalEntry["object"]; readonly uid: string }; readonly reason: string },
   at: number,

@@ -10,11 +10,11 @@ import { SYSTEM_NAMESPACE } from "./state/identity.ts";
 import { CONFIG_MAPS, type OwnConfigMap, writeOwn } from "./state/own-config-map.ts";
 import type { SetClaim } from "./state/set-claim.ts";
 
-/** Deletions come together, and a namespace takes a while to terminate. */
+/** Deletions come in bursts, and a namespace takes a while to terminate. */
 const TOGETHER_MS = 500;
 const RETRY = { baseMs: 1_000, maxMs: 2_000 } as const;
 
-/** Stores again what the leader knows if its state is deleted under it, for example with the whole namespace. */
+/** Stores the leader's state again if it is deleted from the cluster, for example with the whole namespace. */
 export class LostState {
   readonly #loop: AddonLoop;
   readonly #clock: Clock;
@@ -58,7 +58,10 @@ export class LostState {
     this.#burst.changed();
   }
 
-  /** Resolves to whether the control ConfigMap went with its namespace. It is restored then: no user has ended its pins and pauses. */
+  /**
+   * Resolves to whether the control ConfigMap was deleted with its namespace. If so, it is restored, because no user
+   * has ended its pins and pauses.
+   */
   async keepsControl(control: OwnConfigMap): Promise<boolean> {
     const term = this.#leading?.term;
     if (
@@ -120,7 +123,7 @@ export class LostState {
   }
 }
 
-/** Asks with a dry run, which needs no permission for Namespaces. */
+/** Checks with a dry-run create, which needs no permission for Namespaces. */
 async function isNamespaceGone({ client, signal }: Term, name: string): Promise<boolean> {
   const target = { namespace: SYSTEM_NAMESPACE, name };
   const body = JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata: target });

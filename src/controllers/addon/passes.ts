@@ -3,19 +3,19 @@ import type { Engine } from "../../converge/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
 import type { Logger } from "../../log/index.ts";
 
-/** Far longer than a pass whose every look-up is repeated until it times out. */
+/** Far longer than a pass in which every lookup is retried until it times out. */
 const PASS_WITHIN_MS = 15 * 60_000;
 
-/** What passes are made with. */
+/** The dependencies and settings of periodic passes. */
 export interface PassesOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly watchdog?: Watchdog | undefined;
-  /** Milliseconds from the beginning of one to the next. */
+  /** Milliseconds from the start of one pass to the start of the next. */
   readonly intervalMs: number;
 }
 
-/** Has the engine look at everything at each interval, until `signal` fires; rejects with `Aborted` then. */
+/** Runs a full engine pass at each interval. Rejects with `Aborted` when `signal` aborts. */
 export async function passForever(
   engine: Pick<Engine, "pass">,
   { clock, log, watchdog, intervalMs }: PassesOptions,
@@ -30,7 +30,7 @@ export async function passForever(
         if (isAborted(error)) throw error;
         log.error("a pass failed: {error}", { error: messageOf(error) });
       });
-      // A pass's own time is taken off the wait, as the original does.
+      // Subtract the pass's duration from the wait, as kube-addon-manager does.
       const waitMs = Math.max(0, intervalMs - (clock.monotonic() - started));
       heart?.expect("waiting for the next pass", waitMs + PASS_WITHIN_MS);
       await clock.sleep(waitMs, signal);

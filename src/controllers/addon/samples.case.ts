@@ -32,7 +32,7 @@ export function snapshotOf(
   };
 }
 
-/** What the pipeline makes of these plain files. */
+/** The pipeline's result for these plain files. */
 export function directoryOf(
   files: Readonly<Record<string, string>>,
   parts: Partial<AddonSnapshot> = {},
@@ -53,7 +53,7 @@ export function configMap(name: string, labels: Readonly<Record<string, string>>
   return JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata: { name, labels }, data: { a: "1" } });
 }
 
-/** An engine where all is well. */
+/** The status of an engine without problems. */
 export function engineStatus(parts: Partial<EngineStatus> = {}): EngineStatus {
   return {
     isSynced: true,
@@ -74,7 +74,7 @@ export function engineStatus(parts: Partial<EngineStatus> = {}): EngineStatus {
   };
 }
 
-/** Objects that are all as desired. */
+/** Objects that are all in sync. */
 export function knownObjects(all: readonly DesiredObject[], records: readonly LiveRecord[] = []): KnownObjects {
   const rows = new Map(
     all.map((object): [string, ObjectRow] => {
@@ -99,7 +99,7 @@ export function knownObjects(all: readonly DesiredObject[], records: readonly Li
   };
 }
 
-/** A desired object of these names. */
+/** A desired object with this identity. */
 export function desired(ref: Partial<ObjectRef>, options: Partial<DesiredObject> = {}): DesiredObject {
   const full: ObjectRef = { group: "", kind: "ConfigMap", namespace: "default", name: "a", ...ref };
   const [manifest] = snapshotOf({ "a.yaml": configMap(full.name) }).objects;
@@ -133,7 +133,7 @@ export function desiredSet(objects: readonly DesiredObject[]): DesiredSet {
   };
 }
 
-/** The record of an object of these names, as declared and ready. */
+/** The live record of an object with this identity, in sync and ready. */
 export function live(ref: Partial<ObjectRef>, options: Partial<LiveRecord> = {}): LiveRecord {
   const full: ObjectRef = { group: "", kind: "ConfigMap", namespace: "default", name: "a", ...ref };
   return { ...kept(full.name).live, key: refKey(full), ref: full, ...options };

@@ -1,4 +1,4 @@
-// When `keelson apply` has finished: the loop has nothing left to do, or nothing that is worth waiting for.
+// Decides when `keelson apply` has finished: the loop has nothing left to do, or nothing that is worth waiting for.
 import { type Clock, formatDuration } from "../../async/index.ts";
 import type { Term } from "../../controller/index.ts";
 import type { DesiredSet } from "../../converge/index.ts";
@@ -7,7 +7,7 @@ import { rowsByAddon, unreadyIn } from "./health/addon-rows.ts";
 import { readsCluster } from "./install/package-steps.ts";
 import type { SetParts } from "./parts.ts";
 
-/** What {@link untilIdle} works with. */
+/** Options of {@link untilIdle}. */
 export interface IdleOptions {
   readonly clock: Clock;
   readonly changeLog: ChangeLog;
@@ -16,11 +16,11 @@ export interface IdleOptions {
   readonly awaitsReadiness: boolean;
   /** Whether a chart is rendered again for APIs that this pass has added. */
   readonly followsApis: boolean;
-  /** How many objects have been applied or deleted. Drift repair does not count. */
+  /** How many objects have been applied or deleted, excluding reverted drift. */
   readonly applied: () => number;
 }
 
-/** The limit for what ends by itself in a moment, such as a new CRD that is not served yet. */
+/** The time limit for brief waits, such as for a new CRD to be served. */
 const BRIEF_MS = 30_000;
 const PASS_EVERY_MS = 500;
 
