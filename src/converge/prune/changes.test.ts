@@ -8,7 +8,7 @@ const old = desired({ name: "old" });
 const version = (addon: string, digest: string, key = packageKey(addon)): Version => ({ key, addon, digest });
 
 interface Commit {
-  /** What is not applied after it. */
+  /** The versions that are still unapplied after it. */
   readonly unapplied: readonly Version[];
   /** It removes an object of the package `a`. */
   readonly removes?: true;

@@ -2,12 +2,12 @@ import type { Digest } from "../../object/index.ts";
 import { compareText } from "../../object/index.ts";
 import type { Inventory } from "./inventory.ts";
 
-/** What earlier changes have left unfinished. JSON. */
+/** The unfinished removals and applies of earlier changes. JSON. */
 export interface ChangesState {
   /** Keys of removed objects, by change, newest first. A key may belong to several. */
   readonly removed: readonly (readonly [change: number, keys: readonly string[]])[];
   readonly unapplied: readonly (readonly [key: string, digest: Digest, change: number])[];
-  /** For each row of `unapplied`: its add-on, and all changes since which that add-on was never fully applied. */
+  /** For each row of `unapplied`: its add-on, and all changes since that add-on was last fully applied. */
   readonly joined?: readonly (readonly [addon: string, changes: readonly number[]])[];
 }
 
@@ -24,13 +24,13 @@ interface Earlier extends Omit<Version, "key"> {
   readonly joined: readonly number[];
 }
 
-/** An add-on that is edited again and again without being applied keeps its first and its last so many changes. */
+/** An add-on that is edited repeatedly without being applied keeps its first change and this many of its latest. */
 const MAX_JOINED = 20;
 const NOTHING: ChangesState = { removed: [], unapplied: [] };
 
 /**
- * Numbers the changes of a source, so that a removal waits for what came with it and for nothing else. Only what an earlier
- * change left unfinished is remembered: everything else belongs to the current change.
+ * Numbers the changes of a source, so that a removal waits only for the objects that changed together with it. Only the
+ * unfinished parts of earlier changes are remembered; everything else belongs to the current change.
  */
 export class Changes {
   readonly #inventory: Inventory;
@@ -87,14 +87,15 @@ export class Changes {
     return union([this.#current], [...(known?.joined ?? []), ...(this.#byAddon.get(version.addon) ?? [])]);
   }
 
-  /** What earlier changes had not applied when this one began. */
+  /** The versions that earlier changes had not applied when this one began. */
   get earlier(): ReadonlyMap<string, Omit<Version, "key">> {
     return this.#earlier;
   }
 
   /**
-   * Equal situations have equal states; undefined if nothing is unfinished. `isOpen`: more edits may join the current change.
-   * Its removals are not stored yet then, so that after a restart they still wait for those edits.
+   * The state to store; undefined if nothing is unfinished. Equal situations give equal states. `isOpen` means that
+   * more edits may join the current change. Its removals are then not stored yet, so that after a restart they still
+   * wait for those edits.
    */
   state(removed: readonly string[], unapplied: readonly Version[], isOpen = false): ChangesState | undefined {
     if (removed.length + unapplied.length === 0) return undefined;

@@ -18,7 +18,7 @@ import { isAppliedBy } from "../set.ts";
 import type { Obstacle } from "../step.ts";
 import { isCustomResource } from "./needs.ts";
 
-/** Every namespace has them by itself, or they say nothing that is not said elsewhere. */
+/** Kinds that are ignored as contents: every namespace gets them automatically, or they only mirror other objects. */
 const NOT_COUNTED: ReadonlySet<string> = new Set([
   "Event",
   "Event.events.k8s.io",
@@ -26,13 +26,13 @@ const NOT_COUNTED: ReadonlySet<string> = new Set([
   "PodMetrics.metrics.k8s.io",
   "EndpointSlice.discovery.k8s.io",
 ]);
-/** What is stored there is nobody's to delete unasked. */
+/** Claims contain data, so they always count and are never deleted without a confirmation. */
 const ALWAYS_COUNTED = "PersistentVolumeClaim";
 
-/** Objects that one reason names. */
+/** The number of objects that one reason names. */
 const NAMED = 5;
 
-/** The first few of some objects, in words. */
+/** Names the first few objects, and counts the rest. */
 export function describeSome(keys: readonly string[]): string {
   const names = keys
     .toSorted()
@@ -41,13 +41,13 @@ export function describeSome(keys: readonly string[]): string {
   return `${names.join(", ")}${keys.length > NAMED ? ` and ${keys.length - NAMED} more` : ""}`;
 }
 
-/** Whether what is deleted with an object are other objects: those in a Namespace, or those of a defined kind. */
+/** Whether deleting an object of this kind also deletes other objects: true for a Namespace and a CRD. */
 export function isContainer(ref: GroupKind): boolean {
   const kind = groupKindKey(ref);
   return kind === "Namespace" || kind === "CustomResourceDefinition.apiextensions.k8s.io";
 }
 
-/** The first of the desired objects that would go with a Namespace or a CustomResourceDefinition; undefined: none would. */
+/** The first desired object that would be deleted with a Namespace or CRD; undefined if there is none. */
 export function declaredWithin({ kind, name }: ObjectRef, desired: DesiredSet): DesiredObject | undefined {
   for (const object of desired.objects.values()) {
     const { ref, resource, mode } = object;
@@ -59,8 +59,9 @@ export function declaredWithin({ kind, name }: ObjectRef, desired: DesiredSet): 
 }
 
 /**
- * What a Namespace or a CustomResourceDefinition holds that no set of this program made, by kind: `3 Deployment, 1 Secret`;
- * undefined: nothing. What our objects own counts as ours, and what cannot be listed as others'.
+ * Describes the contents of a Namespace or CRD that no Keelson set created, by kind: `3 Deployment, 1 Secret`.
+ * Undefined if there are none. Objects that Keelson's objects own count as Keelson's, and kinds that cannot be listed
+ * count as foreign.
  */
 export async function foreignContents(
   cluster: Cluster,
@@ -83,7 +84,7 @@ export async function foreignContents(
         if (!isKeelsonError(error) || error.code === "Aborted") throw error;
         if (isNothing(error)) return;
         refused.push(`${resource.kind} that cannot be listed`);
-        // A right is not there again in a moment.
+        // A missing permission is not a transient error.
         if (error.code !== "Forbidden") isPassing = true;
       }
     }),
@@ -102,7 +103,10 @@ export async function foreignContents(
   return unfinalized(found, isGoing);
 }
 
-/** If their operator goes with the Namespace, nothing removes these finalizers, and the Namespace terminates for ever. */
+/**
+ * If their operator is deleted with the Namespace, nothing removes these finalizers, and the Namespace stays
+ * terminating.
+ */
 function unfinalized(found: readonly Found[], isGoing: (key: string) => boolean): Obstacle | undefined {
   const keys = found
     .filter(
@@ -139,19 +143,19 @@ function isNothing({ code }: KeelsonError): boolean {
   return code === "NotFound" || code === "NoMatch";
 }
 
-/** `listed` are the kinds of which all objects were found: an owner of such a kind that is not among them has been deleted. */
+/** `listed` are the kinds that were listed completely. An owner of such a kind that was not found has been deleted. */
 function foreignAmong(found: readonly Found[], { identity }: Cluster, listed: ReadonlySet<string>): readonly Found[] {
   const byUid = new Map(found.map((each) => [each.object.metadata.uid, each]));
   const isOurs = ({ object }: Found, depth = 0): boolean => {
     const { managedFields = [], labels = {} } = object.metadata;
-    // Without the class label it is not pruned: it only has to exist, or somebody took it out.
+    // Without a prunable mode label, the object is EnsureExists, or a user has removed it from the set.
     const isPruned = identity.classLabels(labels).length > 0;
     if (isPruned && isAppliedBy(object, identity)) return true;
     const others = managedFields.filter(
       ({ manager }) => manager !== identity.manager && manager !== identity.packageManager,
     );
     if (others.some(({ manager = "" }) => identity.isOtherSet?.(manager) === true)) return true;
-    // An owner chain is short; a circle is nobody's.
+    // The depth limit ends ownership cycles, which count as foreign.
     const owners = object.metadata.ownerReferences ?? [];
     // The garbage collector is about to delete it: the ReplicaSet or Pod of a workload that was just pruned.
     const isDeleted = ({ apiVersion, kind, uid }: OwnerReference): boolean =>

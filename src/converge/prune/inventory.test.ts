@@ -6,7 +6,7 @@ const a = desired({ name: "a" }, { origin: { file: "a.yaml", line: 1 } });
 const b = desired({ name: "b" }, { origin: { file: "b.yaml", line: 1 } });
 const KEY = a.key;
 
-/** What of a tracker survives a restart, with these objects in the cluster. */
+/** A tracker after a restart, with these objects in the cluster. */
 function restarted(tracker: Inventory, ...live: readonly string[]): Inventory {
   return new Inventory().open(JSON.parse(JSON.stringify(tracker.state(live, true))));
 }
@@ -242,7 +242,7 @@ describe("the state that survives", () => {
       const early = restarted(before(), KEY);
       early.advance(desiredSet([b], { broken: ["old.yaml@1", "a.yaml@1"] }), 0);
 
-      // Stopped again before any list has come.
+      // The process stops again before any list has arrived.
       const again = new Inventory().open(early.state([], false));
       again.advance(desiredSet([b], { broken: ["old.yaml@1", "a.yaml@1"] }), 0);
 

@@ -1,4 +1,4 @@
-// Which removed objects a custom resource may need in order to be deleted. Pure.
+// Finds the removed objects that a custom resource may need for its own deletion. Pure.
 
 import type { LiveRecord } from "../live/record.ts";
 import type { Removed } from "./facts.ts";

@@ -19,7 +19,7 @@ const PRUNE: PrunePolicy = {
   settleMs: 0,
 };
 
-/** An object that has left; what a look at the cluster finds is `finds`. */
+/** A fixture with one removed object. `finds` is the result of checking the cluster. */
 class Bed {
   readonly clock: ManualClock = new ManualClock();
   readonly judge: RemovalJudge;

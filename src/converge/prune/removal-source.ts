@@ -1,16 +1,16 @@
 import type { ObjectRef } from "../../object/index.ts";
 
 /**
- * What the source of a set says about objects that are in the cluster and not desired. That an object is missing from a
- * snapshot proves nothing: whoever answers here looks for what else may explain it. Each is asked for every such object,
- * often: no I/O, and no walk over the source.
+ * The source's evidence about objects that are in the cluster but not desired. Absence from a snapshot proves nothing,
+ * so the source looks for other explanations. These methods are called often for every such object, so they must not do
+ * I/O or iterate over the source.
  */
 export interface RemovalEvidence {
-  /** The document that names the object, or may do so, and cannot be resolved: in words, with what to do about it. */
+  /** Describes an unresolved document that names the object or may do so, with the remedy. */
   protectedBy(ref: ObjectRef): string | undefined;
   /**
-   * Why the source does not really say that the object is to go (it is missing, a file is empty, another source took over):
-   * in words, with what to do about it.
+   * Why the object may not really have been removed (the source is missing, a file is empty, or another source took
+   * over), with the remedy.
    */
   doubtOf(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined;
   /** The reason of a {@link LastingDoubt}, even if `doubtOf` names another doubt first. */
@@ -19,15 +19,17 @@ export interface RemovalEvidence {
   fileOf?(ref: ObjectRef): string | undefined;
   /** Monotonic milliseconds at which the latest series of edits began. Edits within the settle time form one change. */
   readonly changeBegan?: number;
-  /** Monotonic milliseconds until which the source counts as being changed: nothing that it lacks is deleted before. */
+  /**
+   * Monotonic milliseconds until which the source counts as still changing. No missing object is deleted before then.
+   */
   restlessUntil(ref: ObjectRef): number;
 }
 
-/** The source of a set, as far as removals ask it. */
+/** The part of a set's source that prune uses. */
 export interface RemovalSource extends RemovalEvidence {
   /**
-   * Looks at the source once more, right before something is deleted. Resolves when the evidence, and what is declared, are
-   * those of now. Rejects only with `Aborted`.
+   * Scans the source again, right before a deletion. Resolves when the evidence and the desired set are up to date.
+   * Rejects only with `Aborted`.
    */
   look(signal: AbortSignal): Promise<void>;
   /** Finds out which files declared these objects, whose removal this process did not see. Rejects only with `Aborted`. */
@@ -37,5 +39,5 @@ export interface RemovalSource extends RemovalEvidence {
 /** A doubt that outlasts its cause: it holds objects until a user confirms their deletion. */
 export type LastingDoubt = "was empty" | "other source";
 
-/** Every such doubt. */
+/** All lasting doubts. */
 export const LASTING: readonly LastingDoubt[] = ["was empty", "other source"];

@@ -18,7 +18,7 @@ const operator = live({ group: "apps", kind: "Deployment", name: "operator" });
 const definition = (name: string): LiveRecord =>
   live({ group: "apiextensions.k8s.io", kind: "CustomResourceDefinition", namespace: "", name });
 
-/** What becomes of an object that left so many minutes after the custom resource, which hangs in its deletion. */
+/** The outcome for an object that was removed `minutes` after a custom resource that is stuck terminating. */
 function judged(left: LiveRecord, minutes: number, confirmed: readonly string[] = []) {
   const missing = new Inventory();
   missing.advance(desiredSet([desired(gadget.ref), desired(left.ref), rest]), 0);

@@ -9,7 +9,7 @@ import { RULES } from "./rules.ts";
 import { backendsOf } from "./rules-needs.ts";
 import { isWithin } from "./rules-order.ts";
 
-/** What users have confirmed. */
+/** The deletions that users have confirmed. */
 export interface Confirmed {
   has(uid: string): boolean;
   covers(uid: string, finding: Finding): boolean;
@@ -17,7 +17,7 @@ export interface Confirmed {
 
 const NOTHING_CONFIRMED: Confirmed = { has: () => false, covers: () => false };
 
-/** What becomes of each live object that has the marks of the set and is not desired, by key. */
+/** The outcome for each live object that has the set's labels and is not desired, by key. */
 export function judgeRemovals(
   candidates: Iterable<LiveRecord>,
   facts: PruneFacts,
@@ -34,7 +34,7 @@ export function judgeRemovals(
 
 interface Row {
   readonly object: Removed;
-  /** By the place of the rule in the table. */
+  /** By the rule's index in the table. */
   readonly findings: Map<number, Finding>;
   outcome: Outcome;
 }
@@ -56,7 +56,7 @@ class Judgement implements Batch {
       if (outcome.lead?.effect !== "ignore") this.#rows.set(object.live.key, { object, findings, outcome });
     }
     this.objects = [...this.#rows.values()].map(({ object }) => object);
-    // Each hold can be the reason for another. Holds are never taken back, so this ends.
+    // Each hold can cause another. Holds are only added, so the loop terminates.
     for (let hasGrown = this.objects.length > 0; hasGrown; ) {
       hasGrown = false;
       for (const [at, rule] of RULES.entries()) if ("findAll" in rule && this.#run(rule, at, facts)) hasGrown = true;
@@ -114,8 +114,8 @@ class Judgement implements Batch {
 }
 
 /**
- * The leftovers that go with another object although their kind is not pruned. A Namespace or CRD takes its contents along, and
- * a webhook without its backend would reject every request.
+ * The leftovers that are deleted with another object although their kind is not pruned. A Namespace or CRD deletes its
+ * contents, and a webhook without its backend would reject every request.
  */
 function takenAlong(batch: Batch, { needs = [], isListExplicit }: PruneFacts): ReadonlyMap<string, Removed["takenBy"]> {
   const taken = new Map<string, Removed["takenBy"]>();
@@ -130,7 +130,7 @@ function takenAlong(batch: Batch, { needs = [], isListExplicit }: PruneFacts): R
     for (const each of leftovers)
       if (isWithin(live, each.live)) taken.set(each.live.key, { ref: live.ref, isDue: false });
   }
-  // The webhook is what holds its backend. The limit holds both alike.
+  // Ignore the backend's hold by this very webhook, and the prune limit, which holds both alike.
   const isDue = (key: string): boolean =>
     batch.mayGo(key) && openOf(key).every((each) => !isHolding(each) || ["backend", "prune-limit"].includes(each.rule));
   for (const need of isListExplicit === true ? [] : needs) {

@@ -5,11 +5,11 @@ import { fieldOf, type GroupKind, isJsonObject, type KubeObject, type ObjectRef,
 import { readinessOf } from "../../readiness/index.ts";
 import type { Obstacle } from "../step.ts";
 
-/** What {@link Rollouts} work with. */
+/** The dependencies of {@link Rollouts}. */
 export interface RolloutsPorts {
   readonly client: KubeClient;
   readonly clock: Clock;
-  /** Whether an object is as the set declares it, or not of the set at all. */
+  /** Whether an object is in sync, or is not part of the set. */
   readonly isAsDeclared: (key: string) => boolean;
 }
 
@@ -19,12 +19,14 @@ const WORKLOADS = [
   defineResource("apps/v1", "StatefulSet", "statefulsets"),
   defineResource("apps/v1", "DaemonSet", "daemonsets"),
 ];
-/** What is listed to find out. */
+/** The kinds that are listed to find unfinished rollouts. */
 export const ROLLOUT_KINDS: readonly ApiResource[] = [PODS, ...WORKLOADS];
-/** Deletes within so many milliseconds share one look at a namespace. */
+/** Deletes within this many milliseconds share one scan of a namespace. */
 const ONE_LOOK_MS = 500;
 
-/** Whether Pods may need an object to start: while a rollout is not done, its old Pods are to be able to start again. */
+/**
+ * Whether Pods may need an object of this kind to start. During a rollout, the old Pods must still be able to restart.
+ */
 export function isMounted({ group, kind }: GroupKind): boolean {
   return group === "" && (kind === "ConfigMap" || kind === "Secret");
 }
@@ -40,7 +42,7 @@ export class Rollouts {
     this.#looks = new Singleflight(ports.clock, ONE_LOOK_MS);
   }
 
-  /** The rollout for which a ConfigMap or a Secret is still needed; undefined: none. */
+  /** The rollout that still needs a ConfigMap or Secret; undefined if there is none. */
   async needing({ kind, namespace, name }: ObjectRef, signal: AbortSignal): Promise<Obstacle | undefined> {
     const mentions = await this.#looks.run(namespace, signal, () => this.#look(namespace, signal));
     const reason = mentions.get(`${kind}/${name}`);
@@ -65,13 +67,13 @@ export class Rollouts {
         for await (const { objects } of this.#ports.client.list(resource, { namespace, signal }))
           yield* objects.filter((workload) => !this.#isRolledOut(workload, resource));
       } catch (error) {
-        // Whoever may not see a kind has made none of it: no rollout there is of this set.
+        // Without permission to list a kind, the set cannot have created any, so none of its rollouts is missed.
         if (!isKeelsonError(error, "Forbidden")) throw error;
       }
     }
   }
 
-  /** What is declared otherwise than it is has its rollout before it. */
+  /** A workload that is not in sync yet still has its rollout ahead. */
   #isRolledOut(workload: KubeObject, { group, kind }: ApiResource): boolean {
     const { namespace = "", name = "" } = workload.metadata;
     const isAsDeclared = this.#ports.isAsDeclared(refKey({ group, kind, namespace, name }));
@@ -82,7 +84,7 @@ export class Rollouts {
 /** `ConfigMap/NAME` or `Secret/NAME`, with the rollout that needs it. */
 type Mentions = ReadonlyMap<string, string>;
 
-/** Expressions are left out: they only narrow what is found. */
+/** Ignores matchExpressions, which could only narrow the result. */
 function selectorOf(workload: KubeObject): string {
   return selectorText({ matchLabels: fieldOf(fieldOf(workload.spec, "selector"), "matchLabels") });
 }
@@ -93,8 +95,9 @@ function isAlive({ metadata, status }: KubeObject): boolean {
 }
 
 /**
- * The ConfigMaps and Secrets that a Pod mentions, wherever: the API names the fields that refer to them alike
- * (`configMapRef`, `secretKeyRef`, `imagePullSecrets`, and `secretName` for itself). `under` is the name of the field.
+ * The ConfigMaps and Secrets that a Pod refers to anywhere. They are found by the API's consistent field names
+ * (`configMapRef`, `secretKeyRef`, `imagePullSecrets`, `secretName`). `under` is the name of the field that contains
+ * `value`.
  */
 export function* mentionsIn(value: unknown, under = "", which: "all" | "required" = "all"): Iterable<string> {
   if (Array.isArray(value)) {

@@ -8,7 +8,7 @@ import { isWorkload } from "./needs.ts";
 import { leftOver } from "./rules-ownership.ts";
 import type { Unapplied } from "./unapplied.ts";
 
-/** How soon a removal is judged again while it waits for an apply that is under way, and for one that can take long. */
+/** How soon a removal is judged again: `SOON_MS` for an apply in progress, `LATER_MS` for one that can take long. */
 const SOON_MS = 100;
 const LATER_MS = 1_000;
 /** A dependency may need this very prune to become ready, so a user can confirm it after this time. */
@@ -53,8 +53,8 @@ export const CHANGE_RULES: readonly ObjectRule[] = [
 ];
 
 /**
- * What a removal may have to wait for. A rollback is a change of its own: it waits only for the add-ons that a user has rolled
- * back too, and for no dependency, which may be the upgrade that it undoes.
+ * The unapplied objects that a removal may have to wait for. A rollback is a separate change: it waits only for the
+ * add-ons that a user has rolled back too, and never for a dependency, which may be the upgrade that it undoes.
  */
 export function unappliedFor(object: Removed, { unappliedWith, policies }: PruneFacts): readonly Unapplied[] {
   const all = unappliedWith?.(object) ?? [];
@@ -87,7 +87,10 @@ function mayReplace(unapplied: Unapplied, object: Removed): boolean {
   return (file ?? unapplied.file) === unapplied.file;
 }
 
-/** What an upgrade of a package drops is replaced in another add-on only by an object of its kind, or a workload by a workload. */
+/**
+ * An object that a package upgrade drops can be replaced in another add-on only by one of the same kind, or a workload
+ * by a workload.
+ */
 function isUnrelated({ key, file, package: of }: Unapplied, { live, policy }: Removed): boolean {
   if (file === undefined || live.package === undefined || live.package === of || policy.isPresent !== true)
     return false;

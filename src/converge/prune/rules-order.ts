@@ -17,7 +17,9 @@ export const HOOKS_FIRST = "hooks-first";
 const WEBHOOK_MS = 200;
 const DEPENDENT_MS = 500;
 const RESOURCE_MS = 1_000;
-/** Objects that are removed within this time belong together: an operator may go a commit after its resources. */
+/**
+ * Objects that are removed within this time belong together: an operator may be removed one commit after its resources.
+ */
 const TOGETHER_MS = 10 * 60_000;
 
 /** The rules of the last question. */
@@ -65,7 +67,8 @@ function* dependentsFirst(batch: Batch, facts: PruneFacts): Findings {
   if (order === undefined || order.isEmpty || desired.isHeld || isExecuting !== true) return;
   const objects = going(batch).map(({ live }) => live);
   const awaited = [...new Set([...objects, ...leaving].flatMap((live) => order.addonOf(live) ?? []))];
-  // A webhook goes before its backend, even if that is in a dependent add-on. Otherwise each would wait for the other.
+  // A webhook is deleted before its backend, even if that is in a dependent add-on. Otherwise each would wait for the
+  // other.
   const early = new Set<string>();
   for (const [key, backends] of callersOf(batch, facts)) {
     const caller = batch.get(key);

@@ -10,7 +10,7 @@ import { RULES } from "./rules.ts";
 
 const other = desired({ name: "other" });
 
-/** The rule that decides about one object, and what becomes of it; undefined if it is deleted. */
+/** The deciding rule and the outcome for one object; undefined if it is deleted. */
 function judgePrune(record: LiveRecord, context: PruneContext) {
   const removal = judgeIn([record], context).get(record.key);
   if (removal?.kind === "kept") return { filter: removal.filter, verdict: { ...removal, kind: "keep" } };
@@ -21,7 +21,7 @@ function judgePrune(record: LiveRecord, context: PruneContext) {
   return { filter: first?.name, verdict: { kind: removal?.kind === "step" ? "release" : "ignore" } };
 }
 
-/** A tracker that saw ConfigMap a leave while `broken` could not be read, or while the directory was empty. */
+/** A tracker that saw ConfigMap a disappear while `broken` could not be read, or while the directory was empty. */
 function leftBeside(broken: readonly string[], isEmpty = false): Inventory {
   const tracker = new Inventory();
   tracker.advance(desiredSet([desired({ name: "a" }), other]), 0);
@@ -30,14 +30,14 @@ function leftBeside(broken: readonly string[], isEmpty = false): Inventory {
   return tracker;
 }
 
-/** A source that says nothing but this. */
+/** A source with only this evidence. */
 function saying(said: Partial<RemovalEvidence>): RemovalEvidence {
   return { protectedBy: () => undefined, doubtOf: () => undefined, restlessUntil: () => 0, ...said };
 }
 
 /**
- * What makes each row of the decision table match, in the table's order. A row's object also matches all the rows below
- * it, so that the order itself is tested.
+ * The conditions that make each row of the decision table match, in table order. A row's object also matches all rows
+ * below it, so the order is tested too.
  */
 interface Row {
   readonly row: string;
@@ -453,7 +453,7 @@ describe("judgePrune", () => {
   });
 });
 
-/** Two rows that one object can match at once: neither takes back what the other needs. */
+/** Whether one object can match both rows, because neither overwrites a field that the other needs. */
 function canBoth(upper: Row, lower: Row): boolean {
   if (upper.filter === lower.filter) return false;
   const overwritten = Object.keys(upper.live ?? {}).some((key) => key in (lower.live ?? {}));

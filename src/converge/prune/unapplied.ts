@@ -17,7 +17,9 @@ export interface Unapplied extends Version {
   /** Undefined for a package as a whole. */
   readonly file: string | undefined;
   readonly package: string | undefined;
-  /** `soon`: in a moment; `waiting`: by itself, but it can take long; `failed`: not until something is fixed. */
+  /**
+   * `soon`: in a moment. `waiting`: without intervention, but it can take long. `failed`: not until an error is fixed.
+   */
   readonly state: "soon" | "waiting" | "failed";
   /** A clause that names it and its error. */
   readonly reason: string;
@@ -25,7 +27,7 @@ export interface Unapplied extends Version {
   readonly takenAddress?: string | undefined;
 }
 
-/** What is known of an object that is not in sync. */
+/** The state of an object that is not in sync. */
 interface OpenObject extends Pick<ObjectFacts, "desired" | "live" | "wasThere"> {
   readonly decision: Decision;
   readonly failure: NotedFailure | undefined;
@@ -33,7 +35,10 @@ interface OpenObject extends Pick<ObjectFacts, "desired" | "live" | "wasThere"> 
 
 const URGENCY: readonly Unapplied["state"][] = ["failed", "waiting", "soon"];
 
-/** What is not applied yet, failures first. Drift does not count: it is no part of a change. Pure. */
+/**
+ * The objects and packages that are not applied yet, failures first. Drift is ignored, because it is not part of a
+ * change. Pure.
+ */
 export function unappliedOf(
   open: Iterable<OpenObject>,
   set: DesiredSet,
@@ -53,8 +58,9 @@ export function unappliedOf(
 }
 
 /**
- * Selects what the removal of an object has to wait for. Another add-on counts only if it changed in the same change. The object's
- * own add-on also counts if it changed later, and so does any add-on if one of the two is not known.
+ * Selects the versions that an object's removal must wait for. Another add-on counts only if it was part of the same
+ * change. The object's own add-on also counts if it changed later, and so does any add-on if one of the two is not
+ * known.
  */
 export function sameChangeAs(
   { key, addon }: Pick<Version, "key" | "addon">,
@@ -85,7 +91,7 @@ function progressOf(
   return ["soon", "is being applied"];
 }
 
-/** An object that was never applied has not left the change just because its file is empty or unreadable now. */
+/** An object that was never applied still belongs to its change, even if its file is now empty or unreadable. */
 function hiddenOf({ objects, delayed }: DesiredSet, changes: Changes, source: RemovalEvidence): Unapplied[] {
   return [...changes.earlier].flatMap(([key, { digest, addon: known }]): Unapplied[] => {
     if (key.startsWith(packageKey("")) || objects.has(key) || delayed?.has(key)) return [];
