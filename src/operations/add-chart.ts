@@ -20,7 +20,7 @@ export interface AddedFile {
   readonly bytes: Buffer;
 }
 
-/** What Helm is run with. */
+/** The settings for running Helm. */
 export interface ChartTools {
   readonly settings: RenderSettings;
   readonly signal: AbortSignal;

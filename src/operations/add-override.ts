@@ -1,4 +1,4 @@
-// `keelson add --environment`: the version and values go into that environment's override of the package.
+// `keelson add --environment`: writes the version and values into that environment's override of the package.
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// What `keelson add` writes: a package with its descriptor, or an environment's override of it.
+// The output of `keelson add`: a package with its descriptor, or an environment's override of it.
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
@@ -18,7 +18,7 @@ import { ORIGIN_ANNOTATION } from "./chart-origin.ts";
 import { filesNamedBy, type Variant } from "./environment-files.ts";
 import { withPath } from "./yaml-edit.ts";
 
-/** What `keelson add` is asked for. */
+/** The arguments of `keelson add`. */
 export interface AddOptions {
   readonly name: string;
   /** Manifests, their folders or globs, or one chart; `-` is standard input. Without these and `chart`, the package keeps its own. */
@@ -31,7 +31,7 @@ export interface AddOptions {
   readonly environment?: string | undefined;
   /** Values files of a chart. They take precedence over those of an existing package, and replace a file of the same name. */
   readonly values?: readonly string[];
-  /** These two keep their value in an existing descriptor if they are undefined. */
+  /** If `namespace` or `mode` is undefined, an existing descriptor keeps its value. */
   readonly namespace: string | undefined;
   readonly mode: string | undefined;
   /** Also remove a file of the package that has no object in common with the new files. */
@@ -49,7 +49,7 @@ export interface AddReport {
   readonly valuesFiles?: readonly string[];
   /** Files of the previous version that were deleted. */
   readonly removed: readonly string[];
-  /** Those that were not, because of an override. */
+  /** Files of the previous version that were kept because an override uses them. */
   readonly kept?: readonly KeptFile[];
   /** The environment that was changed, and the file of its override. */
   readonly environment?: string;
@@ -58,15 +58,15 @@ export interface AddReport {
   readonly pinned?: readonly { readonly environment: string; readonly chart: string }[];
   /** The chart's version, or the one that the labels or images of the manifests show. Absent if there is none. */
   readonly version?: string;
-  /** The same for the package that was replaced. */
+  /** The version of the package that was replaced. */
   readonly previousVersion?: string;
 }
 
-/** What is to be written, and the overrides that have to keep working. */
+/** The files to write, and the overrides that must keep working. */
 export interface Content {
   readonly inputs: readonly Input[];
   readonly values: readonly AddedFile[];
-  /** Of a chart that was downloaded. */
+  /** The origin of a downloaded chart. */
   readonly origin: string | undefined;
   readonly variants: readonly Variant[];
 }

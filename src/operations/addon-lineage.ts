@@ -1,4 +1,4 @@
-// One add-on through the stored revisions, under whichever name it had in each.
+// Follows one add-on through the stored revisions, including renames.
 import {
   type AddonChange,
   addonOfEntry,
@@ -15,7 +15,7 @@ import { ifUnreadable } from "./stored-version.ts";
 /** An add-on in one revision. */
 export interface AddonInRevision {
   readonly summary: RevisionSummary;
-  /** Its name there. */
+  /** Its name in this revision. */
   readonly name: string;
   /** Its objects. */
   readonly members: Members;
@@ -70,7 +70,7 @@ export async function readLineage(
   return { addon, stored };
 }
 
-/** What the rollback of one add-on to a revision concerns. */
+/** The names and objects that the rollback of one add-on covers. */
 export interface RollbackScope {
   /** Its name in that revision. */
   readonly addon: string;
@@ -89,7 +89,7 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const known = target === undefined ? [] : [...addonsOf(target.all)];
   const addon = requireAddon(target?.members.size ? target.name : text, known, place);
   const isOfOther = (key: string, { all, members }: AddonInRevision): boolean => all.has(key) && !members.has(key);
-  // An add-on that has moved into another as a whole still means its objects.
+  // If the whole add-on has moved into another, its name still refers to those objects.
   const restored = [...(target?.members.keys() ?? [])].filter(
     (key) => !newest?.members.size || !isOfOther(key, newest),
   );

@@ -3,7 +3,7 @@ import { KeelsonError } from "../errors/index.ts";
 import type { Revision } from "../history/index.ts";
 import { addonOf, versionOfObjects } from "../manifest/index.ts";
 
-/** Add-ons that an error lists. */
+/** The number of add-ons that an error lists. */
 const LISTED = 20;
 
 /**

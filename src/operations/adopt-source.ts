@@ -20,7 +20,7 @@ import {
   refOf,
 } from "../object/index.ts";
 
-/** An ApplySet that kubectl made. */
+/** An ApplySet that kubectl created. */
 export interface ForeignSet {
   readonly ref: ObjectRef;
   readonly resource: ApiResource;
@@ -30,18 +30,18 @@ export interface ForeignSet {
   readonly tooling: string;
 }
 
-/** A member with what serves it; metadata alone. */
+/** A member's metadata and its API resource. */
 export interface Member {
   readonly object: KubeObject;
   readonly resource: ApiResource;
 }
 
-/** The short name that people write most. */
+/** The most commonly used short name. */
 const SHORT: ReadonlyMap<string, string> = new Map([["cm", "configmaps"]]);
 
 /**
- * Reads the parent and checks it as kubectl does: the id is that of its name, and the tooling kubectl; or Keelson, which
- * has begun to adopt it.
+ * Reads the parent and validates it as kubectl does: its id must match its name. Its tooling must be kubectl, or
+ * Keelson if an adoption has already begun.
  */
 export async function findForeignSet(
   client: KubeClient,
@@ -73,7 +73,10 @@ function refused(ref: ObjectRef, why: string): KeelsonError {
   return new KeelsonError("Refused", `${object}: ${why}; nothing was written`, { object });
 }
 
-/** `KIND/NAME`, with kind, plural or `.GROUP`, or the name of a Secret, as kubectl's `--applyset` takes it. */
+/**
+ * Parses the parent like kubectl's `--applyset`: `KIND/NAME` (kind or plural, optionally with `.GROUP`), or the name of
+ * a Secret.
+ */
 async function namedParent(
   client: KubeClient,
   text: string,
@@ -101,8 +104,8 @@ function unreadable(text: string, why: string): KeelsonError {
 }
 
 /**
- * Every object with the label of the set, of the kinds and in the namespaces that its parent names. A kind that nobody
- * serves any more has no objects; one that cannot be listed is a reason to do nothing.
+ * Lists every object with the set's label, in the kinds and namespaces that its parent names. A kind that is no longer
+ * served has no objects. A kind that cannot be listed aborts the adoption.
  */
 export async function listMembers(
   client: KubeClient,
@@ -170,7 +173,7 @@ async function kindsOf(
   for (const text of groupKinds ?? groupResources ?? []) {
     let resource = await find(text);
     if (resource === undefined) {
-      // A definition may have come since discovery was read.
+      // A CRD may have been created since discovery was read.
       discovery.invalidate();
       resource = await find(text);
     }

@@ -36,20 +36,20 @@ import { type ForeignSet, findForeignSet, listMembers, type Member } from "./ado
 import { loadOffline } from "./render-packages.ts";
 import type { AdoptedReport, AdoptReport } from "./reports.ts";
 
-/** What an adoption is handed. */
+/** The dependencies of an adoption. */
 export interface AdoptPorts {
   readonly client: KubeClient;
   readonly log: Logger;
   readonly source: Pick<Source, "load">;
 }
 
-/** What is adopted, and how. */
+/** The arguments of an adoption. */
 export interface AdoptOptions {
-  /** Of kubectl's parent: `KIND/NAME`, or the name of a Secret. */
+  /** kubectl's parent: `KIND/NAME`, or the name of a Secret. */
   readonly parent: string;
-  /** Manager of the server-side applies that made the members; kubectl's own is `kubectl`. */
+  /** The field manager that applied the members. kubectl's default is `kubectl`. */
   readonly fieldManager: string;
-  /** Where the parent is; undefined: the client's namespace. */
+  /** The parent's namespace; undefined for the client's namespace. */
   readonly namespace: string | undefined;
   readonly set: string;
   /** Name and version of this program. */
@@ -72,7 +72,7 @@ export async function adopt(
   what: Pick<AdoptOptions, "parent" | "fieldManager" | "isDryRun">,
   io: OperationIo,
 ): Promise<AdoptReport> {
-  // `-n` is where the parent is, as kubectl has it; a manifest without a namespace means what it means to the daemon.
+  // As in kubectl, `-n` is the parent's namespace. It must not change the default namespace of manifests.
   const { namespace, ...kubectl } = settings.kubectl;
   return withClient({ ...settings, kubectl }, io, (client) => {
     const ports = { client, log: io.log, source: { load: async () => (await loadOffline(settings, io)).snapshot } };
@@ -82,13 +82,14 @@ export async function adopt(
 }
 
 /**
- * Takes over the members of an ApplySet of kubectl's that the directory declares: the fields that kubectl applied become
- * ours, so that one that leaves the manifest leaves the object, and the label names our set. The parent names us as its
- * tooling first, so that from then on kubectl refuses to apply and to prune; what it says of its other members stays.
- * Deletes nothing, and may be repeated.
+ * Takes over the members of a kubectl ApplySet that the directory declares. Keelson becomes the owner of the fields
+ * that kubectl applied, so that a field removed from the manifest is removed from the object, and the member label
+ * names this set. The parent's tooling is changed first, so that kubectl refuses to apply or prune from then on; its
+ * record of the other members is kept. Deletes nothing, and is idempotent.
  *
- * @throws KeelsonError `Refused`, with nothing written: it is not kubectl's, its id does not fit, its members cannot be
- * listed or were applied by another manager, or the directory declares none of them; `NotFound` where there is no parent
+ * @throws KeelsonError `Refused`, with nothing written, if the ApplySet is not kubectl's, its id does not match, its
+ * members cannot be listed or were applied by another manager, or the directory declares none of them; `NotFound` if
+ * there is no parent
  */
 async function adoptPass(ports: AdoptPorts, options: AdoptOptions, signal: AbortSignal): Promise<AdoptReport> {
   const { client, log, source } = ports;
@@ -153,13 +154,13 @@ function reasonToLeave({ object }: Member, declared: DesiredObject | undefined):
   return object.metadata.deletionTimestamp === undefined ? undefined : "it is being deleted";
 }
 
-/** With its label moved and its fields left, a member could not be adopted a second time. */
+/** Checks the field manager first: if only a member's label were moved, its fields could not be adopted later. */
 function requireManager({ member: { object }, report }: Planned, from: string): void {
   if (report.action !== "adopt" || entryOf(object, from, "Apply") !== undefined) return;
   const appliers = (object.metadata.managedFields ?? []).flatMap(({ manager, operation, subresource = "" }) =>
     operation === "Apply" && subresource === "" && manager !== undefined ? [manager] : [],
   );
-  // Nobody: what a client-side apply holds is taken over by the first apply.
+  // Without a server-side applier, the first apply takes over the fields of a client-side apply.
   if (appliers.length === 0) return;
   const message = `${describeRef(report.object)} was applied by ${appliers.join(", ")}, not by ${from}: pass kubectl's field manager with --field-manager; nothing was written`;
   throw new KeelsonError("Refused", message);
@@ -180,7 +181,7 @@ interface Taking {
   readonly signal: AbortSignal;
 }
 
-/** Our parent names the members before they are ours; kubectl is kept off before the first one is. */
+/** Keelson's parent lists the members, and kubectl is locked out, before the first member is transferred. */
 async function takeAll(planned: readonly Planned[], taking: Taking): Promise<readonly AdoptedReport[]> {
   const { keeper, signal } = taking;
   const taken = planned.filter(({ report }) => report.action !== "leave");
@@ -195,7 +196,7 @@ async function takeAll(planned: readonly Planned[], taking: Taking): Promise<rea
   return reports;
 }
 
-/** Guarded by the version whose id and tooling were looked at. */
+/** The patch is conditional on the resourceVersion whose id and tooling were checked. */
 async function takeParent({ client, foreign, tooling, identity: { manager }, signal }: Taking): Promise<void> {
   const { object, resource, ref } = foreign;
   if (foreign.tooling === tooling) return;
@@ -234,7 +235,9 @@ async function takeMember({ member, report, isPackaged = false }: Planned, takin
   }
 }
 
-/** What makes a member ours: the entry of kubectl's applies, as far as the object is kept by its manifest, and the label. Pure. */
+/**
+ * The patch that transfers a member: its label, and kubectl's managedFields entry if the object is reconciled. Pure.
+ */
 export function memberOperations(
   live: KubeObject,
   into: {

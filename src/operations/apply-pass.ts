@@ -67,8 +67,8 @@ export function applyPass(ports: PassPorts, options: ApplyPassOptions, stop: Abo
 }
 
 /**
- * Takes the steps of a saved plan and no others, each on the version of the object that was planned for. The admission controls
- * are not part of a plan.
+ * Runs exactly the steps of a saved plan, each only on the planned version of its object. The admission controls are
+ * not part of a plan.
  *
  * @throws KeelsonError `PlanStale`, `NotLeader` or `AnotherInstance`, with no object written
  */
@@ -93,7 +93,7 @@ function modeOf({ waitMs }: ApplyPassOptions): "apply" | "apply --wait" {
   return waitMs === undefined ? "apply" : "apply --wait";
 }
 
-/** Runs `work` while this process has the set. Its signal fires if another instance takes the set over. */
+/** Runs `work` while this process has claimed the set. Its signal aborts if another instance takes the set over. */
 async function withClaim<T>(
   ports: PassPorts,
   options: PassOptions,
@@ -177,7 +177,7 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
   return reportApply(opened, { planned, awaitsReadiness: waitMs !== undefined, log });
 }
 
-/** A pass that has nothing to wait for only lists, which is quicker. */
+/** Starts watches only if the pass may have to wait. Otherwise it only lists, which is faster. */
 async function watchIfWaiting({ loop, parts }: OpenLoop, { ports, options, signal }: Execution): Promise<void> {
   const { engine, packages, dependencies, rollback, versions, names } = parts;
   const mayWait = packages.steps.length > 0 || dependencies.isUsed || rollback.isUsed || versions.isDue;
@@ -200,7 +200,7 @@ async function finish({ loop, parts }: OpenLoop, { prune }: PassOptions, term: T
   await loop.end(term);
 }
 
-/** Counts each object once, so that drift repair and retries are no progress. */
+/** Counts each object once, so that reverted drift and retries do not count as progress. */
 function countApplied(changes: readonly Change[]): number {
   const applied = changes.filter(({ error, step }) => error === undefined && step.reason.kind !== "drifted");
   return new Set(applied.map(({ key, step }) => `${key} ${"desired" in step ? step.desired.digest : ""}`)).size;

@@ -1,4 +1,5 @@
-// What `keelson apply` reports when its loop is idle. Anything that an error keeps from being applied is a problem.
+// Builds the report of `keelson apply` once its loop is idle. Anything that an error keeps from being applied is a
+// problem.
 import {
   errorsOf,
   heldChangesOf,
@@ -42,7 +43,7 @@ export function reportApply(
   for (const { addon, reason, suspended = "--timeout ended before its rollback time" } of rollback.reports)
     if (reason !== undefined)
       log.warn("The upgrade of {addon} is not healthy yet, and is not rolled back: {why}", { addon, why: suspended });
-  // Packages and objects that waited have their steps only later.
+  // Packages and objects that waited are not in the initial plan, so add their steps.
   const first = new Map(
     [...changes.map(({ step }) => step).toReversed(), ...planned.steps].map((step) => [step.key, step]),
   );

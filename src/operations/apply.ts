@@ -63,7 +63,7 @@ function withPass(
   });
 }
 
-/** False, too, for a user who may not list Nodes: the credentials on a control-plane node may. */
+/** Also false for a user who may not list Nodes, because the credentials on a control-plane node can. */
 async function isControlPlaneNode(client: KubeClient, hostname: string, signal: AbortSignal): Promise<boolean> {
   const nodes = defineResource("v1", "Node", "nodes", { namespaced: false });
   const query = { labelSelector: "node-role.kubernetes.io/control-plane", metadataOnly: true, signal };

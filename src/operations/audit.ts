@@ -12,18 +12,19 @@ import { findStatus } from "./stored-status.ts";
 
 const MAX_RECENT = 50;
 
-/** Which lines of the journal are wanted, as the command line has them. */
+/** The journal filters from the command line. */
 export interface AuditQuery {
   /** A duration back from now, or a time. */
   readonly since?: string | undefined;
   /** `NAME`, `KIND/NAME` or `KIND/NAMESPACE/NAME`. */
   readonly object?: string | undefined;
-  /** Only the last so many. */
+  /** Returns only this many of the newest lines. */
   readonly limit?: number | undefined;
 }
 
 /**
- * Lines of this machine's journal. With `io`, also what the cluster knows if the leader's journal is elsewhere.
+ * Lines of this machine's journal. With `io`, also the recent changes in the cluster's status if the leader's journal
+ * is elsewhere.
  *
  * @throws KeelsonError `NotFound` if neither has anything
  */

@@ -4,12 +4,12 @@ import { type Digest, describeRef, digestOf, fieldOf, isJsonObject, refKey } fro
 import { bareStep, isMereCheck, plannedDigest } from "./pass-report.ts";
 import type { PlanReport, StepAction, StepReport } from "./reports.ts";
 
-/** What of a plan is held against the present: its own account of where it was made, and its steps. */
+/** The parts of a saved plan that are compared with the current state: where it was made, and its steps. */
 export type BoundPlan = Pick<PlanReport, "set" | "path" | "cluster" | "desired" | "steps" | "environment"> & {
   readonly overridesPaths?: readonly string[];
 };
 
-/** Differences that are named one by one. */
+/** The number of differences that are listed. */
 const SHOWN = 20;
 
 const ACTIONS: ReadonlySet<string> = new Set<StepAction>([
@@ -23,7 +23,7 @@ const ACTIONS: ReadonlySet<string> = new Set<StepAction>([
   "wait",
 ]);
 
-/** The digest of a desired set: every declared object with its mode and its content, wherever its file stands. */
+/** The digest of a desired set: every declared object with its mode and content, regardless of its file. */
 export function desiredDigest(desired: DesiredSet): Digest {
   const objects = [...desired.objects.values()].map((each) => [each.key, each.mode, plannedDigest(each)]);
   // The input of a package also covers its hooks.
@@ -31,9 +31,9 @@ export function desiredDigest(desired: DesiredSet): Digest {
 }
 
 /**
- * Reads a plan as `keelson plan -o json` prints it.
+ * Parses the output of `keelson plan -o json`.
  *
- * @throws KeelsonError `InvalidManifest` where it is no such plan
+ * @throws KeelsonError `InvalidManifest` if the text is not such a plan
  */
 export function parseBoundPlan(text: string, from: string): BoundPlan {
   const value = parsed(text, from);
@@ -81,12 +81,12 @@ function isStep(value: unknown): value is StepReport {
   return isObject && Array.isArray(takes) && texts.every((each) => each === undefined || typeof each === "string");
 }
 
-/** Where the difference between a plan and the present lies, in words; empty where the plan still fits. Pure. */
+/** Describes how the current state differs from a saved plan; empty if the plan is still valid. Pure. */
 export function whatMoved(plan: BoundPlan, now: PlanReport): readonly string[] {
   const moved: string[] = [];
   if (plan.set !== now.set) moved.push(`it is for ${setName(plan.set)}, and this is ${setName(now.set)}`);
   if (plan.cluster === undefined || plan.cluster !== now.cluster) moved.push("it was made for another cluster");
-  // Each object of another cluster differs: that says nothing more.
+  // In another cluster or set every object differs, so listing them adds nothing.
   if (moved.length > 0) return moved;
   const steps = stepsThatMoved(plan, now);
   if (plan.desired !== now.desired) moved.push(`the directory has changed (${now.desired})`);
@@ -136,7 +136,7 @@ function isWrite(action: StepAction): boolean {
   return action !== "hold" && action !== "keep" && action !== "wait";
 }
 
-/** The refusal of a plan that no longer fits. */
+/** The error for a plan that is out of date. */
 export function stalePlan(from: string, moved: readonly string[]): KeelsonError {
   const shown = moved.slice(0, SHOWN);
   const more = moved.length - shown.length;
@@ -146,13 +146,13 @@ export function stalePlan(from: string, moved: readonly string[]): KeelsonError 
 }
 
 /**
- * Which steps a bound pass may take: those of the plan, each on the version that was planned, and the creation of what
- * only waited there (a custom resource for its definition). What the plan showed to change nothing, or to be refused, is
- * left alone; anything else moved after the plan was compared.
+ * Decides which steps of a saved plan may run: the planned ones, each on the planned version, and the creation of
+ * objects that were only waiting (a custom resource for its CRD). Steps that the plan showed as no-ops or as rejected
+ * are skipped. Any other step means that its object changed after the plan was compared.
  */
 export function admitPlanned(
   plan: BoundPlan,
-  /** Objects of which there was something to do when the plan was compared. */
+  /** The objects that had a step when the plan was compared. */
   compared: ReadonlySet<string>,
 ): (step: Step) => "execute" | "leave" | "refuse" {
   const planned = new Map<string, StepReport>(plan.steps.map((step) => [refKey(step.object), step]));

@@ -6,7 +6,9 @@ import { type ChartReference, helmRepositories, type RenderSettings, updateRepos
 /** `https://HOST/PATH/CHART` or `oci://HOST/PATH/CHART`. Older releases reject unknown annotations of `keelson.dev` itself. */
 export const ORIGIN_ANNOTATION = "source.keelson.dev/chart";
 
-/** Converts between origins and what `helm pull` takes. It asks Helm for its repositories once, and updates each once. */
+/**
+ * Converts between origins and the arguments of `helm pull`. It lists Helm's repositories once, and updates each once.
+ */
 export class ChartOrigins {
   readonly #settings: RenderSettings;
   readonly #signal: AbortSignal;
@@ -46,7 +48,7 @@ export class ChartOrigins {
   }
 }
 
-/** A query may have a token too. */
+/** Removes the credentials, and the query, which may contain a token. */
 function plainUrl(url: string): string {
   return url.replace(/\/\/[^/]*@/, "//").replace(/\/*(?:[?#].*)?$/, "");
 }

@@ -1,6 +1,6 @@
 import type { ProblemReport } from "../controllers/addon/index.ts";
 
-/** Orders by file, then line: as somebody goes through the files. */
+/** Orders by file, then by line. */
 export function comparePlaces(
   a: Pick<ProblemReport, "file" | "line">,
   b: Pick<ProblemReport, "file" | "line">,

@@ -20,12 +20,12 @@ export interface DiffQuery {
   readonly isRollback?: boolean;
 }
 
-/** What differs between two revisions. */
+/** Compares two revisions. */
 export function diffRevisions(settings: Settings, between: DiffQuery, io: OperationIo): Promise<RevisionDiffReport> {
   return withClient(settings, io, (client) => readRevisionDiff(historyPorts(settings, client, io), between));
 }
 
-/** What differs from one revision to another (default: the newest), Secrets masked. */
+/** The differences from one revision to another (default: the newest), with Secret values masked. */
 export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery): Promise<RevisionDiffReport> {
   const store = storeOf(ports);
   const { from } = between;
@@ -68,7 +68,10 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
   };
 }
 
-/** Reduces a revision to the objects of the add-on that is asked for. A rollback leaves those alone that have moved. */
+/**
+ * Reduces a revision to the objects of the requested add-on. A rollback excludes objects that have moved to another
+ * add-on.
+ */
 async function selection(
   ports: HistoryPorts,
   { addon, to, isRollback }: DiffQuery & { readonly to: number },

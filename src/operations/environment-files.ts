@@ -1,4 +1,4 @@
-// What the environments and overrides of a directory say about its packages, for commands that work on all of them.
+// Loads a directory's packages under each environment and override directory, for commands that work on all of them.
 
 import { posix } from "node:path";
 import type { Settings } from "../config/index.ts";

@@ -13,11 +13,11 @@ import { type OperationIo, withClient } from "../setup/index.ts";
 import { controlOf, type HistoryPorts, historyPorts } from "./history-ports.ts";
 import { findStatus } from "./stored-status.ts";
 
-/** What a cluster remembers. Each environment is written as for `--environment`. */
+/** A cluster's stored environment. Each environment is written as for `--environment`. */
 export interface EnvironmentReport {
   /** The kubeconfig's context, and the API server's address. */
   readonly clusterName: string;
-  /** Absent if it remembers nothing. */
+  /** Absent if none is stored. */
   readonly environment?: string;
   /** Present if the command has changed it, and the cluster had one. */
   readonly previous?: string;

@@ -22,7 +22,7 @@ import { diffOfStep } from "./plan-diff.ts";
 import type { ExplainReport, FieldChange, OwnerReport } from "./reports.ts";
 import { asServed, servedKind } from "./served-kind.ts";
 
-/** One object: its document, what a pass would do about it, and who owns its fields. Writes nothing. */
+/** Explains one object: its manifest, the planned action, and its field managers. Writes nothing. */
 export async function explain(settings: Settings, object: string, io: OperationIo): Promise<ExplainReport> {
   return withClient(settings, io, (client) =>
     explainPass(passPorts(settings, io, client), { ...passOptions(settings, io), object }, io.signal),
@@ -30,10 +30,11 @@ export async function explain(settings: Settings, object: string, io: OperationI
 }
 
 /**
- * Tells of one object which document declares it, what a pass would do about it and why, and who owns which field.
- * Writes nothing.
+ * Reports which document declares an object, what a pass would do to it and why, and who owns each field. Writes
+ * nothing.
  *
- * @throws KeelsonError `NotFound` where neither directory nor cluster has it, `InvalidFlag` where several are meant
+ * @throws KeelsonError `NotFound` if neither the directory nor the cluster has it, `InvalidFlag` if several objects
+ * match
  */
 async function explainPass(
   ports: PassPorts,
@@ -83,7 +84,7 @@ interface Asking {
   readonly signal: AbortSignal;
 }
 
-/** Documents of the directory first, then what is known of the cluster, then what discovery can name. */
+/** Searches the directory first, then the known live objects, and then resolves the kind through discovery. */
 async function find(opened: OpenLoop, text: string, { client, signal }: Asking): Promise<ObjectRef> {
   const asked = parseObjectPattern(text);
   if (asked === undefined) throw unreadable(text, "not an object name");
@@ -99,7 +100,7 @@ async function find(opened: OpenLoop, text: string, { client, signal }: Asking):
   ];
   for (const refs of known) {
     const all = refs.filter((ref) => matchesPattern(ref, pattern));
-    // Of several the one in the namespace of the context, or of -n, as for kubectl.
+    // If several match, prefer the one in the namespace of the context or of -n, as kubectl does.
     const own = all.filter(({ namespace }) => namespace === client.defaultNamespace);
     const matching = own.length === 1 ? own : all;
     if (matching.length > 1) throw unreadable(text, `it may be ${matching.map(describeRef).join(" or ")}`);
@@ -183,7 +184,7 @@ function idle(key: string, { parts: { engine }, directory }: OpenLoop): string {
   return "nothing: it is not declared, and this set did not apply it";
 }
 
-/** The namespace of a document may be left to the context. */
+/** A document may omit its namespace. */
 function isSame(written: ObjectRef, ref: ObjectRef): boolean {
   const { group, kind, name, namespace } = written;
   return (

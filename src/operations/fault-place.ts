@@ -3,12 +3,12 @@ import { isAbsolute, join } from "node:path";
 import type { KeelsonError } from "../errors/index.ts";
 import { lineOf, type Origin } from "../manifest/index.ts";
 
-/** A larger file is not read again for the sake of a line number. */
+/** A larger file is not read again just for a line number. */
 const MAX_BYTES = 1 << 20;
 
 /**
- * Where the fault that an API server's answer names stands: the line of the very field where the answer names one that
- * the file holds, else the object's own. Reads the file again, so it is for errors that are told for the first time.
+ * Locates an API server error in the source: the line of the rejected field if the file has it, and otherwise the
+ * object's line. It reads the file again, so call it only when an error is first reported.
  */
 export function placeOfFault(root: string, origin: Origin, error: Pick<KeelsonError, "causes">): Origin {
   const fields = error.causes.flatMap(({ field }) => (field === undefined || field === "" ? [] : [field]));
@@ -22,7 +22,7 @@ export function placeOfFault(root: string, origin: Origin, error: Pick<KeelsonEr
       if (line !== undefined && line !== origin.line) return { ...origin, line };
     }
   } catch {
-    // The file is gone or changed meanwhile: the object's place, as it was read, is as good as any.
+    // The file was removed or changed meanwhile, so fall back to the object's position.
   }
   return origin;
 }

@@ -23,14 +23,14 @@ import { isSingleFile, withClient } from "../setup/index.ts";
 import { type OpenLoop, openLoop, type PassOptions, type PassPorts, passOptions, passPorts } from "./open-loop.ts";
 import type { FindingReport, FsckReport } from "./reports.ts";
 
-/** How a check works. */
+/** Options of a consistency check. */
 export interface FsckOptions extends PassOptions {
-  /** Mend what is safe to mend. */
+  /** Applies the safe fixes. */
   readonly isFixing: boolean;
   readonly history: Pick<RevisionStore, "list" | "load">;
 }
 
-/** A finding, and what mends it without touching a value that anybody asked for. */
+/** A finding, and a fix that changes no declared value. */
 interface Finding {
   readonly report: FindingReport;
   readonly mend?: (signal: AbortSignal) => Promise<void>;
@@ -40,7 +40,7 @@ interface Finding {
 interface Compared {
   readonly client: KubeClient;
   readonly opened: OpenLoop;
-  /** Metadata of every object in the cluster that carries a mark of this set or its class, by key. */
+  /** The metadata of every live object with this set's marks or an add-on mode label, by key. */
   readonly marked: ReadonlyMap<string, Marked>;
 }
 
@@ -49,10 +49,13 @@ interface Marked {
   readonly resource: ApiResource;
 }
 
-/** Lists at once. */
+/** The number of concurrent list requests. */
 const PARALLEL = 8;
 
-/** What does not fit together between directory, cluster, ownership and history; with `isFixing` what is safe is mended. */
+/**
+ * Finds inconsistencies between the directory, the cluster, field ownership and the history. `isFixing` applies the
+ * safe fixes.
+ */
 export async function fsck(settings: Settings, isFixing: boolean, io: OperationIo): Promise<FsckReport> {
   if (isSingleFile(settings))
     throw new KeelsonError("Unreadable", `${settings.addonPath} is a file: fsck needs the whole directory`);
@@ -64,8 +67,9 @@ export async function fsck(settings: Settings, isFixing: boolean, io: OperationI
 }
 
 /**
- * Compares the directory, the whole cluster (the metadata of every kind), the ownership and the last revision. Writes
- * only with `isFixing`, and then only marks and entries: no value of an object, and no object, is created or deleted.
+ * Compares the directory, the whole cluster (the metadata of every kind), field ownership and the last revision. Writes
+ * only with `isFixing`, and then only labels, annotations and managedFields. It never creates or deletes an object or
+ * any other value.
  */
 async function fsckPass(ports: PassPorts, options: FsckOptions, signal: AbortSignal): Promise<FsckReport> {
   const { client } = ports;
@@ -106,7 +110,7 @@ async function lastRevision({ history }: FsckOptions, signal: AbortSignal): Prom
     const last = (await history.list(signal)).at(-1);
     return last === undefined ? undefined : await history.load(last.revision, signal);
   } catch (error) {
-    // Who may not read Secrets, or whose newest revision is damaged, still learns the rest.
+    // Still run the other checks if the user may not read Secrets, or the newest revision is damaged.
     if (isKeelsonError(error, "Forbidden", "Unreadable", "NotFound")) return undefined;
     throw error;
   }
@@ -143,7 +147,7 @@ async function preferredKinds(client: KubeClient, signal: AbortSignal): Promise<
   const kinds = new Map<string, ApiResource>();
   for (const resource of await client.discovery.all(signal)) {
     const { group, kind, verbs } = resource;
-    // Events come by the thousand and nobody declares them.
+    // Skip Events: there are thousands, and no add-on declares them.
     if (!verbs.includes("list") || kind === "Event" || kinds.has(`${kind}.${group}`)) continue;
     kinds.set(`${kind}.${group}`, (await client.discovery.preferred(resource, signal)) ?? resource);
   }
@@ -186,7 +190,7 @@ async function lostRenders(
 function duplicates({ parts: { engine } }: OpenLoop): readonly Finding[] {
   return engine.desired.remarks.flatMap(({ code, key, message, origin }) => {
     const used = engine.desired.objects.get(key);
-    // Both places are told of; the one to mend is that which does not count.
+    // Both declarations have a remark. Report only the one that is not used.
     if (code !== "DuplicateObject" || used === undefined || used.origin === origin) return [];
     const advice = "remove one of the two documents";
     return [{ report: { kind: "duplicate", object: used.ref, message, advice, ...origin } as const }];
@@ -218,7 +222,7 @@ function declaredFindings({ client, opened, marked }: Compared): readonly Findin
   });
 }
 
-/** Managers that are Keelson's, for other sets. */
+/** The field managers of other Keelson sets. */
 function otherSets({ metadata }: KubeObject, { manager, packageManager, isOtherSet }: SetIdentity): readonly string[] {
   const entries = metadata.managedFields ?? [];
   const names = entries.filter(({ operation }) => operation === "Apply").map((entry) => entry.manager ?? "");
@@ -258,7 +262,7 @@ async function patchLive(
   await client.patch(resource, object, { type: "json", body }, { fieldManager: manager, signal });
 }
 
-/** Objects with marks that nobody declares: those that a pass looks at are its business. */
+/** Findings for marked objects that are not declared. Those that a pass handles are left to it. */
 function strayFindings({ client, opened, marked }: Compared, { prune }: FsckOptions): readonly Finding[] {
   const {
     parts: { engine, names, identity },

@@ -6,19 +6,19 @@ import type { KubeClient } from "../kube/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { whoAsks } from "../setup/index.ts";
 
-/** Of which cluster and set. */
+/** Identifies the cluster and the set. */
 export interface HistoryPorts {
   readonly client: KubeClient;
-  /** Name of the set, "" for the only one. */
+  /** The set's name; "" for the default set. */
   readonly set: string;
   /** Namespace of the revisions. */
   readonly revisionNamespace: string;
   readonly signal: AbortSignal;
 }
 
-/** Who asks, and when. */
+/** The author and time of a request. */
 export interface Request {
-  /** As journal, history and status show it: `alice (alice@cp-1)`. */
+  /** The user as the journal, history and status show it: `alice (alice@cp-1)`. */
   readonly by: string;
   /** Wall clock, milliseconds. */
   readonly now: number;

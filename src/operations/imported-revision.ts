@@ -5,8 +5,9 @@ import type { HistoryPorts } from "./history-ports.ts";
 import { storeOf } from "./history-ports.ts";
 
 /**
- * Whether pinning an imported revision trusts nothing in it: each of its objects is one that Keelson has applied or stored itself,
- * and it lacks none of the newest revision. That is so for a rollback that was active during the upgrade.
+ * Whether an imported revision can be pinned without trusting it: Keelson has itself applied or stored each of its
+ * objects, and it lacks no object of the newest revision. This is true for a rollback that was active during the
+ * upgrade.
  */
 export async function isAlreadyActive(ports: HistoryPorts, contents: readonly RevisionObject[]): Promise<boolean> {
   const { client, signal } = ports;

@@ -2,31 +2,31 @@ import { KeelsonError } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import { fieldOf, type KubeObject, parseApiVersion, parseJson, stringifyJson } from "../object/index.ts";
 
-/** Of what {@link issueKubeconfig} applies. */
+/** The field manager of the objects that {@link issueKubeconfig} applies. */
 const FIELD_MANAGER = "keelson-kubeconfig";
 
-/** What a kubeconfig is made for. */
+/** Options of {@link issueKubeconfig}. */
 export interface IssueOptions {
-  /** ServiceAccount, roles and bindings, in an order in which they can be made. */
+  /** The ServiceAccount, roles and bindings, in an order in which they can be created. */
   readonly objects: readonly KubeObject[];
   /** PEM; undefined: the system's roots. */
   readonly authority: string | undefined;
-  /** Name to expect in the server's certificate, where it differs from the URL's host. */
+  /** The name to expect in the server's certificate, if it differs from the URL's host. */
   readonly serverName: string | undefined;
   readonly durationSeconds: number;
   readonly signal: AbortSignal;
 }
 
-/** A kubeconfig, and whose it is. */
+/** A kubeconfig and its ServiceAccount. */
 export interface IssuedKubeconfig {
   readonly text: string;
   /** NAMESPACE/NAME of the ServiceAccount. */
   readonly account: string;
-  /** When its token ends, as the server says: it may grant less than was asked for. */
+  /** When its token expires. The server may grant a shorter lifetime than requested. */
   readonly expires: string;
 }
 
-/** Makes account and rights, and a kubeconfig that holds a token of that account and nothing else. */
+/** Creates the ServiceAccount and its roles, and returns a kubeconfig whose only credential is a token for it. */
 export async function issueKubeconfig(client: KubeClient, options: IssueOptions): Promise<IssuedKubeconfig> {
   const { objects, signal } = options;
   for (const object of objects) await applyObject(client, object, signal);
@@ -38,7 +38,7 @@ export async function issueKubeconfig(client: KubeClient, options: IssueOptions)
   return { text, account: `${namespace}/${name}`, expires };
 }
 
-/** A token of a ServiceAccount, as `kubectl create token` asks for it. */
+/** Requests a ServiceAccount token, like `kubectl create token`. */
 export async function requestToken(
   client: KubeClient,
   account: {

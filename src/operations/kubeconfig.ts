@@ -13,27 +13,27 @@ export interface KubeconfigReport {
   readonly path: string;
   /** NAMESPACE/NAME of the ServiceAccount. */
   readonly account: string;
-  /** When its token ends. */
+  /** When its token expires. */
   readonly expires: string;
-  /** What its rights do not cover. */
+  /** The parts of the directory that its permissions do not cover. */
   readonly problems: RbacReport["problems"];
 }
 
-/** What `keelson kubeconfig` is asked for. */
+/** The arguments of `keelson kubeconfig`. */
 export interface KubeconfigOptions {
   /** The file to write. */
   readonly path: string;
-  /** How long its token is to be good for. */
+  /** The token's lifetime. */
   readonly days: number;
 }
 
-/** What a kubeconfig of ours starts with; another file is not overwritten. */
+/** The first line of a generated kubeconfig. A file without it is never overwritten. */
 const HEADER =
   "# Written by keelson kubeconfig: run it again to renew the token; the daemon takes the new one by itself.\n";
 
 const DAY_SECONDS = 86_400;
 
-/** Makes an account with the least rights for the directory, and a kubeconfig of its own for it. */
+/** Creates a least-privilege ServiceAccount for the directory, and writes a kubeconfig for it. */
 export async function kubeconfig(
   settings: Settings,
   { path, days }: KubeconfigOptions,

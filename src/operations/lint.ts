@@ -83,7 +83,10 @@ function distinct<T>(items: readonly T[]): readonly T[] {
   return [...new Map(items.map((item) => [JSON.stringify(item), item])).values()];
 }
 
-/** What the files say, without a cluster: every object with its treatment, every problem and warning with its place. Pure. */
+/**
+ * Checks the files without a cluster: every object with its mode, and every problem and warning with its position.
+ * Pure.
+ */
 export function lintReport(snapshot: ManifestSnapshot): LintReport {
   const blank = [...snapshot.blank].map((file) => ({ file, reason: "it declares no objects" }));
   const ignored = [...snapshot.ignored, ...blank];
@@ -131,7 +134,10 @@ function problemOf({ kind, name, origin }: ManifestObject, message: string, line
   return { file: origin.file, line, message: `${kind} ${name}: ${message}` };
 }
 
-/** Objects that are declared more than once, as far as that shows without their scope and the default namespace. */
+/**
+ * Objects that are declared more than once, as far as that can be seen without knowing their scope and the default
+ * namespace.
+ */
 function duplicatesIn({ objects }: ManifestSnapshot): readonly ProblemReport[] {
   const declarations = new Map<string, (Declaration & { readonly manifest: ManifestObject })[]>();
   for (const manifest of objects) {

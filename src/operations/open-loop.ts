@@ -44,7 +44,7 @@ import type { Source } from "../source/index.ts";
 import { leadingDaemon } from "./leading-daemon.ts";
 import type { PredictedDaemon } from "./reports.ts";
 
-/** What a single pass needs from outside. */
+/** The external dependencies of a single pass. */
 export interface PassPorts {
   readonly client: KubeClient;
   readonly clock: Clock;
@@ -58,7 +58,7 @@ export interface PassPorts {
 
 /** The settings of a single pass. */
 export interface PassOptions extends SetOptions {
-  /** Write without being the leader, and beside a live instance. */
+  /** Writes without being the leader, even if another instance is running. */
   readonly isForced: boolean;
   /** A plan predicts this command, even if a daemon leads the set. */
   readonly isForApply?: boolean;
@@ -68,7 +68,7 @@ export interface PassOptions extends SetOptions {
 export interface OpenLoop {
   readonly loop: AddonLoop;
   readonly parts: SetParts;
-  /** As of now: the directory is read again before anything is deleted. */
+  /** The current snapshot. The directory is read again before anything is deleted. */
   readonly directory: AddonSnapshot;
   /** The state of an older release, if it is not imported yet. */
   readonly former: FormerState | undefined;
@@ -83,7 +83,7 @@ export interface OpenOptions extends Partial<Pick<LoopOptions, "mode" | "admit" 
   readonly inputs?: LoopInputs | undefined;
 }
 
-/** What a loop starts from. */
+/** The files and ConfigMaps that a loop starts from. */
 interface LoopInputs {
   readonly files: ManifestSnapshot;
   readonly stored: OwnConfigMap | undefined;
@@ -151,7 +151,10 @@ export async function readInputs(
   return { files, stored, control };
 }
 
-/** The same as {@link openLoop}, as whoever applies the files would: the daemon that leads the set, or else `apply`. */
+/**
+ * Like {@link openLoop}, with the settings of the process that would apply the files: the leading daemon, or else
+ * `apply`.
+ */
 export async function openPrediction(
   ports: PassPorts,
   options: PassOptions,

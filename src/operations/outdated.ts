@@ -9,12 +9,12 @@ import { chartOfPackage, type FoundPackage } from "../source/index.ts";
 import { ChartOrigins, isLaterVersion, ORIGIN_ANNOTATION } from "./chart-origin.ts";
 import { loadVariants } from "./environment-files.ts";
 
-/** One chart, as the add-on has it or as one environment does. */
+/** One chart of an add-on, or of its override in one environment. */
 export interface OutdatedChart {
   readonly addon: string;
   /** Absent for the add-on's own chart. An environment is listed only if it has another one. */
   readonly environment?: string;
-  /** These two are absent for a chart that is named by its digest. */
+  /** `chart` and `current` are absent for a chart that is named by its digest. */
   readonly chart?: string;
   readonly current?: string;
   /** The newest stable version. */

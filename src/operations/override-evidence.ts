@@ -1,4 +1,4 @@
-// What the cluster knows about a manual change: the live object, the manifest that was applied, and reverted drift.
+// Reads the cluster's evidence of a manual change: the live object, the applied manifest, and reverted drift.
 import { systemClock } from "../async/index.ts";
 import { addonIdentity, namesOf, pausedUntil, type RevertedDrift } from "../controllers/addon/index.ts";
 import { identityFor } from "../converge/index.ts";
@@ -20,7 +20,7 @@ import { controlOf, type HistoryPorts, storeOf } from "./history-ports.ts";
 import { servedKind } from "./served-kind.ts";
 import { findStatus } from "./stored-status.ts";
 
-/** The daemon writes the status up to 5 seconds after a repair. */
+/** The daemon writes the status up to 5 seconds after it reverts drift. */
 const STATUS_DELAY_MS = 8_000;
 const POLL_MS = 250;
 

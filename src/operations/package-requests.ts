@@ -14,7 +14,7 @@ import { commandSource, type OperationIo, whoAsks, withClient } from "../setup/i
 import { findPackages } from "../source/index.ts";
 import { findStatus } from "./stored-status.ts";
 
-/** A request that the leader, or the next `keelson apply`, follows. */
+/** A request for the leader or the next `keelson apply`. */
 export interface PackageRequestReport {
   readonly package: string;
   /** The Helm release that was accepted; absent if the package's objects have none. */

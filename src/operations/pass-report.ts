@@ -30,7 +30,7 @@ import { placeOfFault } from "./fault-place.ts";
 import { diffOfStep } from "./plan-diff.ts";
 import type { ApplyReport, OmittedReport, OutcomeReport, PlanReport, StepAction, StepReport } from "./reports.ts";
 
-/** What {@link planReport} works on. */
+/** The input of {@link planReport}. */
 export interface PlanReportInput {
   readonly client: KubeClient;
   readonly plan: Plan;
@@ -38,18 +38,18 @@ export interface PlanReportInput {
   readonly problems: readonly ProblemReport[];
   readonly omitted: readonly OmittedReport[];
   readonly identity: SetIdentity;
-  /** The directory, for the lines of refused fields. */
+  /** The directory, for finding the lines of rejected fields. */
   readonly root: string;
   readonly signal: AbortSignal;
 }
 
-/** The part of a {@link PlanReport} that is worked out from the plan; the rest says what it was made from. */
+/** The part of a {@link PlanReport} that is computed from the plan. The other fields describe its inputs. */
 export type PlannedSteps = Pick<PlanReport, "steps" | "summary" | "held" | "problems" | "omitted" | "paused">;
 
-/** Diffs at once: each costs a GET and a dry run. */
+/** The number of concurrent diffs. Each costs a GET and a dry run. */
 const PARALLEL = 16;
 
-/** What the API server's dry run makes of a step. */
+/** The result of a step's server-side dry run. */
 type Judged =
   | { readonly kind: "step"; readonly report: StepReport }
   /** It would change nothing. */
@@ -57,8 +57,9 @@ type Judged =
   | { readonly kind: "refused"; readonly problem: ProblemReport };
 
 /**
- * The plan as data: every step with its reason and its field diff, in the order of execution, then what is kept. What
- * the API server refuses is a problem and no step: it changes nothing until its file is mended.
+ * The plan as data: every step with its reason and field diff, in execution order, followed by the kept objects. An
+ * object that the API server rejects is reported as a problem instead of a step, because nothing changes until its file
+ * is fixed.
  */
 export async function planReport(input: PlanReportInput): Promise<PlannedSteps> {
   const { plan } = input;
@@ -89,8 +90,8 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
 }
 
 /**
- * Whether a step only makes sure: the server writes a quantity otherwise, say, and an apply most likely changes nothing.
- * Where it indeed does not, it is no change for anybody.
+ * Whether a step only verifies an object, for example because the server normalises a quantity, so that the apply
+ * probably changes nothing. If it indeed changes nothing, it is not reported.
  */
 export function isMereCheck(step: Step | undefined): step is Step & { readonly kind: "apply" } {
   if (step?.kind !== "apply" || step.reason.kind !== "unverified") return false;
@@ -130,7 +131,7 @@ async function judge(step: Step, input: PlanReportInput): Promise<Judged> {
   }
 }
 
-/** An answer that stays the same until somebody mends the file, a right or the namespace. */
+/** Whether an error persists until a user fixes the file, a permission or the namespace. */
 function isRefusal(error: KeelsonError): boolean {
   return error.disposition === "user" || error.code === "NamespaceNotFound";
 }
@@ -143,7 +144,9 @@ export function bareStep(step: Step): StepReport {
   return { ...bare, ...desired, ...live };
 }
 
-/** What a saved plan binds of an object: everything but the values that its chart generates in each render. */
+/**
+ * The digest that a saved plan records for an object. It excludes the values that its chart generates in each render.
+ */
 export function plannedDigest({ manifest, digest }: DesiredObject): Digest {
   return manifest.generated?.digest ?? digest;
 }
@@ -209,7 +212,7 @@ export function summaryOf(steps: readonly StepReport[], counts: Readonly<Record<
   return summary;
 }
 
-/** The documents that no label selects, with a hint where one looks like a slip. */
+/** The documents that no label selects, with a hint if a label looks like a typo. */
 export function omittedReport({ omitted }: DesiredAddons): readonly OmittedReport[] {
   return omitted.map(({ manifest, hint }) => {
     const { apiVersion, kind, name, namespace = "", origin } = manifest;
@@ -219,7 +222,7 @@ export function omittedReport({ omitted }: DesiredAddons): readonly OmittedRepor
   });
 }
 
-/** What {@link applyReport} works on. */
+/** The input of {@link applyReport}. */
 export interface ApplyReportInput {
   /** The plan as it was before the first write. */
   readonly planned: Plan;
@@ -230,11 +233,11 @@ export interface ApplyReportInput {
   readonly problems: readonly ProblemReport[];
   readonly omitted: readonly OmittedReport[];
   readonly held: HeldReport;
-  /** The directory, for the lines of refused fields. */
+  /** The directory, for finding the lines of rejected fields. */
   readonly root: string;
 }
 
-/** What a pass did: one outcome for each object that was touched or failed, and the count of those that were not. */
+/** The result of a pass: one outcome for each object that was written or failed, and a count of the others. */
 export function applyReport(input: ApplyReportInput): ApplyReport {
   const { changes, status, planned, root } = input;
   const last = new Map<string, Change>();

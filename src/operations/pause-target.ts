@@ -12,8 +12,8 @@ import { findStatus } from "./stored-status.ts";
 const MANIFEST_NAME = /\.(?:ya?ml|json)$/i;
 
 /**
- * The object or file that a person names. Rejects with `InvalidFlag` where it is neither, `NoMatch` where its kind is not
- * served, `NotFound` where there is no such object or file.
+ * Resolves a user's pause target. Rejects with `InvalidFlag` if it cannot be parsed, `NoMatch` if its kind is not
+ * served, and `NotFound` if it does not exist.
  */
 export async function pauseTarget(ports: HistoryPorts, what: string): Promise<PauseTarget> {
   if (MANIFEST_NAME.test(what)) return { kind: "file", file: await knownFile(ports, what) };
@@ -52,7 +52,7 @@ export async function knownAddon(ports: HistoryPorts, text: string): Promise<str
   );
 }
 
-/** A path as the daemon names files: relative to its directory, which its status tells. */
+/** Converts a path to the daemon's form: relative to the directory in its status. */
 export async function fileOf(ports: HistoryPorts, path: string): Promise<string> {
   return relativeTo((await findStatus(ports)).report?.path, path);
 }
@@ -61,9 +61,9 @@ async function knownFile(ports: HistoryPorts, path: string): Promise<string> {
   const { report: status } = await findStatus(ports);
   const file = relativeTo(status?.path, path);
   const { files, leftOut } = status ?? {};
-  // A status that does not list all files cannot say that there is none.
+  // A truncated status cannot show that the file does not exist.
   if (files === undefined || leftOut?.files !== undefined || files.some((each) => each.file === file)) return file;
-  // It is written a little later than what it tells.
+  // The status may lag behind the directory, so check the newest revision too.
   if ((await declaredIn(ports)).some(({ manifest }) => manifest.origin.file === file)) return file;
   const message = `${file}: the daemon's directory ${status?.path} has no such file with objects; nothing was paused`;
   throw new KeelsonError("NotFound", message, { disposition: "user" });
@@ -78,21 +78,21 @@ function relativeTo(directory: string | undefined, path: string): string {
   });
 }
 
-/** In the cluster, or declared and missing there: that may be what somebody wants to be left so. */
+/** Whether the object exists or is declared. A user may pause a missing object to keep it from being recreated. */
 async function isThere(ports: HistoryPorts, resource: ApiResource, ref: ObjectRef): Promise<boolean> {
   const { client, signal } = ports;
   try {
     await client.get(resource, ref, { metadataOnly: true, signal });
     return true;
   } catch (error) {
-    // Who may not look at it may still ask for it to be left alone.
+    // A user may pause an object without permission to read it.
     if (isKeelsonError(error, "Forbidden")) return true;
     if (!isKeelsonError(error, "NotFound", "NamespaceNotFound")) throw error;
   }
   return (await declaredIn(ports)).some((each) => refKey(each.ref) === refKey(ref));
 }
 
-/** Whoever may pause need not be allowed to read revisions. */
+/** A user who may pause need not have permission to read revisions. */
 export function declaredIfReadable(ports: HistoryPorts): Promise<Revision["contents"]> {
   return declaredIn(ports).catch((error: unknown) => {
     if (!isKeelsonError(error, "Forbidden", "NotFound", "Unreadable")) throw error;
@@ -100,7 +100,7 @@ export function declaredIfReadable(ports: HistoryPorts): Promise<Revision["conte
   });
 }
 
-/** What the newest revision holds. */
+/** The objects of the newest revision. */
 async function declaredIn({ client, signal, set, revisionNamespace }: HistoryPorts): Promise<Revision["contents"]> {
   const store = new RevisionStore({ client, set, namespace: revisionNamespace });
   const newest = (await store.list(signal)).at(-1);

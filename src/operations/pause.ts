@@ -24,8 +24,8 @@ export function pause(
 }
 
 /**
- * Asks the leader not to write to an object, or to what a file declares, for a while. `what` is an object
- * (`KIND/NAMESPACE/NAME`, `KIND/NAME`) or a path of the directory. Rejects where there is no such thing.
+ * Asks the leader to stop writing to a target for a limited time. `what` is an add-on, an object
+ * (`KIND/NAMESPACE/NAME`, `KIND/NAME`) or a file in the directory. Rejects if it does not exist.
  */
 async function requestPause(
   ports: HistoryPorts,

@@ -16,18 +16,18 @@ import { fieldDiff, type KubeObject, maskSecretPair, type ObjectRef, replacePare
 import { readinessOf } from "../readiness/index.ts";
 import type { FieldChange, TakesReport } from "./reports.ts";
 
-/** Where a diff is looked up. */
+/** The context for computing a diff. */
 export interface DiffContext {
   readonly client: KubeClient;
   readonly identity: SetIdentity;
   readonly signal: AbortSignal;
-  /** The whole plan: what is in a namespace that it creates cannot be tried yet. */
+  /** The whole plan. An object in a namespace that the plan creates cannot be dry-run yet. */
   readonly steps: readonly Step[];
   /** Called with each warning of the dry run. */
   readonly onWarning?: (text: string) => void;
 }
 
-/** What a step changes, field by field, and what a delete takes with it. */
+/** A step's field changes, and the objects that a delete also deletes. */
 export interface StepDiff {
   readonly diff: readonly FieldChange[];
   readonly takes: readonly TakesReport[];
@@ -35,15 +35,15 @@ export interface StepDiff {
   readonly restarts?: true;
   /** The object is deleted and created again. */
   readonly recreates?: true;
-  /** What the step does beyond a plain request. */
+  /** Describes any extra work that the step does beyond one request. */
   readonly remark?: string;
 }
 
 const NOTHING: StepDiff = { diff: [], takes: [] };
 
 /**
- * Computes a step's field diff from the API server's own dry run, so that defaults, webhooks and conversions are in it.
- * Secret values are masked. Rejects with the server's error where it refuses the object.
+ * Computes a step's field diff from a server-side dry run, so that it includes defaults, webhooks and conversions.
+ * Secret values are masked. Rejects with the server's error if the server rejects the object.
  */
 export async function diffOfStep(step: Step, context: DiffContext): Promise<StepDiff> {
   switch (step.kind) {
@@ -75,20 +75,20 @@ async function diffOfApply(desired: DesiredObject, context: DiffContext): Promis
     if (isBeforeItsTime(error, desired, context)) return { diff: changesOf(before, tree), takes: [] };
     const object = { live: before, tree };
     const remark = (await migrationOf(error, object, context)) ?? repairOf(error, desired, object);
-    // What becomes of the other fields cannot be tried without the repair.
+    // The other fields cannot be dry-run before the repair is made.
     if (remark !== undefined)
       return { ...NOTHING, remark, ...(isRecreated(error, desired, before) && { recreates: true }) };
     throw error;
   }
 }
 
-/** An object as it is, undefined where it is not there, and as it is to be. */
+/** The live object (undefined if it does not exist) and the desired one. */
 interface Pair {
   readonly live: KubeObject | undefined;
   readonly tree: KubeObject;
 }
 
-/** What has to be done with the custom resources of a definition before it can drop a version. */
+/** Describes the storage migration that a CRD needs before it can drop a version. */
 async function migrationOf(error: unknown, { live, tree }: Pair, context: DiffContext): Promise<string | undefined> {
   const migration = live === undefined || !dropsStoredVersion(error) ? undefined : storageMigration(live, tree);
   if (migration === undefined) return undefined;
@@ -99,7 +99,7 @@ async function migrationOf(error: unknown, { live, tree }: Pair, context: DiffCo
   return `it drops ${dropped.join(", ")}: first ${objects} are rewritten in ${storage}, then status.storedVersions is updated`;
 }
 
-/** The second step that an apply takes by itself where the server refuses the first; undefined where there is none. */
+/** Describes the repair that an apply makes automatically if the server rejects it; undefined if there is none. */
 function repairOf(error: unknown, desired: DesiredObject, object: Pair): string | undefined {
   if (object.live === undefined) return undefined;
   if (isKeelsonError(error) && isRecreated(error, desired, object.live))
@@ -154,7 +154,7 @@ function changesOf(before: KubeObject | undefined, after: KubeObject): readonly 
   }));
 }
 
-/** What Keelson, kubectl and the server's controllers note down for themselves: no difference to anybody else. */
+/** Bookkeeping annotations of Keelson, kubectl and controllers, which are omitted from diffs. */
 const NOTES: ReadonlySet<string> = new Set([
   "keelson.dev/applied",
   "keelson.dev/adopted",
@@ -170,7 +170,7 @@ function withoutNotes(object: KubeObject): KubeObject {
     : { ...object, metadata: { ...metadata, annotations: Object.fromEntries(told) } };
 }
 
-/** A new object is shown as a whole: what the server would note down about this very try is no part of it. */
+/** Removes the metadata that the server generated for this dry run, because a new object is shown in full. */
 function withoutBookkeeping(object: KubeObject): KubeObject {
   const {
     managedFields: _1,
@@ -183,7 +183,9 @@ function withoutBookkeeping(object: KubeObject): KubeObject {
   return { ...object, metadata };
 }
 
-/** In a namespace that the same plan creates, a dry run has nowhere to go: the manifest itself is shown. */
+/**
+ * Whether a dry run failed only because its kind or namespace does not exist yet. The manifest is then shown instead.
+ */
 function isBeforeItsTime(error: unknown, { ref }: DesiredObject, { steps }: DiffContext): boolean {
   if (isKeelsonError(error, "NoMatch")) return true;
   if (!isKeelsonError(error, "NamespaceNotFound")) return false;
@@ -198,10 +200,10 @@ function absent(error: unknown): undefined {
   throw error;
 }
 
-/** Kinds that every Namespace has some of by itself. */
+/** Kinds that are created automatically in a Namespace. */
 const OF_EVERY_NAMESPACE: ReadonlySet<string> = new Set(["Event", "EndpointSlice", "Lease"]);
 
-/** What goes with a deleted Namespace (its objects) or CustomResourceDefinition (its custom resources), counted by kind. */
+/** Counts by kind the objects that are deleted with a Namespace (its contents) or a CRD (its custom resources). */
 async function takenBy(ref: ObjectRef, context: DiffContext): Promise<readonly TakesReport[]> {
   const { client, signal } = context;
   const resources = await client.discovery.all(signal);

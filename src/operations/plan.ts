@@ -13,7 +13,10 @@ import { passOptions, passPorts } from "./open-loop.ts";
 import { planPass } from "./plan-pass.ts";
 import type { PlanReport } from "./reports.ts";
 
-/** What the daemon that leads the set would do with these files, or else (and with `isForApply`) one pass. Writes nothing. */
+/**
+ * Plans what the leading daemon would do with these files. Without one, or with `isForApply`, plans a single pass.
+ * Writes nothing.
+ */
 export async function plan(
   settings: Settings,
   io: OperationIo,
@@ -31,8 +34,8 @@ export async function plan(
 }
 
 /**
- * What one pass would do to a saved cluster state, or to an empty cluster where `snapshot` is undefined. The API server
- * that holds it lives in this process, and only as long.
+ * Plans a pass against a saved cluster state, or against an empty cluster if `snapshot` is undefined. It runs a
+ * temporary API server in this process.
  */
 export async function planOffline(
   settings: Settings,
@@ -41,7 +44,7 @@ export async function planOffline(
   addon?: string,
 ): Promise<PlanReport> {
   const state = snapshot === undefined ? {} : { snapshot: await readSnapshot(snapshot) };
-  // A state that was saved is planned against as it is: nothing may tidy it up meanwhile.
+  // Run no controllers, so that the saved state stays exactly as it is.
   const server = await startServer({ controllers: false, ...state });
   const client = clientOfServer(server, settings.kubectl.namespace);
   const ports = {

@@ -1,14 +1,14 @@
 import { type KubeObject, PART_OF_LABEL } from "../object/index.ts";
 import type { Right } from "./rights.ts";
 
-/** Whom rights are given to, and how the objects are called. */
+/** The names of the RBAC objects and of their subject. */
 export interface RbacNames {
-  /** Of the roles and bindings. */
+  /** The name of the roles and bindings. */
   readonly name: string;
   readonly serviceAccount: string;
-  /** Of the ServiceAccount. */
+  /** The ServiceAccount's namespace. */
   readonly namespace: string;
-  /** Namespaces to make first. */
+  /** Namespaces to create first. */
   readonly madeNamespaces: readonly string[];
 }
 
@@ -22,7 +22,10 @@ interface PolicyRule {
 const API_VERSION = "rbac.authorization.k8s.io/v1";
 const ORDER = ["get", "list", "watch", "create", "patch", "delete", "escalate", "bind"];
 
-/** ServiceAccount, ClusterRole and Roles with their bindings: as few rules as say exactly these rights, in a fixed order. */
+/**
+ * Builds the ServiceAccount, ClusterRole, Roles and bindings, with the fewest rules that grant exactly these
+ * permissions, in a fixed order.
+ */
 export function rbacObjects(rights: readonly Right[], names: RbacNames): readonly KubeObject[] {
   const { name, namespace, serviceAccount, madeNamespaces } = names;
   const namespaces = [...new Set(rights.map((right) => right.namespace))].sort();

@@ -19,7 +19,7 @@ export function removedAddons(
   };
   const removals = steps.filter(({ digest, object }) => digest === undefined && !staysForGood(refKey(object)));
   const names = [
-    // An object whose add-on is unknown stands for it.
+    // If an object's add-on is unknown, the object's key is listed instead.
     ...removals.map(({ addon, object }) => addon ?? engine.addonOf(refKey(object)) ?? refKey(object)),
     ...[...engine.desired.objects.values()].flatMap(({ manifest, mode }) =>
       mode === "Absent" ? [] : [addonOf(manifest)],

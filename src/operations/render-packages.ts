@@ -33,11 +33,11 @@ export interface OfflinePackage extends PackageContent {
   readonly hooks: readonly ManifestObject[];
   readonly valuesFrom?: readonly ValuesReference[];
   readonly chart?: ChartVersion | undefined;
-  /** What may surprise its user, but is no error. */
+  /** Notes about behaviour that may surprise users but is not an error. */
   readonly advice?: readonly string[];
   /** Its values files and chart archives that the descriptor does not name. */
   readonly unread?: readonly string[];
-  /** What was rendered. */
+  /** The package that was rendered. */
   readonly found?: FoundPackage;
 }
 
@@ -142,7 +142,7 @@ interface PackageOptions extends RenderSettings {
   readonly selected?: readonly string[] | undefined;
 }
 
-/** Renders the package that a folder or descriptor names. Undefined if the path is no package. */
+/** Renders the package that a folder or descriptor names. Undefined if the path is not a package. */
 export async function renderPackage(
   path: string,
   { overrides = [], selected = [], ...settings }: PackageOptions,
@@ -174,7 +174,7 @@ export async function renderPackage(
     snapshot,
     packages: [rendered],
   } = await renderOffline(await loadEnvironment(source, selected, signal), { ...settings, isPartial: true }, signal);
-  // The snapshot also has the package's namespace, which is no part of the render.
+  // The snapshot also has the package's Namespace, which is not part of the render.
   const hasNamespace = (name: string): boolean =>
     rendered?.objects.some((each) => each.kind === "Namespace" && each.name === name) === true;
   const objects = snapshot.objects.filter(({ kind, name }) => kind !== "Namespace" || hasNamespace(name));

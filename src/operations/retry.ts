@@ -11,10 +11,10 @@ import { type OperationIo, withClient } from "../setup/index.ts";
 import { controlOf, type HistoryPorts, historyPorts, isoOf, type Request, requestOf } from "./history-ports.ts";
 import { knownAddon } from "./pause-target.ts";
 
-/** A retry that the leader, or the next `keelson apply`, follows. */
+/** A retry request for the leader or the next `keelson apply`. */
 export interface RetryReport {
   readonly addon: string;
-  /** Its pin, which a retry does not end. No hook or render of a user's pin runs before that. */
+  /** Its pin, which a retry does not end. Under a user's pin, no hook or render runs until a resume. */
   readonly pin?: PinReport;
 }
 

@@ -2,8 +2,8 @@ import { matchesPattern, type ObjectPattern } from "../history/index.ts";
 import type { ApiResource, KubeClient } from "../kube/index.ts";
 
 /**
- * The kind that a pattern names, by any name that kubectl takes: kind, plural or short name, with or without its group.
- * Undefined where it names none, or one that the API server does not serve.
+ * Resolves a pattern's kind by any name that kubectl accepts: kind, plural or short name, with or without the group.
+ * Undefined if the pattern has no kind, or the API server does not serve it.
  */
 export async function servedKind(
   client: KubeClient,
@@ -18,7 +18,7 @@ export async function servedKind(
   return (await client.discovery.all(signal)).find(isNamed);
 }
 
-/** The pattern with the kind's own name in place of a short one that only the API server knows. */
+/** Replaces a short name that only the API server knows with the kind's own name. */
 export async function asServed(
   client: KubeClient,
   pattern: ObjectPattern,

@@ -15,13 +15,13 @@ import type { UnpauseReport } from "./reports.ts";
 import { asServed } from "./served-kind.ts";
 import { rejectOlderDaemon } from "./stored-status.ts";
 
-/** Ends pauses; `what` undefined: all. */
+/** Ends the pause of `what`, or all pauses if it is undefined. */
 export function unpause(settings: Settings, what: string | undefined, io: OperationIo): Promise<UnpauseReport> {
   const now = systemClock.now();
   return withClient(settings, io, (client) => requestUnpause(historyPorts(settings, client, io), { what, now }));
 }
 
-/** Ends pauses before their time: of what is named, or all. Rejects with `NotFound` where what is named is not paused. */
+/** Ends one pause early, or all. Rejects with `NotFound` if the named target is not paused. */
 async function requestUnpause(
   ports: HistoryPorts,
   request: Pick<Request, "now"> & { readonly what: string | undefined },

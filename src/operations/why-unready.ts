@@ -3,13 +3,13 @@ import type { StatusReport, UnreadyReport } from "../controllers/addon/index.ts"
 import { readUnreadyCause, workloadResource } from "../controllers/addon/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 
-/** Workloads that are looked into, each with four requests at most. */
+/** The number of workloads that are diagnosed. Each costs at most four requests. */
 const MAX_WORKLOADS = 10;
 const WITHIN_MS = 5_000;
 
 /**
- * Adds to each unready workload and running hook why its Pods do not start, as far as `client` may see that. Asks nothing where all is healthy,
- * and little where much is not.
+ * Adds to each unready workload and running hook why its Pods do not start, as far as `client` may read that. Sends no
+ * request if everything is healthy, and a bounded number otherwise.
  */
 export async function explainUnready<T extends StatusReport>(
   client: KubeClient,

@@ -26,7 +26,7 @@ function changed(parent: unknown, [key = "", ...rest]: readonly string[], value:
   return Object.fromEntries(entries.filter(([name]) => !isRemoved || name !== key)) as JsonObject;
 }
 
-/** The lines of a block mapping, with the entry for the first key of `path` as `wanted` has it. */
+/** Edits the lines of a block mapping, so that the entry for the first key of `path` matches `wanted`. */
 function editLines(
   lines: readonly string[],
   [key = "", ...rest]: readonly string[],
