@@ -2,7 +2,7 @@ import type { KubeObject } from "../object/index.ts";
 import { conditionOf, pathOf, textOf, wordsOf } from "./fields.ts";
 import { current, failed, inProgress, type Readiness } from "./verdict.ts";
 
-/** Service: one of type LoadBalancer has its cluster IP; whether a balancer exists is not the API's to say. */
+/** Service: one of type LoadBalancer needs its cluster IP. Whether the load balancer exists is not checked. */
 export function serviceReadiness(object: KubeObject): Readiness {
   const isBalanced = textOf(object, "spec", "type") === "LoadBalancer";
   return isBalanced && textOf(object, "spec", "clusterIP") === ""
@@ -19,7 +19,7 @@ export function claimReadiness(object: KubeObject): Readiness {
     : inProgress(`the claim is not bound${phase === "" ? "" : `: ${phase}`}`);
 }
 
-/** PersistentVolume: there for a claim, with one, or let go by one. */
+/** PersistentVolume: ready if it is Available, Bound or Released. */
 export function volumeReadiness(object: KubeObject): Readiness {
   const phase = textOf(object, "status", "phase");
   if (phase === "Failed") return failed(textOf(object, "status", "message") || "the volume could not be reclaimed");
@@ -38,7 +38,7 @@ export function definitionReadiness(object: KubeObject): Readiness {
     : inProgress(wordsOf(established, "the CRD is being established"));
 }
 
-/** APIService: its server answers. */
+/** APIService: ready if it is Available. */
 export function apiServiceReadiness(object: KubeObject): Readiness {
   const available = conditionOf(object, "Available");
   return available.status === "True"
@@ -46,14 +46,14 @@ export function apiServiceReadiness(object: KubeObject): Readiness {
     : inProgress(wordsOf(available, "the API service has not been checked yet"));
 }
 
-/** PodDisruptionBudget: its controller has counted. */
+/** PodDisruptionBudget: ready once its controller has computed a status. */
 export function budgetReadiness(object: KubeObject): Readiness {
   return typeof pathOf(object, "status", "observedGeneration") === "number"
     ? current("the allowed disruptions are computed")
     : inProgress("the allowed disruptions are not computed yet");
 }
 
-/** Namespace: active. Its deletion shows in the phase, also where a snapshot lacks the timestamp. */
+/** Namespace: ready unless it is terminating. The phase shows that even if a snapshot lacks the deletionTimestamp. */
 export function namespaceReadiness(object: KubeObject): Readiness {
   return textOf(object, "status", "phase") === "Terminating"
     ? { kind: "Terminating", message: "the namespace is being deleted" }

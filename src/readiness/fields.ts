@@ -1,6 +1,6 @@
 import { fieldOf, isJsonObject, type JsonObject, type KubeObject } from "../object/index.ts";
 
-/** `object.spec` or `object.status`, empty where missing. */
+/** `object.spec` or `object.status`; empty if it is missing. */
 export function section(object: KubeObject, name: "spec" | "status"): JsonObject {
   const value = object[name];
   return isJsonObject(value) ? value : {};
@@ -11,13 +11,13 @@ export function pathOf(value: unknown, ...names: readonly string[]): unknown {
   return names.reduce<unknown>(fieldOf, value);
 }
 
-/** A number field; `missing` where it is absent (the API omits zeros). */
+/** A number field, or `missing` if it is absent (the API omits zeros). */
 export function numberOf(value: JsonObject, name: string, missing = 0): number {
   const number = value[name];
   return typeof number === "number" ? number : missing;
 }
 
-/** A text field, "" where absent. */
+/** A string field; "" if it is absent. */
 export function textOf(value: unknown, ...names: readonly string[]): string {
   const text = pathOf(value, ...names);
   return typeof text === "string" ? text : "";
@@ -31,7 +31,7 @@ export interface Condition {
   readonly message: string;
 }
 
-/** `status.conditions`, empty where missing; entries that are no objects are left out. */
+/** `status.conditions`; empty if it is missing. Entries that are not objects are skipped. */
 export function conditionsOf(object: KubeObject): readonly Condition[] {
   const conditions = pathOf(object, "status", "conditions");
   if (!Array.isArray(conditions)) return [];
@@ -43,7 +43,7 @@ export function conditionsOf(object: KubeObject): readonly Condition[] {
   }));
 }
 
-/** The condition of a type; its status is "" where it is missing. */
+/** The condition of a type. Its status is "" if it is missing. */
 export function conditionOf(object: KubeObject, type: string): Condition {
   const found = conditionsOf(object).find((condition) => condition.type === type);
   return found ?? { type, status: "", reason: "", message: "" };

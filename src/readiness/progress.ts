@@ -1,7 +1,7 @@
 import type { KubeObject } from "../object/index.ts";
 import { numberOf, section } from "./fields.ts";
 
-/** More than a workload has Pods. */
+/** Larger than any workload's number of Pods. */
 const MANY = 1_000_000;
 
 /**

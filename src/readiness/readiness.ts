@@ -21,7 +21,7 @@ import {
   statefulSetReadiness,
 } from "./workloads.ts";
 
-/** The rules of the kinds that do not tell by conditions alone, by group-kind. */
+/** The rules for kinds whose readiness does not follow from conditions alone, by group and kind. */
 const RULES: ReadonlyMap<string, (object: KubeObject) => Readiness> = new Map([
   ["Deployment.apps", deploymentReadiness],
   ["ReplicaSet.apps", replicaSetReadiness],
@@ -40,14 +40,14 @@ const RULES: ReadonlyMap<string, (object: KubeObject) => Readiness> = new Map([
 ]);
 
 /**
- * The readiness of a live object, by the rules of kstatus; `NotFound` for undefined. In this order: being deleted; a
- * controller that has not seen the current generation; the conditions `Reconciling` and `Stalled`; the rules of the
- * kind; the condition `Ready`. An object about which none of them speaks is Current. The annotation
- * `keelson.dev/ready-when` replaces all but the first, unless it is not met and the object has failed.
+ * The readiness of a live object by the rules of kstatus; `NotFound` for undefined. The checks run in this order:
+ * deletion; a controller that has not observed the current generation; the conditions `Reconciling` and `Stalled`; the
+ * rules of the kind; the condition `Ready`. If none applies, the object is Current. The annotation
+ * `keelson.dev/ready-when` replaces all but the first check, unless it is not met and the object has failed.
  *
- * It differs from kstatus where that needs a clock (a Pod that cannot be scheduled stays InProgress), in Jobs (InProgress
- * until complete), and in kinds that kstatus leaves out (APIService, PersistentVolume, a claim that is Lost, a DaemonSet
- * that updates on delete).
+ * It differs from kstatus in rules that need a clock (an unschedulable Pod stays InProgress), for Jobs (InProgress
+ * until complete), and in cases that kstatus omits (APIService, PersistentVolume, a Lost claim, a DaemonSet with the
+ * OnDelete strategy).
  */
 export function readinessOf(object: KubeObject | undefined): Readiness {
   if (object === undefined) return { kind: "NotFound", message: "the object does not exist" };

@@ -1,34 +1,34 @@
 /**
- * - `Current`: the cluster has done what the object asks for.
- * - `InProgress`: it is at it.
- * - `Failed`: it has given up, or cannot do it as it stands.
+ * - `Current`: the object's actual state matches its spec.
+ * - `InProgress`: its controller is still working on it.
+ * - `Failed`: its controller has given up, or cannot succeed with this spec.
  * - `Terminating`: the object is being deleted.
- * - `NotFound`: there is no object.
+ * - `NotFound`: the object does not exist.
  */
 export type ReadinessKind = "Current" | "InProgress" | "Failed" | "Terminating" | "NotFound";
 
-/** An object's readiness and the reason, for people. */
+/** An object's readiness, with a human-readable reason. */
 export interface Readiness {
   readonly kind: ReadinessKind;
   readonly message: string;
 }
 
-/** A rule's answer where it has found nothing that stands in the way. */
+/** The result for an object that is ready. */
 export function current(message: string): Readiness {
   return { kind: "Current", message };
 }
 
-/** Work is going on. */
+/** The result for an object that its controller is still working on. */
 export function inProgress(message: string): Readiness {
   return { kind: "InProgress", message };
 }
 
-/** It will not become ready by itself. */
+/** The result for an object that will not become ready without intervention. */
 export function failed(message: string): Readiness {
   return { kind: "Failed", message };
 }
 
-/** The first rule that answers: rules are asked in order and stay silent where nothing is wrong. */
+/** The first result of a list of checks. A check that finds nothing yields false. */
 export function firstOf(...answers: readonly (Readiness | false)[]): Readiness | undefined {
   return answers.find((answer) => answer !== false);
 }

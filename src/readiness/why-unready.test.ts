@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import type { KubeObject } from "../object/index.ts";
 import { nextEvidence, type UnreadyEvidence, whyUnready } from "./why-unready.ts";
 
-/** Workloads, Pods and Events as a kubelet 1.37, a scheduler and the controller manager left them; logs as containers wrote them. */
+/** Workloads, Pods, Events and container logs, recorded from a Kubernetes 1.37 cluster. */
 const RECORDED = JSON.parse(
   readFileSync(join(import.meta.dirname, "testdata/unready-pods.golden.json"), "utf8"),
 ) as Readonly<Record<string, UnreadyEvidence>>;

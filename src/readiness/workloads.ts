@@ -2,7 +2,7 @@ import type { KubeObject } from "../object/index.ts";
 import { conditionOf, numberOf, pathOf, section, textOf, wordsOf } from "./fields.ts";
 import { current, failed, firstOf, inProgress, type Readiness } from "./verdict.ts";
 
-/** A Deployment without a progress deadline never fails: kstatus takes the largest int32 for "none". */
+/** A Deployment without a progress deadline never fails. kstatus treats the largest int32 as "no deadline". */
 const NO_DEADLINE = 2_147_483_647;
 
 /** Deployment: all replicas updated, available and ready, none left over, within the progress deadline. */
@@ -50,7 +50,7 @@ export function replicaSetReadiness(object: KubeObject): Readiness {
   );
 }
 
-/** StatefulSet: all replicas ready and of the updated revision, or as many as the partition lets through. */
+/** StatefulSet: all replicas ready and at the updated revision, or as many as the partition allows. */
 export function statefulSetReadiness(object: KubeObject): Readiness {
   const [spec, status] = [section(object, "spec"), section(object, "status")];
   if (textOf(spec, "updateStrategy", "type") === "OnDelete") return current("updated on delete only");
@@ -83,7 +83,7 @@ function statefulSetRollout(object: KubeObject, wanted: number): Readiness {
   );
 }
 
-/** DaemonSet: a pod of the updated revision scheduled, available and ready on every node that wants one. */
+/** DaemonSet: a Pod of the updated revision is scheduled, available and ready on every eligible node. */
 export function daemonSetReadiness(object: KubeObject): Readiness {
   const status = section(object, "status");
   if (typeof pathOf(status, "observedGeneration") !== "number") return inProgress("not yet observed by its controller");
@@ -91,7 +91,7 @@ export function daemonSetReadiness(object: KubeObject): Readiness {
   const scheduled = numberOf(status, "currentNumberScheduled");
   const [updated, available] = [numberOf(status, "updatedNumberScheduled"), numberOf(status, "numberAvailable")];
   const ready = numberOf(status, "numberReady");
-  // With OnDelete the old pods stay until somebody deletes them: that is what was asked for.
+  // With OnDelete, old Pods are meant to stay until a user deletes them.
   const isOnDelete = textOf(object, "spec", "updateStrategy", "type") === "OnDelete";
   return (
     firstOf(
@@ -103,7 +103,7 @@ export function daemonSetReadiness(object: KubeObject): Readiness {
   );
 }
 
-/** Pod: ready, or done. Crashing in a loop counts as failed, not finding a node as in progress. */
+/** Pod: ready or succeeded. A crash loop counts as failed, and an unschedulable Pod as in progress. */
 export function podReadiness(object: KubeObject): Readiness {
   const phase = textOf(object, "status", "phase");
   switch (phase) {
