@@ -1,4 +1,4 @@
-// Hands TCP connections to an address on to the same port of loopback: forward.mjs PORT ADDRESS
+// Forwards TCP connections from an address to the same port on loopback: forward.mjs PORT ADDRESS
 import { connect, createServer } from "node:net";
 
 const [port, address] = process.argv.slice(2);
