@@ -241,7 +241,7 @@ describe("one add-on", () => {
     expect((await json("plan")).steps).toMatchObject([{ action: "delete", addon: "dns/" }]);
   });
 
-  it("that is a package is ours for fsck and --explain", async () => {
+  it("that is a package counts as managed for fsck and --explain", async () => {
     const { json } = await cluster();
 
     expect((await json("fsck")).findings).toEqual([]);

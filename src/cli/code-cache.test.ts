@@ -34,7 +34,7 @@ describe("CodeCache", () => {
   const files = () => readdirSync(directory());
   const theFile = () => join(directory(), files()[0] ?? "");
 
-  it("gives back what was written, to the same command of the same program alone", () => {
+  it("returns the written data only for the same command and program", () => {
     expect(cacheOf()?.read()).toBeUndefined();
 
     cacheOf()?.write(DATA);
@@ -44,7 +44,7 @@ describe("CodeCache", () => {
     expect(cacheOf({ source: "another" })?.read()).toBeUndefined();
   });
 
-  it("lies in XDG_CACHE_HOME where that is set", () => {
+  it("uses XDG_CACHE_HOME if it is set", () => {
     const environment = { HOME: "/nowhere", XDG_CACHE_HOME: home };
 
     cacheOf({ environment })?.write(DATA);
@@ -53,7 +53,7 @@ describe("CodeCache", () => {
     expect(cacheOf({ environment })?.read()).toEqual(DATA);
   });
 
-  it("keeps one file for each command and build, and removes what nobody has written for a day", () => {
+  it("keeps one file for each command and build, and removes files that are older than a day", () => {
     cacheOf({ source: "gone" })?.write(DATA);
     utimesSync(theFile(), new Date(0), new Date(0));
     cacheOf({ source: "old" })?.write(DATA);
@@ -80,7 +80,7 @@ describe("CodeCache", () => {
     expect(cacheOf()?.read()).toEqual(DATA);
   });
 
-  it("does not trust a file of somebody else, nor write into a home of somebody else", ({ skip }) => {
+  it("does not trust another user's file, or write into another user's home", ({ skip }) => {
     if (!isRoot) skip("only root can make files of somebody else");
     cacheOf()?.write(DATA);
     chownSync(theFile(), 12_345, 12_345);
@@ -119,7 +119,7 @@ describe("CodeCache", () => {
     }
   });
 
-  it("follows no link in the place of a file, and waits for no pipe", () => {
+  it("does not follow a link or block on a pipe at the file's path", () => {
     cacheOf()?.write(DATA);
     const file = theFile();
     renameSync(file, join(home, "elsewhere"));
@@ -135,7 +135,7 @@ describe("CodeCache", () => {
     expect(cacheOf()?.read()).toEqual(DATA);
   });
 
-  it("does without where it cannot write", () => {
+  it("works without a cache if it cannot write", () => {
     writeFileSync(join(home, ".cache"), "a file");
 
     cacheOf()?.write(DATA);
@@ -144,7 +144,7 @@ describe("CodeCache", () => {
     expect(readdirSync(home)).toEqual([".cache"]);
   });
 
-  it("leaves no draft where the file cannot be put in place", () => {
+  it("leaves no temporary file if the rename fails", () => {
     cacheOf()?.write(DATA);
     const file = theFile();
     rmSync(file);
@@ -155,7 +155,7 @@ describe("CodeCache", () => {
     expect(files().map((name) => join(directory(), name))).toEqual([file]);
   });
 
-  it("is off where it is told so, where there is no home, and for what is no command", () => {
+  it("is off if it is disabled, if there is no home, and for an invalid command name", () => {
     expect(cacheOf({ environment: { HOME: home, KEELSON_CODE_CACHE: "off" } })).toBeUndefined();
     expect(cacheOf({ environment: {} })).toBeUndefined();
     expect(cacheOf({ environment: { HOME: "relative" } })).toBeUndefined();

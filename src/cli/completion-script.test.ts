@@ -58,7 +58,7 @@ describe.skipIf(!has("bash"))("bash completion (needs bash)", () => {
     ["keelson unpause dns", ["dns.yaml"]],
     ["keelson plan --explain deploy/web", ["deploy/web/shop"]],
     ["keelson pause --f", ["--for"]],
-  ])("offers for %j what the set has, as far as it may be read", async (line, expected) => {
+  ])("offers the set's names for %j, if they can be read", async (line, expected) => {
     const names = "deploy/kube-system/dns\ndeploy/web/shop\ndns.yaml";
 
     expect(await bashOffers(line, `keelson() { [[ $1 == names ]] && echo '${names}'; }`)).toEqual(expected);
@@ -82,7 +82,7 @@ describe.skipIf(!has("bash"))("bash completion (needs bash)", () => {
     expect(await bashOffers(line, 'keelson() { echo "$2"; }')).toEqual(kind === undefined ? [] : [kind]);
   });
 
-  it("serves both names", async () => {
+  it("is registered for both program names", async () => {
     const body = `source '${await script("bash")}'; complete -p keelson kubectl-keelson`;
 
     expect(execFileSync("bash", ["--norc", "-c", body], { encoding: "utf8" })).toContain("-F _keelson kubectl-keelson");

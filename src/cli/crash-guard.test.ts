@@ -34,7 +34,7 @@ describe("crashGuard", () => {
     expect(seen.err).toContain("crash-guard.test.ts");
   });
 
-  it("takes anything that was thrown", () => {
+  it("accepts any thrown value", () => {
     const { source, seen } = guarded();
 
     source.emit("unhandledRejection", "just text");
@@ -42,7 +42,7 @@ describe("crashGuard", () => {
     expect(seen.err).toContain("unexpected error: just text");
   });
 
-  it("logs in the daemon, and stops it in good order", () => {
+  it("logs in the daemon, and stops it gracefully", () => {
     const { source, seen, guard } = guarded();
     const lines: string[] = [];
     guard.becomeDaemon(createLogger({ sink: { write: (line) => lines.push(line) > 0, close: () => {} } }));

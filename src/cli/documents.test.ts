@@ -37,7 +37,7 @@ function isThere(page: string, link: string): boolean {
 }
 
 describe("documentation", () => {
-  it("links to pages and headings that there are", () => {
+  it("links only to pages and headings that exist", () => {
     const broken = pages.flatMap((page) => {
       const links = [...read(page).matchAll(/\]\(([^)\s]+)\)/g)].map(([, link = ""]) => link);
       return links.filter((link) => !/^[a-z]+:/.test(link) && !isThere(page, link)).map((link) => `${page}: ${link}`);
@@ -61,7 +61,7 @@ describe("documentation", () => {
     expect(pages.filter((page) => /^docs\/(guides|reference)\//.test(page) && !linked.has(page))).toEqual([]);
   });
 
-  it("lists every annotation and label of ours, and no other", () => {
+  it("lists exactly Keelson's annotations and labels", () => {
     const written = sources.flatMap((path) =>
       [...read(path).matchAll(/"(keelson\.dev\/[a-z-]+)"/g)].map(([, name]) => name),
     );

@@ -21,6 +21,6 @@ it.each([
   expect(formatAge(new Date(NOW - age).toISOString(), NOW)).toBe(text);
 });
 
-it("has no age for what never was", () => {
+it("has no age for a missing time", () => {
   expect(formatAge(undefined, NOW)).toBe("-");
 });

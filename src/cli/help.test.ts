@@ -6,7 +6,7 @@ import { runCli } from "./test-host.case.ts";
 describe("help", () => {
   const examples = COMMANDS.flatMap(({ examples: all }) => all.map(({ args }) => args));
 
-  it.each(examples)("has an example that is right: keelson %s", async (example) => {
+  it.each(examples)("has a valid example: keelson %s", async (example) => {
     const [typed = ""] = example.replace("$DIGEST", `sha256:${"0".repeat(64)}`).split(/ [|>] /);
     const args = [...typed.matchAll(/"([^"]*)"|(\S+)/g)].map(([, quoted, word]) => quoted ?? word ?? "");
 
@@ -17,7 +17,7 @@ describe("help", () => {
     expect((await runCli(["--help"])).out).toMatch(/^Manage add-ons:\n +run [\s\S]*^Inspect:\n +status /m);
   });
 
-  it("answers a wrong flag with the usage of its command", async () => {
+  it("prints the command's usage after an unknown flag", async () => {
     expect((await runCli(["plan", "--wrong"])).err).toContain("Usage: keelson plan [options] [DIR]");
   });
 });

@@ -56,7 +56,7 @@ describe("loadProgram", () => {
   const cached = () =>
     readdirSync(join(work, "cache"), { recursive: true }).filter((name) => `${name}`.endsWith(".jsc"));
 
-  it("runs the same with and without what the last run compiled", () => {
+  it("behaves the same with and without cached code", () => {
     expect(run(["plan"])).toBe(HELLO);
     expect(cached()).toHaveLength(1);
 
@@ -69,7 +69,7 @@ describe("loadProgram", () => {
     expect(statSync(join(caches, name)).mtime).toEqual(past);
   });
 
-  it("keeps code that was compiled with other flags apart", () => {
+  it("caches code separately for other Node.js flags", () => {
     run(["plan"]);
 
     expect(run(["plan"], ["--no-opt"])).toBe(HELLO);
@@ -78,7 +78,7 @@ describe("loadProgram", () => {
     expect(cached()).toHaveLength(3);
   });
 
-  it("replaces what V8 refuses", () => {
+  it("replaces a cache that V8 rejects", () => {
     run(["plan"]);
     const [name = ""] = readdirSync(caches);
     const data = Buffer.from("not V8's");
@@ -89,7 +89,7 @@ describe("loadProgram", () => {
     expect(readFileSync(join(caches, name)).length).toBeGreaterThan(100);
   });
 
-  it("keeps nothing where it is not to, nor where Node.js is asked for source maps", () => {
+  it("caches nothing if caching is off or source maps are enabled", () => {
     expect(run(["run", "no"])).toBe(HELLO);
     expect(run(["plan"], ["--enable-source-maps"])).toBe(HELLO);
     expect(run(["plan"], [], "--enable-source-maps")).toBe(HELLO);

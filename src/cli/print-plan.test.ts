@@ -24,7 +24,7 @@ const printed = (report: Partial<PlanReport>): string => printPlan({ ...empty, .
 const printedStep = (changed: Partial<StepReport>): string => printed({ steps: [{ ...step, ...changed }] });
 
 describe("printPlan", () => {
-  it("says so where there is nothing to do", () => {
+  it("says so if there is nothing to do", () => {
     expect(printed({ summary: { unchanged: 120, create: 0 } })).toBe("Plan: 120 unchanged\n");
   });
 
@@ -44,7 +44,7 @@ describe("printPlan", () => {
     );
   });
 
-  it("shows each field as live and as it becomes", () => {
+  it("shows the live and the new value of each field", () => {
     const diff = [
       { path: "spec.replicas", before: 3, after: 2, manager: "kubectl-edit" },
       { path: "spec.paused", before: true },
@@ -71,14 +71,14 @@ describe("printPlan", () => {
     );
   });
 
-  it("tells new objects in a line each, and their fields on request", () => {
+  it("prints one line for each new object, and its fields on request", () => {
     const steps = [{ ...step, action: "create", diff: [{ path: "data.a", after: "b" }] } as const];
 
     expect(printed({ steps })).not.toContain("data.a");
     expect(printPlan({ ...empty, steps }, plain, { isWhole: true })).toContain("    @ data.a\n    + b\n");
   });
 
-  it("counts what is merely adopted", () => {
+  it("counts objects that are only adopted", () => {
     const steps = Array.from({ length: 118 }, () => ({ ...step, adopts: true }) as const);
 
     expect(printed({ steps, summary: { apply: 118 } })).toBe(
@@ -86,14 +86,14 @@ describe("printPlan", () => {
     );
   });
 
-  it("tells which workloads restart", () => {
+  it("shows which workloads restart", () => {
     const text = printedStep({ restarts: true, diff: [{ path: "spec.template.spec.hostNetwork", after: true }] });
 
     expect(text).toContain("it drifted; its Pods restart\n");
     expect(text).toContain("Plan: nothing; 1 workload restarts\n");
   });
 
-  it("shows of a long text the lines that differ, with their surroundings", () => {
+  it("shows the changed lines of a long text, with context", () => {
     const lines = Array.from({ length: 50 }, (_, line) => `line ${line}`);
     const before = lines.join("\n");
     const after = before.replace("line 20", "line twenty");
@@ -113,7 +113,7 @@ describe("printPlan", () => {
     );
   });
 
-  it("cuts long lines and long values", () => {
+  it("truncates long lines and long values", () => {
     const after = Array.from({ length: 500 }, () => "x".repeat(1000)).join("\n");
 
     const text = printedStep({ diff: [{ path: "data.x", after }] });
@@ -123,7 +123,7 @@ describe("printPlan", () => {
     expect(text.split("\n").length).toBeLessThan(80);
   });
 
-  it("counts what goes with a deleted object", () => {
+  it("counts the objects that are deleted along with another", () => {
     const takes = [
       { kind: "Pod", count: 12 },
       { kind: "Secret", count: 3 },
@@ -132,7 +132,7 @@ describe("printPlan", () => {
     expect(printedStep({ action: "delete", takes })).toContain("    also deletes: 12 Pod, 3 Secret\n");
   });
 
-  it("lists what is held, and how to release it", () => {
+  it("lists held objects, and how to confirm their deletion", () => {
     const object = { group: "", kind: "ConfigMap", namespace: "a", name: "b" };
     const objects = [
       { object, uid: "1", reason: "the directory was empty", confirmable: true },
@@ -156,7 +156,7 @@ describe("printPlan", () => {
     );
   });
 
-  it("lists problems with their places", () => {
+  it("lists problems with their file and line", () => {
     const problems = [
       { file: "a.yaml", line: 3, message: "not YAML" },
       { file: "b.yaml", line: 0, message: "unreadable" },
@@ -167,7 +167,7 @@ describe("printPlan", () => {
     );
   });
 
-  it("lets nothing of a file or a cluster act on the terminal", () => {
+  it("lets no text from a file or a cluster control the terminal", () => {
     const evil = "\u001b]0;title\u0007\r";
 
     const text = printed({
@@ -256,7 +256,7 @@ describe("the plan of an upgrade", () => {
     expect(printPlan(upgrade, plain, { isWhole: true }).match(/db-2\.0\.0/g)).toHaveLength(41);
   });
 
-  it("names the objects of a repeated change that is no label, and takes no masked values for the same", () => {
+  it("names the objects of a repeated change that is not a label, and never treats masked values as equal", () => {
     const steps = ["a", "b", "c"].flatMap((name) => [
       stepOf("Role", name, { diff: [{ path: "rules", after: "everything" }] }),
       stepOf("Secret", name, { diff: [{ path: "data.a", before: "***", after: "*** (changed)" }] }),
@@ -318,14 +318,14 @@ describe("printPlanMarkdown", () => {
     expect(printPlanMarkdown({ ...empty, steps: [{ ...step, diff }] })).toMatch(/^````diff$[\s\S]*^````$/m);
   });
 
-  it("says what is held and wrong beside it", () => {
+  it("also shows held objects and problems", () => {
     const problems = [{ file: "a.yaml", line: 3, message: "not YAML" }];
 
     expect(printPlanMarkdown({ ...empty, problems })).toContain("a.yaml:3  not YAML");
   });
 });
 
-it("does not call an upgrade whose hook has failed one without changes", () => {
+it("does not report an upgrade with a failed hook as unchanged", () => {
   const chart = {
     name: "dns",
     action: "upgrade",

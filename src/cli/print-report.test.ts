@@ -8,7 +8,7 @@ describe("formatJson", () => {
     );
   });
 
-  it("lets no character act on a terminal, and stays JSON", () => {
+  it("lets no character control a terminal, and stays valid JSON", () => {
     const value = { a: "\u001b[31m\u009b\u202e\n" };
 
     const text = formatJson(value);

@@ -117,7 +117,7 @@ describe("the status of 24 add-ons with one reason", () => {
         dependencies: names.map((name) => ({ addon: name, after: ["cni"], reason: "cni is not ready", since })),
       },
     ],
-  ])("says %s once, names all that it affects, and fits 60 lines", (reason, report) => {
+  ])("prints %s once, names everything that it affects, and fits 60 lines", (reason, report) => {
     const text = printed({ ...quiet, addons, ...report });
 
     expect(text.split(reason)).toHaveLength(2);
@@ -184,7 +184,7 @@ describe("the status of 25 add-ons", () => {
     expect(printed({ objects }, { isWhole: true }).match(/forbidden/g)).toHaveLength(5);
   });
 
-  it("shows once what concerns the whole set", () => {
+  it("shows a cause that affects the whole set once", () => {
     const addons = platform.addons?.map(({ name }) => addon(name, { stage: "lagging", message: "older files" })) ?? [];
     const problems = [{ file: "", line: 0, message: "the directory is missing" }];
 

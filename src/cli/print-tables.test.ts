@@ -11,7 +11,7 @@ const dns = { group: "", kind: "ConfigMap", namespace: "kube-system", name: "dns
 const admin = { group: "rbac.authorization.k8s.io", kind: "ClusterRole", namespace: "", name: "admin" };
 
 describe("printApply", () => {
-  it("says what became of each object, and counts the unchanged", () => {
+  it("prints the outcome of each object, and counts the unchanged ones", () => {
     const report: ApplyReport = {
       steps: [],
       objects: [
@@ -90,7 +90,7 @@ describe("printConfirm", () => {
 });
 
 describe("tables", () => {
-  it("align columns and end lines without blanks", () => {
+  it("align columns and leave no trailing spaces", () => {
     expect(formatTable([["a", "bb", ""], ["ccc", "d", "e"], ["f"]])).toBe("a    bb\nccc  d   e\nf\n");
   });
 
@@ -99,11 +99,11 @@ describe("tables", () => {
     [{ file: "a.yaml", line: 0 }, "a.yaml"],
     [{ file: "a.yaml" }, "a.yaml"],
     [{}, "-"],
-  ])("name the place %j", (place, text) => {
+  ])("format the position %j", (place, text) => {
     expect(formatPlace(place)).toBe(text);
   });
 
-  it("sum up in the order given, then the rest, without zeros", () => {
+  it("list counts in the given order, then the rest, and omit zeros", () => {
     expect(formatSummary({ z: 1, b: 2, a: 3, c: 0 }, ["a", "b", "c"])).toBe("3 a, 2 b, 1 z");
     expect(formatSummary({ held: 1, problems: 1, objects: 2 }, [])).toBe("1 held, 1 problem, 2 objects");
     expect(formatSummary({}, ["a"])).toBe("nothing");

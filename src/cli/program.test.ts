@@ -37,7 +37,7 @@ describe("the program", () => {
     expect(loaded).toBe(0);
   });
 
-  it.each([["version"], ["--version"]])("answers %s without loading the daemon", async (...args) => {
+  it.each([["version"], ["--version"]])("handles %s without loading the daemon", async (...args) => {
     let loaded = 0;
 
     const { code, out } = await runCli(args, { onLoad: () => (loaded += 1) });
@@ -47,7 +47,7 @@ describe("the program", () => {
     expect(loaded).toBe(0);
   });
 
-  it("goes by the name that it was called", async () => {
+  it("uses the name that it was called by", async () => {
     expect((await runCli(["--help"], { programName: "kubectl keelson" })).out).toContain("Usage: kubectl keelson");
   });
 
@@ -81,7 +81,7 @@ describe("the program", () => {
     [["plan", "--prune-limit", "many"], '--prune-limit="many"'],
     [["apply", "a", "--addon-path", "b"], 'DIR="a"'],
     [["prune", "--confirm", ""], '--confirm=""'],
-  ])("refuses %j with exit code 2, on stderr alone", async (args, why) => {
+  ])("rejects %j with exit code 2, only on stderr", async (args, why) => {
     const { code, out, err } = await runCli(args);
 
     expect(code).toBe(2);
@@ -90,7 +90,7 @@ describe("the program", () => {
     expect(out).toBe("");
   });
 
-  it("refuses a malformed variable before anything is done", async () => {
+  it("rejects a malformed variable before doing anything", async () => {
     const { code, err } = await runCli(["run"], { environment: { ADDON_CHECK_INTERVAL_SEC: "soon" } });
 
     expect(code).toBe(2);
@@ -109,7 +109,7 @@ describe("the program", () => {
     expect(seen.map(({ addonPath }) => addonPath)).toEqual(["/some/dir", "/env"]);
   });
 
-  it("hands on settings and kubectl's flags, however they are spelled", async () => {
+  it("passes on settings and kubectl's flags in any spelling", async () => {
     const { seen, operation } = spying(done);
     const args = ["apply", "--no-prune", "--force-leader", "--prune-limit=10%", "--leader-elect=", "-n", "ns"];
 
@@ -126,7 +126,7 @@ describe("the program", () => {
     });
   });
 
-  it("does not prune less by itself", async () => {
+  it("prunes by default", async () => {
     const { seen, operation } = spying(done);
 
     await runCli(["apply"], { operations: { apply: operation } });
@@ -134,7 +134,7 @@ describe("the program", () => {
     expect(seen[0]).toMatchObject({ prune: true, forceLeader: false });
   });
 
-  it("answers what the daemon's run answers", async () => {
+  it("returns the daemon's exit code", async () => {
     expect((await runCli(["run"], { operations: { run: async () => 7 } })).code).toBe(7);
   });
 
@@ -143,7 +143,7 @@ describe("the program", () => {
     ["a change", change, 1],
     ["holds alone", held, 0],
     ["problems", { ...change, problems: [problem] }, 3],
-  ])("tells by plan's exit code: %s", async (_, report, code) => {
+  ])("sets plan's exit code: %s", async (_, report, code) => {
     expect((await runCli(["plan"], { operations: { plan: async () => report } })).code).toBe(code);
   });
 
@@ -151,14 +151,14 @@ describe("the program", () => {
     ["all done", done, 0],
     ["a failed object", { ...done, objects: [{ outcome: "failed", object: dns, message: "no" }] } as ApplyReport, 1],
     ["problems", { ...done, problems: [problem] }, 1],
-  ])("tells by apply's exit code: %s", async (_, report, code) => {
+  ])("sets apply's exit code: %s", async (_, report, code) => {
     expect((await runCli(["apply"], { operations: { apply: async () => report } })).code).toBe(code);
   });
 
   it.each([
     ["no problem", clean, 0],
     ["problems", { ...clean, problems: [problem] }, 1],
-  ])("tells by lint's exit code: %s", async (_, report, code) => {
+  ])("sets lint's exit code: %s", async (_, report, code) => {
     expect((await runCli(["lint"], { operations: { lint: async () => report } })).code).toBe(code);
   });
 
@@ -171,7 +171,7 @@ describe("the program", () => {
     [new KeelsonError("InvalidFlag", "bad"), 2],
     [new KeelsonError("Internal", "broken"), 70],
     [new TypeError("undefined is not a function"), 70],
-  ])("prints %s and answers its exit code", async (error, code) => {
+  ])("prints %s and returns its exit code", async (error, code) => {
     const ran = await runCli(["plan"], { operations: { plan: () => Promise.reject(error) } });
 
     expect(ran.code).toBe(code);
@@ -189,7 +189,7 @@ describe("the program", () => {
     expect(err).toBe("keelson: name \\u001b[31mred\n");
   });
 
-  it("hands the digest on", async () => {
+  it("passes the digest on", async () => {
     const digests: string[] = [];
 
     const { code } = await runCli(["prune", "--confirm", "abc"], {
@@ -205,7 +205,7 @@ describe("the program", () => {
     expect(digests).toEqual(["abc"]);
   });
 
-  it("shows progress on a terminal, and takes it away before the report", async () => {
+  it("shows progress on a terminal, and erases it before the report", async () => {
     const operations = {
       plan: async (_: unknown, io: { progress: (message: string) => void }) => {
         io.progress("reading");
@@ -238,7 +238,7 @@ describe("-o", () => {
     daemon: { state: "running", message: "it answers" },
   };
 
-  it("prints the report as it is as JSON", async () => {
+  it("prints the unmodified report as JSON", async () => {
     const { out } = await runCli(["status", "-o", "json"], { operations: { status: async () => status } });
 
     expect(JSON.parse(out)).toEqual(status);

@@ -35,7 +35,7 @@ describe("docs/reference/cli.md", () => {
 });
 
 describe("docs/reference/commands.md", () => {
-  it("says what the commands' data say", async () => {
+  it("matches the command definitions", async () => {
     await expect(commandsReference(COMMANDS)).toMatchFileSnapshot("../../docs/reference/commands.md");
   });
 });

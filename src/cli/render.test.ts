@@ -35,7 +35,7 @@ describe("keelson render", () => {
     expect({ code, out }).toEqual({ code: 0, out: "<no value>|2\n" });
   });
 
-  it("prints what it can, and exits with 1 where a template is broken", async () => {
+  it("prints what it can, and exits with 1 if a template is invalid", async () => {
     const root = folder({ "a.yaml": CONFIG_MAP, "b.yaml": "kind: Secret\napiVersion: v1\nmetadata: {name: s}" });
 
     const { code, out, err } = await runCli(["render", root]);
@@ -49,13 +49,13 @@ describe("keelson render", () => {
     { args: ["/nowhere"], code: 3 },
     { args: ["/tmp", "--text"], code: 2 },
     { args: ["/tmp", "-f", "/nowhere"], code: 3 },
-  ])("refuses $args", async ({ args, code }) => {
+  ])("rejects $args", async ({ args, code }) => {
     expect((await runCli(["render", ...args])).code).toBe(code);
   });
 });
 
 describe("keelson lint --templates", () => {
-  it("tells broken templates with file and line, and has nothing to say of good ones", async () => {
+  it("reports invalid templates with file and line, and nothing for valid ones", async () => {
     const good = await runCli(["lint", "--templates", folder({ "a.yaml": "{{ .x | quote }}" }), "-o", "json"]);
     const bad = await runCli(["lint", "--templates", folder({ "a.yaml": "\n{{ nofunc }}" }), "-o", "json"]);
 

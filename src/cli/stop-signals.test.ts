@@ -18,7 +18,7 @@ class FakeProcess extends EventEmitter {
 }
 
 describe("stopSignals", () => {
-  it.each(["SIGTERM", "SIGINT"] as const)("stops in good order on the first %s", (name) => {
+  it.each(["SIGTERM", "SIGINT"] as const)("stops gracefully on the first %s", (name) => {
     const source = new FakeProcess();
     const signals = stopSignals(source);
     expect(signals.received).toBeUndefined();
@@ -33,7 +33,7 @@ describe("stopSignals", () => {
   it.each([
     ["SIGTERM", 143],
     ["SIGINT", 130],
-  ])("ends at once on a second signal: %s", (name, code) => {
+  ])("exits immediately on a second signal: %s", (name, code) => {
     const source = new FakeProcess();
     stopSignals(source);
     source.emit("SIGTERM");
@@ -41,7 +41,7 @@ describe("stopSignals", () => {
     expect(() => source.emit(name)).toThrow(expect.objectContaining({ code }));
   });
 
-  it("leaves SIGHUP its usual meaning until somebody listens, and afterwards", async () => {
+  it("keeps SIGHUP's default action unless there is a listener", async () => {
     const [source, clock] = [new FakeProcess(), new ManualClock()];
     const signals = stopSignals(source, clock);
     expect(source.listenerCount("SIGHUP")).toBe(0);
@@ -58,7 +58,7 @@ describe("stopSignals", () => {
     expect(source.listenerCount("SIGHUP")).toBe(0);
   });
 
-  it("takes a flood of SIGHUP for a few: other work gets its turn", async () => {
+  it("coalesces a flood of SIGHUP, so that other work can run", async () => {
     const [source, clock] = [new FakeProcess(), new ManualClock()];
     let scans = 0;
     stopSignals(source, clock).onRescan(() => (scans += 1));

@@ -44,7 +44,7 @@ describe("unpack", () => {
     expect(readdirSync(join(home, ".cache/keelson/programs")).sort()).toEqual(["1-a", "2-b"]);
   });
 
-  it("writes them anew where one is gone or cut off", () => {
+  it("writes them again if one is missing or truncated", () => {
     const file = join(unpack(packed(), { HOME: home }), "dist/program.cjs");
     writeFileSync(file, "");
 

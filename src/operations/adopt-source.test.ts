@@ -41,7 +41,7 @@ const find = (text: string) =>
   findForeignSet(client, { parent: text, namespace: undefined, tooling: "keelson/v1" }, signal);
 const tooled = (tooling: string): Readonly<Record<string, string>> => ({ [TOOLING_ANNOTATION]: tooling });
 
-describe("the parent of an ApplySet that is to be adopted", () => {
+describe("the parent of an ApplySet to adopt", () => {
   it.each(["secret/good", "Secret/good", "secrets/good", "good"])("is found as %s", async (text) => {
     await parent("good").catch(() => {});
 
@@ -69,19 +69,19 @@ describe("the parent of an ApplySet that is to be adopted", () => {
       marks: { labels: { [APPLYSET_ID_LABEL]: idOf("own"), [PART_OF_LABEL]: "keelson" } },
       message: "the parent of a Keelson set",
     },
-  ])("is refused where it $why", async ({ name, marks, message }) => {
+  ])("is rejected if it $why", async ({ name, marks, message }) => {
     await parent(name, marks);
 
     await expect(find(name)).rejects.toMatchObject({ code: "Refused", message: expect.stringContaining(message) });
   });
 
-  it("is taken where an adoption has begun", async () => {
+  it("is accepted if an adoption has begun", async () => {
     await parent("begun", { annotations: tooled("keelson/v1") });
 
     expect(await find("begun")).toMatchObject({ tooling: "keelson/v1" });
   });
 
-  it("must be there, and of a kind that is served", async () => {
+  it("must exist, and have a kind that is served", async () => {
     await expect(find("secret/none")).rejects.toMatchObject({
       disposition: "user",
       message: expect.stringContaining("pass the value of kubectl apply --applyset"),
@@ -91,8 +91,8 @@ describe("the parent of an ApplySet that is to be adopted", () => {
   });
 });
 
-describe("the members of an ApplySet that is to be adopted", () => {
-  it("are refused where the parent does not say of which kinds they are", async () => {
+describe("the members of an ApplySet to adopt", () => {
+  it("are rejected if the parent does not list their kinds", async () => {
     await parent("kindless", { annotations: { ...tooled("kubectl/v1.37.0"), [GROUP_KINDS]: undefined } });
     const set = await find("kindless");
 
@@ -102,7 +102,7 @@ describe("the members of an ApplySet that is to be adopted", () => {
     });
   });
 
-  it("are those with its label, and a kind that nobody serves is told", async () => {
+  it("are the objects with its label, and an unserved kind is reported", async () => {
     const kinds = { [GROUP_KINDS]: "ConfigMap,Widget.example.dev" };
     await parent("mixed", { annotations: { ...tooled("kubectl/v1.37.0"), ...kinds } });
     const metadata = { name: "m", namespace: "default", labels: { "applyset.kubernetes.io/part-of": idOf("mixed") } };

@@ -18,14 +18,14 @@ const into = { from: "kubectl", manager: "keelson", id: "new" };
 const label = { op: "replace", path: "/metadata/labels/applyset.kubernetes.io~1part-of", value: "new" };
 
 describe("memberOperations", () => {
-  it("makes kubectl's entry ours and the label that of our set", () => {
+  it("transfers kubectl's managedFields entry and the label to this set", () => {
     expect(memberOperations(live, { ...into, action: "adopt" })).toEqual([
       { op: "replace", path: "/metadata/managedFields", value: [entry("keelson")] },
       label,
     ]);
   });
 
-  it("takes the entry of the manager that kubectl was told to be", () => {
+  it("transfers the entry of kubectl's custom field manager", () => {
     const named = { ...live, metadata: { ...live.metadata, managedFields: [entry("pipeline")] } };
 
     expect(memberOperations(named, { ...into, from: "pipeline", action: "adopt" })).toEqual([
@@ -34,7 +34,7 @@ describe("memberOperations", () => {
     ]);
   });
 
-  it("moves the label alone of what is only ensured, and of what kubectl has no entry on", () => {
+  it("moves only the label of an EnsureExists object, or of one without a kubectl entry", () => {
     const bare = { ...live, metadata: { ...live.metadata, managedFields: [entry("helm")] } };
 
     expect(memberOperations(live, { ...into, action: "relabel" })).toEqual([label]);

@@ -27,7 +27,7 @@ const plan: PlanReport = {
 const withStep = (changed: Partial<StepReport>): PlanReport => ({ ...plan, steps: [{ ...step, ...changed }] });
 
 describe("whatMoved", () => {
-  it("finds nothing where the same plan would be made again", () => {
+  it("finds nothing if the same plan would be made again", () => {
     expect(whatMoved(plan, structuredClone(plan))).toEqual([]);
   });
 
@@ -56,7 +56,7 @@ describe("whatMoved", () => {
     ]);
   });
 
-  it("does not mind what is held or waits", () => {
+  it("ignores held and waiting objects", () => {
     expect(
       whatMoved({ ...plan, steps: [step, { ...step, action: "hold", object: { ...dns, name: "x" } }] }, plan),
     ).toEqual([]);
@@ -64,7 +64,7 @@ describe("whatMoved", () => {
 });
 
 describe("parseBoundPlan", () => {
-  it("reads what plan prints", () => {
+  it("reads the output of plan", () => {
     const { set, path, cluster, desired, steps } = plan;
 
     expect(parseBoundPlan(JSON.stringify(plan), "p.json")).toEqual({ set, path, cluster, desired, steps });
@@ -76,7 +76,7 @@ describe("parseBoundPlan", () => {
     ["no set", JSON.stringify({ ...plan, set: undefined }), /lacks set/],
     ["a step without an object", JSON.stringify({ ...plan, steps: [{ action: "apply" }] }), /step 1 has no action/],
     ["an unknown action", JSON.stringify({ ...plan, steps: [{ ...step, action: "rm" }] }), /step 1 has no action/],
-  ])("refuses %s", (_, text, message) => {
+  ])("rejects %s", (_, text, message) => {
     expect(() => parseBoundPlan(text, "p.json")).toThrow(message);
   });
 });

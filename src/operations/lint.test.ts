@@ -5,7 +5,7 @@ import { lintReport } from "./lint.ts";
 const MODE = "addonmanager.kubernetes.io/mode";
 
 describe("lintReport", () => {
-  it("lists every object with its place and treatment, by file and line", () => {
+  it("lists every object with its position and mode, by file and line", () => {
     const { objects } = lintReport(
       snapshotOf({
         "b.yaml": configMap("b", { [MODE]: "EnsureExists" }),
@@ -27,7 +27,7 @@ describe("lintReport", () => {
     expect(problems.filter(({ file }) => file === "a.yaml")).toEqual([]);
   });
 
-  it("hints at typos, and says nothing of objects without any label", () => {
+  it("hints at typos, and reports no problem for objects without any label", () => {
     const { problems } = lintReport(
       snapshotOf({ "a.yaml": `${configMap("typo", { [MODE]: "Reconcil" })}\n---\n${configMap("bare")}` }),
     );
@@ -37,7 +37,7 @@ describe("lintReport", () => {
     ]);
   });
 
-  it("names both places of a duplicate, not of an unlabelled one", () => {
+  it("names both positions of a duplicate, unless it is unlabelled", () => {
     const labelled = configMap("a", { [MODE]: "Reconcile" });
     const { problems } = lintReport(
       snapshotOf({ "a.yaml": `${labelled}\n---\n${configMap("a")}`, "b.yaml": `\n${labelled}` }),
@@ -49,7 +49,7 @@ describe("lintReport", () => {
     ]);
   });
 
-  it("reports what cannot be read, and goes on with the rest", () => {
+  it("reports unreadable files, and continues with the rest", () => {
     const { problems, objects } = lintReport(snapshotOf({ "a.yaml": "a: [", "b.yaml": configMap("b") }));
 
     expect(problems).toMatchObject([{ file: "a.yaml" }]);

@@ -15,7 +15,7 @@ function knob(rule: string, status: object, metadata: object = {}): KubeObject {
 }
 
 describe("keelson.dev/ready-when", () => {
-  it("says what the object waits for", () => {
+  it("reports what the object waits for", () => {
     const conditions = [{ type: "Available", status: "False", message: "no shards" }];
 
     expect(readinessOf(knob("condition=Available", { conditions }))).toEqual({

@@ -47,17 +47,17 @@ describe("whyUnready", () => {
     ["a quota, for a DaemonSet", /^FailedCreate: .* is forbidden: exceeded quota: pods,/],
     ["a quota, for a StatefulSet", /^FailedCreate: .* is forbidden: exceeded quota: pods,/],
     ["an admission plug-in", /^FailedCreate: .* is forbidden: .* serviceaccount "nobody" not found$/],
-  ])("tells of %s", (name, text) => {
+  ])("explains %s", (name, text) => {
     expect(whyUnready(RECORDED[name] ?? { workload })).toMatch(text);
   });
 
-  it("has nothing to tell of Pods that run, of none, or where none may be seen", () => {
+  it("reports nothing if the Pods run, there are none, or they cannot be read", () => {
     expect(RECORDED.nothing && whyUnready(RECORDED.nothing)).toBeUndefined();
     expect(whyUnready({ workload, pods: [] })).toBeUndefined();
     expect(whyUnready({ workload })).toBeUndefined();
   });
 
-  it("says nothing of a workload that is ready, whatever was said of its start", () => {
+  it("reports nothing for a ready workload, whatever Events its start had", () => {
     const type = "Warning";
     const event = {
       apiVersion: "v1",
@@ -74,14 +74,14 @@ describe("whyUnready", () => {
     expect(whyUnready({ workload: ready, events: [event] })).toBeUndefined();
   });
 
-  it("names the Pod whose status has a cause, not one that still starts or is on its way out", () => {
+  it("names the Pod whose status has a cause, not one that is starting or terminating", () => {
     const starting = pod("a", { phase: "Pending", containerStatuses: [waiting("ContainerCreating", "")] });
     const leaving = pod("z", { phase: "Failed" }, { deletionTimestamp: "2030-01-01T00:00:00Z" });
 
     expect(whyUnready({ workload, pods: [leaving, starting, crashed] })).toBe("Pod b: ErrImagePull: container c: gone");
   });
 
-  it("tells why a Pod was evicted, not what its containers came to", () => {
+  it("reports why a Pod was evicted, not the state of its containers", () => {
     const message = "The node was low on resource: memory.";
     const terminated = { exitCode: 137, reason: "Error" };
     const containerStatuses = [{ name: "c", state: { terminated } }];
@@ -90,7 +90,7 @@ describe("whyUnready", () => {
     expect(whyUnready({ workload, pods: [evicted] })).toBe(`Pod a: Evicted: ${message}`);
   });
 
-  it("leaves an old warning out that something has overtaken", () => {
+  it("omits an old warning that a newer Event supersedes", () => {
     const event = (type: string, lastTimestamp: string): KubeObject => ({
       apiVersion: "v1",
       kind: "Event",
@@ -103,7 +103,7 @@ describe("whyUnready", () => {
     expect(whyUnready({ workload, events: [event("Warning", early), event("Normal", late)] })).toBeUndefined();
   });
 
-  it("is one line, whatever a container said last", () => {
+  it("is one line, whatever a container's last log lines are", () => {
     const terminated = { exitCode: 1, message: `first\n${"long ".repeat(500)}` };
     const why = whyUnready({
       workload,
@@ -122,18 +122,18 @@ describe("nextEvidence", () => {
     ["a ConfigMap that is missing, in a volume", { kind: "events", about: { kind: "Pod" } }],
     ["a readiness probe", { kind: "events", about: { kind: "Pod" } }],
     ["a quota, for a StatefulSet", { kind: "events", about: { kind: "StatefulSet" } }],
-  ])("asks once more about %s", (name, next) => {
+  ])("requests more evidence for %s", (name, next) => {
     expect(nextEvidence(RECORDED[name] ?? { workload })).toMatchObject(next);
   });
 
   it.each(["an image that cannot be pulled", "a crash with a termination message", "a quota, for a Deployment"])(
-    "asks nothing more about %s",
+    "requests no more evidence for %s",
     (name) => {
       expect(nextEvidence(RECORDED[name] ?? { workload })).toBeUndefined();
     },
   );
 
-  it("asks nothing about Pods that may not be seen: an old Event would be a guess", () => {
+  it("requests nothing if Pods cannot be read, because an old Event would be a guess", () => {
     expect(nextEvidence({ workload })).toBeUndefined();
   });
 });

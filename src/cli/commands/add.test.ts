@@ -167,7 +167,7 @@ it.skipIf(LACKS_PROGRAMS)("warns if the chart does not render with its values", 
   expect((await keelson("add", "p", "-f", "extra.yaml")).out).toMatch(/Values: +values\.yaml, extra\.yaml/);
 });
 
-it("takes a package's folder for one add-on, never for the whole set", async () => {
+it("treats a package's folder as one add-on, never as the whole set", async () => {
   const folder = join(
     directoryWith({ "cni/keelson.yaml": descriptorOf("cni"), "cni/release.yaml": unlabelled("cni") }),
     "cni",

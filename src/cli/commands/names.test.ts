@@ -33,6 +33,6 @@ it.each([
   ["deploy/", "deploy/web/shop\n"],
   ["Services/w", "Services/web/shop\n"],
   ["cm/", ""],
-])("lists for %j what it may become", async (beginning, out) => {
+])("lists the completions of %j", async (beginning, out) => {
   expect(await runCli(["names", beginning], { operations })).toEqual({ code: 0, out, err: "" });
 });

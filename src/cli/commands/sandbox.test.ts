@@ -5,7 +5,7 @@ import { runCli } from "../test-host.case.ts";
 const NOTHING = { objects: [], problems: [], steps: [], summary: {}, held: { objects: [] } };
 
 describe("keelson sandbox", () => {
-  it("hands its options over, and prints where the kubeconfig is", async () => {
+  it("passes its options on, and prints the kubeconfig's path", async () => {
     const seen: SandboxOptions[] = [];
     const sandbox = async (options: SandboxOptions): Promise<void> => {
       seen.push(options);
@@ -25,25 +25,25 @@ describe("keelson sandbox", () => {
     ]);
   });
 
-  it.each([["65536"], ["-1"], ["http"], ["1.5"]])("refuses the port %s", async (port) => {
+  it.each([["65536"], ["-1"], ["http"], ["1.5"]])("rejects the port %s", async (port) => {
     const { code, err } = await runCli(["sandbox", `--port=${port}`]);
 
     expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining(`--port="${port}"`) });
   });
 
-  it("refuses to simulate more nodes than it could", async () => {
+  it("rejects too many simulated nodes", async () => {
     const { code, err } = await runCli(["sandbox", "--simulate-sriov=1001"]);
 
     expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining('--simulate-sriov="1001"') });
   });
 
-  it("refuses an empty path", async () => {
+  it("rejects an empty path", async () => {
     expect(await runCli(["sandbox", "--save="])).toMatchObject({ code: 2, err: expect.stringContaining('--save=""') });
   });
 });
 
 describe("keelson demo", () => {
-  it("prints the tour, and stays where it is asked to", async () => {
+  it("prints the demo, and keeps running with --keep", async () => {
     const demo = async ({ keep, say }: DemoOptions): Promise<void> => say(`keep: ${keep}`);
 
     expect(await runCli(["demo"], { operations: { demo } })).toEqual({ code: 0, out: "keep: false\n", err: "" });
@@ -65,7 +65,7 @@ describe("keelson plan --offline", () => {
     expect(seen).toEqual(["state.json", undefined]);
   });
 
-  it("refuses a snapshot for a real cluster", async () => {
+  it("rejects a snapshot for a real cluster", async () => {
     expect(await runCli(["plan", "--snapshot", "state.json"])).toMatchObject({
       code: 2,
       err: expect.stringContaining("--offline"),

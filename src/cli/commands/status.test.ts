@@ -81,13 +81,13 @@ describe("keelson wait", () => {
       },
       text: "db is waiting for the pre-upgrade hook Job up",
     },
-  ])("says at the end of its time $what, with exit code 4", async ({ status, text }) => {
+  ])("reports $what on timeout, with exit code 4", async ({ status, text }) => {
     const ran = await runCli(["wait", "--timeout", "10ms"], { operations: saying(status) });
 
     expect(ran).toEqual({ code: 4, out: "", err: `keelson: not ready within 10ms: ${text}\n` });
   });
 
-  it("takes what is as declared for converged, ready or not", async () => {
+  it("treats in-sync objects as converged, ready or not", async () => {
     const ran = await runCli(["wait", "--for", "converged", "--timeout", "5s"], { operations: saying(report) });
 
     expect(ran).toMatchObject({ code: 0, out: expect.stringMatching(/^Phase: +unhealthy$/m) });
@@ -95,7 +95,7 @@ describe("keelson wait", () => {
 });
 
 describe("keelson status --watch", () => {
-  it("adds on a terminal why Pods do not start, when that is known", async () => {
+  it("adds on a terminal why Pods do not start, once that is known", async () => {
     const end = new AbortController();
     const operations = saying(report);
     const explainStatus: Operations["explainStatus"] = async (settings, asked, io) => {

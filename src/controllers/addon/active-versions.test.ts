@@ -119,7 +119,7 @@ describe("ActiveVersions", () => {
     expect(declared()).toEqual(["b a"]);
   });
 
-  it("writes nothing while an entry is invalid and no revision tells the active version", async () => {
+  it("writes nothing while an entry is invalid and no revision shows the active version", async () => {
     const { versions, state } = bed({});
     await versions.onDirectory(filesOf("a"));
 

@@ -12,7 +12,7 @@ function restarted(tracker: Inventory, ...live: readonly string[]): Inventory {
 }
 
 describe("behind an unreadable document", () => {
-  it("holds what left in the same moment as a document broke", () => {
+  it("holds an object that was removed when a document broke", () => {
     const tracker = new Inventory();
     tracker.advance(desiredSet([a, b]), 0);
 
@@ -21,7 +21,7 @@ describe("behind an unreadable document", () => {
     expect(tracker.holdersOf(KEY)).toEqual(["a.yaml@1"]);
   });
 
-  it("holds what was missing before the document broke", () => {
+  it("holds an object that was missing before the document broke", () => {
     const tracker = new Inventory();
     tracker.advance(desiredSet([a, b]), 0);
     tracker.advance(desiredSet([b]), 1);
@@ -31,7 +31,7 @@ describe("behind an unreadable document", () => {
     expect(tracker.holdersOf(KEY)).toEqual(["c.yaml@1"]);
   });
 
-  it("does not hold by a document that was broken with the same bytes when the object was last seen", () => {
+  it("does not hold for a document that was broken with the same bytes when the object was last seen", () => {
     const tracker = new Inventory();
     tracker.advance(desiredSet([a, b], { broken: ["old.yaml@1"] }), 0);
 
@@ -40,7 +40,7 @@ describe("behind an unreadable document", () => {
     expect(tracker.holdersOf(KEY)).toEqual([]);
   });
 
-  it("holds by a document that was broken before, with other bytes", () => {
+  it("holds for a document that was broken before, with other bytes", () => {
     const tracker = new Inventory();
     tracker.advance(desiredSet([a, b], { broken: ["old.yaml@1"] }), 0);
 
@@ -52,7 +52,7 @@ describe("behind an unreadable document", () => {
   it.each([
     { name: "reads again", broken: [] },
     { name: "is gone, another one stays as it was", broken: ["old.yaml@1"] },
-  ])("releases when the document $name", ({ broken }) => {
+  ])("ends the hold when the document $name", ({ broken }) => {
     const tracker = new Inventory();
     tracker.advance(desiredSet([a, b], { broken: ["old.yaml@1"] }), 0);
     tracker.advance(desiredSet([b], { broken: ["old.yaml@1", "a.yaml@1"] }), 1);
@@ -63,7 +63,7 @@ describe("behind an unreadable document", () => {
     expect(tracker.holdersOf(KEY)).toEqual([]);
   });
 
-  it("judges an object that came back and left again by its last appearance", () => {
+  it("judges an object that returned and was removed again by its last appearance", () => {
     const tracker = new Inventory();
     tracker.advance(desiredSet([a, b]), 0);
     tracker.advance(desiredSet([b], { broken: ["x.yaml@1"] }), 1);
@@ -74,8 +74,8 @@ describe("behind an unreadable document", () => {
     expect(tracker.holdersOf(KEY)).toEqual([]);
   });
 
-  describe("over a restart", () => {
-    it("still holds what was held", () => {
+  describe("across a restart", () => {
+    it("still holds the held objects", () => {
       const before = new Inventory();
       before.advance(desiredSet([a, b]), 0);
       before.advance(desiredSet([b], { broken: ["a.yaml@1"] }), 1);
@@ -86,7 +86,7 @@ describe("behind an unreadable document", () => {
       expect(after.holdersOf(KEY)).toEqual(["a.yaml@1"]);
     });
 
-    it("holds what left while the document broke in between", () => {
+    it("holds an object that was removed while a document broke during the restart", () => {
       const before = new Inventory();
       before.advance(desiredSet([a, b]), 0);
 
@@ -96,7 +96,7 @@ describe("behind an unreadable document", () => {
       expect(after.holdersOf(KEY)).toEqual(["a.yaml@1"]);
     });
 
-    it("does not hold what left in between beside an old fault", () => {
+    it("does not hold an object that was removed during the restart because of an old error", () => {
       const before = new Inventory();
       before.advance(desiredSet([a, b], { broken: ["old.yaml@1"] }), 0);
 
@@ -106,7 +106,7 @@ describe("behind an unreadable document", () => {
       expect(after.holdersOf(KEY)).toEqual([]);
     });
 
-    it("holds everything beside any fault where nothing is remembered", () => {
+    it("holds everything for any error if nothing is stored", () => {
       const tracker = new Inventory();
 
       tracker.advance(desiredSet([b], { broken: ["old.yaml@1"] }), 0);
@@ -117,7 +117,7 @@ describe("behind an unreadable document", () => {
 });
 
 describe("since the directory was missing or empty", () => {
-  it("holds what was there until the directory emptied", () => {
+  it("holds the objects that were declared until the directory emptied", () => {
     const tracker = new Inventory();
     tracker.advance(desiredSet([a, b]), 0);
 
@@ -126,7 +126,7 @@ describe("since the directory was missing or empty", () => {
     expect(tracker.of(KEY).sinceEmpty).toBe(true);
   });
 
-  it("goes on holding, object by object, while the directory fills again", () => {
+  it("keeps holding each object while the directory fills again", () => {
     const tracker = new Inventory();
     tracker.advance(desiredSet([a, b]), 0);
     tracker.advance(desiredSet([]), 1);
@@ -139,7 +139,7 @@ describe("since the directory was missing or empty", () => {
     expect(tracker.of(KEY).sinceEmpty).toBe(false);
   });
 
-  it("holds what had left before the directory emptied", () => {
+  it("holds an object that was removed before the directory emptied", () => {
     const tracker = new Inventory();
     tracker.advance(desiredSet([a, b]), 0);
     tracker.advance(desiredSet([b]), 1);
@@ -150,7 +150,7 @@ describe("since the directory was missing or empty", () => {
     expect(tracker.of(KEY).sinceEmpty).toBe(true);
   });
 
-  it("holds everything where the first look of a process finds nothing, also once half has come", () => {
+  it("holds everything if a process first finds an empty directory, even once half of it is back", () => {
     const tracker = new Inventory();
 
     tracker.advance(desiredSet([]), 0);
@@ -171,7 +171,7 @@ describe("since the directory was missing or empty", () => {
     expect(restarted(after, KEY).of(KEY).sinceEmpty).toBe(true);
   });
 
-  it("does not hold what left while nothing ran, where the directory was never empty", () => {
+  it("does not hold an object that was removed while no process ran, if the directory was never empty", () => {
     const before = new Inventory();
     before.advance(desiredSet([a, b]), 0);
 
@@ -193,7 +193,7 @@ describe("since the directory was missing or empty", () => {
   });
 });
 
-describe("which file it left, and when", () => {
+describe("the file that an object was removed from, and when", () => {
   it("is the file of the last snapshot that had it", () => {
     const tracker = new Inventory();
     tracker.advance(desiredSet([a, b]), 0);
@@ -203,7 +203,7 @@ describe("which file it left, and when", () => {
     expect(tracker.of(KEY)).toMatchObject({ files: ["a.yaml"], sinceMs: 1_234 });
   });
 
-  it("is unknown, since the first snapshot, for what left before this process", () => {
+  it("is unknown, since the first snapshot, for an object that was removed before this process", () => {
     const tracker = new Inventory();
 
     tracker.advance(desiredSet([b]), 500);
@@ -213,7 +213,7 @@ describe("which file it left, and when", () => {
   });
 });
 
-describe("the state that survives", () => {
+describe("the stored state", () => {
   it("is stable: sorted, and without objects that are gone", () => {
     const tracker = new Inventory();
     tracker.advance(desiredSet([a, b]), 0);
@@ -230,7 +230,7 @@ describe("the state that survives", () => {
     expect(tracker.state([KEY], true).missing).toHaveLength(1);
   });
 
-  describe("before the cluster has been looked at", () => {
+  describe("before the cluster has been scanned", () => {
     const before = (): Inventory => {
       const tracker = new Inventory();
       tracker.advance(desiredSet([a, b], { broken: ["old.yaml@1"] }), 0);
@@ -249,7 +249,7 @@ describe("the state that survives", () => {
       expect(again.holdersOf(KEY)).toEqual(["a.yaml@1"]);
     });
 
-    it("does not take a new fault for an old one", () => {
+    it("does not mistake a new error for an old one", () => {
       const first = new Inventory();
       first.advance(desiredSet([a, b]), 0);
       const early = restarted(first);
@@ -273,8 +273,8 @@ describe("the state that survives", () => {
   });
 });
 
-describe("a change of leaders", () => {
-  it("keeps the holds of the leader before, and our own", () => {
+describe("a failover", () => {
+  it("keeps the previous leader's holds and this instance's own", () => {
     const before = new Inventory();
     before.advance(desiredSet([a, b]), 0);
     before.advance(desiredSet([]), 1);
@@ -300,10 +300,10 @@ describe("a change of leaders", () => {
   });
 });
 
-describe("what had left before anybody would have deleted it", () => {
+describe("a leftover", () => {
   const first = (): Inventory => new Inventory().open(undefined, { isFirstLook: true });
 
-  it("is all that the first look at a cluster finds, over a restart too, and nothing that is found later", () => {
+  it("is any removed object that the first cluster scan finds, even after a restart, and none that is found later", () => {
     const tracker = first();
     tracker.advance(desiredSet([b]), 0);
     tracker.endFirstLook([KEY]);
@@ -314,7 +314,7 @@ describe("what had left before anybody would have deleted it", () => {
       expect([each.of(KEY).isLeftOver, each.of("ConfigMap/default/later").isLeftOver]).toEqual([true, false]);
   });
 
-  it("is what left while its kind was not pruned", () => {
+  it("is an object that was removed while its kind was not pruned", () => {
     const tracker = new Inventory().open(undefined, { isPruned: (key) => key !== KEY });
     tracker.advance(desiredSet([a, b]), 0);
     tracker.advance(desiredSet([]), 1);

@@ -55,9 +55,9 @@ class Bed {
   }
 }
 
-describe("the last word before a delete", () => {
+describe("the final check before a delete", () => {
   it.each(["Namespace", "ConfigMap"])(
-    "keeps a %s while nobody can see whether it is needed, and looks again soon",
+    "keeps a %s while it is unknown whether it is needed, and checks again soon",
     async (kind) => {
       const bed = new Bed(kind);
       bed.finds = "Unauthorized";
@@ -72,7 +72,7 @@ describe("the last word before a delete", () => {
     },
   );
 
-  it("is looked for again after minutes where the reason does not pass by itself", async () => {
+  it("is repeated after minutes if the obstacle is not transient", async () => {
     const bed = new Bed("Namespace");
     bed.finds = { reason: "it holds 3 Deployment", isPassing: false, isConfirmable: true };
 
@@ -82,7 +82,7 @@ describe("the last word before a delete", () => {
     expect(bed.looks).toBe(1);
   });
 
-  it("is a person's where they have confirmed just what was found", async () => {
+  it("yields to a user who has confirmed exactly this finding", async () => {
     const bed = new Bed("Namespace");
     bed.finds = { reason: "it holds 3 Deployment", isPassing: false, isConfirmable: true };
     await bed.lastWord();
@@ -94,7 +94,7 @@ describe("the last word before a delete", () => {
     expect(await bed.lastWord()).toBe("kept");
   });
 
-  it("looks at the source once for all who ask at the same time", async () => {
+  it("scans the source once for all concurrent callers", async () => {
     let looks = 0;
     const bed = new Bed("ConfigMap", {
       protectedBy: () => undefined,
@@ -110,7 +110,7 @@ describe("the last word before a delete", () => {
     expect(looks).toBe(1);
   });
 
-  it("is nobody's where the look was stopped", async () => {
+  it("gives no result if the scan was aborted", async () => {
     const bed = new Bed("ConfigMap");
     bed.finds = "Aborted";
 

@@ -29,19 +29,19 @@ function judged(left: LiveRecord, minutes: number, confirmed: readonly string[] 
   return judgeIn([left], { ...context, ...more }).get(left.key);
 }
 
-describe("judgeRemovals, beside a custom resource that hangs in its deletion", () => {
+describe("judgeRemovals, with a custom resource that is stuck terminating", () => {
   it.each([
     { name: "an operator that left with it", left: operator, minutes: 0 },
     { name: "an operator that left a commit later", left: operator, minutes: 9 },
     { name: "its definition, whenever that left", left: definition("gadgets.example.dev"), minutes: 30 },
-  ])("lets $name wait, and says for what", ({ left, minutes }) => {
+  ])("makes $name wait, and gives the reason", ({ left, minutes }) => {
     expect(judged(left, minutes)).toMatchObject({
       kind: "waiting",
       reason: expect.stringContaining("Gadget.example.dev default/g"),
     });
   });
 
-  it("lets wait what somebody has asked for together, whenever it left", () => {
+  it("makes objects wait that a user has confirmed together, whenever they were removed", () => {
     expect(judged(operator, 60, [gadget.uid, operator.uid])).toMatchObject({ kind: "waiting" });
   });
 
@@ -53,14 +53,14 @@ describe("judgeRemovals, beside a custom resource that hangs in its deletion", (
   });
 });
 
-describe("judgeRemovals, of what holds other objects", () => {
+describe("judgeRemovals, for objects that contain others", () => {
   const resource = resourceOf("Widget", { group: "example.dev" });
   const widget = desired({ group: "example.dev", kind: "Widget", namespace: "apps" }, { resource });
 
   it.each([
     { name: "a Namespace", left: live({ kind: "Namespace", namespace: "", name: "apps" }) },
     { name: "a definition", left: definition("widgets.example.dev") },
-  ])("keeps $name that a declared object would go with", ({ left }) => {
+  ])("keeps $name whose deletion would also delete a declared object", ({ left }) => {
     const context = pruneContext({ desired: desiredSet([widget]) });
 
     const removal = judgeIn([left], { ...context, pruneLimit: undefined, countOurs: () => 0 }).get(left.key);
@@ -82,7 +82,7 @@ describe("judgeRemovals, of what holds other objects", () => {
     it.each([
       { what: "somebody asked to keep", options: { isPruneDisabled: true }, isConfirmable: false },
       { what: "somebody else applies, too", options: { keeper: flux }, isConfirmable: true },
-    ])("is kept with what $what", ({ options, isConfirmable }) => {
+    ])("is kept together with an object that $what", ({ options, isConfirmable }) => {
       const reason = "Widget.example.dev apps/w is kept, and could be deleted with it";
 
       expect(judgedWith(options)).toMatchObject({ kind: "kept", reason, isConfirmable });
@@ -95,7 +95,7 @@ describe("judgeRemovals, of what holds other objects", () => {
       expect(judgedWith(options)).toMatchObject({ kind: "waiting", reason: expect.stringContaining("orphaned") });
     });
 
-    it("goes with left-overs of a kind that is not pruned", () => {
+    it("is deleted together with leftovers of a kind that is not pruned", () => {
       const isPrunable = ({ kind }: { readonly kind: string }): boolean => kind !== "Widget";
 
       expect(judgedWith({}, { isPrunable })).toMatchObject({ kind: "step", step: { kind: "delete" } });

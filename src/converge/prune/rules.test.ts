@@ -282,7 +282,7 @@ describe("judgePrune", () => {
     expect(judged?.verdict).toMatchObject({ kind: verdict, ...(verdict === "keep" ? { isConfirmable } : {}) });
   });
 
-  it("leaves alone what only somebody else applies", () => {
+  it("ignores an object that only another field manager applies", () => {
     const keeper = { manager: "flux", isOtherSet: false };
 
     const judged = judgePrune(live({}, { keeper, hasApplyEntry: false, isProven: false }), pruneContext());
@@ -326,7 +326,7 @@ describe("judgePrune", () => {
     expect(judgePrune(live({}, { package: "p" }), context)?.filter).toBe(filter);
   });
 
-  it("deletes what passes every row", () => {
+  it("deletes an object that matches no row", () => {
     expect(judgePrune(live({}), pruneContext())).toBeUndefined();
   });
 
@@ -360,26 +360,26 @@ describe("judgePrune", () => {
     { name: "kube-node-lease", isReleased: true },
     { name: "default", isReleased: true },
     { name: "kube-system-2", isReleased: false },
-  ])("releases Namespace $name rather than deleting it: $isReleased", ({ name, isReleased }) => {
+  ])("orphans Namespace $name rather than deleting it: $isReleased", ({ name, isReleased }) => {
     const judged = judgePrune(live({ kind: "Namespace", namespace: "", name }), pruneContext());
 
     expect(judged?.verdict.kind).toBe(isReleased ? "release" : undefined);
   });
 
-  it("does not take a kind called Namespace of another group for a Namespace", () => {
+  it("does not mistake another group's kind Namespace for a Namespace", () => {
     const ref = { group: "example.com", kind: "Namespace", namespace: "", name: "kube-system" };
 
     expect(judgePrune(live(ref), pruneContext())).toBeUndefined();
   });
 
-  it("releases only what our Apply entry is on", () => {
+  it("orphans only objects that have Keelson's Apply entry", () => {
     const ref = { kind: "Namespace", namespace: "", name: "kube-system" };
     const record = live(ref, { hasApplyEntry: false, isProven: false });
 
     expect(judgePrune(record, pruneContext())?.verdict).toEqual({ kind: "ignore" });
   });
 
-  it("waits as long as the source is restless", () => {
+  it("waits while the source keeps changing", () => {
     const source = saying({ restlessUntil: () => 3_600_500 });
 
     expect(judgePrune(live({}), pruneContext({ source }))?.verdict).toEqual({ kind: "wait", untilMs: 3_600_500 });
@@ -391,7 +391,7 @@ describe("judgePrune", () => {
     it.each([
       { name: "--legacy-prune=auto", context: { legacyPrune: "auto" as const } },
       { name: "a confirmation", context: { confirmed: new Set([leftOver.uid]) } },
-    ])("is sent on by $name", ({ context }) => {
+    ])("is allowed to be pruned by $name", ({ context }) => {
       expect(judgePrune(leftOver, pruneContext(context))).toBeUndefined();
     });
 
@@ -411,7 +411,7 @@ describe("judgePrune", () => {
   it.each([
     { name: "an unreadable file", inventory: leftBeside(["b.yaml@x"]) },
     { name: "an empty directory", inventory: leftBeside([], true) },
-  ])("lets a confirmation of that very uid pass $name, and of no other", ({ inventory }) => {
+  ])("lets a confirmation of exactly that uid override $name", ({ inventory }) => {
     expect(judgePrune(live({}), pruneContext({ inventory, confirmed: new Set(["uid-a"]) }))).toBeUndefined();
     expect(judgePrune(live({}), pruneContext({ inventory, confirmed: new Set(["uid-b"]) }))?.verdict.kind).toBe("keep");
   });
@@ -432,7 +432,7 @@ describe("judgePrune", () => {
   });
 
   describe("the settle time", () => {
-    it("counts from the moment since when the file has been quiet", () => {
+    it("counts from the file's last change", () => {
       const reduced = new Map([["a.yaml", 5_000]]);
       const context = (now: number): PruneContext =>
         pruneContext({ desired: desiredSet([other], { reduced }), inventory: leftBeside([]), now });
@@ -461,13 +461,13 @@ function canBoth(upper: Row, lower: Row): boolean {
   return !overwritten && !shared;
 }
 
-describe("judgePrune, while a revision is held", () => {
+describe("judgePrune, while a revision is pinned", () => {
   it.each([
     { name: "the document is still there", set: { mentioned: new Set(["ConfigMap/default/a"]) }, inventory: undefined },
     { name: "a file cannot be read", set: {}, inventory: leftBeside(["b.yaml@x"]) },
     { name: "the directory was empty", set: {}, inventory: leftBeside([], true) },
     { name: "it has just left", set: { reduced: new Map([["a.yaml", 3_599_999]]) }, inventory: leftBeside([]) },
-  ])("lets nothing of the directory keep an object: $name", ({ set, inventory }) => {
+  ])("lets no state of the directory keep an object: $name", ({ set, inventory }) => {
     const judge = (isHeld: boolean) => {
       const wanted = desiredSet([other], { ...set, isHeld });
       return judgePrune(live({}), pruneContext({ desired: wanted, ...(inventory === undefined ? {} : { inventory }) }));
@@ -477,7 +477,7 @@ describe("judgePrune, while a revision is held", () => {
     expect(judge(true)).toBeUndefined();
   });
 
-  it("keeps what every other guard keeps", () => {
+  it("still applies every other rule", () => {
     const context = pruneContext({ desired: desiredSet([other], { isHeld: true }) });
 
     expect(judgePrune(live({}, { isPruneDisabled: true }), context)?.filter).toBe("prune-disabled");

@@ -39,7 +39,7 @@ describe("contestedFields", () => {
     ["a bundle that is left to its injector", { "w.yaml": webhook(INJECT, { caBundle: "Cg==" }) }],
     ["a bundle that nobody injects", { "w.yaml": webhook({}, { caBundle: "Cg==" }) }],
     ["an injected object without a bundle", { "w.yaml": webhook(INJECT, { url: "https://x.example" }) }],
-  ])("has nothing against %s", (_, files) => {
+  ])("does not report %s", (_, files) => {
     expect(contestedFields(snapshotOf(files))).toEqual([]);
   });
 });

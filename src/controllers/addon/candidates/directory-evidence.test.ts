@@ -30,7 +30,7 @@ function bed() {
 }
 
 describe("DirectoryEvidence", () => {
-  it("lets nothing go until the whole directory has been quiet for the settle time", async () => {
+  it("allows no deletion until the whole directory has been unchanged for the settle time", async () => {
     const { clock, evidence, change } = bed();
 
     change("a.yaml");
@@ -40,7 +40,7 @@ describe("DirectoryEvidence", () => {
     expect(evidence.restlessUntil()).toBe(clock.monotonic() + 2_000);
   });
 
-  it("names a file that has kept the directory restless for five minutes, and forgets it once all is quiet", async () => {
+  it("names a file that has kept the directory changing for five minutes, and forgets it once that stops", async () => {
     const { clock, evidence, change } = bed();
 
     for (let at = 0; at < 300; at += 1) {
@@ -57,7 +57,7 @@ describe("DirectoryEvidence", () => {
     expect(evidence.restless()).toBeUndefined();
   });
 
-  it("does not call old files restless when an error ends", async () => {
+  it("does not report old files as changing when an error ends", async () => {
     const { clock, evidence } = bed();
     const lastChange = { file: "", at: clock.monotonic() };
     const problem = buildProblem({ code: "Unreadable", message: "HTTP 503", file: "", holds: true, digest: "1" });

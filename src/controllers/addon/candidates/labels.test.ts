@@ -84,7 +84,7 @@ describe("addonIdentity", () => {
     { service: "false", mode: "EnsureExists", found: [] },
     { service: undefined, mode: "typo", found: [] },
     { service: undefined, mode: undefined, found: [] },
-  ])("counts cluster-service=$service, mode=$mode as of the class by $found", ({ service, mode, found }) => {
+  ])("counts cluster-service=$service, mode=$mode as managed by $found", ({ service, mode, found }) => {
     expect(identity.classLabels(labels(service, mode))).toEqual(found);
   });
 
@@ -104,7 +104,7 @@ describe("addonIdentity", () => {
   it.each([
     { set: "", manager: "keelson", status: "keelson-status", control: "keelson-control" },
     { set: "edge", manager: "keelson.edge", status: "keelson-status-edge", control: "keelson-control-edge" },
-  ])("names what belongs to set '$set'", ({ set, manager, status, control }) => {
+  ])("derives the names for set '$set'", ({ set, manager, status, control }) => {
     expect(namesOf(set)).toMatchObject({ manager, statusConfigMap: status, controlConfigMap: control });
   });
 });
@@ -133,7 +133,7 @@ describe("desiredAddons", () => {
     expect(deprecated.map(({ name }) => name)).toEqual(["old"]);
   });
 
-  it("tells the problems behind which objects may hide, and mentions objects that a problem names", () => {
+  it("reports the problems that may hide objects, and mentions objects that a problem names", () => {
     const snapshot = snapshotOf({
       "broken.yaml": "a: [",
       "named.yaml": `${configMap("named", { [MODE]: "Reconcile" }).replace('"labels":{', '"labels":{"x":{},')}`,
@@ -147,7 +147,7 @@ describe("desiredAddons", () => {
     expect(input.mentioned.map(({ name }) => name)).toEqual(["named"]);
   });
 
-  it("leaves alone what says itself that it is a member of another ApplySet, where this set is one", () => {
+  it("skips a member of another ApplySet, if this set is an ApplySet", () => {
     const text = ["other", "mine"].map((of) => configMap(of, { [MODE]: "Reconcile", [PART_OF]: `applyset-${of}-v1` }));
     const snapshot = snapshotOf({ "a.yaml": text.join("\n---\n") });
 
@@ -160,13 +160,13 @@ describe("desiredAddons", () => {
     expect(desiredAddons(snapshot).input.declared).toHaveLength(2);
   });
 
-  it("is missing where the directory is", () => {
+  it("is missing if the directory is missing", () => {
     const snapshot = snapshotOf({}, { state: { kind: "missing", error: "ENOENT", message: "gone" } });
 
     expect(desiredAddons(snapshot).input).toMatchObject({ isMissing: true, declared: [] });
   });
 
-  it("passes on since when files have shrunk", () => {
+  it("passes on when files shrank", () => {
     const reduced = new Map([["a.yaml", 5]]);
 
     expect(desiredAddons(snapshotOf({}, { reduced })).input.reduced).toBe(reduced);

@@ -27,7 +27,7 @@ async function rulesOf(files: Record<string, string>) {
 }
 
 describe("upgradeRules", () => {
-  it("takes packages, folders and files by full or short name, even if they are empty or invalid", async () => {
+  it("accepts packages, folders and files by full or short name, even if they are empty or invalid", async () => {
     const files = {
       ...packaged("a: b"),
       "dns/a.yaml": "a: [",

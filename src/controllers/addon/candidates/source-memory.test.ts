@@ -79,7 +79,7 @@ describe("an object that is missing", () => {
       "another one of its name stays without a label, as it always was",
       { ...rest, "dns.yaml": manifest("Service", "x") },
     ],
-  ])("may go where %s", async (_, files) => {
+  ])("may be deleted if %s", async (_, files) => {
     const story = await begun();
 
     await story.declare(files);
@@ -100,7 +100,7 @@ describe("an object that is missing", () => {
       "other.yaml has an error",
     ],
     ["the directory declares nothing", {}, "missing or empty"],
-  ])("is held where %s", async (_, files, reason) => {
+  ])("is held if %s", async (_, files, reason) => {
     const story = await begun();
 
     await story.declare(files);
@@ -135,7 +135,7 @@ describe("an object that is missing", () => {
     expect(story.memory.protectedBy(dns)).toMatch(/^dns\.yaml:1 still names it/);
   });
 
-  it("is protected by a document whose version is served no more, in another group too", async () => {
+  it("is protected by a document whose version is no longer served, even in another group", async () => {
     const story = await begun();
 
     story.withdraw("Deployment");
@@ -144,7 +144,7 @@ describe("an object that is missing", () => {
     expect(story.memory.protectedBy({ ...dns, group: "extensions" })).toContain("does not serve apps/v1 Deployment");
   });
 
-  it("is not protected by a document that stood beside its own", async () => {
+  it("is not protected by a document that existed together with its own", async () => {
     const story = new Story();
     const unlabelled = manifest("ConfigMap", "dns", LABELS);
     await story.declare({ ...rest, "dns.yaml": `${manifest("Deployment", "dns")}---\n${unlabelled}` });
@@ -155,7 +155,7 @@ describe("an object that is missing", () => {
     expect(story.memory.protectedBy(ref("ConfigMap", "dns"))).toContain("no label selects it");
   });
 
-  it("is held while a folder that was a mount of its own is none, and no longer", async () => {
+  it("is held only while a former mount point is not mounted", async () => {
     const story = new Story();
     const mounts = new Set(["site"]);
     await story.declare({ ...rest, "site/dns.yaml": manifest("Deployment", "dns") }, { mounts });
@@ -187,7 +187,7 @@ describe("an object that is missing", () => {
     expect(story.memory.doubtOf(dns)).toBeUndefined();
   });
 
-  it("stays held where the directory was empty and fills again", async () => {
+  it("stays held if the directory was empty and fills again", async () => {
     const story = await begun();
 
     await story.declare({});
@@ -196,7 +196,7 @@ describe("an object that is missing", () => {
     expect(story.memory.doubtOf(dns)).toContain("missing or empty");
   });
 
-  it("may go where its file was broken all along, over a restart too", async () => {
+  it("may be deleted if its file was invalid all along, even after a restart", async () => {
     const story = new Story();
     const broken = { "broken.yaml": "a: [", "blank.yaml": "" };
     await story.declare({ ...whole, ...broken });
@@ -208,8 +208,8 @@ describe("an object that is missing", () => {
   });
 });
 
-describe("what is stored", () => {
-  it("stays the same over restarts while the directory does", async () => {
+describe("the stored state", () => {
+  it("stays the same across restarts while the directory is unchanged", async () => {
     const story = new Story();
     const files = { ...whole, "broken.yaml": "a: [", "blank.yaml": "" };
     await story.declare(files);
@@ -229,7 +229,7 @@ describe("what is stored", () => {
 });
 
 describe("a source that takes over", () => {
-  it("holds what its first set lacks, over a restart too, and lets go what leaves later", async () => {
+  it("holds objects that its first set lacks, even after a restart, and allows later removals", async () => {
     const story = await begun();
     story.restart();
 
@@ -248,7 +248,7 @@ describe("a source that takes over", () => {
     expect(story.memory.wasElsewhere(ref("Service", "new"))).toBe(false);
   });
 
-  it("is the same one after a restart: what left meanwhile may go", async () => {
+  it("is the same source after a restart, so objects removed meanwhile may be deleted", async () => {
     const story = await begun();
 
     story.restart();
@@ -257,7 +257,7 @@ describe("a source that takes over", () => {
     expect(story.memory.doubtOf(dns)).toBeUndefined();
   });
 
-  it("is any source where nothing is known of the one before", async () => {
+  it("is any source if the previous one is unknown", async () => {
     const story = new Story();
 
     await story.declare(rest);
@@ -266,8 +266,8 @@ describe("a source that takes over", () => {
   });
 });
 
-describe("what another leader has noted", () => {
-  it("counts, and so does what is wrong here alone", async () => {
+describe("another leader's state", () => {
+  it("applies, together with errors that only this instance sees", async () => {
     const [theirs, ours] = [await begun(), await begun()];
     await ours.declare({ ...rest, "dns.yaml": "" });
     await theirs.declare({ ...whole, "a.yaml": manifest("Service", "a") });

@@ -21,7 +21,7 @@ function bed(held: readonly ReturnType<typeof kept>[]) {
   return { clock, lines, confirmed, say };
 }
 
-it("follows a confirmation that names the held list, also one from before a restart", () => {
+it("accepts a confirmation of the held list, even one from before a restart", () => {
   const held = [kept("a")];
   const { clock, confirmed, say } = bed(held);
 
@@ -30,7 +30,7 @@ it("follows a confirmation that names the held list, also one from before a rest
   expect(confirmed).toEqual([["uid-a"]]);
 });
 
-it("warns of one that names another list, but not at each restart of one that was followed before", () => {
+it("warns of a confirmation of another list, but not after a restart if it was accepted before", () => {
   const { clock, lines, confirmed, say } = bed([]);
 
   say("v1:long-ago", clock.now() - 1_000);

@@ -31,7 +31,7 @@ function bed() {
 }
 
 describe("Pauses", () => {
-  it("end with their time, without anybody's word", async () => {
+  it("expire by themselves", async () => {
     const { clock, told, changes, pauses, pause } = bed();
 
     pauses.set([pause(OBJECT, 1_000), pause(FILE, 5_000)]);
@@ -43,7 +43,7 @@ describe("Pauses", () => {
     expect(told.at(-1)).toBeUndefined();
   });
 
-  it("end where they are taken back, and count for nothing where they are over", () => {
+  it("end when they are removed, and are ignored once they have expired", () => {
     const { changes, pauses, pause } = bed();
 
     pauses.set([pause(OBJECT, 1_000), pause(FILE, -1)]);
@@ -52,7 +52,7 @@ describe("Pauses", () => {
     expect(changes).toEqual(["began object", "ended object"]);
   });
 
-  it("say nothing again for what is unchanged", () => {
+  it("log nothing for an unchanged pause", () => {
     const { changes, pauses, pause } = bed();
     const same = pause(OBJECT, 1_000);
 
@@ -64,7 +64,7 @@ describe("Pauses", () => {
 });
 
 describe("pausedUntil", () => {
-  it("finds an object by itself and by its file; the later end counts", () => {
+  it("finds an object's own pause and its file's pause, and uses the later end", () => {
     const { pause } = bed();
     const [short, long] = [pause(OBJECT, 1_000), pause(FILE, 2_000)];
     const until = pausedUntil([short, long])!;

@@ -4,7 +4,7 @@ import { failureText } from "./failure-text.ts";
 
 const role = { group: "rbac.authorization.k8s.io", kind: "Role", namespace: "a", name: "b" };
 
-it("names the verb that the API server keeps to itself, where a role is refused for want of a right", () => {
+it("names the missing verb, which the API server omits, if a role is forbidden", () => {
   const refused = new KeelsonError("Forbidden", "attempting to grant more");
 
   expect(failureText(role, refused)).toBe(
@@ -20,13 +20,13 @@ describe("an immutable field", () => {
   const refusal =
     'Deployment kube-system/dns: apply: Deployment.apps "dns" is invalid: spec.selector: field is immutable';
 
-  it("is told without naming the object again, with what to do", () => {
+  it("is reported with a remedy, and without repeating the object's name", () => {
     expect(failureText(deployment, new KeelsonError("Immutable", refusal))).toBe(
       "spec.selector: field is immutable; undo the change, or let Keelson delete and recreate the object: keelson.dev/recreate: allowed",
     );
   });
 
-  it("of what takes data with it leaves one way", () => {
+  it("of a kind that contains data has only one remedy", () => {
     const claim = { ...deployment, group: "", kind: "PersistentVolumeClaim" };
 
     expect(failureText(claim, new KeelsonError("Immutable", "spec is immutable"))).toBe(

@@ -52,7 +52,7 @@ describe("hooks that another input interrupted", () => {
     expect(record?.run).toEqual({ id: "run", event: "pre-upgrade", done: 2, failures: 1 });
   });
 
-  it("are not owed by another render that returns", () => {
+  it("are not carried over to another render that returns", () => {
     expect(continuingWith({ ...INSTALLED, owesHooks: true }, render("0"), "new")).toMatchObject({
       run: undefined,
       owesHooks: false,

@@ -17,15 +17,15 @@ const lag = (directory: Digest, noted: Readonly<Record<string, string>>, of = re
   lagOf({ node: "cp-1", directory, revisions: of, noted: new Map(Object.entries(noted)) });
 
 describe("a directory lags behind the cluster", () => {
-  it("where it is a superseded revision, and another node has the newest", () => {
+  it("if it is a superseded revision, and another node has the newest", () => {
     expect(lag(OLD, { "cp-1": OLD, "cp-2": NEW })).toEqual({ own: 7, newest: 9, node: "cp-2", has: "newest" });
   });
 
-  it("where another node has gone on from the newest, to what never was in force", () => {
+  it("if another node has a newer directory that was never active", () => {
     expect(lag(OLD, { "cp-1": OLD, "cp-2": UNKNOWN })).toEqual({ own: 7, newest: 9, node: "cp-2", has: "news" });
   });
 
-  it("where it declares nothing: the node is new", () => {
+  it("if it declares nothing, as on a new node", () => {
     expect(lag(NOTHING, { "cp-2": NEW })).toEqual({ own: undefined, newest: 9, node: "cp-2", has: "newest" });
   });
 
@@ -35,7 +35,7 @@ describe("a directory lags behind the cluster", () => {
     ["nobody has seen its set: it is the next release", UNKNOWN, { "cp-2": NEW }],
     ["no other node has the newest: the last one went back", OLD, { "cp-1": NEW, "cp-2": OLD }],
     ["it is the only node: somebody went back while it was down", OLD, { "cp-1": NEW }],
-  ])("but not where %s", (_, directory, noted) => {
+  ])("but not if %s", (_, directory, noted) => {
     expect(lag(directory, noted)).toBeUndefined();
   });
 

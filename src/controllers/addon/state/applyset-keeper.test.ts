@@ -61,7 +61,7 @@ const config = desired({ namespace: "a" });
 const secret = desired({ kind: "Secret", namespace: "b" });
 
 describe("ApplySetKeeper", () => {
-  it("names old and new before the new set comes into force, and the new alone once it is as declared", async () => {
+  it("lists the old and new kinds before the new set takes effect, and only the new once it is in sync", async () => {
     const { keeper, begin, declare, writes } = await bedWith(undefined);
     await begin();
     await declare(desiredSet([config]));
@@ -72,7 +72,7 @@ describe("ApplySetKeeper", () => {
     expect(writes).toEqual(["ConfigMap a", "ConfigMap,Secret a,b", "Secret b"]);
   });
 
-  it("writes nothing where the parent says so already, at a start and afterwards", async () => {
+  it("writes nothing if the parent is up to date, at startup and afterwards", async () => {
     const { keeper, begin, declare, writes } = await bedWith(parentWith(["ConfigMap"], ["a"]));
     await declare(desiredSet([config]));
     await begin();
@@ -91,7 +91,7 @@ describe("ApplySetKeeper", () => {
     expect(writes).toEqual(["ConfigMap a"]);
   });
 
-  it("keeps naming what failed to be applied, and what prune holds", async () => {
+  it("keeps listing objects that failed to apply or are held", async () => {
     const { keeper, engine, begin, declare, fail, writes } = await bedWith(parentWith(["ConfigMap"], ["a"]));
     await begin();
     await declare(desiredSet([secret]));
@@ -107,7 +107,7 @@ describe("ApplySetKeeper", () => {
     expect(writes).toEqual(["ConfigMap,Secret a,b", "Secret b"]);
   });
 
-  it("leaves the parent of another tool alone, and says so", async () => {
+  it("leaves another tool's parent unchanged, and reports it", async () => {
     const { keeper, begin, declare, writes } = await bedWith(parentWith(["Role.rbac"], [], "kubectl/v1.37.0"));
     await begin();
     await declare(desiredSet([config]));

@@ -23,7 +23,7 @@ describe("applySetId", () => {
     ["simple", "test", "Secret", "", "applyset-bjd1LnyQq0mtUu-riZCqjDQOmh0iNb9O2RcuT12WR0k-v1"],
     ["my-set", "", "ApplySet", "company.com", "applyset-rhp1a-HVAVT_dFgyEygyA1BEB82HPp2o10UiFTpqtAs-v1"],
     ["coredns", "kube-system", "ConfigMap", "", "applyset-r8fXtfZyslwc3ZhfqTO4f8_AVBuzBzwH9Z6Y24J_LzY-v1"],
-  ])("of %s in '%s', %s.%s, is kubectl's", (name, namespace, kind, group, id) => {
+  ])("of %s in '%s', %s.%s, matches kubectl's", (name, namespace, kind, group, id) => {
     expect(applySetId({ name, namespace, kind, group })).toBe(id);
   });
 });
@@ -52,7 +52,7 @@ describe("the parent of a set", () => {
     });
   });
 
-  it("has both lists where the set is empty", () => {
+  it("has both lists if the set is empty", () => {
     const tree = parentTree(names, { tooling: TOOLING, inventory: inventoryOf([]) });
 
     expect(tree).toMatchObject({
@@ -89,7 +89,7 @@ describe("the parent of a set", () => {
       fault: /does not match the id derived from its name/,
     },
     { name: "another version of this tool", parent: { tooling: "keelson/v9" }, fault: undefined },
-  ])("is looked at before it is touched: $name", ({ parent, fault }) => {
+  ])("is checked before it is changed: $name", ({ parent, fault }) => {
     const whole = { id: "i", tooling: TOOLING, groupKinds: [], groupResources: undefined, namespaces: [], ...parent };
     const found = faultOfParent(whole, { id: "i", tooling: TOOLING });
 
@@ -97,7 +97,7 @@ describe("the parent of a set", () => {
     else expect(found).toMatch(fault);
   });
 
-  it("is widened by what is new", () => {
+  it("is widened by new kinds and namespaces", () => {
     const known = { groupKinds: ["ConfigMap", "Role.rbac"], namespaces: ["z"] };
 
     expect(unionOf(known, inventoryOf(members))).toEqual({

@@ -40,7 +40,7 @@ describe("parseControl", () => {
     { name: "a digest that is no text", text: '{"digest":1,"at":"2030-01-01T00:00:00Z"}' },
     { name: "no time", text: '{"digest":"v1:ab"}' },
     { name: "a time that is none", text: '{"digest":"v1:ab","at":"soon"}' },
-  ])("confirms nothing by $name, and says so", ({ text }) => {
+  ])("confirms nothing with $name, and reports it", ({ text }) => {
     const { confirmation, invalid } = parseControl(own({ "prune-confirm.json": text }));
 
     expect(confirmation).toBeUndefined();
@@ -48,7 +48,7 @@ describe("parseControl", () => {
   });
 });
 
-describe("parseControl, of holds and pauses", () => {
+describe("parseControl, for pins and pauses", () => {
   const at = "2030-01-01T00:00:00.000Z";
   const time = Date.UTC(2030, 0, 1);
 
@@ -63,7 +63,7 @@ describe("parseControl, of holds and pauses", () => {
     });
   });
 
-  it("takes the field manager for who asked where the text does not say", () => {
+  it("uses the field manager as the author if the entry names none", () => {
     const control = parseControl(own({ "hold.json": '{"revision":7}' }, { "hold.json": "kubectl-edit" }));
 
     expect(control.setPin).toEqual({ revision: 7, by: "kubectl-edit, as claimed", at: 0, reason: undefined });
@@ -94,7 +94,7 @@ describe("parseControl, of holds and pauses", () => {
     { key: "hold.json", text: '{"revision":0}' },
     { key: "pause.1.json", text: '{"file":"dns.yaml"}' },
     { key: "pause.1.json", text: '{"until":"2030-01-01T00:00:00Z","object":{"kind":"ConfigMap"}}' },
-  ])("says what is wrong with $key = $text, and follows the rest", ({ key, text }) => {
+  ])("reports the error in $key = $text, and uses the other entries", ({ key, text }) => {
     const control = parseControl(own({ [key]: text, "resume.json": `{"by":"carol","at":"${at}"}` }));
 
     expect(control).toEqual({
@@ -117,7 +117,7 @@ describe("confirmedDigest", () => {
     expect(confirmedDigest(control, now)).toBe(digest);
   });
 
-  it("is none without a confirmation", () => {
+  it("is undefined without a confirmation", () => {
     expect(confirmedDigest(EMPTY_CONTROL, 0)).toBeUndefined();
   });
 });

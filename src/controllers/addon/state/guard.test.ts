@@ -18,7 +18,7 @@ const guardOf = (instance: string, election?: Election): InstanceGuard =>
   new InstanceGuard({ client, clock: new ManualClock(), names, instance, election });
 const stored = (): Promise<OwnConfigMap | undefined> => readOwn(client, names.statusConfigMap, signal);
 
-it("asks no owner that has lost the Lease by which we were elected", async () => {
+it("does not challenge an owner that has lost the Lease that elected this instance", async () => {
   const lease = "kube-system/keelson-addon";
   await guardOf("before", { lease, term: "before/1" }).announce(signal);
   const before = await stored();
@@ -28,7 +28,7 @@ it("asks no owner that has lost the Lease by which we were elected", async () =>
   expect(await stored()).toEqual(before);
 });
 
-it("takes an owner of the next term for no rival, and any other one for the end", async () => {
+it("ignores an owner of the next term, and stops for any other owner", async () => {
   const lease = "kube-system/keelson-addon";
   const lost: string[] = [];
   const first = guardOf("first", { lease, term: "first/1" });

@@ -23,8 +23,8 @@ const state: SavedState & { readonly source: object } = {
 
 const packed = (value: unknown): string => gzipSync(JSON.stringify(value)).toString("base64");
 
-describe("the state of the engine as text", () => {
-  it("comes back as it was", () => {
+describe("the encoded engine state", () => {
+  it("round-trips", () => {
     expect(decodeState(encodeState(state))).toEqual(state);
   });
 
@@ -42,7 +42,7 @@ describe("the state of the engine as text", () => {
     expect(encodeState({ ...state, missing: { ...state.missing, missing } }).length).toBeLessThan(400_000);
   });
 
-  it("says of too many objects that nothing is known, rather than nothing at all", () => {
+  it("marks the removed objects as unknown if there are too many to store", () => {
     const keys = Array.from({ length: 60_000 }, (_, at) => `Deployment.apps/${Math.sin(at)}/${Math.cos(at)}`);
     const { source } = state;
 
@@ -71,7 +71,7 @@ describe("the state of the engine as text", () => {
       name: "a hold without its flag",
       text: packed({ ...state, missing: { ...state.missing, missing: [{ key: "a", knownBroken: [] }] } }),
     },
-  ])("is unknown where it is $name", ({ text }) => {
+  ])("is unknown if it is $name", ({ text }) => {
     expect(decodeState(text)).toBeUndefined();
   });
 

@@ -28,7 +28,7 @@ function barredClient(isBarred: () => boolean): KubeClient {
 }
 
 it.each([true, false])(
-  "lets add-ons be applied where its state may not be stored, and deletes held until it may (without election: %s)",
+  "applies add-ons but holds deletes while its state cannot be stored (without election: %s)",
   async (isUnelected) => {
     const lines: string[] = [];
     const log = createLogger({ sink: { write: (line) => lines.push(line) > 0, close: () => {} } });

@@ -13,7 +13,7 @@ const failing = (change: Partial<HealthInput>): readonly string[] =>
     .map(({ name, message }) => `${name}: ${message}`);
 
 describe("health", () => {
-  it("is good where everything is", () => {
+  it("is good if every component is", () => {
     expect(failing({})).toEqual([]);
     expect(failing({ isAnswering: undefined })).toEqual([]);
   });
@@ -37,7 +37,7 @@ describe("health", () => {
       { source: { kind: "missing", error: "ENOENT", message: "is missing" } },
       ["source: is missing"],
     ],
-  ] as const)("tells %s", (_, change, expected) => {
+  ] as const)("reports %s", (_, change, expected) => {
     expect(failing(change as Partial<HealthInput>)).toEqual(expected);
   });
 });

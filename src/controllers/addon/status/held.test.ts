@@ -24,14 +24,14 @@ describe("heldDigest", () => {
     expect(heldDigest(other)).toMatch(/^v1:[0-9a-f]{32}$/);
   });
 
-  it("is none where nothing can be confirmed", () => {
+  it("is undefined if nothing can be confirmed", () => {
     expect(heldDigest([])).toBeUndefined();
     expect(heldDigest([kept("a", { isConfirmable: false })])).toBeUndefined();
   });
 });
 
 describe("heldReport", () => {
-  it("lists what can be confirmed first, with its uid and reason", () => {
+  it("lists confirmable objects first, with their uid and reason", () => {
     const report = heldReport([kept("stays", { isConfirmable: false, reason: "in use" }), kept("a")]);
 
     expect(
@@ -43,11 +43,11 @@ describe("heldReport", () => {
     expect(report.digest).toBe(heldDigest([kept("a")]));
   });
 
-  it("has no digest where nothing can be confirmed", () => {
+  it("has no digest if nothing can be confirmed", () => {
     expect(heldReport([kept("stays", { isConfirmable: false })])).not.toHaveProperty("digest");
   });
 
-  it("names CRDs first in a long list, and counts by add-on and kind what has no room", () => {
+  it("names CRDs first in a long list, and counts the rest by add-on and kind", () => {
     const many = Array.from({ length: 600 }, (_, at) => kept(`c${at}`, { addon: "a" }));
     const ref = { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition", namespace: "", name: "z" };
 

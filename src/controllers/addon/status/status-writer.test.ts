@@ -93,7 +93,7 @@ describe("StatusWriter", () => {
     expect(written().summary.desired).toBe(2);
   });
 
-  it("writes nothing where nothing has changed, whatever time it is", async () => {
+  it("writes nothing if only the time has changed", async () => {
     const writer = writerOf();
     await writer.flush(term());
     const before = writes();
@@ -120,7 +120,7 @@ describe("StatusWriter", () => {
     expect(writes()).toBe(before + 1);
   });
 
-  it("writes nothing after a restart on the same host that finds all as it was", async () => {
+  it("writes nothing after a restart on the same host if nothing has changed", async () => {
     await writerOf().flush(term());
     const before = writes();
     const stored = await readOwn(server.client, MAP, stop.signal);
@@ -135,7 +135,7 @@ describe("StatusWriter", () => {
   it.each([
     { name: "no JSON", data: { "status.json": "{", state: "" } },
     { name: "a damaged state", data: { state: "***" } },
-  ])("writes over a status that is $name", async ({ data }) => {
+  ])("overwrites a status that is $name", async ({ data }) => {
     await writerOf().flush(term());
     const stored = await readOwn(server.client, MAP, stop.signal);
     const before = writes();
@@ -160,7 +160,7 @@ describe("StatusWriter", () => {
     expect(written().summary.desired).toBe(1);
   });
 
-  it("tells a refused write and tries again in ten seconds", async () => {
+  it("reports a rejected write and retries in ten seconds", async () => {
     server.fail(403);
     const writer = writerOf();
     writer.begin(term());
@@ -191,7 +191,7 @@ describe("StatusWriter", () => {
     expect(server.requests.filter((request) => request.endsWith(MAP))).toEqual([]);
   });
 
-  it("leaves annotations of others on the ConfigMap alone", async () => {
+  it("keeps other clients' annotations on the ConfigMap", async () => {
     const writer = writerOf();
     await writer.flush(term());
     const stored = server.objects.get(MAP);

@@ -63,14 +63,14 @@ describe("statusReport", () => {
       name: "a missing directory",
       snapshot: snapshotOf({}, { state: { kind: "missing", error: "ENOENT", message: "gone" } }),
     },
-  ])("is degraded by $name, and says so", ({ snapshot }) => {
+  ])("is degraded by $name, and reports it", ({ snapshot }) => {
     const { phase, problems } = report({ snapshot });
 
     expect(phase).toBe("degraded");
     expect(problems).toHaveLength(1);
   });
 
-  it("is not converged while something that left waits for more than time, and says for what", () => {
+  it("is not converged while a removed object waits for more than time, and gives the reason", () => {
     const waiting = (reason?: string) => [
       { kind: "waiting", live: live({ name: "old" }), untilMs: 1, reason } as const,
     ];
@@ -84,7 +84,7 @@ describe("statusReport", () => {
     expect(report({ engine: engineStatus({ waiting: waiting() }) }).objects).toEqual([]);
   });
 
-  it("lists everything that is not converged, each with what to know", () => {
+  it("lists every object that is not converged, with its details", () => {
     const addons = desiredAddons(snapshotOf({ "a.yaml": configMap("typo", { [MODE]: "Reconcil" }) }));
     const engine = engineStatus({
       failures: new Map([["Deployment.apps/kube-system/dns", failure]]),
@@ -111,7 +111,7 @@ describe("statusReport", () => {
     ]);
   });
 
-  it("tells duplicates and unserved kinds as problems, mere warnings not", () => {
+  it("reports duplicates and unserved kinds as problems, but not warnings", () => {
     const origin = { file: "b.yaml", line: 4 };
     const remark = { code: "DuplicateObject", message: "twice", origin, key: "k" } as const;
     const engine = engineStatus({
@@ -124,7 +124,7 @@ describe("statusReport", () => {
     expect(report({ engine }).problems).toEqual([{ file: "b.yaml", line: 4, message: "twice" }]);
   });
 
-  it("stays far below a ConfigMap's mebibyte with 5,000 objects in trouble, counts all and says what is left out", () => {
+  it("stays far below a ConfigMap's 1 MiB with 5,000 failing objects, counts all and reports what is omitted", () => {
     const refused = { ...failure, error: new KeelsonError("Invalid", "\u00e4".repeat(5_000)) };
     const keys = Array.from({ length: 5_000 }, (_, at) => at);
     const failures = new Map(keys.map((at) => [`ConfigMap/default/${at}`, refused] as const));
@@ -170,7 +170,7 @@ describe("statusReport", () => {
     ]);
   });
 
-  it("tells when a failed object is tried again, and where it stands", () => {
+  it("reports when a failed object is retried, and its file and line", () => {
     const a = desired({ name: "a" });
     const failures = new Map([[a.key, { ...failure, notBefore: 5_000 }]]);
 
@@ -182,7 +182,7 @@ describe("statusReport", () => {
     expect(objects).toMatchObject([{ retry: "2030-01-01T00:00:03.000Z", file: "a.yaml", line: 1 }]);
   });
 
-  it("tells two facts: as declared, and healthy; its phase is converged only where both are so", () => {
+  it("reports in sync and healthy separately, and is converged only if both are true", () => {
     const a = desired({ name: "a" });
     const stands = (engine: Partial<EngineStatus>, readiness: LiveRecord["readiness"]) => {
       const { phase, asDeclared, healthy } = report({
@@ -199,7 +199,7 @@ describe("statusReport", () => {
     expect(stands({ isSynced: false }, "Current")).toEqual({ phase: "starting", asDeclared: false, healthy: false });
   });
 
-  it("lets readiness that flaps wait with its write", () => {
+  it("does not treat flapping readiness as urgent", () => {
     const a = desired({ name: "a" });
     const [up, down] = (["Current", "InProgress"] as const).map((readiness) =>
       report({ overview: overviewWith([a], [live({ name: "a" }, { readiness })]) }),
@@ -209,7 +209,7 @@ describe("statusReport", () => {
     expect(up && urgentContent(up)).toBe(down && urgentContent(down));
   });
 
-  it.each([0, 1])("tells what cannot wait without a look at the objects, %i of them paused", (count) => {
+  it.each([0, 1])("computes the urgent part without reading the objects, %i of them paused", (count) => {
     const a = desired({ name: "a" });
     const step: Step = { kind: "create", key: a.key, desired: a, reason: { kind: "missing" } };
     const paused = Array.from({ length: count }, () => ({ kind: "paused", step, until: NOW }) as const);
@@ -224,13 +224,13 @@ describe("statusReport", () => {
     expect(urgentContent(brief)).toBe(urgentContent(whole));
   });
 
-  it("counts held apart from kept", () => {
+  it("counts held and kept objects separately", () => {
     const engine = engineStatus({ kept: [kept("a"), kept("b", { isConfirmable: false })] });
 
     expect(report({ engine }).summary).toMatchObject({ kept: 2, held: 1, desired: 1, converged: 1, failed: 0 });
   });
 
-  it("has the same content whenever and by which process of a host it is written", () => {
+  it("has the same content at any time and from any process on a host", () => {
     const later = report({ now: NOW + 1, instance: "cp-1_9" });
 
     expect(later.updated).not.toBe(report().updated);
