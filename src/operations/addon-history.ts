@@ -68,13 +68,18 @@ async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevisi
   return revision && versionInRevision(revision, name);
 }
 
-/** The upgrades of an add-on that no revision has, because their objects were not applied. */
+/**
+ * The upgrades of an add-on that no revision has, because their objects were not applied. `changedIn` is the last revision that
+ * changed it: a status from before that may still call the upgrade pending.
+ */
 export async function unappliedOfAddon(
   ports: HistoryPorts,
   addon: string,
+  changedIn: number,
 ): Promise<Pick<HistoryReport, "failure" | "pending" | "attempts">> {
   const [{ report }, record] = await Promise.all([findStatusIfReadable(ports), readRecord(ports, addon)]);
   const { stage, message = "", nextChart, pending } = report?.addons?.find(({ name }) => name === addon) ?? {};
+  const isPending = (pending === true && (report?.revision ?? changedIn) >= changedIn) || record?.next !== undefined;
   const chart = nextChart ?? record?.next?.chart;
   const upgrade = { message, ...(chart && { version: chart.version }) };
   const attempts = (record?.attempts ?? []).map(({ at, chart: tried, failure }) => ({
@@ -85,7 +90,7 @@ export async function unappliedOfAddon(
   }));
   return {
     ...(stage === "failed" && { failure: upgrade }),
-    ...((pending === true || record?.next !== undefined) && { pending: upgrade }),
+    ...(isPending && { pending: upgrade }),
     ...(attempts.length > 0 && { attempts }),
   };
 }

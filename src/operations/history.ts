@@ -15,7 +15,8 @@ export function history(settings: Settings, io: OperationIo, addon?: string): Pr
   return withClient(settings, io, async (client) => {
     const ports = historyPorts(settings, client, io);
     const report = await readHistory(ports, addon && listedName((await findStatusIfReadable(ports)).report, addon));
-    return report.addon === undefined ? report : { ...report, ...(await unappliedOfAddon(ports, report.addon)) };
+    if (report.addon === undefined) return report;
+    return { ...report, ...(await unappliedOfAddon(ports, report.addon, report.revisions.at(-1)?.revision ?? 0)) };
   });
 }
 

@@ -50,7 +50,10 @@ export async function findPreviousRevision(ports: HistoryPorts, text: string): P
   const versions = [...stored.entries()].filter(
     ([, { change, summary }]) => change !== undefined && summary.revision <= (pin?.revision ?? summary.revision),
   );
-  const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, all.at(-1)?.revision));
+  const [newest, changedIn = 0] = [all.at(-1)?.revision, versions.at(-1)?.[1].summary.revision];
+  const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn }));
+  // The leader may have stored the newer version between these reads.
+  if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return findPreviousRevision(ports, text);
   while (!hasNewer && (await isOnlyMasked(ports, versions.at(-2)?.[1], versions.at(-1)?.[1]))) versions.pop();
   for (const [at, { summary, name, members }] of (hasNewer ? versions : versions.slice(0, -1)).toReversed()) {
     const isRejected = rejected?.get(name)?.versions?.includes(storedVersionOf(name, members)) === true;
@@ -103,17 +106,20 @@ function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
 }
 
 /** Whether an add-on has a version that the newest revision lacks: it waits, has failed, or has only just been applied. */
-async function hasNewerVersion(ports: HistoryPorts, addon: string, newest: number | undefined): Promise<boolean> {
+async function hasNewerVersion(
+  ports: HistoryPorts,
+  addon: string,
+  { newest, changedIn }: { readonly newest: number | undefined; readonly changedIn: number },
+): Promise<boolean> {
+  // In the order in which an upgrade passes through them.
+  if ((await unappliedOfAddon(ports, addon, changedIn)).pending !== undefined) return true;
   const status = await readOwn(ports.client, namesOf(ports.set).statusConfigMap, ports.signal).catch(
     (error: unknown) => {
       if (!isKeelsonError(error, "Forbidden")) throw error;
       return undefined;
     },
   );
-  return (
-    unrecordedSince(newest, unrecordedOf(status)).includes(addon) ||
-    (await unappliedOfAddon(ports, addon)).pending !== undefined
-  );
+  return unrecordedSince(newest, unrecordedOf(status)).includes(addon);
 }
 
 /** Pins the set or one add-on to a revision. */
