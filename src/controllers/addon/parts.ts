@@ -248,7 +248,7 @@ export class SetParts {
     const { signal } = this.#context;
     if (this.revisions === undefined || decided === undefined) return;
     const isNewFiles = decided.directory.filesSequence !== this.versions.enforced?.directory.filesSequence;
-    await this.revisions.declaring(desired, isNewFiles, signal);
+    await this.revisions.declaring(desired, decided, signal);
     if (isNewFiles && this.unrecorded.addons?.size)
       await this.#note(decided, desired, withTimeout(signal, NOTE_WITHIN_MS));
   }

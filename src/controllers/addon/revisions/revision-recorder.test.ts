@@ -44,7 +44,12 @@ function bed(...newest: readonly string[]) {
     evidence: { wasElsewhere: () => false, faultyFiles: new Set() },
     resolve: async () => set,
     retention: { prune: async () => {} },
-    unrecorded: { addons: new Set(), overwrittenBy: () => [], declaring: async () => {}, onRecorded: async () => {} },
+    unrecorded: {
+      addons: new Set(),
+      changedBy: () => new Set(),
+      declaring: async () => {},
+      onRecorded: async () => {},
+    },
     enforced: () => ({ directory: directoryOf({}), decisions: new Decisions(), cause: undefined }),
     changeLog: new ChangeLog(silentLogger),
     ...{ digests, clock: new ManualClock(), log: silentLogger, instance: "test", limit: 10, onRevision: () => {} },

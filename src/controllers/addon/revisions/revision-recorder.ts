@@ -14,7 +14,7 @@ import type {
 import { describeChange, FIRST_REVISION, layoutDigest, listed, setDigest, sourceName } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
-import type { Digest } from "../../../object/index.ts";
+import { type Digest, equalJson } from "../../../object/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
 import { isUnderWay } from "../versions/decide.ts";
@@ -41,7 +41,7 @@ export interface RevisionRecorderPorts {
   /** `--revisions` */
   readonly limit: number;
   readonly retention: Pick<Retention, "prune">;
-  readonly unrecorded: Pick<UnrecordedVersions, "addons" | "overwrittenBy" | "declaring" | "onRecorded">;
+  readonly unrecorded: Pick<UnrecordedVersions, "addons" | "changedBy" | "declaring" | "onRecorded">;
   /** What the engine's desired set was made from. */
   readonly enforced: () => Decided | undefined;
   /** Resolves a directory's objects without declaring them. */
@@ -93,7 +93,6 @@ export class RevisionRecorder {
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
   #lookMs = LOOK_MS;
-  #isEnding = false;
   /** Since when (monotonic) versions have run that no revision has, only because of a render. */
   #waitingSince: number | undefined;
   readonly #flushes: Limiter = new Limiter(1);
@@ -131,7 +130,6 @@ export class RevisionRecorder {
 
   /** Stores from now on, until the term ends. Another leader may have stored since what is known. */
   begin(term: Term): void {
-    this.#isEnding = false;
     this.#waitingSince = undefined;
     this.#recorded = undefined;
     this.#settled = undefined;
@@ -150,23 +148,28 @@ export class RevisionRecorder {
    */
   async end(signal: AbortSignal): Promise<void> {
     await this.#burst.drain();
-    this.#isEnding = true;
-    await this.flush(signal);
+    await this.flush(signal, true);
   }
 
-  /** Before a desired set takes effect. A version that only waited for a render is stored before new files replace it. Never rejects. */
-  async declaring(desired: DesiredSet, isNewFiles: boolean, signal: AbortSignal): Promise<void> {
-    const { unrecorded } = this.#ports;
-    if (isNewFiles && this.#waitingSince !== undefined && unrecorded.overwrittenBy(desired).length > 0) {
-      this.#waitingSince = Number.NEGATIVE_INFINITY;
-      await this.flush(withTimeout(signal, FLUSH_WITHIN_MS)).catch(() => {});
-    }
-    await unrecorded.declaring(desired);
+  /**
+   * Before a desired set takes effect: stores the previous one if it has a version that would otherwise be missing from the history.
+   * That is a package's render, or any version that only waited for another add-on's render. Plain files that change again within
+   * moments are one change. Never rejects.
+   */
+  async declaring(desired: DesiredSet, next: Decided, signal: AbortSignal): Promise<void> {
+    const { unrecorded, enforced } = this.#ports;
+    const [changed, before] = [unrecorded.changedBy(desired), enforced()];
+    const hasWaited =
+      this.#waitingSince !== undefined && next.directory.filesSequence !== before?.directory.filesSequence;
+    const isLost = (addon: string): boolean =>
+      unrecorded.addons?.has(addon) === true && (hasWaited || (before !== undefined && replaces(next, before, addon)));
+    if ([...changed].some(isLost)) await this.flush(withTimeout(signal, FLUSH_WITHIN_MS), true).catch(() => {});
+    await unrecorded.declaring(desired, changed);
   }
 
-  /** Stores what is due now, if anything is. Rejects if that fails. */
-  flush(signal: AbortSignal): Promise<void> {
-    return this.#flushes.run(() => this.#flush(signal), signal);
+  /** Stores what is due now, if anything is. `isLast`: the desired set is about to end, so nothing is awaited. Rejects if that fails. */
+  flush(signal: AbortSignal, isLast = false): Promise<void> {
+    return this.#flushes.run(() => this.#flush(signal, isLast), signal);
   }
 
   /** Whether nothing but another desired set can lead to a revision. */
@@ -195,7 +198,7 @@ export class RevisionRecorder {
     );
   }
 
-  #awaitsRenders({ decisions }: Decided): boolean {
+  #awaitsRenders({ decisions }: Decided, isLast: boolean): boolean {
     const { unrecorded, clock } = this.#ports;
     const isRendering = decisions.some(({ stage }) => stage === "rendering");
     if (!isRendering || unrecorded.addons?.size === 0) {
@@ -204,19 +207,20 @@ export class RevisionRecorder {
     }
     this.#waitingSince ??= clock.monotonic();
     if (unrecorded.addons === undefined) return clock.monotonic() < this.#waitingSince + RENDERS_WITHIN_MS.first;
-    return !this.#isEnding && clock.monotonic() < this.#waitingSince + RENDERS_WITHIN_MS.later;
+    return !isLast && clock.monotonic() < this.#waitingSince + RENDERS_WITHIN_MS.later;
   }
 
-  async #flush(signal: AbortSignal): Promise<void> {
+  async #flush(signal: AbortSignal, isLast: boolean): Promise<void> {
     const [{ desired }, decided] = [this.#ports.engine, this.#ports.enforced()];
     // The packages of a missing directory stay desired, but they are not the whole set.
     this.#seen = desired;
     if (desired.objects.size === 0 || desired.isEmpty || decided === undefined) return;
     // The desired objects are not the applied ones.
-    if (decided.decisions.some(({ version }) => version.kind === "unknown") || this.#awaitsRenders(decided)) return;
+    if (decided.decisions.some(({ version }) => version.kind === "unknown") || this.#awaitsRenders(decided, isLast))
+      return;
     const before = this.#settled?.desired === desired ? this.#settled.hidden : undefined;
     if (before !== undefined && this.#isFinal) return;
-    const hidden = this.#hiddenWhereApplied();
+    const hidden = this.#hiddenWhereApplied(isLast);
     if (hidden === undefined) return;
     const keys = [...hidden].sort().join(" ");
     if (keys === before && !this.#hasBeenApplied()) return;
@@ -283,9 +287,9 @@ export class RevisionRecorder {
   }
 
   /** Where nothing more is going to happen by itself, the keys of the objects that a fault of the directory hides. */
-  #hiddenWhereApplied(): ReadonlySet<string> | undefined {
+  #hiddenWhereApplied(isLast: boolean): ReadonlySet<string> | undefined {
     const { engine, evidence, clock } = this.#ports;
-    if (engine.isBusy && !this.#isEnding) return undefined;
+    if (engine.isBusy && !isLast) return undefined;
     const started = clock.monotonic();
     const { isSynced, unsettled, waiting, kept } = engine.status();
     this.#lookMs = Math.max(LOOK_MS, (clock.monotonic() - started) * LOOK_SHARE);
@@ -296,7 +300,7 @@ export class RevisionRecorder {
     // A rollout that is never done must not keep the set from being a revision: it is what one goes back from.
     const isSettling = waiting.some(({ reason }) => reason === undefined);
     // What is not done at the end never will be, here.
-    const isApplied = isSynced && (this.#isEnding || (!isSettling && unsettled === 0));
+    const isApplied = isSynced && (isLast || (!isSettling && unsettled === 0));
     return isApplied ? new Set(hidden.map(({ live }) => live.key)) : undefined;
   }
 
@@ -403,6 +407,12 @@ export class RevisionRecorder {
     log.info(message, { revision, added, changed, removed, cause });
     if (total > limit) await retention.prune(signal);
   }
+}
+
+/** Whether a package gets another render in place of the one that ran. */
+function replaces(next: Decided, before: Decided, addon: string): boolean {
+  const [first, second] = [before, next].map((decided) => activeRender(addon, decided));
+  return first?.input !== undefined && !equalJson(first, second);
 }
 
 function unservedOf({ objects }: DesiredSet): readonly string[] {

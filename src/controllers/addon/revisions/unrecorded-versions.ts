@@ -71,14 +71,14 @@ export class UnrecordedVersions {
     });
   }
 
-  /** The add-ons that a desired set changes once more, although their last version is in no revision. */
-  overwrittenBy(desired: DesiredSet): readonly string[] {
-    return [...this.#changedBy(desired)].filter((addon) => this.#addons.has(addon));
+  /** The add-ons that differ between a desired set and the current one. */
+  changedBy(desired: DesiredSet): ReadonlySet<string> {
+    if (this.#term?.signal.aborted !== false || this.#desired === undefined) return new Set();
+    return changedAddons(this.#desired.objects, desired, ({ manifest }) => addonOf(manifest));
   }
 
-  /** Before a desired set takes effect. */
-  declaring(desired: DesiredSet): Promise<void> {
-    const changed = this.#changedBy(desired);
+  /** Before a desired set takes effect, with the result of {@link changedBy}. */
+  declaring(desired: DesiredSet, changed: ReadonlySet<string>): Promise<void> {
     this.#desired = desired;
     return this.#update(async () => this.#add(changed));
   }
@@ -89,11 +89,6 @@ export class UnrecordedVersions {
       this.#newest = revision;
       this.#addons = changedAddons(recorded.objects, this.#desired ?? recorded, ({ manifest }) => addonOf(manifest));
     });
-  }
-
-  #changedBy(desired: DesiredSet): ReadonlySet<string> {
-    if (this.#term?.signal.aborted !== false || this.#desired === undefined) return new Set();
-    return changedAddons(this.#desired.objects, desired, ({ manifest }) => addonOf(manifest));
   }
 
   #add(addons: Iterable<string>): void {
