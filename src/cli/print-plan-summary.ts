@@ -64,6 +64,7 @@ function printGroup(group: PlanGroup, paint: Paint, isComplete: boolean): string
           )
         : [],
     ),
+    ...lines(chart?.paused ? [`Changes of ${addon} wait for the end of its pause.`] : []),
     ...lines([...awaited].map((after) => `Changes of ${addon} wait for ${after} to be in sync and ready.`)),
   ].join("");
 }

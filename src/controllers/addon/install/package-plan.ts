@@ -22,6 +22,8 @@ export interface PackagePlan {
   readonly generated: readonly string[];
   /** Its render or a hook has failed: the plan lacks the changes that would follow. */
   readonly failed?: true;
+  /** Nothing of this happens before its pause ends. */
+  readonly paused?: true;
 }
 
 /** Undefined if the package is no chart, or has nothing to do. Pure. */
@@ -40,6 +42,7 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
     ...(before?.chart && { from: before.chart }),
     ...changesOfValues(before, situation.found),
     ...((error ?? run?.failure) !== undefined && { failed: true }),
+    ...(situation.isPaused && { paused: true }),
     hooks: events
       .filter((event) => !isSkipped(render, event))
       .flatMap((event) => hooksOf(render, event).map((hook) => `${event} ${describe(hook)}`))
