@@ -30,6 +30,13 @@ export class Beliefs {
     this.rejected.set(id, new Set(this.rejected.get(id)).add(inputOf(source, id)));
   }
 
+  /** The stored revisions are lost, or replaced by older ones. */
+  forgetHistory(): void {
+    this.lineage.clear();
+    this.rejected.clear();
+    this.revisions.length = 0;
+  }
+
   /** Takes note of a command that has succeeded. */
   commanded(verb: string, id: string): void {
     if (verb === "rollback") this.pinned.add(id);

@@ -15,9 +15,9 @@ const entryOf = (status: StatusReport | undefined, world: World, addon: Addon) =
   );
 
 /** The changes of each object, and the hooks of each add-on, in order. How often a hook fails depends on timers. */
-function trailsOf({ cluster }: World): Map<string, string[]> {
+function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
   const trails = new Map<string, string[]>();
-  for (const effect of cluster.effects.all) {
+  for (const effect of effects) {
     if (effect.what === "started") continue;
     const key = effect.what === "succeeded" ? `the hooks of ${effect.addon}` : effect.key;
     trails.set(key, [...(trails.get(key) ?? []), describeEffect(effect)]);
@@ -27,7 +27,10 @@ function trailsOf({ cluster }: World): Map<string, string[]> {
 
 /** The laws Undo, Independence, Layout and Writer: the disturbances have made no difference. */
 function compareRuns(simulation: Simulation, statuses: Statuses): void {
-  const [calm, disturbed] = simulation.worlds.map(trailsOf) as [Map<string, string[]>, Map<string, string[]>];
+  const [calm, disturbed] = [
+    trailsOf(simulation.comparedIn(simulation.calm)),
+    trailsOf(simulation.comparedIn(simulation.disturbed)),
+  ];
   for (const key of new Set([...calm.keys(), ...disturbed.keys()])) {
     const [first, second] = [calm.get(key) ?? [], disturbed.get(key) ?? []];
     if (first.join() === second.join()) continue;
@@ -98,7 +101,7 @@ export async function checkOutcome(simulation: Simulation): Promise<void> {
 const isUpgrade = ({ key, what }: Effect): boolean =>
   what === "succeeded" || (what !== "deleted" && /^(Secret|Deployment)\//.test(key));
 
-/** What can no longer be put right. */
+/** What no later event can correct. */
 export function checkEffects(simulation: Simulation): void {
   const { addons, beliefs, sources, source, touched } = simulation;
   for (const world of simulation.worlds) {

@@ -1,5 +1,6 @@
 // Commands that write, and what others do to the cluster. These steps happen in both runs.
 import { CRDS, pathOf, SYSTEM } from "./cluster.ts";
+import { awaitsAdoption } from "./deletions.ts";
 import { describeEffect } from "./effects.ts";
 import { crdOf, MONITORING, TOKEN } from "./files.ts";
 import { checkWait } from "./outputs.ts";
@@ -184,6 +185,17 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
       // The operator reads the list, and would not confirm the deletion of an object that has only moved.
       const lists = await simulation.both((world) => world.keelson(["prune", world.nameOf(addon)]));
       if (!lists.some(({ out }) => /\/(claim|settings)\b/.test(out))) await order(simulation, addon, "prune", "--yes");
+    },
+  },
+  adopt: {
+    weight: 2,
+    fits: ({ kind }) => kind === "chart",
+    play: async (simulation, addon) => {
+      const { message } = (await simulation.calm.status())?.addons?.find(({ name }) => name === addon.id) ?? {};
+      if (!awaitsAdoption(simulation.calm, addon, message)) return;
+      for (const { code, err } of await simulation.both((world) => world.keelson(["adopt", `helm/${addon.id}`])))
+        simulation.require(code === 0, "Truth/advice", `keelson adopt exits with ${code}: ${err}`);
+      simulation.touch(addon.id);
     },
   },
   fsck: {

@@ -1,8 +1,9 @@
 // What a law says makes no difference. These steps happen only in the disturbed run.
-import { pathOf, SYSTEM } from "./cluster.ts";
+import { restoreState } from "./backups.ts";
 import { NEIGHBOUR } from "./effects.ts";
 import { deliveryOf, tinyAddon } from "./files.ts";
 import { fitsFlaw } from "./history.ts";
+import type { Machine } from "./machine/machine.ts";
 import { requireReady } from "./outputs.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import {
@@ -112,6 +113,16 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
   world.deliver();
 }
 
+/** Saves a plan on the leader's node. Returns the flag with which `apply` executes it, unless the plan has errors. */
+async function savePlan(world: World, machine: Machine): Promise<readonly string[]> {
+  // A plan does not wait for files that are being written.
+  await machine.sleep(3_000);
+  const { code, out } = await world.keelson(["plan", "-o", "json"], world.leader);
+  const path = world.directoryOf(world.leader, "plan.json");
+  machine.write(path, out);
+  return code <= 1 ? [`--plan=${path}`] : [];
+}
+
 /** The next change reaches the disturbed run in an unusual way. */
 function deliveryBy(simulation: Simulation, how: string, n: number): () => Promise<void> {
   const { disturbed: world, machine, addons } = simulation;
@@ -143,28 +154,11 @@ function deliveryBy(simulation: Simulation, how: string, n: number): () => Promi
     const up = world.nodes.filter(({ isDown }) => !isDown);
     await Promise.all(up.map((node) => world.stop(node)));
     await simulation.publish(world);
-    const { code } = await world.keelson(["apply", "--yes", "--wait", "--timeout=30s"], world.leader);
+    const saved = how === "saved-plan" ? await savePlan(world, machine) : [];
+    const { code } = await world.keelson(["apply", ...saved, "--yes", "--wait", "--timeout=30s"], world.leader);
     if (code === 0) for (const addon of addons) requireReady(simulation, world, addon, "apply --wait");
     for (const node of up) world.start(node);
   };
-}
-
-/** With no daemon running, keelson-system is replaced by its backup, which has other uids and no managedFields. */
-async function restoreState(world: World): Promise<void> {
-  const up = world.nodes.filter(({ isDown }) => !isDown);
-  await Promise.all(up.map((node) => world.stop(node)));
-  for (const kind of ["ConfigMap", "Secret"] as const)
-    for (const { metadata, ...content } of (await world.cluster.get(pathOf(kind, "", SYSTEM)))!.items) {
-      const { name, labels, annotations } = metadata;
-      await world.cluster.delete(pathOf(kind, name, SYSTEM));
-      await world.cluster.create(pathOf(kind, "", SYSTEM), {
-        ...content,
-        apiVersion: "v1",
-        kind,
-        metadata: { name, labels, annotations },
-      });
-    }
-  for (const node of up) world.start(node);
 }
 
 export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
@@ -220,7 +214,7 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
     law: "Writer",
     weight: 5,
     hasNumber: true,
-    variants: ["kill", "apply", "stalled-copy"],
+    variants: ["kill", "apply", "saved-plan", "stalled-copy"],
     play: async (simulation, _, { how, n }) => {
       simulation.delivery = deliveryBy(simulation, how!, n!);
     },

@@ -1,9 +1,13 @@
 // The program behind tools/simulate.
+import { mkdirSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { generate, type History } from "./history.ts";
 import { VirtualMachine } from "./machine/virtual-machine.ts";
 import { ALL_STEPS, play, STEPS } from "./play.ts";
 import { describeFailure, shrink } from "./shrink.ts";
+
+/** Each failed history is saved here, followed by its log. */
+const LOGS = "test-logs/simulation";
 
 const { values } = parseArgs({
   options: {
@@ -20,7 +24,7 @@ const without = values.without.split(",");
 const skips = (name: string): boolean => without.includes(name);
 const machine = new VirtualMachine();
 const hasLog = values.log || values.replay !== undefined;
-const run = (history: History) => play({ machine, history, skips, log: hasLog ? console.log : () => {} });
+const run = (history: History, log: (line: string) => void = () => {}) => play({ machine, history, skips, log });
 const choices = Object.fromEntries(
   Object.entries(values.environments ? ALL_STEPS : STEPS).filter(([name]) => !skips(name)),
 );
@@ -38,13 +42,18 @@ const cpuSeconds = (): string => ((process.cpuUsage().user + process.cpuUsage().
 const seen = new Set<string>();
 let [failed, steps] = [0, 0];
 for (const history of histories) {
-  const failure = await run(history);
+  const lines = [JSON.stringify(history)];
+  const failure = await run(history, hasLog ? console.log : (line) => lines.push(line));
   steps += failure?.steps ?? history.steps.length;
   if (failure === undefined) {
     console.log(`Seed ${history.seed} passes (${cpuSeconds()} s of CPU time so far)`);
     continue;
   }
   failed += 1;
+  if (!hasLog) {
+    mkdirSync(LOGS, { recursive: true });
+    writeFileSync(`${LOGS}/${history.seed}.log`, lines.join("\n"));
+  }
   // Shrinking takes long, so failures that look alike are shrunk once.
   const last = history.steps[failure.steps - 1];
   const likeness = `${failure.check} ${last?.do} ${last?.how ?? ""}`;

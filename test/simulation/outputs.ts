@@ -36,9 +36,11 @@ interface Plan {
   readonly held: HeldReport;
   readonly steps: readonly {
     readonly action: string;
+    readonly addon?: string;
+    readonly after?: readonly string[];
     readonly object: { readonly kind: string; readonly name: string };
   }[];
-  readonly packages?: readonly { readonly hooks: readonly string[] }[];
+  readonly packages?: readonly { readonly name: string; readonly hooks: readonly string[]; readonly paused?: true }[];
 }
 
 /** Undefined if the plan says that it is incomplete. */
@@ -66,12 +68,28 @@ export async function checkPlan(
     new RegExp(
       `^(ConfigMap|Secret|Deployment|Job|PersistentVolumeClaim)/(claim|settings|${addons.map(({ id }) => id).join("|")})\\b`,
     ).test(line);
-  const planned = [
-    ...steps
-      .filter(({ action }) => action in ACTIONS)
-      .map(({ action, object }) => `${object.kind}/${object.name} ${ACTIONS[action]}`),
-    ...packages.flatMap(({ hooks }) => hooks.map((hook) => `Job/${hook.split(" ").at(-1)} succeeded`)),
-  ].filter(isObserved);
+  const linesOf = (isOf: (addon: string) => boolean): readonly string[] =>
+    [
+      ...steps
+        .filter(({ action, addon = "" }) => action in ACTIONS && isOf(addon))
+        .map(({ action, object }) => `${object.kind}/${object.name} ${ACTIONS[action]}`),
+      ...packages
+        .filter(({ name, paused }) => !paused && isOf(name))
+        .flatMap(({ hooks }) => hooks.map((hook) => `Job/${hook.split(" ").at(-1)} succeeded`)),
+    ].filter(isObserved);
+  // The plan says which add-ons wait for others. That lasts for as long as the operator keeps one of those back.
+  const isKeptBack = (id: string): boolean => {
+    const { after } = addons.find((each) => each.id === id)!;
+    const { isRemoved, hasTypo } = source.addons[id]!;
+    return (
+      isRemoved === true ||
+      hasTypo === true ||
+      simulation.beliefs.isHeld(id) ||
+      (after !== undefined && isKeptBack(after))
+    );
+  };
+  const waiting = steps.filter(({ after }) => after?.some(isKeptBack)).map(({ addon }) => addon);
+  const [planned, due] = [linesOf(() => true), linesOf((addon) => !waiting.includes(addon))];
   const effects = simulation.effectsIn(world).filter(({ what }) => what !== "started");
   const unplanned = effects.filter(({ key, what }) => !planned.includes(`${key} ${what}`));
   simulation.require(
@@ -80,7 +98,7 @@ export async function checkPlan(
     `${world.name}: the plan lacks ${unplanned.map(describeEffect).join(", ")}`,
   );
   // An update of Keelson's own labels is no effect.
-  const undone = planned
+  const undone = due
     .filter((line) => !line.endsWith("updated") || line.startsWith("Deployment/"))
     .filter((line) => !effects.some(({ key, what }) => line === `${key} ${what}`));
   simulation.require(

@@ -1,11 +1,19 @@
+import { BACKUP_STEPS } from "./backups.ts";
 import { checkEffects, checkOutcome, observe } from "./checks.ts";
 import { COMMAND_STEPS } from "./command-steps.ts";
 import { DISTURBANCES } from "./disturbances.ts";
 import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
+import { RACE_STEPS } from "./races.ts";
 import { Simulation, type SimulationOptions, type StepKind, Violation } from "./simulation.ts";
 import { SOURCE_STEPS } from "./source-steps.ts";
 
-export const STEPS: Readonly<Record<string, StepKind>> = { ...SOURCE_STEPS, ...COMMAND_STEPS, ...DISTURBANCES };
+export const STEPS: Readonly<Record<string, StepKind>> = {
+  ...SOURCE_STEPS,
+  ...COMMAND_STEPS,
+  ...RACE_STEPS,
+  ...BACKUP_STEPS,
+  ...DISTURBANCES,
+};
 
 /** For a history with environments. */
 export const ALL_STEPS: Readonly<Record<string, StepKind>> = { ...STEPS, ...ENVIRONMENT_STEPS };

@@ -53,6 +53,7 @@ export class Simulation {
   delivery: (() => Promise<void>) | undefined;
   readonly #options: SimulationOptions;
   readonly #marks: Map<World, number> = new Map();
+  readonly #compared: Map<World, number> = new Map();
 
   private constructor(options: SimulationOptions, calm: World, disturbed: World) {
     this.#options = options;
@@ -96,6 +97,16 @@ export class Simulation {
   /** The effects of the current step. */
   effectsIn(world: World): readonly Effect[] {
     return world.cluster.effects.all.slice(this.#marks.get(world));
+  }
+
+  /** After a race, the runs may have come to the same state in different ways. */
+  compareFromHere(): void {
+    for (const world of this.worlds) this.#compared.set(world, world.cluster.effects.all.length);
+  }
+
+  /** The effects that both runs must share. */
+  comparedIn(world: World): readonly Effect[] {
+    return world.cluster.effects.all.slice(this.#compared.get(world));
   }
 
   /** The stamp of the input that runs. */

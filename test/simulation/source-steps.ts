@@ -49,7 +49,7 @@ export async function change(
 }
 
 /** A new release: `how` is a flaw, or the part that changes. */
-function edited(simulation: Simulation, { id }: Addon, how: string): Release {
+export function edited(simulation: Simulation, { id }: Addon, how: string): Release {
   const { release } = simulation.source.addons[id]!;
   const fresh = simulation.sources.length + 1;
   if (how === "values") return { ...release, note: `n${fresh}` };

@@ -107,7 +107,7 @@ export class VirtualMachine implements Machine {
     const later =
       (work: (input: Buffer, options: object) => Buffer) =>
       (input: Buffer, options: object, done: (error: unknown, output?: Buffer) => void) =>
-        sleep()
+        void sleep()
           .then(() => work(input, options))
           .then((output) => done(null, output), done);
     const { isIP, isIPv6 } = real("node:net");

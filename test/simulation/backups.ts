@@ -1,0 +1,59 @@
+// Backups of keelson-system, as Velero makes and restores them.
+import type { Live } from "../integration/addon-bed/admin.ts";
+import { pathOf, SYSTEM } from "./cluster.ts";
+import type { Simulation, StepKind } from "./simulation.ts";
+import { stampOf } from "./source.ts";
+import type { World } from "./world.ts";
+
+const KINDS = ["ConfigMap", "Secret"] as const;
+type Backup = readonly { readonly kind: (typeof KINDS)[number]; readonly object: Live }[];
+
+const backups = new WeakMap<World, Backup>();
+
+async function backupOf({ cluster }: World): Promise<Backup> {
+  const lists = await Promise.all(KINDS.map((kind) => cluster.get(pathOf(kind, "", SYSTEM))));
+  return KINDS.flatMap((kind, at) => lists[at]!.items.map((object: Live) => ({ kind, object })));
+}
+
+/** With no daemon running, replaces keelson-system by a backup, which has other uids and no managedFields. Default: a new one. */
+export async function restoreState(world: World, older?: Backup): Promise<void> {
+  const up = world.nodes.filter(({ isDown }) => !isDown);
+  await Promise.all(up.map((node) => world.stop(node)));
+  const current = await backupOf(world);
+  for (const { kind, object } of current) await world.cluster.delete(pathOf(kind, object.metadata.name, SYSTEM));
+  for (const { kind, object } of older ?? current) {
+    const { name, labels, annotations } = object.metadata;
+    const restored = { ...object, apiVersion: "v1", kind, metadata: { name, labels, annotations } };
+    await world.cluster.create(pathOf(kind, "", SYSTEM), restored);
+  }
+  await world.restoreValues();
+  for (const node of up) world.start(node);
+}
+
+/** Whether every add-on runs its source. A backup also has the pins and pauses of its time, and lacks later ones. */
+function isPlain(simulation: Simulation): boolean {
+  const { addons, source, beliefs } = simulation;
+  return addons.every((addon) => {
+    const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
+    const isGood = !release.flaw && !isRemoved && !hasTypo && !beliefs.isHeld(addon.id);
+    return isGood && simulation.running(addon) === stampOf(source, addon.id);
+  });
+}
+
+export const BACKUP_STEPS: Readonly<Record<string, StepKind>> = {
+  // It touches no add-on: a restore must not take one back to the time of the backup.
+  "back-up-or-restore": {
+    weight: 3,
+    isToggle: true,
+    play: async (simulation) => {
+      if (!isPlain(simulation) || simulation.disturbed.nodes.some(({ isDown }) => isDown)) return;
+      await simulation.both(async (world) => {
+        const older = backups.get(world);
+        if (older === undefined) return void backups.set(world, await backupOf(world));
+        backups.delete(world);
+        simulation.beliefs.forgetHistory();
+        await restoreState(world, older);
+      });
+    },
+  },
+};

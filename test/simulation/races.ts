@@ -1,0 +1,129 @@
+// Operators do not wait for Keelson: a second action follows an upgrade within seconds. These steps happen in both runs.
+import { describeEffect } from "./effects.ts";
+import type { Step } from "./history.ts";
+import type { Simulation, StepKind } from "./simulation.ts";
+import { type Addon, changed, has, type Source, stampOf } from "./source.ts";
+import { edited } from "./source-steps.ts";
+import type { World } from "./world.ts";
+
+/** Between the first write of the upgrade and the second action. The status and the revision are written at other times. */
+const DELAYS_MS = [0, 120, 500, 1_100, 2_000, 4_000];
+
+/** Publishes an upgrade, and runs `act` in each run soon after its objects have changed there. */
+async function upgradeAnd(
+  simulation: Simulation,
+  addon: Addon,
+  { n = 0 }: Step,
+  act: (world: World, before: Source) => Promise<unknown>,
+): Promise<Source> {
+  const { source, machine } = simulation;
+  const next = changed(source, addon.id, { release: edited(simulation, addon, n % 2 === 0 ? "version" : "objects") });
+  simulation.sources.push(next);
+  simulation.touch(addon.id);
+  await simulation.both(async (world) => {
+    await simulation.publish(world);
+    const deadline = machine.now() + 120_000;
+    while (world.cluster.effects.running(addon.id) !== stampOf(next, addon.id)) {
+      if (machine.now() > deadline) return simulation.require(false, "Truth/progress", `${addon.id} is not upgraded`);
+      await machine.sleep(40);
+    }
+    await machine.sleep(DELAYS_MS[n]!);
+    await act(world, source);
+  });
+  await simulation.settle();
+  return source;
+}
+
+async function succeed(simulation: Simulation, world: World, ...args: readonly string[]): Promise<void> {
+  const { code, err } = await world.keelson(args);
+  simulation.require(code === 0, "Truth/race", `${world.name}: keelson ${args.join(" ")} exits with ${code}: ${err}`);
+}
+
+function requireRunning(simulation: Simulation, { id }: Addon, source: Source, after: string): void {
+  for (const { name, cluster } of simulation.worlds) {
+    const [running, wanted] = [cluster.effects.running(id), stampOf(source, id)];
+    simulation.require(
+      running === wanted,
+      "Truth/race",
+      `${name}: after ${after}, ${id} runs ${running}, not ${wanted}`,
+    );
+  }
+}
+
+/** Whatever came between, the upgrade has run each of its hooks once, and has generated one password. */
+function requireOneUpgrade(simulation: Simulation, addon: Addon): void {
+  const stamp = stampOf(simulation.source, addon.id);
+  for (const world of simulation.worlds) {
+    const own = simulation.effectsIn(world).filter((effect) => effect.addon === addon.id);
+    const count = (job: string): number =>
+      own.filter((each) => each.key === `Job/${addon.id}-${job}` && each.what === "succeeded" && each.stamp === stamp)
+        .length;
+    const passwords = own.filter(({ key }) => key === `Secret/${addon.id}-generated`).map(({ content }) => content);
+    const isOne =
+      count("migrate") === Number(has(addon, "pre-hooks")) &&
+      count("post") === Number(has(addon, "post-hook")) &&
+      passwords.at(0) === passwords.at(-1);
+    simulation.require(isOne, "Undo/race", `${world.name}: not one upgrade: ${own.map(describeEffect).join(", ")}`);
+  }
+}
+
+type Race = (simulation: Simulation, addon: Addon, step: Step) => Promise<void>;
+
+/** The command `verb` interrupts the upgrade, and `undo` lets it go on. */
+const interruptedBy =
+  (verb: "rollback" | "pause", flag: string, undo: string): Race =>
+  async (simulation, addon, step) => {
+    const before = await upgradeAnd(simulation, addon, step, (world) =>
+      succeed(simulation, world, verb, world.nameOf(addon), flag),
+    );
+    requireRunning(simulation, addon, verb === "rollback" ? before : simulation.source, `keelson ${verb}`);
+    await simulation.both((world) => succeed(simulation, world, undo, world.nameOf(addon)));
+    simulation.beliefs.commanded(undo, addon.id);
+    await simulation.settle();
+    requireOneUpgrade(simulation, addon);
+  };
+
+const RACES: Readonly<Record<string, Race>> = {
+  rollback: interruptedBy("rollback", "--yes", "resume"),
+  pause: interruptedBy("pause", "--for=20d", "unpause"),
+  away: async (simulation, addon, step) => {
+    await upgradeAnd(simulation, addon, step, async (world) => {
+      await simulation.publish(world, changed(simulation.source, addon.id, { isRemoved: true }));
+      await simulation.machine.sleep(1_000);
+      await simulation.publish(world);
+    });
+    requireOneUpgrade(simulation, addon);
+  },
+  // However briefly the upgrade ran, it is the version that a rollback returns to.
+  revert: async (simulation, addon, step) => {
+    const before = await upgradeAnd(simulation, addon, step, (world, source) => simulation.publish(world, source));
+    const upgraded = simulation.source;
+    simulation.sources.push(before);
+    requireRunning(simulation, addon, before, "a revert");
+    await simulation.both((world) => succeed(simulation, world, "rollback", world.nameOf(addon), "--yes"));
+    simulation.beliefs.commanded("rollback", addon.id);
+    await simulation.settle();
+    requireRunning(simulation, addon, upgraded, "a revert and keelson rollback");
+  },
+};
+
+async function race(simulation: Simulation, addon: Addon, step: Step): Promise<void> {
+  const { source, beliefs } = simulation;
+  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
+  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
+  if (beliefs.isHeld(addon.id)) return;
+  await RACES[step.how!]!(simulation, addon, step);
+  beliefs.lineage.delete(addon.id);
+  simulation.compareFromHere();
+}
+
+export const RACE_STEPS: Readonly<Record<string, StepKind>> = {
+  race: {
+    weight: 6,
+    hasNumber: true,
+    variants: Object.keys(RACES),
+    // The time of its upgrade would depend on another add-on.
+    fits: ({ after }) => after === undefined,
+    play: race,
+  },
+};
