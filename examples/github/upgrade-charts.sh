@@ -37,7 +37,7 @@ upgrade() {
     fi
   fi
   known=$(gh pr list --head "$branch" --state all --json title,state)
-  # A pull request for this version is open already, or somebody has closed it.
+  # A pull request for this version is open already, or a user has closed it.
   if jq -e --arg title "$title" 'any(.title == $title and .state != "MERGED")' <<<"$known" >/dev/null; then return; fi
 
   git switch --quiet --force-create "$branch" "$base"
