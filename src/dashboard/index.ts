@@ -1,8 +1,11 @@
 /**
  * # dashboard: the web UI's back end
  *
- * `api/` has the routes and the JSON types that `ui/` shares, `views/` fills them from the running controllers, and `forward/`
- * is `keelson dashboard`, which forwards a local port to the leader.
+ * `api/` has the routes, `views/` builds their responses from the running controllers, and `forward/` is `keelson dashboard`,
+ * which forwards a local port to the leader.
+ *
+ * `api/*-types.ts` define the JSON under `/api/v1`. They import only each other, so that `ui/` can share them. Times in them are
+ * RFC 3339 strings, and Secret values are masked.
  *
  * Invariants: without an open page only the timeline costs anything; an action does what its preview showed or nothing; client
  * input is validated first; no Secret value gets here.
@@ -11,9 +14,11 @@
  */
 
 export type { Addon, AddonDetail } from "./api/addon-types.ts";
+export type { Revisions } from "./api/history-types.ts";
+export type { ObjectDetail, ObjectRowView } from "./api/object-types.ts";
+export type { Overview } from "./api/overview-types.ts";
 export type { SriovStatus } from "./api/sriov-types.ts";
 export { type Look, lookOfAddon, PHASES, READINESS, STATES, shortVersion, type Tone } from "./api/states.ts";
-export type { ObjectDetail, ObjectRowView, Overview, Revisions } from "./api/types.ts";
 export type { DashboardAddress } from "./forward/dashboard-front.ts";
 export { openDashboard } from "./forward/open-dashboard.ts";
 export type { DashboardOptions } from "./views/dashboard.ts";

@@ -1,7 +1,8 @@
 // Mock add-ons, five of which have problems.
-import type { Addon, AddonDetail, Cause } from "../../src/dashboard/api/addon-types.ts";
+import type { Addon, AddonDetail, AddonStatusView, Cause } from "../../src/dashboard/api/addon-types.ts";
+import type { ObjectRowView } from "../../src/dashboard/api/object-types.ts";
+import type { AddonsSummary } from "../../src/dashboard/api/overview-types.ts";
 import { lookOfAddon } from "../../src/dashboard/api/states.ts";
-import type { AddonStatusView, AddonsSummary, ObjectRowView } from "../../src/dashboard/api/types.ts";
 
 type Trouble = Pick<AddonStatusView, "state" | "stage"> & { readonly cause: Cause };
 

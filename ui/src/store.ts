@@ -2,7 +2,9 @@ import { batch, computed, type ReadonlySignal, type Signal, signal } from "@prea
 import { type Context, createContext } from "preact";
 import { useContext } from "preact/hooks";
 import type { ActionRequest, Me } from "../../src/dashboard/api/action-types.ts";
-import type { LiveEvent, ObjectRowView, Overview, TimelineEntry } from "../../src/dashboard/api/types.ts";
+import type { LiveEvent } from "../../src/dashboard/api/message-types.ts";
+import type { ObjectRowView, TimelineEntry } from "../../src/dashboard/api/object-types.ts";
+import type { Overview } from "../../src/dashboard/api/overview-types.ts";
 import { type Api, ApiFailure } from "./api/client.ts";
 import { afterFailure, type Loaded } from "./api/loaded.ts";
 import { type ClusterWords, clusterWords, givenContext } from "./cluster.ts";

@@ -1,6 +1,6 @@
 import { isJsonObject } from "../../object/index.ts";
 import type { ActionName, ActionOrder, ActionRequest } from "./action-types.ts";
-import type { PauseTargetView } from "./types.ts";
+import type { PauseTargetView } from "./control-types.ts";
 
 /** Every action, as in `/api/v1/actions/NAME`. */
 export const ACTION_NAMES: readonly ActionName[] = ["rollback", "resume", "pause", "unpause", "confirm-prune", "retry"];

@@ -1,5 +1,8 @@
 // Request and response types of the routes under `/api/v1/actions`. Shared with `ui/`.
-import type { FieldChangeView, ObjectName, PauseTargetView, RemovalReasonView } from "./types.ts";
+
+import type { PauseTargetView } from "./control-types.ts";
+import type { RemovalReasonView } from "./held-types.ts";
+import type { FieldChangeView, ObjectName } from "./object-types.ts";
 
 /** An action that a user requests. `forMs` is in milliseconds. */
 export type ActionRequest =

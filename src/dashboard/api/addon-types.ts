@@ -1,17 +1,10 @@
 // Response types of the routes `addons` and `addon`. Shared with `ui/`.
 import type { ActionRequest } from "./action-types.ts";
-import type {
-  AddonFile,
-  AddonStatusView,
-  ArtifactView,
-  CauseText,
-  FieldChangeView,
-  HeldList,
-  HoldView,
-  ObjectName,
-  ObjectRowView,
-  OverriddenView,
-} from "./types.ts";
+import type { HoldView, PauseView } from "./control-types.ts";
+import type { HeldList } from "./held-types.ts";
+import type { ArtifactView } from "./history-types.ts";
+import type { FieldChangeView, ObjectName, ObjectRowView, OverriddenView } from "./object-types.ts";
+import type { ObjectState, ReadinessView } from "./state-types.ts";
 
 /** A package, top-level folder or top-level file; `path` is its name. `state` and `message` follow from `status`. */
 export interface Addon extends AddonFile {
@@ -108,4 +101,75 @@ export interface DependencyNode {
   /** Absent if there is no such add-on. */
   readonly status?: Pick<AddonStatusView, "state" | "stage" | "held">;
   readonly after: readonly string[];
+}
+
+/** Fields of a chart's Chart.yaml. */
+export interface ChartView {
+  readonly name: string;
+  readonly version: string;
+  readonly appVersion?: string;
+}
+
+/** An entry of `addons` in `keelson status -o json`. */
+export interface AddonStatusView {
+  readonly name: string;
+  readonly kind: "package" | "folder" | "file";
+  readonly state: "broken" | "failed" | "progressing" | "waiting" | "ready";
+  /** Why its version is active. */
+  readonly stage?: string;
+  readonly asDeclared: boolean;
+  readonly healthy: boolean;
+  readonly objects: number;
+  readonly converged: number;
+  readonly ready: number;
+  /** The revision that its active version comes from, if that is not the source. */
+  readonly revision?: number;
+  /** The chart's version, or else the version found in its manifests. */
+  readonly version?: string;
+  /** How many of its prunes are held. */
+  readonly held?: number;
+  readonly chart?: ChartView;
+  /** The source's chart, if it is not the active one. */
+  readonly nextChart?: ChartView;
+}
+
+/** One reason why an add-on is not in sync and ready. */
+export interface CauseText {
+  readonly kind: "error" | "hook" | "dependency" | "rollback" | "held" | "object" | "stage";
+  readonly title: string;
+  /** The error or reason; may be empty. */
+  readonly detail: string;
+  readonly file?: string;
+  /** 1-based; 0 for the whole file. */
+  readonly line?: number;
+  readonly since?: string;
+}
+
+/** The status of one source file, or of a group of files. */
+export interface AddonFile {
+  /** Relative to the directory; `dns/` for a folder. */
+  readonly path: string;
+  readonly objects: number;
+  /** Its state in the status, mapped to an object state: `failed`, `pending` or `converged`. */
+  readonly state: ObjectState;
+  readonly readiness: ReadinessView;
+  /** The number of its objects in each state. */
+  readonly states: Readonly<Partial<Record<ObjectState, number>>>;
+  /** The number of ready objects. */
+  readonly ready: number;
+  /** The first reason why it is not in sync and ready. */
+  readonly message?: string;
+  readonly problems: readonly ProblemView[];
+  /** A pause that covers the whole file. */
+  readonly pause?: PauseView;
+}
+
+/** An error in the files or the settings. */
+export interface ProblemView {
+  readonly addon?: string;
+  /** "" if the problem is not in a file. */
+  readonly file: string;
+  /** 1-based; 0 for the whole file. */
+  readonly line: number;
+  readonly message: string;
 }

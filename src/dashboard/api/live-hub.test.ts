@@ -2,8 +2,9 @@ import { describe, expect, it } from "vitest";
 import { ManualClock } from "../../async/index.ts";
 import type { ReplyStream } from "../../http/index.ts";
 import { LiveHub } from "./live-hub.ts";
+import type { ObjectRowView, TimelineEntry } from "./object-types.ts";
+import type { Overview } from "./overview-types.ts";
 import type { DashboardListener, DashboardSource } from "./ports.ts";
-import type { ObjectRowView, Overview, TimelineEntry } from "./types.ts";
 
 function row(name: string, state: ObjectRowView["state"] = "converged"): ObjectRowView {
   return { key: name, group: "", kind: "ConfigMap", namespace: "default", name, state, readiness: "Current" };

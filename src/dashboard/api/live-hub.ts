@@ -1,7 +1,8 @@
 import { type Clock, Signal } from "../../async/index.ts";
 import type { ReplyStream } from "../../http/index.ts";
+import type { LiveEvent } from "./message-types.ts";
+import type { ObjectRowView, TimelineEntry } from "./object-types.ts";
 import type { DashboardSource } from "./ports.ts";
-import type { LiveEvent, ObjectRowView, TimelineEntry } from "./types.ts";
 
 /** The UI treats twelve seconds of silence as a lost connection. */
 const HEARTBEAT_MS = 4_000;

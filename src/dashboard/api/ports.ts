@@ -1,8 +1,10 @@
 import type { ActionPreview, ActionRequest, ActionResult } from "./action-types.ts";
 import type { Addon, AddonDetail } from "./addon-types.ts";
+import type { RevisionDiff, Revisions } from "./history-types.ts";
+import type { ObjectDetail, ObjectRowView, TimelineEntry } from "./object-types.ts";
+import type { Overview } from "./overview-types.ts";
 import type { WorkloadPods } from "./pod-types.ts";
 import type { SriovStatus } from "./sriov-types.ts";
-import type { ObjectDetail, ObjectRowView, Overview, RevisionDiff, Revisions, TimelineEntry } from "./types.ts";
 
 /** Receives change notifications. Called synchronously; must not throw. */
 export interface DashboardListener {

@@ -3,8 +3,8 @@ import { gzip } from "node:zlib";
 import { type ErrorCode, isKeelsonError } from "../../errors/index.ts";
 import type { Reply, RouteRequest } from "../../http/index.ts";
 import { escapeControls } from "../../log/index.ts";
+import type { ErrorView } from "./message-types.ts";
 import { acceptsGzip } from "./pages.ts";
-import type { ErrorView } from "./types.ts";
 
 const pack = promisify(gzip);
 /** Smaller responses are not worth compressing. */

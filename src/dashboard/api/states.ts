@@ -1,8 +1,9 @@
-import type { AddonStatusView, ChartView, Look, ObjectState, PhaseView, ReadinessView } from "./types.ts";
+import type { AddonStatusView, ChartView } from "./addon-types.ts";
+import type { Look, ObjectState, PhaseView, ReadinessView } from "./state-types.ts";
 
 // The one name and colour of each state, for the dashboard and the command line.
 
-export type { Look, Tone } from "./types.ts";
+export type { Look, Tone } from "./state-types.ts";
 
 /** Whether an object matches its manifest. */
 export const STATES: Readonly<Record<ObjectState, Look>> = {

@@ -16,8 +16,8 @@ import { parseRefKey } from "../../object/index.ts";
 import type { RollbackTarget } from "../../operations/index.ts";
 import { requestResume, requestRetry, requestRollback, revisionOfAddon } from "../../operations/index.ts";
 import type { ActionRequest, ActionResult } from "../api/action-types.ts";
+import type { PauseTargetView } from "../api/control-types.ts";
 import type { Actor, DashboardActions } from "../api/ports.ts";
-import type { PauseTargetView } from "../api/types.ts";
 import { controlOf } from "./control.ts";
 import type { DashboardHistory } from "./history.ts";
 import {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { AddonDetails, AddonStatus, StatusReport } from "../../controllers/addon/index.ts";
+import type { ObjectRowView } from "../api/object-types.ts";
 import { lookOfAddon } from "../api/states.ts";
-import type { ObjectRowView } from "../api/types.ts";
 import { graphOf } from "./addon-detail.ts";
 import { addonsOf, summaryOf } from "./addons.ts";
 

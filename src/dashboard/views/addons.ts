@@ -3,18 +3,12 @@ import type { AddonStatus, AddonView, FileStatus, StatusReport } from "../../con
 import { byUrgency } from "../../controllers/addon/index.ts";
 import { compareText } from "../../object/index.ts";
 import { latestNotes, statusOfAddon } from "../../operations/index.ts";
-import type { Addon, Cause } from "../api/addon-types.ts";
+import type { Addon, AddonFile, Cause, ProblemView } from "../api/addon-types.ts";
+import type { PauseView } from "../api/control-types.ts";
+import type { ObjectRowView } from "../api/object-types.ts";
+import type { AddonGroup, AddonsSummary } from "../api/overview-types.ts";
+import type { ObjectState, ReadinessView } from "../api/state-types.ts";
 import { describeChart, lookOfAddon } from "../api/states.ts";
-import type {
-  AddonFile,
-  AddonGroup,
-  AddonsSummary,
-  ObjectRowView,
-  ObjectState,
-  PauseView,
-  ProblemView,
-  ReadinessView,
-} from "../api/types.ts";
 import { causesOf } from "./addon-causes.ts";
 import { controlOf } from "./control.ts";
 import { shortText } from "./texts.ts";

@@ -2,7 +2,7 @@ import type { PauseReport, PinReport, StatusReport } from "../../controllers/add
 import type { DesiredObject } from "../../converge/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { refKey } from "../../object/index.ts";
-import type { HoldView, PauseTargetView, PauseView } from "../api/types.ts";
+import type { HoldView, PauseTargetView, PauseView } from "../api/control-types.ts";
 import { shortText } from "./texts.ts";
 
 /** The active pin and pauses. */

@@ -5,7 +5,8 @@ import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { treeOf } from "../../manifest/index.ts";
 import { fieldOwners, type KubeObject, maskSecret, type OwnedField, parseRefKey } from "../../object/index.ts";
-import type { FieldView, ManifestView, ObjectDetail, ObjectRowView, PauseView, TimelineEntry } from "../api/types.ts";
+import type { PauseView } from "../api/control-types.ts";
+import type { FieldView, ManifestView, ObjectDetail, ObjectRowView, TimelineEntry } from "../api/object-types.ts";
 import { shortText, valueText } from "./texts.ts";
 
 const MAX_VALUE = 2_000;

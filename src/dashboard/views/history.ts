@@ -9,7 +9,8 @@ import {
   readHistory,
   readRevisionDiff,
 } from "../../operations/index.ts";
-import type { FieldChangeView, ObjectDiff, RevisionDiff, Revisions, RevisionView } from "../api/types.ts";
+import type { ObjectDiff, RevisionDiff, Revisions, RevisionView } from "../api/history-types.ts";
+import type { FieldChangeView } from "../api/object-types.ts";
 import { holdOf } from "./control.ts";
 import { nameOf } from "./rows.ts";
 import { changeOf, shortText } from "./texts.ts";

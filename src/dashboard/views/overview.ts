@@ -2,20 +2,10 @@ import type { AddonView, StatusReport } from "../../controllers/addon/index.ts";
 import { explainRemovals, type HeldItem, workloadResource } from "../../controllers/addon/index.ts";
 import { refKey } from "../../object/index.ts";
 import { confirmationsOf } from "../../operations/index.ts";
-import {
-  type AttentionRow,
-  type ClusterName,
-  type Counts,
-  type HeldList,
-  type LeaderView,
-  OBJECT_STATES,
-  type ObjectRowView,
-  type ObjectState,
-  type Overview,
-  type PhaseView,
-  type RemovalReasonView,
-  type TimelineEntry,
-} from "../api/types.ts";
+import type { HeldList, RemovalReasonView } from "../api/held-types.ts";
+import type { ObjectRowView, TimelineEntry } from "../api/object-types.ts";
+import type { AttentionRow, ClusterName, Counts, LeaderView, Overview } from "../api/overview-types.ts";
+import { OBJECT_STATES, type ObjectState, type PhaseView } from "../api/state-types.ts";
 import { problemsOf, summaryOf } from "./addons.ts";
 import type { ControlView } from "./control.ts";
 import { holdOf } from "./control.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type AddonView, heldDigest } from "../../controllers/addon/index.ts";
 import { engineStatus, kept } from "../../controllers/addon/samples.case.ts";
-import type { RevisionDiff } from "../api/types.ts";
+import type { RevisionDiff } from "../api/history-types.ts";
 import { previewPrune, previewResume, previewRollback } from "./previews.ts";
 import { nameOf } from "./rows.ts";
 

@@ -10,7 +10,8 @@ import {
 import { describeRef, type ObjectRef } from "../../object/index.ts";
 import { confirmationOf } from "../../operations/index.ts";
 import type { ActionPreview, ActionRequest, PlannedStep } from "../api/action-types.ts";
-import type { PauseTargetView, RevisionDiff } from "../api/types.ts";
+import type { PauseTargetView } from "../api/control-types.ts";
+import type { RevisionDiff } from "../api/history-types.ts";
 import { isTargeted } from "./control.ts";
 import { reasonViews } from "./removal-reasons.ts";
 import { nameOf } from "./rows.ts";

@@ -1,6 +1,6 @@
 import { describeItem, type Explanation, sizeOf } from "../../controllers/addon/index.ts";
 import { refKey } from "../../object/index.ts";
-import type { RemovalReasonView } from "../api/types.ts";
+import type { RemovalReasonView } from "../api/held-types.ts";
 import { shortText } from "./texts.ts";
 
 /** The reasons of an explanation, each with at most `limit` objects for an outcome. A warning is never shortened. */

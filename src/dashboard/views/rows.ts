@@ -11,7 +11,8 @@ import {
 } from "../../converge/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { type ObjectRef, parseRefKey } from "../../object/index.ts";
-import type { ObjectName, ObjectRowView, ObjectState } from "../api/types.ts";
+import type { ObjectName, ObjectRowView } from "../api/object-types.ts";
+import type { ObjectState } from "../api/state-types.ts";
 import { shortText } from "./texts.ts";
 
 /** Returns who paused an object and why, or undefined if it is not paused. */

@@ -5,18 +5,13 @@ import type { Change } from "../../converge/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { Addon, AddonDetail } from "../api/addon-types.ts";
+import type { RevisionDiff, Revisions } from "../api/history-types.ts";
+import type { ObjectDetail, ObjectRowView } from "../api/object-types.ts";
+import type { ClusterName, Overview } from "../api/overview-types.ts";
 import type { WorkloadPods } from "../api/pod-types.ts";
 import type { DashboardListener, DashboardSource, Viewer } from "../api/ports.ts";
 import type { SriovStatus } from "../api/sriov-types.ts";
-import type {
-  ClusterName,
-  ObjectDetail,
-  ObjectRowView,
-  Overview,
-  PhaseView,
-  RevisionDiff,
-  Revisions,
-} from "../api/types.ts";
+import type { PhaseView } from "../api/state-types.ts";
 import { addonDetailOf, findHook } from "./addon-detail.ts";
 import { addonsOf } from "./addons.ts";
 import { type ControlView, controlOf, pauseOf, pauseWords } from "./control.ts";

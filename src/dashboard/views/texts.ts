@@ -1,4 +1,4 @@
-import type { FieldChangeView } from "../api/types.ts";
+import type { FieldChangeView } from "../api/object-types.ts";
 
 const MAX_MESSAGE = 500;
 const MAX_VALUE = 400;

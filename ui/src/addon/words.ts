@@ -1,5 +1,5 @@
+import type { AddonStatusView } from "../../../src/dashboard/api/addon-types.ts";
 import { shortVersion } from "../../../src/dashboard/api/states.ts";
-import type { AddonStatusView } from "../../../src/dashboard/api/types.ts";
 import { oneLine } from "../format.ts";
 
 /** The column VERSION of `keelson status`; "" if the add-on has none. */

@@ -6,15 +6,11 @@ import type {
   Me,
 } from "../../../src/dashboard/api/action-types.ts";
 import type { Addon, AddonDetail } from "../../../src/dashboard/api/addon-types.ts";
+import type { RevisionDiff, Revisions } from "../../../src/dashboard/api/history-types.ts";
+import type { ObjectDetail, ObjectRowView } from "../../../src/dashboard/api/object-types.ts";
+import type { Overview } from "../../../src/dashboard/api/overview-types.ts";
 import type { WorkloadPods } from "../../../src/dashboard/api/pod-types.ts";
 import type { SriovStatus } from "../../../src/dashboard/api/sriov-types.ts";
-import type {
-  ObjectDetail,
-  ObjectRowView,
-  Overview,
-  RevisionDiff,
-  Revisions,
-} from "../../../src/dashboard/api/types.ts";
 import { StreamRefused } from "../live/connection.ts";
 
 /** Why a request failed. */

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
-import type { ObjectRowView } from "../../../src/dashboard/api/types.ts";
+import type { ObjectRowView } from "../../../src/dashboard/api/object-types.ts";
 import { kindOf, oneLine, readable } from "../format.ts";
 import { READINESS, STATES, Status } from "../parts/status.tsx";
 import { hrefOf } from "../router.ts";

@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
+import type { ProblemView } from "../../../src/dashboard/api/addon-types.ts";
+import type { AddonsSummary, AttentionRow, Overview } from "../../../src/dashboard/api/overview-types.ts";
 import { lookOfAddon } from "../../../src/dashboard/api/states.ts";
-import type { AddonsSummary, AttentionRow, Overview, ProblemView } from "../../../src/dashboard/api/types.ts";
 import { AddonLink } from "../addon/link.tsx";
 import { versionOf } from "../addon/words.ts";
 import { useLoaded } from "../api/loaded.ts";

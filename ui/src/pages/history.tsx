@@ -1,5 +1,6 @@
 import type { JSX } from "preact";
-import type { ObjectDiff, Overview, Revisions, RevisionView } from "../../../src/dashboard/api/types.ts";
+import type { ObjectDiff, Revisions, RevisionView } from "../../../src/dashboard/api/history-types.ts";
+import type { Overview } from "../../../src/dashboard/api/overview-types.ts";
 import { type Loaded, useLoaded } from "../api/loaded.ts";
 import { count, fullTime, kindOf, nameOf, oneLine, readable } from "../format.ts";
 import { Artifact } from "../parts/artifact.tsx";

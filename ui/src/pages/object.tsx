@@ -1,6 +1,6 @@
 import { type Signal, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import type { FieldView, ManifestView, ObjectDetail } from "../../../src/dashboard/api/types.ts";
+import type { FieldView, ManifestView, ObjectDetail } from "../../../src/dashboard/api/object-types.ts";
 import { AddonLink } from "../addon/link.tsx";
 import { useLoaded } from "../api/loaded.ts";
 import { block, count, fullTime, kindOf, oneLine, readable } from "../format.ts";

@@ -1,7 +1,7 @@
 import { useComputed } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import type { ObjectRowView } from "../../../src/dashboard/api/types.ts";
+import type { ObjectRowView } from "../../../src/dashboard/api/object-types.ts";
 import { count, oneLine } from "../format.ts";
 import { choicesOf, type Filter, filterRows, kindKey } from "../objects/filter.ts";
 import { ObjectGrid } from "../objects/grid.tsx";

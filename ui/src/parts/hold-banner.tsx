@@ -1,5 +1,6 @@
 import type { JSX } from "preact";
-import type { HoldView, Overview } from "../../../src/dashboard/api/types.ts";
+import type { HoldView } from "../../../src/dashboard/api/control-types.ts";
+import type { Overview } from "../../../src/dashboard/api/overview-types.ts";
 import { count, oneLine, readable } from "../format.ts";
 import { useStore } from "../store.ts";
 import { Icon } from "./icon.tsx";

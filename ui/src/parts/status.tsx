@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
+import type { ObjectRowView, TimelineEntry } from "../../../src/dashboard/api/object-types.ts";
 import { type Look, READINESS, STATES } from "../../../src/dashboard/api/states.ts";
-import type { ObjectRowView, TimelineEntry } from "../../../src/dashboard/api/types.ts";
 import { Icon } from "./icon.tsx";
 
 export { type Look, PHASES, READINESS, STATES, type Tone } from "../../../src/dashboard/api/states.ts";

@@ -1,0 +1,29 @@
+// Pauses and pins, as the API reports them.
+
+/** A pause: drift of the target is not reverted until the given time. */
+export interface PauseView {
+  readonly target: PauseTargetView;
+  readonly until: string;
+  readonly by?: string;
+  readonly reason?: string;
+}
+
+/** One object by its key, or all objects of an add-on or a file. */
+export type PauseTargetView =
+  | { readonly kind: "addon"; readonly addon: string }
+  | { readonly kind: "object"; readonly key: string }
+  | { readonly kind: "file"; readonly file: string };
+
+/** A pin: the set or add-on stays at a revision, and changes in the source are not applied. */
+export interface HoldView {
+  /** Absent if the whole set is pinned. */
+  readonly addon?: string;
+  readonly revision: number;
+  readonly since?: string;
+  readonly by?: string;
+  readonly reason?: string;
+  /** The number of objects that differ between the source and the revision; absent if unknown. */
+  readonly waiting?: number;
+  /** Keelson rolled an unhealthy upgrade back. */
+  readonly automatic?: true;
+}

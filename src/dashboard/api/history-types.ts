@@ -1,0 +1,61 @@
+import type { HoldView } from "./control-types.ts";
+import type { FieldChangeView, ObjectName } from "./object-types.ts";
+
+// Response types of the routes `revisions` and `diff`.
+
+/** The OCI artifact that files came from. */
+export interface ArtifactView {
+  readonly digest: string;
+  readonly revision?: string | undefined;
+  readonly source?: string | undefined;
+}
+
+/** One revision of the set. */
+export interface RevisionView {
+  readonly revision: number;
+  readonly at: string;
+  readonly cause: string;
+  readonly objects: number;
+  readonly added: number;
+  readonly changed: number;
+  readonly removed: number;
+  /** `applied`, `partial`, …; absent if no result was recorded. */
+  readonly result?: string;
+  readonly artifact?: ArtifactView;
+  /** In the history of one add-on: the version of its chart. */
+  readonly version?: string;
+  /** The add-ons whose version in this revision was rolled back automatically. */
+  readonly rejected?: readonly string[];
+}
+
+/** The history page. */
+export interface Revisions {
+  /** Newest first. */
+  readonly revisions: readonly RevisionView[];
+  readonly hold?: HoldView;
+  readonly pins?: readonly HoldView[];
+  /** The default target of a rollback. Never a version that was rolled back automatically. */
+  readonly previous?: number;
+  /** Why the history is unavailable; absent if it is available. */
+  readonly unavailable?: string;
+}
+
+/** How one object differs between two revisions. */
+export interface ObjectDiff {
+  readonly object: ObjectName;
+  readonly change: "added" | "changed" | "removed";
+  readonly changes: readonly FieldChangeView[];
+}
+
+/** How two revisions differ. */
+export interface RevisionDiff {
+  readonly from: number;
+  readonly to: number;
+  readonly objects: readonly ObjectDiff[];
+  /** CRDs that a rollback leaves at their newest version. */
+  readonly keptCrds?: readonly string[];
+  /** In the preview of a rollback: the hooks that Helm would run. */
+  readonly skippedHooks?: readonly string[];
+  /** The number of omitted objects. */
+  readonly more: number;
+}

@@ -1,0 +1,126 @@
+import type { PauseView } from "./control-types.ts";
+import type { ObjectState, ReadinessView } from "./state-types.ts";
+
+// Response types of the routes for objects, and of the timeline.
+
+/** Identifies one object. `namespace` is "" for cluster-scoped objects, and `group` is "" for the core group. */
+export interface ObjectName {
+  readonly group: string;
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** One row of the objects page. */
+export interface ObjectRowView extends ObjectName {
+  /** Identifies the object in this API. */
+  readonly key: string;
+  /** `Reconcile` or `EnsureExists`; absent if the object is not in the source. */
+  readonly mode?: string;
+  readonly state: ObjectState;
+  readonly readiness: ReadinessView;
+  /** Explains the state or the readiness, if there is an explanation. */
+  readonly message?: string;
+  /** `calico`, `dns/` or `web.yaml`. */
+  readonly addon?: string;
+  /** Path relative to the directory. */
+  readonly file?: string;
+  /** 1-based. */
+  readonly line?: number;
+}
+
+/** One field that differs. `before` is absent if the field was added, and `after` if it was removed. */
+export interface FieldChangeView {
+  readonly path: string;
+  readonly before?: string;
+  readonly after?: string;
+  /** The field manager that set the other value, if known. */
+  readonly manager?: string;
+}
+
+/** An event of an object, or a user's action. */
+export interface TimelineEntry {
+  /** Increasing, and unique within one run of the daemon. A repeated event keeps its id and replaces the old entry. */
+  readonly id: number;
+  readonly at: string;
+  /** How often it has happened, and since when; absent if it happened once. */
+  readonly repeated?: { readonly times: number; readonly since: string };
+  /** The object; absent if the entry is about the whole set. */
+  readonly key?: string;
+  readonly object?: ObjectName;
+  /**
+   * - `drift`: another client changed the object, and Keelson reverted the change.
+   * - `write`: it was written for another reason, such as a changed file or a missing object.
+   * - `failed`: a write was rejected.
+   * - `action`: a user requested an action.
+   */
+  readonly kind: "drift" | "write" | "failed" | "action";
+  /** `created`, `configured`, `deleted`, `released`, `failed`; the action's name for an action. */
+  readonly outcome: string;
+  /** A human-readable reason. */
+  readonly reason: string;
+  /** The field managers that caused the drift, or the user who requested the action. */
+  readonly authors: readonly string[];
+  readonly changes: readonly FieldChangeView[];
+  readonly file?: string;
+  readonly line?: number;
+  /** Milliseconds from the first request to the last response. */
+  readonly ms?: number;
+}
+
+/** One field of a live object. */
+export interface FieldView {
+  /** `spec.template.spec.containers[name=dns].image` */
+  readonly path: string;
+  /** The live value as JSON or text, truncated if it is long. */
+  readonly value: string;
+  /** Its field managers, with Keelson first. Empty if the API server defaulted the field. */
+  readonly owners: readonly FieldOwnerView[];
+  readonly isOurs: boolean;
+}
+
+/** A field that an override changes. `file` and `line` name the override, and `before` is the add-on's own value. */
+export interface OverriddenView extends FieldChangeView {
+  readonly file: string;
+  readonly line: number;
+}
+
+/** One owner of a field. */
+export interface FieldOwnerView {
+  readonly manager: string;
+  readonly operation: string;
+  readonly subresource?: string;
+  readonly time?: string;
+  readonly isUs: boolean;
+}
+
+/** An object's manifest and its location in the source. */
+export interface ManifestView {
+  readonly file: string;
+  readonly line: number;
+  /** The document as YAML, with Secret values masked, and truncated if it is very long. */
+  readonly text: string;
+}
+
+/** One object, in full. */
+export interface ObjectDetail {
+  readonly row: ObjectRowView;
+  readonly apiVersion?: string;
+  readonly uid?: string;
+  readonly created?: string;
+  /** Whether the object is in the cluster. If it could not be read, this is `unknown` and `liveMessage` says why. */
+  readonly live: "present" | "absent" | "unknown";
+  readonly liveMessage?: string;
+  /** The live object's leaf fields, sorted by path; at most 2,000. */
+  readonly fields: readonly FieldView[];
+  /** The number of omitted fields. */
+  readonly moreFields: number;
+  readonly manifest?: ManifestView;
+  /** The fields of the manifest that overrides change; absent if there are none. */
+  readonly overridden?: readonly OverriddenView[];
+  /** Whether it is of a kind that runs Pods (`pods?key=`). */
+  readonly hasPods: boolean;
+  /** Newest first. */
+  readonly timeline: readonly TimelineEntry[];
+  readonly pause?: PauseView;
+}

@@ -1,0 +1,111 @@
+import type { AddonStatusView, CauseText, ProblemView } from "./addon-types.ts";
+import type { HoldView, PauseView } from "./control-types.ts";
+import type { HeldList } from "./held-types.ts";
+import type { ArtifactView, RevisionView } from "./history-types.ts";
+import type { ObjectRowView, TimelineEntry } from "./object-types.ts";
+import type { Look, PhaseView } from "./state-types.ts";
+
+// The response type of the route `overview`, and its parts.
+
+/** The overview page. */
+export interface Overview {
+  readonly cluster: ClusterName;
+  /** The controllers that run in this process and have dashboard pages. */
+  readonly controllers: readonly ("addon" | "sriov")[];
+  readonly version: string;
+  /** The set's name; "" for the default set. */
+  readonly set: string;
+  /** The source directory. */
+  readonly path: string;
+  readonly artifact?: ArtifactView;
+  readonly instance: string;
+  readonly now: string;
+  readonly phase: PhaseView;
+  /** Every object is in sync, no file is invalid, and no prune is held. */
+  readonly asDeclared: boolean;
+  /** Every declared object is ready. */
+  readonly healthy: boolean;
+  /** When this instance first observed the current phase. */
+  readonly since: string;
+  readonly isReachable: boolean;
+  readonly leader: LeaderView;
+  /** The newest revision; absent if none is stored. */
+  readonly revision?: Pick<RevisionView, "revision"> & Partial<RevisionView>;
+  readonly hold?: HoldView;
+  readonly pins?: readonly HoldView[];
+  readonly pauses: readonly PauseView[];
+  readonly counts: Counts;
+  /** Absent before the cluster has responded. */
+  readonly addons?: AddonsSummary;
+  readonly problems: readonly ProblemView[];
+  readonly held: HeldList;
+  /** Workloads that are not ready, objects that are out of sync, then other unready objects; the first 20. */
+  readonly attention: readonly AttentionRow[];
+  /** Newest first; the last 12. */
+  readonly recent: readonly TimelineEntry[];
+}
+
+/** Identifies the cluster. */
+export interface ClusterName {
+  /** The display name; "" if it is not set. */
+  readonly name: string;
+  /** The context of the daemon's kubeconfig; "" if there is none. */
+  readonly context: string;
+  /** URL of the API server, as the daemon reaches it. */
+  readonly server: string;
+  /** As `--environment` names it; absent if there is none. */
+  readonly environment?: string;
+}
+
+/** The state of leader election. */
+export interface LeaderView {
+  /** This instance's role. */
+  readonly kind: "leading" | "following" | "unknown";
+  /** The Lease's `holderIdentity`; absent if there is no leader. */
+  readonly holder?: string;
+  readonly reason?: string;
+}
+
+/** Object counts by state. `ready` and `notReady` count by readiness. */
+export interface Counts {
+  readonly desired: number;
+  readonly converged: number;
+  readonly pending: number;
+  readonly failed: number;
+  readonly blocked: number;
+  readonly fighting: number;
+  readonly paused: number;
+  /** Prunes that wait for a confirmation. */
+  readonly held: number;
+  /** Kept by a rule, not confirmable. */
+  readonly kept: number;
+  readonly ready: number;
+  readonly notReady: number;
+}
+
+/** An object that needs attention. */
+export interface AttentionRow extends ObjectRowView {
+  /** Whether its kind runs Pods. If so, `pods?key=` shows why it is not ready. */
+  readonly hasPods: boolean;
+  /** Since when writes to it have failed; absent if they have not, or if the time is unknown. */
+  readonly since?: string;
+}
+
+/** The add-ons on the overview. */
+export interface AddonsSummary {
+  readonly count: number;
+  /** In sync and ready. */
+  readonly ready: number;
+  /** All but those that are ready in the source's version; failures first. */
+  readonly groups: readonly AddonGroup[];
+  /** The first 30 whose first cause is not a single object. */
+  readonly troubled: readonly { readonly status: AddonStatusView; readonly cause: CauseText }[];
+}
+
+/** The add-ons that are in one state. */
+export interface AddonGroup {
+  readonly look: Look;
+  readonly count: number;
+  /** The first few. */
+  readonly names: readonly string[];
+}

@@ -1,0 +1,41 @@
+// The states that the API reports, and how a state is displayed.
+
+/** The state of the whole set. `unhealthy` means in sync but not healthy; `converged` means in sync and healthy. */
+export type PhaseView = "starting" | "waiting" | "progressing" | "degraded" | "unhealthy" | "converged" | "paused";
+
+/**
+ * An object's sync state. The less obvious ones:
+ * - `converged`: in sync.
+ * - `blocked`: waits for something else.
+ * - `fighting`: has a field manager conflict.
+ * - `paused`: a user has paused its reconciliation.
+ * - `held`: its prune needs confirmation.
+ * - `kept`: a prune rule protects it.
+ * - `leaving`: will be deleted soon.
+ */
+export type ObjectState = (typeof OBJECT_STATES)[number];
+
+/** Ordered by urgency, most urgent first. */
+export const OBJECT_STATES = [
+  "failed",
+  "fighting",
+  "blocked",
+  "held",
+  "pending",
+  "leaving",
+  "paused",
+  "kept",
+  "converged",
+] as const;
+
+/** The object's readiness, as in kstatus. `Unknown` until it has been observed. */
+export type ReadinessView = "Current" | "InProgress" | "Failed" | "Terminating" | "NotFound" | "Unknown";
+
+/** Green, blue, yellow, red, purple or grey. The dashboard also gives each a shape. */
+export type Tone = "good" | "busy" | "warn" | "bad" | "hold" | "quiet";
+
+/** How a state is shown. */
+export interface Look {
+  readonly tone: Tone;
+  readonly label: string;
+}
