@@ -23,11 +23,11 @@ export function printApply(
   paint: Paint,
   { isShort, set }: ApplyView = { isShort: false },
 ): string {
-  const isTold = ({ outcome }: OutcomeReport): boolean =>
+  const isPrinted = ({ outcome }: OutcomeReport): boolean =>
     isShort ? outcome === "failed" || outcome === "skipped" : outcome !== "unchanged";
   const explained = new Set(report.held.waiting?.map(({ object }) => refKey(object)));
   const lines = report.objects
-    .filter((one) => isTold(one) && !(one.outcome === "skipped" && explained.has(refKey(one.object))))
+    .filter((one) => isPrinted(one) && !(one.outcome === "skipped" && explained.has(refKey(one.object))))
     .map((one) => printOutcome(one, paint));
   const tails = [
     printPausedObjects(report, paint),

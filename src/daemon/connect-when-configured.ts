@@ -7,7 +7,7 @@ import type { OperationIo } from "../setup/index.ts";
 import { connect, loadCluster, type RequestListeners } from "../setup/index.ts";
 import { serveHealth } from "./serving.ts";
 
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /** A client and its configuration. */
 export interface Connection {
@@ -45,7 +45,7 @@ export async function connectWhenConfigured(
       changeLog.report({ key: "kubeconfig", level: "warn", message, fields: { error: missing } });
       const health = { components, loops: () => [] };
       serving ??= serveHealth(settings, { log, health }, AbortSignal.any([signal, found.signal]));
-      await systemClock.sleep(LOOK_EVERY_MS, signal);
+      await systemClock.sleep(POLL_INTERVAL_MS, signal);
     }
   } catch (error) {
     if (signal.aborted && isAborted(error)) return undefined;

@@ -162,7 +162,7 @@ async function readHead({ directories, set }: JournalPlace): Promise<JournalTail
   }
 }
 
-const LOOK_EVERY_MS = 250;
+const POLL_INTERVAL_MS = 250;
 
 /** Calls `onLine` for every new matching line, until `signal` fires. */
 export async function followJournal(
@@ -179,7 +179,7 @@ export async function followJournal(
         const line = wants(text);
         if (line !== undefined) query.onLine(line);
       }
-      await query.clock.sleep(LOOK_EVERY_MS, signal).catch(() => {});
+      await query.clock.sleep(POLL_INTERVAL_MS, signal).catch(() => {});
     }
   } finally {
     files.close();
@@ -243,8 +243,8 @@ async function filesOf({ directories, set }: JournalPlace): Promise<readonly { r
     const paths = ages.map((age) => journalPath(directory, set, age)).filter((path) => existsSync(path));
     if (paths.length > 0) return paths.map((path) => ({ path }));
   }
-  const looked = directories.map((directory) => journalPath(directory, set)).join(", ");
-  const message = `there is no journal on this machine (looked for ${looked}): run this on the leader's machine, or set --state-dir`;
+  const searched = directories.map((directory) => journalPath(directory, set)).join(", ");
+  const message = `there is no journal on this machine (looked for ${searched}): run this on the leader's machine, or set --state-dir`;
   throw new KeelsonError("NotFound", message, { disposition: "user" });
 }
 

@@ -50,7 +50,7 @@ function journal(options: Partial<JournalOptions> = {}): Journal {
     set: "",
     instance: "cp-1",
     clock: systemClock,
-    onTrouble: () => {},
+    onWriteError: () => {},
     ...options,
   });
 }
@@ -151,21 +151,21 @@ describe("a journal", () => {
 describe("a journal on a disk that rejects writes", () => {
   it("buffers lines, reports the error once, and writes them when it can", async () => {
     const clock = new ManualClock();
-    const troubles: (string | undefined)[] = [];
+    const writeErrors: (string | undefined)[] = [];
     const blocked = join(directory, "state");
     writeFileSync(blocked, "");
-    const made = journal({ directories: [blocked], clock, onTrouble: (message) => troubles.push(message) });
+    const made = journal({ directories: [blocked], clock, onWriteError: (message) => writeErrors.push(message) });
 
     made.append(entry("a"));
     made.flush();
     made.append(entry("b"));
     made.flush();
-    expect(made.state).toMatchObject({ buffered: 2, written: 0, trouble: expect.stringMatching(/EEXIST|ENOTDIR/) });
+    expect(made.state).toMatchObject({ buffered: 2, written: 0, writeError: expect.stringMatching(/EEXIST|ENOTDIR/) });
     rmSync(blocked);
     await clock.advance(5_000);
     made.close();
 
-    expect(troubles).toEqual([expect.any(String), undefined]);
+    expect(writeErrors).toEqual([expect.any(String), undefined]);
     expect(linesOf(join(blocked, "audit.jsonl")).map(({ object }) => object?.name)).toEqual(["a", "b"]);
   });
 
@@ -212,7 +212,7 @@ describe("a journal on a disk that fills up", () => {
     const names = Array.from({ length: 60 }, (_, at) => `object-${at}`);
     for (const name of names) made.append(entry(name));
     made.flush();
-    expect(made.state).toMatchObject({ buffered: 60, trouble: expect.stringContaining("ENOSPC") });
+    expect(made.state).toMatchObject({ buffered: 60, writeError: expect.stringContaining("ENOSPC") });
     expect(linesOf().map(({ object }) => object?.name)).toEqual(["before"]);
     rmSync(filler);
     await clock.advance(5_000);

@@ -12,7 +12,7 @@ export interface JournalOptions {
   readonly instance: string;
   readonly clock: Clock;
   /** Called with the reason when writes start to fail, and with undefined when they recover. */
-  readonly onTrouble: (message: string | undefined) => void;
+  readonly onWriteError: (message: string | undefined) => void;
   /** Size at which a file is rotated; default 10 MiB. */
   readonly maxBytes?: number;
 }
@@ -28,7 +28,7 @@ export interface JournalState {
   /** Gaps that were recorded, since the start. */
   readonly gaps: number;
   /** Why writes are failing; undefined if they are not. */
-  readonly trouble: string | undefined;
+  readonly writeError: string | undefined;
   /** The file that is written; undefined before the first line. */
   readonly path: string | undefined;
   /** The last line written. */
@@ -68,7 +68,7 @@ export class Journal {
   #written = 0;
   #lost = 0;
   #gaps = 0;
-  #trouble: string | undefined;
+  #writeError: string | undefined;
   #tail: JournalTail | undefined;
   #isScheduled = false;
   /** On the monotonic clock. */
@@ -87,7 +87,7 @@ export class Journal {
       buffered: this.#waiting.length,
       lost: this.#lost,
       gaps: this.#gaps,
-      trouble: this.#trouble,
+      writeError: this.#writeError,
       path: this.#file?.path,
       tail: this.#tail,
     };
@@ -118,11 +118,11 @@ export class Journal {
       this.#writeWaiting();
     } catch (error) {
       const isBusy = error instanceof Error && "code" in error && error.code === "Conflict";
-      if (!isBusy) this.#setTrouble(messageOf(error));
+      if (!isBusy) this.#setWriteError(messageOf(error));
       this.#cancelRetry = this.#options.clock.after(isBusy ? BUSY_RETRY_MS : RETRY_MS, () => this.flush());
       return;
     }
-    this.#setTrouble(undefined);
+    this.#setWriteError(undefined);
     this.#syncSoon();
   }
 
@@ -153,7 +153,7 @@ export class Journal {
     const { waiting, gap } = { waiting: this.#waiting, gap: this.#unrecorded };
     let lines = 0;
     const tail = this.#append((before, tornBytes) => {
-      const gapText = gap === undefined ? [] : [this.#gapText(gap.count, lossCause(gap, this.#trouble))];
+      const gapText = gap === undefined ? [] : [this.#gapText(gap.count, lossCause(gap, this.#writeError))];
       const tornText = tornBytes === 0 ? [] : [this.#gapText(1, `a crash left ${tornBytes} bytes of a line`)];
       let chained: JournalTail = before;
       let text = "";
@@ -196,10 +196,10 @@ export class Journal {
     return writeEntry({ at: clock.now(), set, instance, action: "gap", cause, result: "lost", lost });
   }
 
-  #setTrouble(message: string | undefined): void {
-    if (this.#trouble === message) return;
-    this.#trouble = message;
-    this.#options.onTrouble(message);
+  #setWriteError(message: string | undefined): void {
+    if (this.#writeError === message) return;
+    this.#writeError = message;
+    this.#options.onWriteError(message);
   }
 
   #syncSoon(): void {
@@ -207,13 +207,13 @@ export class Journal {
     this.#cancelSync = this.#options.clock.after(SYNC_EVERY_MS, () => {
       this.#cancelSync = undefined;
       this.#file?.sync((error) => {
-        if (error !== null) this.#setTrouble(messageOf(error));
+        if (error !== null) this.#setWriteError(messageOf(error));
       });
     });
   }
 }
 
-function lossCause({ since, until }: Lost, trouble: string | undefined): string {
+function lossCause({ since, until }: Lost, writeError: string | undefined): string {
   const [from, to] = [since, until].map((at) => new Date(at).toISOString());
-  return `lines from ${from} to ${to} could not be kept: ${trouble ?? "the disk was not writable"}`;
+  return `lines from ${from} to ${to} could not be kept: ${writeError ?? "the disk was not writable"}`;
 }

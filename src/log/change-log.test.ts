@@ -12,11 +12,11 @@ beforeEach(() => {
 
 describe("ChangeLog", () => {
   it("logs a message once until it changes", () => {
-    const told = ["a", "a", "b", "b", "a"].map((message) =>
+    const logged = ["a", "a", "b", "b", "a"].map((message) =>
       changeLog.report({ key: "dns.yaml", level: "error", message }),
     );
 
-    expect(told).toEqual([true, false, true, false, true]);
+    expect(logged).toEqual([true, false, true, false, true]);
     expect(lines).toEqual(["ERR: == a ==\n", "ERR: == b ==\n", "ERR: == a ==\n"]);
   });
 

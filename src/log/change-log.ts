@@ -20,7 +20,7 @@ export interface ChangeReport {
  */
 export class ChangeLog {
   readonly #log: Logger;
-  readonly #said: Map<string, string> = new Map();
+  readonly #lastMessages: Map<string, string> = new Map();
 
   constructor(log: Logger) {
     this.#log = log;
@@ -30,21 +30,21 @@ export class ChangeLog {
   report(report: ChangeReport): boolean {
     const { key, level, message, fields } = report;
     const text = `${level} ${messageText(message, fields ?? {})}`;
-    if (this.#said.get(key) === text) return false;
-    this.#said.delete(key);
-    this.#said.set(key, text);
-    if (this.#said.size > MAX_KEYS) this.#forgetOldest();
+    if (this.#lastMessages.get(key) === text) return false;
+    this.#lastMessages.delete(key);
+    this.#lastMessages.set(key, text);
+    if (this.#lastMessages.size > MAX_KEYS) this.#forgetOldest();
     this.#log[level](message, fields);
     return true;
   }
 
   /** Marks the problem of `key` as resolved, so that its next report is logged. Returns whether there was one. */
   clear(key: string): boolean {
-    return this.#said.delete(key);
+    return this.#lastMessages.delete(key);
   }
 
   #forgetOldest(): void {
-    const oldest = this.#said.keys().next();
-    if (oldest.done !== true) this.#said.delete(oldest.value);
+    const oldest = this.#lastMessages.keys().next();
+    if (oldest.done !== true) this.#lastMessages.delete(oldest.value);
   }
 }

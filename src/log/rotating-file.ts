@@ -20,7 +20,7 @@ export interface RotatingFileOptions {
 const OPEN_FLAGS = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NONBLOCK;
 
 /** How often the path is checked for an external rotation, such as logrotate's rename. */
-const LOOK_INTERVAL_MS = 1000;
+const CHECK_INTERVAL_MS = 1000;
 
 /**
  * A sink that appends to a file and rotates it by size: PATH, PATH.1, PATH.2. Throws `Unreadable` if the file cannot be
@@ -48,7 +48,7 @@ class RotatingFile implements LineSink {
   #descriptor: number | undefined;
   #size = 0;
   #rotateAt: number;
-  #lookedAt = 0;
+  #checkedAt = 0;
   #closed = false;
 
   constructor(options: RotatingFileOptions) {
@@ -64,7 +64,7 @@ class RotatingFile implements LineSink {
     const descriptor = openSync(this.#path, OPEN_FLAGS, 0o640);
     this.#descriptor = descriptor;
     this.#size = fstatSync(descriptor).size;
-    this.#lookedAt = this.#clock.monotonic();
+    this.#checkedAt = this.#clock.monotonic();
     return descriptor;
   }
 
@@ -109,8 +109,8 @@ class RotatingFile implements LineSink {
   /** Makes the next write reopen the path if an external rotation has moved or removed the open file. */
   #followRename(): void {
     const now = this.#clock.monotonic();
-    if (this.#descriptor === undefined || now - this.#lookedAt < LOOK_INTERVAL_MS) return;
-    this.#lookedAt = now;
+    if (this.#descriptor === undefined || now - this.#checkedAt < CHECK_INTERVAL_MS) return;
+    this.#checkedAt = now;
     const ours = fstatSync(this.#descriptor);
     const there = statSync(this.#path, { throwIfNoEntry: false });
     if (there === undefined || there.ino !== ours.ino || there.dev !== ours.dev) this.#release();

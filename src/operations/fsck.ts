@@ -33,7 +33,7 @@ export interface FsckOptions extends PassOptions {
 /** A finding, and a fix that changes no declared value. */
 interface Finding {
   readonly report: FindingReport;
-  readonly mend?: (signal: AbortSignal) => Promise<void>;
+  readonly repair?: (signal: AbortSignal) => Promise<void>;
 }
 
 /** Everything that a check compares. */
@@ -85,7 +85,7 @@ async function fsckPass(ports: PassPorts, options: FsckOptions, signal: AbortSig
   ];
   const withRevision = last === undefined ? findings : [...findings, ...unrecorded(opened, last)];
   const reports: FindingReport[] = [];
-  for (const finding of withRevision) reports.push(options.isFixing ? await mended(finding, signal) : finding.report);
+  for (const finding of withRevision) reports.push(options.isFixing ? await repaired(finding, signal) : finding.report);
   const revision = last === undefined ? {} : { revision: last.revision };
   return {
     findings: reports,
@@ -94,10 +94,10 @@ async function fsckPass(ports: PassPorts, options: FsckOptions, signal: AbortSig
   };
 }
 
-async function mended({ report, mend }: Finding, signal: AbortSignal): Promise<FindingReport> {
-  if (mend === undefined) return report;
+async function repaired({ report, repair }: Finding, signal: AbortSignal): Promise<FindingReport> {
+  if (repair === undefined) return report;
   try {
-    await mend(signal);
+    await repair(signal);
     return { ...report, isFixed: true };
   } catch (error) {
     if (isAborted(error)) throw error;
@@ -240,7 +240,7 @@ function untracked(
   if (resource === undefined) return { report };
   return {
     report,
-    mend: (signal) => patchLive({ ...by, resource, object, signal }, (live) => migrateApiVersion(live)?.patch),
+    repair: (signal) => patchLive({ ...by, resource, object, signal }, (live) => migrateApiVersion(live)?.patch),
   };
 }
 
@@ -284,9 +284,9 @@ function strayFindings({ client, opened, marked }: Compared, { prune }: FsckOpti
       const fix = "remove this set's labels, annotations and field ownership; the object stays";
       const { manager } = identityFor(identity, entryOf(object, names.manager, "Apply") === undefined);
       const work = { client, resource, manager, object: ref };
-      const mend = (signal: AbortSignal): Promise<void> =>
+      const repair = (signal: AbortSignal): Promise<void> =>
         patchLive({ ...work, signal }, (live) => releasePatch(live, { manager, classLabels: identity.releasedLabels }));
-      return [{ report: { kind: "leaked", object: ref, message, advice, fix }, mend }];
+      return [{ report: { kind: "leaked", object: ref, message, advice, fix }, repair }];
     }
     if (identity.classLabels(labels).length === 0 || otherSets(object, identity).length > 0) return [];
     if ((object.metadata.ownerReferences ?? []).some(({ controller }) => controller === true)) return [];

@@ -243,8 +243,8 @@ export function applyReport(input: ApplyReportInput): ApplyReport {
   const last = new Map<string, Change>();
   for (const change of changes) last.set(change.key, change);
   const isNothing = (step: Step): boolean => isMereCheck(step) && last.get(step.key)?.outcome === "unchanged";
-  const told = [...last.values()].filter(({ step }) => !isNothing(step));
-  const objects: OutcomeReport[] = told.map((change) => outcomeReport(change, root));
+  const reported = [...last.values()].filter(({ step }) => !isNothing(step));
+  const objects: OutcomeReport[] = reported.map((change) => outcomeReport(change, root));
   for (const [key, detail] of status.blocked) {
     objects.push({ outcome: "skipped", object: parseRefKey(key), message: detail });
   }

@@ -164,10 +164,10 @@ const NOTES: ReadonlySet<string> = new Set([
 
 function withoutNotes(object: KubeObject): KubeObject {
   const { annotations, ...metadata } = object.metadata;
-  const told = Object.entries(annotations ?? {}).filter(([name]) => !NOTES.has(name));
-  return told.length === 0
+  const shown = Object.entries(annotations ?? {}).filter(([name]) => !NOTES.has(name));
+  return shown.length === 0
     ? { ...object, metadata }
-    : { ...object, metadata: { ...metadata, annotations: Object.fromEntries(told) } };
+    : { ...object, metadata: { ...metadata, annotations: Object.fromEntries(shown) } };
 }
 
 /** Removes the metadata that the server generated for this dry run, because a new object is shown in full. */

@@ -10,7 +10,7 @@ const SLOW_MS = 3_000;
 export class ChildSlots {
   readonly #clock: Clock;
   readonly #all: Limiter = new Limiter(2);
-  readonly #young: Limiter = new Limiter(1);
+  readonly #justStarted: Limiter = new Limiter(1);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -23,7 +23,7 @@ export class ChildSlots {
       await this.#untilEndedOrSlow(result);
       return { result };
     };
-    return this.#all.run(async () => (await this.#young.run(start, signal)).result, signal);
+    return this.#all.run(async () => (await this.#justStarted.run(start, signal)).result, signal);
   }
 
   #untilEndedOrSlow(result: Promise<unknown>): Promise<void> {

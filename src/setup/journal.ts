@@ -11,7 +11,7 @@ export function openJournal(settings: Settings, log: Logger, instance: string): 
     set: settings.set,
     instance,
     clock: systemClock,
-    onTrouble: (trouble) => {
+    onWriteError: (trouble) => {
       if (trouble === undefined) {
         if (changeLog.clear("journal")) log.info("The audit journal can be written again");
         return;

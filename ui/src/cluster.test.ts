@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { clusterWords, givenContext } from "./cluster.ts";
+import { clusterLabel, givenContext } from "./cluster.ts";
 
 const server = "https://10.0.0.1:6443";
 
@@ -11,7 +11,7 @@ describe("clusterWords", () => {
     ["a name that is also the context once", { name: "prod", context: "prod" }, "", "prod", ["10.0.0.1:6443"]],
     ["the address where nobody has named it", { name: "", context: "" }, "", "10.0.0.1:6443", []],
   ])("shows %s", (_, names, given, title, more) => {
-    expect(clusterWords({ ...names, server }, given)).toEqual({ title, more });
+    expect(clusterLabel({ ...names, server }, given)).toEqual({ title, more });
   });
 
   it("reads the user's context from the URL", () => {

@@ -7,14 +7,14 @@ export function givenContext(search: string): string {
 }
 
 /** The cluster's display name, and further details that distinguish it from other clusters. */
-export interface ClusterWords {
+export interface ClusterLabel {
   readonly title: string;
   /** The context and the API server, unless the title already shows them. */
   readonly more: readonly string[];
 }
 
 /** The title is the configured cluster name, else a context, else the API server's host. */
-export function clusterWords(cluster: ClusterName, given: string): ClusterWords {
+export function clusterLabel(cluster: ClusterName, given: string): ClusterLabel {
   const host = cluster.server.replace(/^https?:\/\//, "");
   const context = given === "" ? cluster.context : given;
   const [title = "", ...more] = [cluster.name, context, host].filter((word) => word !== "");

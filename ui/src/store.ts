@@ -7,7 +7,7 @@ import type { ObjectRowView, TimelineEntry } from "../../src/dashboard/api/objec
 import type { Overview } from "../../src/dashboard/api/overview-types.ts";
 import { type Api, ApiFailure } from "./api/client.ts";
 import { afterFailure, type Loaded } from "./api/loaded.ts";
-import { type ClusterWords, clusterWords, givenContext } from "./cluster.ts";
+import { type ClusterLabel, clusterLabel, givenContext } from "./cluster.ts";
 import { Connection, type ConnectionState } from "./live/connection.ts";
 import type { StreamEvent } from "./live/event-stream.ts";
 import { followRoute, type Route } from "./router.ts";
@@ -38,9 +38,9 @@ export class Store {
   readonly rows: Signal<Loaded<Rows>> = signal({ kind: "loading" });
   readonly me: Signal<Me | undefined> = signal(undefined);
   /** The cluster's display name; undefined until the first overview arrives. */
-  readonly cluster: ReadonlySignal<ClusterWords | undefined> = computed(() => {
+  readonly cluster: ReadonlySignal<ClusterLabel | undefined> = computed(() => {
     const state = this.overview.value;
-    return state.kind === "ready" ? clusterWords(state.value.cluster, givenContext(location.search)) : undefined;
+    return state.kind === "ready" ? clusterLabel(state.value.cluster, givenContext(location.search)) : undefined;
   });
   /** The daemon's controllers. Assumes the add-on controller until the first overview arrives. */
   readonly controllers: ReadonlySignal<Overview["controllers"]> = computed(() => {
@@ -106,18 +106,18 @@ export class Store {
     this.me.value = undefined;
     this.#askWho();
     this.#connection.retry();
-    this.#grow();
+    this.#bumpVersion();
     if (this.#rowsWanted) this.#fetchRows();
   }
 
-  say(tone: Toast["tone"], text: string): void {
+  showToast(tone: Toast["tone"], text: string): void {
     this.#toasted += 1;
     const id = this.#toasted;
     this.toasts.value = [...this.toasts.value, { id, tone, text }];
-    setTimeout(() => this.unsay(id), TOAST_MS);
+    setTimeout(() => this.dismissToast(id), TOAST_MS);
   }
 
-  unsay(id: number): void {
+  dismissToast(id: number): void {
     this.toasts.value = this.toasts.value.filter((toast) => toast.id !== id);
   }
 
@@ -128,7 +128,7 @@ export class Store {
       },
       (error: unknown) => {
         if (!(error instanceof ApiFailure) || error.kind !== "unauthenticated" || this.api.token === undefined) return;
-        this.say("bad", "The cluster rejected this token.");
+        this.showToast("bad", "The cluster rejected this token.");
         this.signIn(undefined);
       },
     );
@@ -164,7 +164,7 @@ export class Store {
         this.#clockSkew = Date.parse(live.overview.now) - Date.now();
         this.overview.value = { kind: "ready", value: live.overview };
         this.#tick();
-        this.#grow();
+        this.#bumpVersion();
         break;
       case "rows":
         this.#onRows(live.changed, live.removed);
@@ -172,7 +172,7 @@ export class Store {
       case "timeline":
         this.latest.value = live.entry;
         this.#onEntry(live.entry);
-        this.#grow();
+        this.#bumpVersion();
         break;
       case "reload":
         this.#onReload();
@@ -183,7 +183,7 @@ export class Store {
   }
 
   #onRows(changed: readonly ObjectRowView[], removed: readonly string[]): void {
-    this.#grow();
+    this.#bumpVersion();
     const before = this.rows.value;
     if (before.kind !== "ready") return;
     const rows = new Map(before.value);
@@ -202,12 +202,12 @@ export class Store {
 
   #onReload(): void {
     if (this.#rowsWanted) this.#fetchRows();
-    this.#grow();
+    this.#bumpVersion();
     this.#askWho();
   }
 
   /** Debounced, so that a burst of events causes only one refetch. */
-  #grow(): void {
+  #bumpVersion(): void {
     if (this.#versionDue) return;
     this.#versionDue = true;
     setTimeout(() => {

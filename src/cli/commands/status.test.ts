@@ -24,7 +24,7 @@ const report: StatusReport = {
 const why = 'Pod dns-x: CreateContainerConfigError: container dns: secret "token" not found';
 
 /** A fake daemon that reports this status, and no other until the command times out. */
-function saying(status: StatusReport): Partial<Operations> {
+function withStatus(status: StatusReport): Partial<Operations> {
   return {
     status: () => Promise.reject(new KeelsonError("NotFound", "none yet")),
     explainStatus: async (_, asked) => ({
@@ -82,13 +82,13 @@ describe("keelson wait", () => {
       text: "db is waiting for the pre-upgrade hook Job up",
     },
   ])("reports $what on timeout, with exit code 4", async ({ status, text }) => {
-    const ran = await runCli(["wait", "--timeout", "10ms"], { operations: saying(status) });
+    const ran = await runCli(["wait", "--timeout", "10ms"], { operations: withStatus(status) });
 
     expect(ran).toEqual({ code: 4, out: "", err: `keelson: not ready within 10ms: ${text}\n` });
   });
 
   it("treats in-sync objects as converged, ready or not", async () => {
-    const ran = await runCli(["wait", "--for", "converged", "--timeout", "5s"], { operations: saying(report) });
+    const ran = await runCli(["wait", "--for", "converged", "--timeout", "5s"], { operations: withStatus(report) });
 
     expect(ran).toMatchObject({ code: 0, out: expect.stringMatching(/^Phase: +unhealthy$/m) });
   });
@@ -97,7 +97,7 @@ describe("keelson wait", () => {
 describe("keelson status --watch", () => {
   it("adds on a terminal why Pods do not start, once that is known", async () => {
     const end = new AbortController();
-    const operations = saying(report);
+    const operations = withStatus(report);
     const explainStatus: Operations["explainStatus"] = async (settings, asked, io) => {
       setImmediate(() => end.abort());
       return operations.explainStatus?.(settings, asked, io) ?? asked;

@@ -146,15 +146,15 @@ async function execute(
 ): Promise<void> {
   const { desired } = step;
   const started = clock.monotonic();
-  const tell = (result: AdmissionResult): void =>
+  const record = (result: AdmissionResult): void =>
     note?.(admissionEntry(step, { ...result, ms: clock.monotonic() - started, at: clock.now() }));
   try {
     const { outcome, live } = await executeStep(cluster, step, signal);
-    if (outcome !== "unchanged" && outcome !== "skipped") tell({ outcome, uid: live?.uid, error: undefined });
+    if (outcome !== "unchanged" && outcome !== "skipped") record({ outcome, uid: live?.uid, error: undefined });
     const fields = { object: describeRef(desired.ref), file: desired.origin.file };
     if (outcome === "created") log.info("Admission control {object} created from {file}", fields);
   } catch (error) {
-    if (error instanceof KeelsonError && !isAborted(error)) tell({ outcome: "failed", uid: undefined, error });
+    if (error instanceof KeelsonError && !isAborted(error)) record({ outcome: "failed", uid: undefined, error });
     throw error;
   }
 }

@@ -80,7 +80,7 @@ export function knownObjects(all: readonly DesiredObject[], records: readonly Li
     all.map((object): [string, ObjectRow] => {
       const record = records.find(({ key }) => key === object.key);
       const nothing = { baseline: undefined, pausedUntil: undefined, former: undefined, failure: undefined };
-      const told = {
+      const flags = {
         wasThere: true,
         isDone: false,
         isKnown: true,
@@ -88,7 +88,7 @@ export function knownObjects(all: readonly DesiredObject[], records: readonly Li
         contest: undefined,
         decision: { kind: "converged" } as const,
       };
-      return [object.key, { key: object.key, desired: object, live: record, ...nothing, ...told }];
+      return [object.key, { key: object.key, desired: object, live: record, ...nothing, ...flags }];
     }),
   );
   return {

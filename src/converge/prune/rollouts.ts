@@ -22,7 +22,7 @@ const WORKLOADS = [
 /** The kinds that are listed to find unfinished rollouts. */
 export const ROLLOUT_KINDS: readonly ApiResource[] = [PODS, ...WORKLOADS];
 /** Deletes within this many milliseconds share one scan of a namespace. */
-const ONE_LOOK_MS = 500;
+const SHARE_SCAN_MS = 500;
 
 /**
  * Whether Pods may need an object of this kind to start. During a rollout, the old Pods must still be able to restart.
@@ -35,21 +35,21 @@ export function isMounted({ group, kind }: GroupKind): boolean {
 export class Rollouts {
   readonly #ports: RolloutsPorts;
   /** By namespace. */
-  readonly #looks: Singleflight<Mentions>;
+  readonly #scans: Singleflight<Mentions>;
 
   constructor(ports: RolloutsPorts) {
     this.#ports = ports;
-    this.#looks = new Singleflight(ports.clock, ONE_LOOK_MS);
+    this.#scans = new Singleflight(ports.clock, SHARE_SCAN_MS);
   }
 
   /** The rollout that still needs a ConfigMap or Secret; undefined if there is none. */
   async needing({ kind, namespace, name }: ObjectRef, signal: AbortSignal): Promise<Obstacle | undefined> {
-    const mentions = await this.#looks.run(namespace, signal, () => this.#look(namespace, signal));
+    const mentions = await this.#scans.run(namespace, signal, () => this.#scan(namespace, signal));
     const reason = mentions.get(`${kind}/${name}`);
     return reason === undefined ? undefined : { reason, isPassing: true, isConfirmable: false };
   }
 
-  async #look(namespace: string, signal: AbortSignal): Promise<Mentions> {
+  async #scan(namespace: string, signal: AbortSignal): Promise<Mentions> {
     const mentions = new Map<string, string>();
     for await (const workload of this.#rollingOut(namespace, signal)) {
       const text = `the rollout of ${workload.kind} ${workload.metadata.name} is not done, and its Pods use it`;

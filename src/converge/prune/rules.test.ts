@@ -31,8 +31,8 @@ function leftBeside(broken: readonly string[], isEmpty = false): Inventory {
 }
 
 /** A source with only this evidence. */
-function saying(said: Partial<RemovalEvidence>): RemovalEvidence {
-  return { protectedBy: () => undefined, doubtOf: () => undefined, restlessUntil: () => 0, ...said };
+function evidenceWith(changes: Partial<RemovalEvidence>): RemovalEvidence {
+  return { protectedBy: () => undefined, doubtOf: () => undefined, restlessUntil: () => 0, ...changes };
 }
 
 /**
@@ -106,7 +106,7 @@ const rows: readonly Row[] = [
     filter: "unresolved",
     verdict: "keep",
     isConfirmable: true,
-    context: { source: saying({ protectedBy: () => "a.yaml:3 cannot be resolved" }) },
+    context: { source: evidenceWith({ protectedBy: () => "a.yaml:3 cannot be resolved" }) },
   },
   {
     row: "behind an unreadable document",
@@ -127,7 +127,7 @@ const rows: readonly Row[] = [
     filter: "doubtful-source",
     verdict: "keep",
     isConfirmable: true,
-    context: { source: saying({ doubtOf: () => "a.yaml declares nothing" }) },
+    context: { source: evidenceWith({ doubtOf: () => "a.yaml declares nothing" }) },
   },
   {
     row: "left a moment ago",
@@ -380,7 +380,7 @@ describe("judgePrune", () => {
   });
 
   it("waits while the source keeps changing", () => {
-    const source = saying({ restlessUntil: () => 3_600_500 });
+    const source = evidenceWith({ restlessUntil: () => 3_600_500 });
 
     expect(judgePrune(live({}), pruneContext({ source }))?.verdict).toEqual({ kind: "wait", untilMs: 3_600_500 });
   });

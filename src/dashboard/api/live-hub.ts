@@ -31,7 +31,7 @@ export class LiveHub {
   readonly #pages: Set<Page> = new Set();
   #unsubscribe: () => void = () => {};
   /** The rows as last sent to the pages. */
-  #told: Map<string, ObjectRowView> = new Map();
+  #sentRows: Map<string, ObjectRowView> = new Map();
   #cancelTurn: (() => void) | undefined;
   #tookMs = 0;
 
@@ -75,7 +75,7 @@ export class LiveHub {
   }
 
   #open(): void {
-    this.#told = new Map(this.#source.rows().map((row) => [row.key, row]));
+    this.#sentRows = new Map(this.#source.rows().map((row) => [row.key, row]));
     this.#unsubscribe = this.#source.subscribe({
       onEntry: (entry) => this.#onEntry(entry),
       onStatus: () => this.#soon(),
@@ -86,11 +86,11 @@ export class LiveHub {
     this.#unsubscribe();
     this.#cancelTurn?.();
     this.#cancelTurn = undefined;
-    this.#told = new Map();
+    this.#sentRows = new Map();
   }
 
   #onEntry(entry: TimelineEntry): void {
-    this.#tell({ kind: "timeline", entry });
+    this.#broadcast({ kind: "timeline", entry });
     this.#soon();
   }
 
@@ -100,14 +100,14 @@ export class LiveHub {
     this.#cancelTurn = this.#clock.after(delay, () => {
       this.#cancelTurn = undefined;
       const started = this.#clock.monotonic();
-      this.#tellRows();
-      this.#tell({ kind: "overview", overview: this.#source.overview() });
+      this.#broadcastRows();
+      this.#broadcast({ kind: "overview", overview: this.#source.overview() });
       this.#tookMs = this.#clock.monotonic() - started;
     });
   }
 
-  #tellRows(): void {
-    const before = this.#told;
+  #broadcastRows(): void {
+    const before = this.#sentRows;
     const now = new Map<string, ObjectRowView>();
     const changed: ObjectRowView[] = [];
     for (const row of this.#source.rows()) {
@@ -117,12 +117,14 @@ export class LiveHub {
       if (!isSame) changed.push(row);
     }
     const removed = [...before.keys()].filter((key) => !now.has(key));
-    this.#told = now;
+    this.#sentRows = now;
     if (changed.length + removed.length === 0) return;
-    this.#tell(changed.length + removed.length > MAX_ROWS ? { kind: "reload" } : { kind: "rows", changed, removed });
+    this.#broadcast(
+      changed.length + removed.length > MAX_ROWS ? { kind: "reload" } : { kind: "rows", changed, removed },
+    );
   }
 
-  #tell(event: LiveEvent): void {
+  #broadcast(event: LiveEvent): void {
     for (const page of this.#pages) push(page, event);
   }
 }

@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { afterEach, expect, it } from "vitest";
 import { systemClock } from "../../async/index.ts";
 import { SelfSignedCertificate } from "../../http/index.ts";
-import { startFront } from "./dashboard-front.ts";
+import { startProxy } from "./dashboard-front.ts";
 
 let stop = new AbortController();
 afterEach(() => stop.abort());
@@ -23,7 +23,7 @@ async function startPod(): Promise<number> {
 async function front(token: string | undefined) {
   stop = new AbortController();
   const options = { port: 0, context: "prod", token, signal: stop.signal };
-  return startFront({ port: await startPod(), scheme: "https" }, options);
+  return startProxy({ port: await startPod(), scheme: "https" }, options);
 }
 
 it("proxies plain HTTP to a Pod's HTTPS without changing the request", async () => {

@@ -11,7 +11,7 @@ export interface Forwarded {
 }
 
 /** Options of the local proxy. */
-export interface FrontOptions {
+export interface ProxyOptions {
   /** The local port; 0 for any free port. */
   readonly port: number;
   /** The kubeconfig context, which is put in the page's URL. */
@@ -35,7 +35,7 @@ export interface DashboardAddress {
  * Pod's self-signed certificate. It need not be verified, because the tunnel to the Pod goes through the authenticated
  * API server.
  */
-export async function startFront(forwarded: Forwarded, options: FrontOptions): Promise<DashboardAddress> {
+export async function startProxy(forwarded: Forwarded, options: ProxyOptions): Promise<DashboardAddress> {
   const { context, token, signal } = options;
   const page = context === undefined ? "/" : `/?${new URLSearchParams({ context })}`;
   // Every local process could read a token on the browser's command line, so the browser gets a single-use path.

@@ -10,7 +10,7 @@ import { readStatus, requestToken, sriovNamespace } from "../../operations/index
 import type { OperationIo } from "../../setup/index.ts";
 import { loadCluster, withClient } from "../../setup/index.ts";
 import type { DashboardAddress } from "./dashboard-front.ts";
-import { startFront } from "./dashboard-front.ts";
+import { startProxy } from "./dashboard-front.ts";
 import { type DashboardPod, dashboardPod, directionsTo } from "./dashboard-pod.ts";
 
 /** Options of `keelson dashboard`. */
@@ -59,7 +59,7 @@ export async function openDashboard(settings: Settings, options: OpenDashboardOp
   const { context } = config;
   const { signal } = io;
   const onForwarded = async (port: number): Promise<void> =>
-    options.onReady(await startFront({ port, scheme: pod.scheme }, { port: options.port, context, token, signal }));
+    options.onReady(await startProxy({ port, scheme: pod.scheme }, { port: options.port, context, token, signal }));
   await forward(pod, settings.kubectl, { onForwarded, io });
 }
 

@@ -35,10 +35,10 @@ export function holdOf({ addon, revision, since, by, reason, waiting, refused, a
 }
 
 function pauseFrom({ addon, object, file, until, by, reason }: PauseReport): readonly PauseView[] {
-  const said = { until, by: shortText(by, 200), ...(reason === undefined ? {} : { reason: shortText(reason) }) };
-  if (addon !== undefined) return [{ target: { kind: "addon", addon }, ...said }];
-  if (object !== undefined) return [{ target: { kind: "object", key: refKey(object) }, ...said }];
-  return file === undefined ? [] : [{ target: { kind: "file", file }, ...said }];
+  const fields = { until, by: shortText(by, 200), ...(reason === undefined ? {} : { reason: shortText(reason) }) };
+  if (addon !== undefined) return [{ target: { kind: "addon", addon }, ...fields }];
+  if (object !== undefined) return [{ target: { kind: "object", key: refKey(object) }, ...fields }];
+  return file === undefined ? [] : [{ target: { kind: "file", file }, ...fields }];
 }
 
 /** The pause that covers an object, if any. */
@@ -53,7 +53,7 @@ export function isTargeted({ key, origin, manifest }: DesiredObject, target: Pau
 }
 
 /** Describes a pause for users. */
-export function pauseWords({ by, until, reason }: PauseView): string {
+export function describePause({ by, until, reason }: PauseView): string {
   const who = by === undefined ? "" : ` by ${by}`;
   return `paused${who} until ${until}${reason === undefined || reason === "" ? "" : `: ${reason}`}`;
 }

@@ -33,7 +33,7 @@ export interface OverviewInput {
 const MAX_ATTENTION = 20;
 const MAX_PROBLEMS = 200;
 const MAX_HELD = 200;
-const NEEDS_A_LOOK: ReadonlySet<ObjectState> = new Set(["failed", "fighting", "blocked"]);
+const NEEDS_ATTENTION: ReadonlySet<ObjectState> = new Set(["failed", "fighting", "blocked"]);
 const PHASES: ReadonlySet<string> = new Set<PhaseView>([
   "starting",
   "waiting",
@@ -79,9 +79,9 @@ export function overviewOf(input: OverviewInput): Overview {
 /** Causes first: a workload that does not run, such as a webhook, is often why other objects cannot be applied. */
 function attentionOf(rows: readonly ObjectRowView[], { objects }: StatusReport): readonly AttentionRow[] {
   const troubled = rows
-    .filter(({ state }) => NEEDS_A_LOOK.has(state))
+    .filter(({ state }) => NEEDS_ATTENTION.has(state))
     .sort((a, b) => OBJECT_STATES.indexOf(a.state) - OBJECT_STATES.indexOf(b.state));
-  const unhealthy = rows.filter((row) => !NEEDS_A_LOOK.has(row.state) && isUnhealthy(row));
+  const unhealthy = rows.filter((row) => !NEEDS_ATTENTION.has(row.state) && isUnhealthy(row));
   const workloads = unhealthy.filter((row) => workloadResource(row) !== undefined).slice(0, MAX_ATTENTION / 2);
   const shown = [...new Set([...workloads, ...troubled, ...unhealthy])].slice(0, MAX_ATTENTION);
   const beginnings = new Map(objects.map(({ object, since }) => [refKey(object), since]));

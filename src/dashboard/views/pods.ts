@@ -33,15 +33,15 @@ export async function readPods(
   const projected = pods.map(projectPod).sort(byUrgency);
   const [worst] = projected;
   const unreadable: string[] = [];
-  const orSay = <T>(what: string, reading: Promise<T>): Promise<T | undefined> =>
+  const orNote = <T>(what: string, reading: Promise<T>): Promise<T | undefined> =>
     reading.catch((error: unknown) => {
       if (isAborted(error)) throw error;
       unreadable.push(`${what}: ${shortText(messageOf(error))}`);
       return undefined;
     });
   const [events, log] = await Promise.all([
-    orSay("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
-    worst === undefined ? undefined : orSay("log", readLog(client, worst, { signal, isHook })),
+    orNote("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
+    worst === undefined ? undefined : orNote("log", readLog(client, worst, { signal, isHook })),
   ]);
   // Add only the evidence that is still missing, so that the cause is not stated twice.
   const next = nextEvidence({ workload, pods })?.kind;

@@ -39,19 +39,19 @@ interface Shown {
 function rowOf(known: Known, { state, message }: Shown): ObjectRowView {
   const { key, desired, live } = known;
   const ref = desired?.ref ?? live?.ref;
-  const said = message === "" && desired !== undefined ? (live?.unready ?? "") : message;
+  const shownMessage = message === "" && desired !== undefined ? (live?.unready ?? "") : message;
   return {
-    ...nameOf(ref ?? NOBODY),
+    ...nameOf(ref ?? EMPTY_REF),
     key,
     ...(desired === undefined ? {} : { mode: desired.mode, addon: addonOf(desired.manifest) }),
     state,
     readiness: readinessIn(known) ?? "Unknown",
-    ...(said === "" ? {} : { message: shortText(said) }),
+    ...(shownMessage === "" ? {} : { message: shortText(shownMessage) }),
     ...desired?.origin,
   };
 }
 
-const NOBODY: ObjectRef = { group: "", kind: "", namespace: "", name: "" };
+const EMPTY_REF: ObjectRef = { group: "", kind: "", namespace: "", name: "" };
 
 function shownAs(key: string, standing: Standing, paused?: string): Shown {
   if (paused !== undefined) return { state: "paused", message: paused };

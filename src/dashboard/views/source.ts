@@ -14,7 +14,7 @@ import type { SriovStatus } from "../api/sriov-types.ts";
 import type { PhaseView } from "../api/state-types.ts";
 import { addonDetailOf, findHook } from "./addon-detail.ts";
 import { addonsOf } from "./addons.ts";
-import { type ControlView, controlOf, pauseOf, pauseWords } from "./control.ts";
+import { type ControlView, controlOf, describePause, pauseOf } from "./control.ts";
 import { readDetail } from "./detail.ts";
 import type { DashboardHistory } from "./history.ts";
 import { overviewOf, phaseOf } from "./overview.ts";
@@ -181,7 +181,7 @@ export class DashboardData implements DashboardSource, Spectator {
     const control = this.#control(view);
     return rowsOf(view.engine, (desired) => {
       const pause = control.pauses.length === 0 ? undefined : pauseOf(control, desired);
-      return pause === undefined ? undefined : pauseWords(pause);
+      return pause === undefined ? undefined : describePause(pause);
     });
   }
 

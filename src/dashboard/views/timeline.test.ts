@@ -39,9 +39,9 @@ describe("Timeline", () => {
     timeline.add(entry("dns"));
     timeline.add(edited("7", 1));
 
-    const told = timeline.add(edited("9", 2));
+    const added = timeline.add(edited("9", 2));
 
-    expect(told).toMatchObject({ id: 1, repeated: { times: 3, since: at }, changes: [{ before: "9" }] });
+    expect(added).toMatchObject({ id: 1, repeated: { times: 3, since: at }, changes: [{ before: "9" }] });
     expect(timeline.newest(10).map(({ key }) => key)).toEqual(["web", "dns"]);
   });
 

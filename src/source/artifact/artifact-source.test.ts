@@ -118,10 +118,10 @@ describe("a registry that fails", () => {
     await source.load(signal);
     registry.intercept = () => true;
 
-    const looked = source.look(signal);
+    const loading = source.look(signal);
     await clock.advance(10_000);
 
-    expectKept(await looked, "has not responded");
+    expectKept(await loading, "has not responded");
   });
 
   it("gets one request per interval while the tag is unchanged, and none before its Retry-After", async () => {

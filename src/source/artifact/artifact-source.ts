@@ -17,7 +17,7 @@ export interface ArtifactSourceOptions extends PullerOptions {
 }
 
 /** How long a start, a new leader or a prune waits for the registry. The check continues afterwards. */
-const PATIENCE_MS = 10_000;
+const PULL_WAIT_MS = 10_000;
 const MAX_RETRY_AFTER_MS = 15 * 60_000;
 
 /** An OCI artifact as the add-on directory. Every snapshot has the files of exactly one artifact. */
@@ -49,13 +49,13 @@ export class ArtifactSource implements Source {
   async look(signal: AbortSignal): Promise<ManifestSnapshot> {
     const checked = this.#check(signal);
     const { controller, unlink } = linkedController(signal);
-    const late = this.#options.clock.sleep(PATIENCE_MS, controller.signal).then(() => true);
+    const late = this.#options.clock.sleep(PULL_WAIT_MS, controller.signal).then(() => true);
     const isLate = await Promise.race([checked, late]).finally(() => {
       controller.abort();
       unlink();
     });
     if (isLate === true) {
-      this.#puller.failure ??= { error: unavailable(`the registry has not responded within ${PATIENCE_MS / 1000} s`) };
+      this.#puller.failure ??= { error: unavailable(`the registry has not responded within ${PULL_WAIT_MS / 1000} s`) };
       checked.then(() => this.#publish(signal)).catch(() => {});
     }
     return this.#publish(signal);

@@ -68,9 +68,9 @@ export class Login {
   /** Builds the error for a failed response, with the server's reason and what to do. */
   errorOf(reply: Reply, server: string): KeelsonError {
     const { status, body, retryAfterMs } = reply;
-    const said = this.describe({ status, body });
-    if (isRefusal(reply)) return unavailable(`${server} denies access (${said}): ${this.#advice}`, retryAfterMs);
-    const what = status === 429 ? `limits requests (${said}): raise --interval` : `responds with ${said}`;
+    const description = this.describe({ status, body });
+    if (isRefusal(reply)) return unavailable(`${server} denies access (${description}): ${this.#advice}`, retryAfterMs);
+    const what = status === 429 ? `limits requests (${description}): raise --interval` : `responds with ${description}`;
     return unavailable(`${server} ${what}`, retryAfterMs);
   }
 

@@ -11,12 +11,12 @@ const MIN_SECRET = 4;
  * @param secrets are removed, because a server may echo the request
  */
 export function describeResponse(status: number, body: Buffer | undefined, secrets: readonly string[]): string {
-  const said = secrets
+  const redacted = secrets
     .filter((secret) => secret.length >= MIN_SECRET)
     .reduce((text, secret) => text.replaceAll(secret, "***"), reasonIn(body?.toString() ?? ""))
     .replace(/[\s\p{Cc}]+/gu, " ")
     .trim();
-  const shortened = said.length > MAX_REASON ? `${said.slice(0, MAX_REASON)}…` : said;
+  const shortened = redacted.length > MAX_REASON ? `${redacted.slice(0, MAX_REASON)}…` : redacted;
   return `HTTP ${status}${shortened && `: "${shortened}"`}`;
 }
 

@@ -51,7 +51,7 @@ export class Registry {
   readonly #transport: Transport;
   readonly #login: Login;
   /** For the targets of redirects, by origin. They have no credentials. */
-  readonly #strangers: Map<string, Login> = new Map();
+  readonly #anonymousLogins: Map<string, Login> = new Map();
   #headFrom = Number.NEGATIVE_INFINITY;
 
   constructor(options: RegistryOptions, warn: (message: string) => void) {
@@ -142,7 +142,7 @@ export class Registry {
   close(): void {
     this.#transport.close();
     this.#login.rest();
-    this.#strangers.clear();
+    this.#anonymousLogins.clear();
   }
 
   /** Undefined if the connection broke. @throws KeelsonError if the registry asks for a pause */
@@ -177,8 +177,8 @@ export class Registry {
   #loginFor(url: URL): Login {
     if (this.#transport.isRegistry(url)) return this.#login;
     const login =
-      this.#strangers.get(url.origin) ?? new Login({ ...this.#options, config: undefined }, this.#transport);
-    this.#strangers.set(url.origin, login);
+      this.#anonymousLogins.get(url.origin) ?? new Login({ ...this.#options, config: undefined }, this.#transport);
+    this.#anonymousLogins.set(url.origin, login);
     return login;
   }
 

@@ -47,17 +47,18 @@ export function runSops(
 
 function failureOf(program: string, code: unknown, stderr: string): KeelsonError {
   const noKey = (why: string): KeelsonError => new KeelsonError("NoDecryptionKey", `it is encrypted, and ${why}`);
-  const said = stderr
+  const detail = stderr
     .replace(/^Failed to get the data key.*|Recovery failed[\s\S]*/g, "")
     .replace(/[\s|]+/g, " ")
     .trim()
     .slice(0, 400);
-  if (code === NO_KEY) return noKey(`sops has no key for it: provide one, for example in SOPS_AGE_KEY_FILE (${said})`);
+  if (code === NO_KEY)
+    return noKey(`sops has no key for it: provide one, for example in SOPS_AGE_KEY_FILE (${detail})`);
   if (code === "ENOENT" || code === "EACCES")
     return noKey(`${program} cannot be run (${code}): install sops 3.10 or newer on PATH, or set KEELSON_SOPS`);
   if (code === null) return noKey(`sops was killed, or took over ${WITHIN_MS / 1000} s: check its key service`);
   // For a wrong MAC, sops prints a hash of the plain text.
-  const why = TAMPERED.includes(code) ? "it was changed after it was encrypted" : `sops failed (${code}): ${said}`;
+  const why = TAMPERED.includes(code) ? "it was changed after it was encrypted" : `sops failed (${code}): ${detail}`;
   return new KeelsonError(
     "Unreadable",
     `it cannot be decrypted, because ${why}: restore it, and change it with sops edit`,

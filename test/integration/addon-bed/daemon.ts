@@ -209,7 +209,7 @@ const state: JournalState = {
   buffered: 0,
   lost: 0,
   gaps: 0,
-  trouble: undefined,
+  writeError: undefined,
   path: undefined,
   tail: undefined,
 };

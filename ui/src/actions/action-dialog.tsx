@@ -28,7 +28,7 @@ export function ActionDialog({ request: first }: { readonly request: ActionReque
     failure.value = "";
     try {
       const { message } = await store.api.act({ request: request.value, digest });
-      store.say("good", message);
+      store.showToast("good", message);
       store.dialog.value = undefined;
     } catch (error) {
       failure.value = error instanceof Error ? error.message : String(error);

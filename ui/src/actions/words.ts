@@ -2,14 +2,14 @@ import type { ActionPreview, ActionRequest } from "../../../src/dashboard/api/ac
 import { oneLine } from "../format.ts";
 
 /** An action's dialog title and button label, and whether it is destructive. */
-export interface ActionWords {
+export interface ActionTexts {
   readonly title: string;
   readonly verb: string;
   readonly isDangerous: boolean;
 }
 
 /** The labels for an action. */
-export function wordsOf(request: ActionRequest, preview?: ActionPreview): ActionWords {
+export function wordsOf(request: ActionRequest, preview?: ActionPreview): ActionTexts {
   switch (request.kind) {
     case "rollback":
       return {

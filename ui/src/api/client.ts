@@ -138,8 +138,8 @@ export class Api {
 }
 
 async function failureOf(response: Response): Promise<ApiFailure> {
-  const said = await response.text().catch(() => "");
-  const message = messageIn(said) ?? `The server returned HTTP ${response.status}.`;
+  const bodyText = await response.text().catch(() => "");
+  const message = messageIn(bodyText) ?? `The server returned HTTP ${response.status}.`;
   if (response.status === 401) return new ApiFailure("unauthenticated", message);
   if (response.status === 404) return new ApiFailure("absent", message);
   return new ApiFailure(response.status === 403 ? "forbidden" : "failed", message);

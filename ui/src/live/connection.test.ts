@@ -4,11 +4,11 @@ import type { StreamEvent } from "./event-stream.ts";
 
 /** A fake stream that the test writes to. */
 class Line implements AsyncIterable<string> {
-  #say: (said: IteratorResult<string>) => void = () => {};
+  #resolveNext: (result: IteratorResult<string>) => void = () => {};
   #fail: (error: unknown) => void = () => {};
-  readonly #said: (IteratorResult<string> | Error)[] = [];
+  readonly #queued: (IteratorResult<string> | Error)[] = [];
 
-  say(text: string): void {
+  send(text: string): void {
     this.#push({ done: false, value: text });
   }
   end(): void {
@@ -17,23 +17,23 @@ class Line implements AsyncIterable<string> {
   break(error: Error): void {
     this.#push(error);
   }
-  #push(said: IteratorResult<string> | Error): void {
-    this.#said.push(said);
-    this.#say({ done: false, value: "" });
+  #push(result: IteratorResult<string> | Error): void {
+    this.#queued.push(result);
+    this.#resolveNext({ done: false, value: "" });
   }
   [Symbol.asyncIterator](): AsyncIterator<string> {
     return { next: () => this.#next() };
   }
   async #next(): Promise<IteratorResult<string>> {
-    while (this.#said.length === 0) {
+    while (this.#queued.length === 0) {
       await new Promise((resolve, reject) => {
-        this.#say = resolve;
+        this.#resolveNext = resolve;
         this.#fail = reject;
       });
     }
-    const said = this.#said.shift();
-    if (said instanceof Error) throw said;
-    return said ?? { done: true, value: undefined };
+    const result = this.#queued.shift();
+    if (result instanceof Error) throw result;
+    return result ?? { done: true, value: undefined };
   }
   abort(error: unknown): void {
     this.#fail(error);
@@ -104,7 +104,7 @@ describe("Connection", () => {
     bed.lines.push(line);
     const { stop } = start(bed);
 
-    line.say("event: reload\ndata: {}\n\n");
+    line.send("event: reload\ndata: {}\n\n");
 
     await until(() => bed.events.length === 1);
     expect(bed.kinds).toEqual(["live"]);
@@ -117,7 +117,7 @@ describe("Connection", () => {
     bed.lines.push(first);
     const { stop } = start(bed);
 
-    first.say(": hello\n\n");
+    first.send(": hello\n\n");
     first.end();
 
     await until(() => bed.opened === 2);
@@ -163,7 +163,7 @@ describe("Connection", () => {
     const line = new Line();
     bed.lines.push(line);
     const { stop } = start(bed);
-    line.say(": hello\n\n");
+    line.send(": hello\n\n");
     await until(() => bed.kinds.includes("live"));
 
     bed.sleeps.find(({ ms }) => ms === SILENCE_MS)?.ring();

@@ -68,19 +68,19 @@ export class Connection {
     const attempt = new AbortController();
     const stop = (): void => attempt.abort();
     signal.addEventListener("abort", stop, { once: true });
-    let hasTold = false;
+    let hasReceived = false;
     try {
       const watchdog = new Watchdog(this.#ports, attempt);
       const parser = new EventStreamParser();
       watchdog.feed();
       for await (const text of await this.#ports.open(attempt.signal)) {
         watchdog.feed();
-        hasTold = true;
+        hasReceived = true;
         this.#failures = 0;
-        this.#become({ kind: "live", since: this.#ports.now() });
+        this.#setState({ kind: "live", since: this.#ports.now() });
         for (const event of parser.push(text)) this.#ports.onEvent(event);
       }
-      return hasTold ? undefined : new Error("the server ended the connection");
+      return hasReceived ? undefined : new Error("the server ended the connection");
     } catch (error) {
       return error instanceof Error ? error : new Error(String(error));
     } finally {
@@ -96,19 +96,19 @@ export class Connection {
     this.#wake = end;
     signal.addEventListener("abort", end, { once: true });
     if (failure instanceof StreamRefused) {
-      this.#become({ kind: "refused", since: now(), reason: failure.message });
+      this.#setState({ kind: "refused", since: now(), reason: failure.message });
       await sleep(Number.POSITIVE_INFINITY, waiting.signal);
     } else {
       const delay = Math.min(LONGEST_DELAY_MS, FIRST_DELAY_MS * 2 ** this.#failures) * (0.75 + random() / 4);
       this.#failures += 1;
-      this.#become({ kind: "lost", since: now(), reason: failure.message, retryAt: now() + delay });
+      this.#setState({ kind: "lost", since: now(), reason: failure.message, retryAt: now() + delay });
       await sleep(delay, waiting.signal);
     }
     signal.removeEventListener("abort", end);
   }
 
   /** Changes the state. If its kind stays the same, `since` is kept. */
-  #become(state: ConnectionState): void {
+  #setState(state: ConnectionState): void {
     const before = this.#state;
     if (before.kind === "live" && state.kind === "live") return;
     this.#state = before.kind === state.kind ? { ...state, since: before.since } : state;

@@ -12,7 +12,7 @@ export function Toasts(): JSX.Element {
         <div key={id} class={`toast tone-${tone}`}>
           <Icon name={tone} />
           <span>{oneLine(readable(text), 400)}</span>
-          <button type="button" class="icon-button" aria-label="Dismiss" onClick={() => store.unsay(id)}>
+          <button type="button" class="icon-button" aria-label="Dismiss" onClick={() => store.dismissToast(id)}>
             <Icon name="close" />
           </button>
         </div>

@@ -41,7 +41,7 @@ function scaledMessage(manifest: ManifestObject, scaled: ReadonlyMap<string, str
 /**
  * Advice for a conflict with a known controller, which will always set the field again. Undefined if it may be a user.
  */
-export function knownRival(path: string, manager: string, subresource = ""): string | undefined {
+export function adviceForKnownManager(path: string, manager: string, subresource = ""): string | undefined {
   // Check the manager too, because `kubectl scale` also writes to this subresource.
   if (path === "spec.replicas" && subresource === "scale" && manager === "kube-controller-manager")
     return "an autoscaler scales it: leave spec.replicas out of the manifest";
@@ -55,6 +55,6 @@ export function adviceOn(over: Fight["over"]): string {
   if (over.kind === "object")
     return "remove it from the directory, or find the client in the API server's audit log (a token Secret is deleted if its ServiceAccount is missing)";
   const { path, manager, subresource } = over;
-  const known = knownRival(path, manager, subresource);
+  const known = adviceForKnownManager(path, manager, subresource);
   return known ?? `leave ${path} out of the manifest, or stop ${manager} from setting it`;
 }

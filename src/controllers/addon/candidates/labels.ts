@@ -59,8 +59,10 @@ function hintFor(labels: Readonly<Record<string, string>>): string | undefined {
   if (service !== undefined && service !== "false") {
     return `label ${CLUSTER_SERVICE_LABEL}=${JSON.stringify(service)} has no effect: use "true"`;
   }
-  const slip = Object.keys(labels).find((key) => key !== MODE_LABEL && editDistance(key, MODE_LABEL) <= 3);
-  return slip === undefined ? undefined : `label ${JSON.stringify(slip)} has no effect: did you mean ${MODE_LABEL}?`;
+  const misspelled = Object.keys(labels).find((key) => key !== MODE_LABEL && editDistance(key, MODE_LABEL) <= 3);
+  return misspelled === undefined
+    ? undefined
+    : `label ${JSON.stringify(misspelled)} has no effect: did you mean ${MODE_LABEL}?`;
 }
 
 /** An object without a label that selects it. */

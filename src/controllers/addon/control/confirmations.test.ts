@@ -16,26 +16,26 @@ function bed(held: readonly ReturnType<typeof kept>[]) {
     confirm: (uids: readonly string[]) => void confirmed.push(uids),
   };
   const confirmations = new Confirmations({ engine, clock, log, changeLog: new ChangeLog(log), onConfirmed: () => {} });
-  const say = (digest: string, at: number): void =>
+  const confirmWith = (digest: string, at: number): void =>
     confirmations.onControl({ ...EMPTY_CONTROL, confirmation: { digest, at, by: "alice" } });
-  return { clock, lines, confirmed, say };
+  return { clock, lines, confirmed, say: confirmWith };
 }
 
 it("accepts a confirmation of the held list, even one from before a restart", () => {
   const held = [kept("a")];
-  const { clock, confirmed, say } = bed(held);
+  const { clock, confirmed, say: confirmWith } = bed(held);
 
-  say(heldDigest(held) ?? "", clock.now() - 1_000);
+  confirmWith(heldDigest(held) ?? "", clock.now() - 1_000);
 
   expect(confirmed).toEqual([["uid-a"]]);
 });
 
 it("warns of a confirmation of another list, but not after a restart if it was accepted before", () => {
-  const { clock, lines, confirmed, say } = bed([]);
+  const { clock, lines, confirmed, say: confirmWith } = bed([]);
 
-  say("v1:long-ago", clock.now() - 1_000);
+  confirmWith("v1:long-ago", clock.now() - 1_000);
   expect(lines).toEqual([]);
-  say("v1:now", clock.now());
+  confirmWith("v1:now", clock.now());
 
   expect(lines.join("")).toMatch(/confirmation v1:now is ignored: nothing is held/);
   expect(confirmed).toEqual([]);

@@ -12,10 +12,10 @@ const FILE: PauseTarget = { kind: "file", file: "a.yaml" };
 
 function bed() {
   const clock = new ManualClock();
-  const told: (PausedUntil | undefined)[] = [];
+  const notified: (PausedUntil | undefined)[] = [];
   const changes: string[] = [];
   const pauses = new Pauses({
-    engine: { setPauses: (until) => told.push(until), desired: desiredSet([]) },
+    engine: { setPauses: (until) => notified.push(until), desired: desiredSet([]) },
     clock,
     log: silentLogger,
     onChange: ({ kind, pause }) => changes.push(`${kind} ${pause.target.kind}`),
@@ -27,12 +27,12 @@ function bed() {
     at: clock.now(),
     reason: undefined,
   });
-  return { clock, told, changes, pauses, pause };
+  return { clock, told: notified, changes, pauses, pause };
 }
 
 describe("Pauses", () => {
   it("expire by themselves", async () => {
-    const { clock, told, changes, pauses, pause } = bed();
+    const { clock, told: notified, changes, pauses, pause } = bed();
 
     pauses.set([pause(OBJECT, 1_000), pause(FILE, 5_000)]);
     await clock.advance(1_000);
@@ -40,7 +40,7 @@ describe("Pauses", () => {
     await clock.advance(4_000);
 
     expect(changes).toEqual(["began object", "began file", "over object", "over file"]);
-    expect(told.at(-1)).toBeUndefined();
+    expect(notified.at(-1)).toBeUndefined();
   });
 
   it("end when they are removed, and are ignored once they have expired", () => {

@@ -55,10 +55,10 @@ export class Pauses {
     if (next.size === 0 && before.size === 0) return;
     this.#pauses = next;
     for (const [key, pause] of next) {
-      if (before.get(key)?.until !== pause.until) this.#tell({ kind: "began", pause });
+      if (before.get(key)?.until !== pause.until) this.#report({ kind: "began", pause });
     }
     for (const [key, pause] of before) {
-      if (!next.has(key)) this.#tell({ kind: pause.until <= now ? "over" : "ended", pause });
+      if (!next.has(key)) this.#report({ kind: pause.until <= now ? "over" : "ended", pause });
     }
     this.#apply();
     this.#cancel?.();
@@ -98,7 +98,7 @@ export class Pauses {
     this.#cancel?.();
   }
 
-  #tell(change: PauseChange): void {
+  #report(change: PauseChange): void {
     const { pause, kind } = change;
     const by = pause.reason === undefined ? pause.by : `${pause.by}: ${pause.reason}`;
     const fields = { target: describeTarget(pause.target), until: new Date(pause.until).toISOString(), by };

@@ -36,8 +36,8 @@ function remedyFor(ref: ObjectRef, { code }: KeelsonError): string | undefined {
  */
 function withoutSubject(ref: ObjectRef, message: string): string {
   const subject = `${describeRef(ref)}: `;
-  const said = message.startsWith(subject) ? message.slice(subject.length).replace(ASKED, "") : message;
-  return said.replace(INVALID, "");
+  const detail = message.startsWith(subject) ? message.slice(subject.length).replace(ASKED, "") : message;
+  return detail.replace(INVALID, "");
 }
 
 /** The API server quotes a rejected value in full. A Pod template has kilobytes, and hides the reason that follows it. */

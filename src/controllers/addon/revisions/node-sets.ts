@@ -247,11 +247,11 @@ export class NodeSets {
    * nothing.
    */
   async #isGone(name: string, signal: AbortSignal): Promise<boolean> {
-    if ((await this.#look(name, signal)) !== "absent") return false;
-    return (await this.#look(this.#ports.node, signal)) === "there";
+    if ((await this.#checkExists(name, signal)) !== "absent") return false;
+    return (await this.#checkExists(this.#ports.node, signal)) === "there";
   }
 
-  async #look(name: string, signal: AbortSignal): Promise<"there" | "absent" | "unknown"> {
+  async #checkExists(name: string, signal: AbortSignal): Promise<"there" | "absent" | "unknown"> {
     try {
       await this.#ports.client.get(NODES, { namespace: "", name }, { metadataOnly: true, signal });
       return "there";

@@ -60,9 +60,9 @@ interface SeenSet {
 }
 
 /** While much is under way a look finds nothing; each walks over all objects. */
-const LOOK_MS = 100;
+const MIN_CHECK_INTERVAL_MS = 100;
 /** Looks may cost this part of the time. */
-const LOOK_SHARE = 20;
+const CHECK_INTERVAL_FACTOR = 20;
 
 /** The summary of a revision is an annotation, whose size is limited. */
 const MAX_FAILED_ADDONS = 20;
@@ -92,7 +92,7 @@ export class RevisionRecorder {
   #settled:
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
-  #lookMs = LOOK_MS;
+  #checkIntervalMs = MIN_CHECK_INTERVAL_MS;
   /** Since when (monotonic) versions have run that no revision has, only because of a render. */
   #waitingSince: number | undefined;
   readonly #flushes: Limiter = new Limiter(1);
@@ -101,9 +101,9 @@ export class RevisionRecorder {
     this.#ports = ports;
     this.#burst = new Burst({
       clock: ports.clock,
-      togetherMs: LOOK_MS,
+      togetherMs: MIN_CHECK_INTERVAL_MS,
       retry: withinInterval(RETRY, ports.intervalMs),
-      write: (term) => this.#look(term),
+      write: (term) => this.#check(term),
       onFailure: (error) => this.#onFailure(error),
     });
   }
@@ -139,7 +139,7 @@ export class RevisionRecorder {
   /** Something may have changed. */
   changed(): void {
     if (this.#settled?.desired === this.#ports.engine.desired && this.#isFinal) return;
-    this.#burst.changed(this.#lookMs);
+    this.#burst.changed(this.#checkIntervalMs);
   }
 
   /**
@@ -273,12 +273,12 @@ export class RevisionRecorder {
     return sourceOf(desired, objectsOf(desired), directory.packageInputs);
   }
 
-  async #look({ signal }: Term): Promise<ReconcileOutcome> {
+  async #check({ signal }: Term): Promise<ReconcileOutcome> {
     await this.flush(signal);
     this.#ports.changeLog.clear("revision");
     // What came meanwhile was not looked at.
-    if (this.#ports.engine.desired !== this.#seen) return { requeueAfterMs: this.#lookMs };
-    if (this.#waitingSince !== undefined) return { requeueAfterMs: Math.max(this.#lookMs, 1_000) };
+    if (this.#ports.engine.desired !== this.#seen) return { requeueAfterMs: this.#checkIntervalMs };
+    if (this.#waitingSince !== undefined) return { requeueAfterMs: Math.max(this.#checkIntervalMs, 1_000) };
   }
 
   #onFailure({ message: error }: KeelsonError): void {
@@ -292,7 +292,7 @@ export class RevisionRecorder {
     if (engine.isBusy && !isLast) return undefined;
     const started = clock.monotonic();
     const { isSynced, unsettled, waiting, kept } = engine.status();
-    this.#lookMs = Math.max(LOOK_MS, (clock.monotonic() - started) * LOOK_SHARE);
+    this.#checkIntervalMs = Math.max(MIN_CHECK_INTERVAL_MS, (clock.monotonic() - started) * CHECK_INTERVAL_FACTOR);
     // What another source declared is no fault of this one.
     const hidden = kept.filter(
       ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),

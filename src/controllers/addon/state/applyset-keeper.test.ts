@@ -13,7 +13,7 @@ const names = namesOf("");
 const TOOLING = "keelson/v1";
 
 /** A cluster with this parent, and a keeper that has read it; `writes` are the kinds of each write. */
-async function bedWith(parent: KubeObject | undefined) {
+async function setUp(parent: KubeObject | undefined) {
   let stored = parent;
   const writes: string[] = [];
   const client: ApplySetPorts["client"] = {
@@ -62,7 +62,7 @@ const secret = desired({ kind: "Secret", namespace: "b" });
 
 describe("ApplySetKeeper", () => {
   it("lists the old and new kinds before the new set takes effect, and only the new once it is in sync", async () => {
-    const { keeper, begin, declare, writes } = await bedWith(undefined);
+    const { keeper, begin, declare, writes } = await setUp(undefined);
     await begin();
     await declare(desiredSet([config]));
     await keeper.settled();
@@ -73,7 +73,7 @@ describe("ApplySetKeeper", () => {
   });
 
   it("writes nothing if the parent is up to date, at startup and afterwards", async () => {
-    const { keeper, begin, declare, writes } = await bedWith(parentWith(["ConfigMap"], ["a"]));
+    const { keeper, begin, declare, writes } = await setUp(parentWith(["ConfigMap"], ["a"]));
     await declare(desiredSet([config]));
     await begin();
     await keeper.settled();
@@ -83,7 +83,7 @@ describe("ApplySetKeeper", () => {
   });
 
   it("writes its new version once", async () => {
-    const { keeper, begin, declare, writes } = await bedWith(parentWith(["ConfigMap"], ["a"], "keelson/v0"));
+    const { keeper, begin, declare, writes } = await setUp(parentWith(["ConfigMap"], ["a"], "keelson/v0"));
     await begin();
     await declare(desiredSet([config]));
     await keeper.settled();
@@ -92,7 +92,7 @@ describe("ApplySetKeeper", () => {
   });
 
   it("keeps listing objects that failed to apply or are held", async () => {
-    const { keeper, engine, begin, declare, fail, writes } = await bedWith(parentWith(["ConfigMap"], ["a"]));
+    const { keeper, engine, begin, declare, fail, writes } = await setUp(parentWith(["ConfigMap"], ["a"]));
     await begin();
     await declare(desiredSet([secret]));
     fail({ pending: 1 });
@@ -108,7 +108,7 @@ describe("ApplySetKeeper", () => {
   });
 
   it("leaves another tool's parent unchanged, and reports it", async () => {
-    const { keeper, begin, declare, writes } = await bedWith(parentWith(["Role.rbac"], [], "kubectl/v1.37.0"));
+    const { keeper, begin, declare, writes } = await setUp(parentWith(["Role.rbac"], [], "kubectl/v1.37.0"));
     await begin();
     await declare(desiredSet([config]));
     await keeper.settled();

@@ -42,7 +42,7 @@ const MANAGER = "keelson-applyset";
 /** The add-ons wait at most this long for a write of the parent. */
 const WRITE_WITHIN_MS = 5_000;
 /** The time between checks, each of which iterates over all objects. */
-const LOOK_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
 
 /**
@@ -75,7 +75,7 @@ export class ApplySetKeeper implements Membership {
     this.id = applySetId(this.#ref);
     this.#burst = new Burst({
       clock: ports.clock,
-      togetherMs: LOOK_MS,
+      togetherMs: CHECK_INTERVAL_MS,
       retry: withinInterval(RETRY, ports.intervalMs),
       write: () => this.#inTurn((soon) => this.#narrow(soon)),
       onFailure: (error) => this.#onFailure(error),
@@ -153,7 +153,7 @@ export class ApplySetKeeper implements Membership {
     const turn = this.#turn.then(async () => {
       if (this.#isRefused || signal.aborted) return;
       await work(withTimeout(signal, WRITE_WITHIN_MS));
-      if (!this.#isRefused) this.#say(undefined);
+      if (!this.#isRefused) this.#reportProblem(undefined);
     });
     this.#turn = turn.catch(() => {});
     return turn;
@@ -170,7 +170,7 @@ export class ApplySetKeeper implements Membership {
 
   #onFailure(error: unknown): void {
     const why = isAborted(error) ? `no response within ${WRITE_WITHIN_MS / 1000} s` : messageOf(error);
-    this.#say({ level: "warn", message: `${this.#name} cannot be written: ${why}; retrying` });
+    this.#reportProblem({ level: "warn", message: `${this.#name} cannot be written: ${why}; retrying` });
   }
 
   async #narrow(signal: AbortSignal): Promise<void> {
@@ -240,10 +240,10 @@ export class ApplySetKeeper implements Membership {
   #refuse(why: string): void {
     this.#isRefused = true;
     const message = `${this.#name} is left unchanged: ${why}; the set is not an ApplySet, and no member gets the label ${APPLYSET_PART_OF_LABEL}`;
-    this.#say({ level: "error", message });
+    this.#reportProblem({ level: "error", message });
   }
 
-  #say(what: { readonly level: "warn" | "error"; readonly message: string } | undefined): void {
+  #reportProblem(what: { readonly level: "warn" | "error"; readonly message: string } | undefined): void {
     const { changeLog, onProblem } = this.#ports;
     if (what === undefined) changeLog.clear("applyset");
     else

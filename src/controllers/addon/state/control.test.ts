@@ -71,10 +71,10 @@ describe("parseControl, for pins and pauses", () => {
 
   it("reads pauses of objects and of files", () => {
     const ref = { group: "apps", kind: "Deployment", namespace: "kube-system", name: "dns" };
-    const said = { by: "bob", at, until: "2030-01-01T02:00:00.000Z" };
+    const fields = { by: "bob", at, until: "2030-01-01T02:00:00.000Z" };
     const data = {
-      "pause.1.json": JSON.stringify({ ...said, object: ref }),
-      "pause.2.json": JSON.stringify({ ...said, file: "dns.yaml" }),
+      "pause.1.json": JSON.stringify({ ...fields, object: ref }),
+      "pause.2.json": JSON.stringify({ ...fields, file: "dns.yaml" }),
     };
 
     expect(parseControl(own(data)).pauses).toEqual([

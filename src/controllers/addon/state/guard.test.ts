@@ -32,16 +32,16 @@ it("ignores an owner of the next term, and stops for any other owner", async () 
   const lease = "kube-system/keelson-addon";
   const lost: string[] = [];
   const first = guardOf("first", { lease, term: "first/1" });
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const own = await stored();
     if (own !== undefined) first.defend(own, ({ message }) => lost.push(message), signal);
   };
 
   await guardOf("second", { lease, term: "second/2" }).announce(signal);
-  await look();
+  await poll();
   expect(lost).toEqual([]);
 
   await guardOf("static-pod", { lease: "kube-system/kube-controller-manager", term: "cp-1/1" }).announce(signal);
-  await look();
+  await poll();
   expect(lost).toEqual([expect.stringContaining("static-pod took over")]);
 });

@@ -18,7 +18,7 @@ const ANSWER_WITHIN_MS = 5_000;
  * restart, and the add-ons are waiting.
  */
 const TWIN_ANSWERS_WITHIN_MS = 1_000;
-const LOOK_EVERY_MS = 200;
+const POLL_INTERVAL_MS = 200;
 /** A waiting instance challenges again after this time, because an owner that was killed never releases its claim. */
 const ASK_AGAIN_MS = 15_000;
 
@@ -61,12 +61,12 @@ export class InstanceGuard {
     const owner = ownerOf(stored);
     if (stored === undefined || owner === undefined || owner === instance || this.#isOfAnotherTerm(stored)) return;
     await this.#annotate({ [CHALLENGE]: instance, [ANSWER]: null }, signal);
-    const look = (own: OwnConfigMap | undefined): "gone" | "answered" | undefined => {
+    const check = (own: OwnConfigMap | undefined): "gone" | "answered" | undefined => {
       if (own === undefined) return "gone";
       return own.annotations[ANSWER] === instance ? "answered" : undefined;
     };
     const withinMs = this.#isTwin(stored) ? TWIN_ANSWERS_WITHIN_MS : ANSWER_WITHIN_MS;
-    const poll = { name: names.statusConfigMap, look, everyMs: LOOK_EVERY_MS, withinMs };
+    const poll = { name: names.statusConfigMap, check, everyMs: POLL_INTERVAL_MS, withinMs };
     if ((await pollOwn({ client, clock }, poll, signal)) !== "answered") return;
     const message = `instance ${owner} already manages this set: stop one of the two instances, or give each its own --set`;
     throw new KeelsonError("AnotherInstance", message);

@@ -11,7 +11,7 @@ const ANSWERED = "keelson.dev/answered";
 
 /** A running daemon watches the ConfigMap, and answers within milliseconds. */
 const ANSWER_WITHIN_MS = 2_000;
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 /** Identifies the cluster and the set. */
 export interface LivenessPorts {
@@ -51,9 +51,9 @@ export async function askForAnswer(
       manager: `${names.manager}-cli`,
       signal,
     });
-    const look = (own: OwnConfigMap | undefined): true | undefined =>
+    const check = (own: OwnConfigMap | undefined): true | undefined =>
       own?.annotations[ANSWERED] === question ? true : undefined;
-    const poll = { name: statusConfigMap, look, everyMs: LOOK_EVERY_MS, withinMs: ANSWER_WITHIN_MS };
+    const poll = { name: statusConfigMap, check, everyMs: POLL_INTERVAL_MS, withinMs: ANSWER_WITHIN_MS };
     return (await pollOwn({ client, clock }, poll, signal)) === true;
   } catch (error) {
     if (isKeelsonError(error, "Forbidden")) return undefined;

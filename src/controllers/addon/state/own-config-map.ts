@@ -52,12 +52,12 @@ export interface OwnPorts {
   readonly clock: Clock;
 }
 
-/** Reads a ConfigMap every `everyMs` until `look` returns a value. Returns undefined after `withinMs`. */
+/** Reads a ConfigMap every `everyMs` until `check` returns a value. Returns undefined after `withinMs`. */
 export async function pollOwn<T>(
   { client, clock }: OwnPorts,
   poll: {
     readonly name: string;
-    readonly look: (own: OwnConfigMap | undefined) => T | undefined;
+    readonly check: (own: OwnConfigMap | undefined) => T | undefined;
     readonly everyMs: number;
     readonly withinMs: number;
   },
@@ -66,7 +66,7 @@ export async function pollOwn<T>(
   const deadline = clock.monotonic() + poll.withinMs;
   while (clock.monotonic() < deadline) {
     await clock.sleep(poll.everyMs, signal);
-    const found = poll.look(await readOwn(client, poll.name, signal));
+    const found = poll.check(await readOwn(client, poll.name, signal));
     if (found !== undefined) return found;
   }
   return undefined;

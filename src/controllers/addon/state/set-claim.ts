@@ -129,7 +129,9 @@ export class SetClaim {
         await moveIn(this.#options, signal);
         // An instance that is already applying cannot wait for the other one.
         const refuses = election === undefined || isActing;
-        await (refuses ? this.#guard.challenge(signal) : this.#guard.untilFree((by) => this.#sayWaiting(by), signal));
+        await (refuses
+          ? this.#guard.challenge(signal)
+          : this.#guard.untilFree((by) => this.#reportWaiting(by), signal));
         await this.#guard.announce(signal);
         changeLog.clear("claim");
         changeLog.clear("waiting");
@@ -155,7 +157,7 @@ export class SetClaim {
     }
   }
 
-  #sayWaiting({ message: error }: KeelsonError): void {
+  #reportWaiting({ message: error }: KeelsonError): void {
     const message = "this instance waits, although it was elected: {error}";
     this.#options.changeLog.report({ key: "waiting", level: "warn", message, fields: { error } });
   }

@@ -48,12 +48,12 @@ export function controllerFigures(of: {
   const { parts, errors, leader, journal } = of;
   const directory = parts?.pipeline.current;
   // Unavailable kinds have their own metric.
-  const told = { remarks: parts?.engine.desired.remarks ?? [], unavailable: new Map<string, never>() };
+  const withoutKinds = { remarks: parts?.engine.desired.remarks ?? [], unavailable: new Map<string, never>() };
   return {
     controller: "addon",
     isLeading: leader.kind === "leading",
     ...(parts?.engine.figures() ?? NOTHING_YET),
-    problems: problemReports(directory?.snapshot, told, errors).length,
+    problems: problemReports(directory?.snapshot, withoutKinds, errors).length,
     // A follower does not know the renders that the leader has stored since it started.
     ...(leader.kind === "leading" &&
       parts && {
@@ -77,7 +77,7 @@ function historyFigures(parts: CountedParts, journal: JournalState | undefined):
     heldRevision: records.pins.get("")?.revision?.revision,
     pinnedAddons: records.pins.size - (records.pins.has("") ? 1 : 0),
     pauses: pauses.current.length,
-    isJournalWritable: journal?.trouble === undefined,
+    isJournalWritable: journal?.writeError === undefined,
     journalGaps: journal?.gaps ?? 0,
     journalLostLines: journal?.lost ?? 0,
   };

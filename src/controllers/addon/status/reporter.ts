@@ -13,7 +13,7 @@ import type { KeelsonError } from "../../../errors/index.ts";
 import type { ApiResource, EventRecorder, RecordedEvent } from "../../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { apiVersionOf, describeRef, type GroupVersionKind, groupKindKey, parseRefKey } from "../../../object/index.ts";
-import { adviceOn, contestedFields, knownRival } from "../candidates/contested.ts";
+import { adviceForKnownManager, adviceOn, contestedFields } from "../candidates/contested.ts";
 import type { DesiredAddons } from "../candidates/labels.ts";
 import { UNLABELLED_ADVICE } from "../candidates/labels.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
@@ -69,14 +69,14 @@ export class AddonReporter implements EngineListener {
     const reason = [change.reason, ...change.remarks].join("; ");
     log.info("{object} {outcome}: {reason}", { object: name, outcome: change.outcome, reason, ...where });
     this.#event(change, "Normal", eventOf(change, reason));
-    this.#warnOfRival(change);
+    this.#warnOfConflict(change);
   }
 
   /** If a known controller set the drifted field, it will do so again, so the first revert already logs advice. */
-  #warnOfRival({ step: { reason }, key, ref, origin }: Change): void {
+  #warnOfConflict({ step: { reason }, key, ref, origin }: Change): void {
     if (reason.kind !== "drifted") return;
     for (const { path, owner } of reason.fields) {
-      const advice = owner === undefined ? undefined : knownRival(path, owner.manager, owner.subresource);
+      const advice = owner === undefined ? undefined : adviceForKnownManager(path, owner.manager, owner.subresource);
       if (advice === undefined) continue;
       const fields = { object: describeRef(ref), advice, ...placeOf(origin) };
       this.#options.changeLog.report({
@@ -156,7 +156,7 @@ export class AddonReporter implements EngineListener {
   /** Logs the source's problems, warnings and remarks, each once until it changes. */
   onDirectory(directory: AddonSnapshot): void {
     const keys = new Set<string>();
-    for (const { key, level, message, place, event } of sayings(directory)) {
+    for (const { key, level, message, place, event } of sourceMessages(directory)) {
       keys.add(key);
       const fields = { problem: message, ...placeOf(place) };
       const isNew = this.#options.changeLog.report({ key, level, message: "{problem}", fields });
@@ -196,10 +196,10 @@ export class AddonReporter implements EngineListener {
       keys.add(key);
       const fields = { object: describeRef(live.ref), reason };
       if (isLeftOver === true) {
-        const said = each.isForeign
+        const text = each.isForeign
           ? "{object} is left over: {reason}; see `keelson prune`"
           : "{object} is left over: {reason}; `keelson prune` deletes it";
-        this.#options.changeLog.report({ key, level: "info", message: said, fields });
+        this.#options.changeLog.report({ key, level: "info", message: text, fields });
         continue;
       }
       const message = "{object} is not pruned: {reason}; see `keelson status`";
@@ -304,7 +304,7 @@ function apiVersionIn({ group }: { readonly group: string }): string {
 }
 
 /** One message about the source. */
-interface Saying {
+interface SourceMessage {
   readonly key: string;
   readonly level: "info" | "warn" | "error";
   readonly message: string;
@@ -315,7 +315,7 @@ interface Saying {
 
 type Place = { readonly file: string; readonly line?: number | undefined };
 
-function* sayings({ snapshot, addons, packages }: AddonSnapshot): Iterable<Saying> {
+function* sourceMessages({ snapshot, addons, packages }: AddonSnapshot): Iterable<SourceMessage> {
   const { root, state } = snapshot;
   if (state.kind === "missing")
     yield { key: "source", level: "error", message: `${root}: ${state.message}; nothing is pruned` };
@@ -344,10 +344,10 @@ function* sayings({ snapshot, addons, packages }: AddonSnapshot): Iterable<Sayin
     const key = `contested ${origin.file} ${kind} ${name}`;
     yield { key, level: "warn", message: `${kind} ${name}: ${message}`, place: origin };
   }
-  yield* labelSayings(addons);
+  yield* labelMessages(addons);
 }
 
-function* labelSayings({ omitted, deprecated }: DesiredAddons): Iterable<Saying> {
+function* labelMessages({ omitted, deprecated }: DesiredAddons): Iterable<SourceMessage> {
   const [first] = deprecated;
   if (first !== undefined) {
     const advice = "label kubernetes.io/cluster-service is deprecated: use addonmanager.kubernetes.io/mode";

@@ -33,7 +33,7 @@ const TOGETHER_MS = 1_000;
 const UNDER_WAY_MS = 5_000;
 const RETRY = { baseMs: 10_000, maxMs: 10_000, jitter: 0 } as const;
 /** Readiness flaps and drift comes in bursts. If nothing else has changed, such changes are batched for this long. */
-const CALM_MS = 5_000;
+const MIN_WRITE_INTERVAL_MS = 5_000;
 /** A longer status is not indented: it is too long to read, and indentation only adds size. */
 const INDENTED = 200_000;
 
@@ -89,7 +89,7 @@ export class StatusWriter {
   /** Writes a pending change now if it is urgent, and otherwise later. */
   async #flushSoon(term: Term): Promise<ReconcileOutcome> {
     const { report, state, clock } = this.#options;
-    const rest = this.#writtenAt + CALM_MS - clock.monotonic();
+    const rest = this.#writtenAt + MIN_WRITE_INTERVAL_MS - clock.monotonic();
     const isAwaited = this.#isAwaited;
     this.#isAwaited = false;
     if (rest > 0 && !this.#mustRead && !isAwaited) {
