@@ -36,7 +36,7 @@ export async function historyOfAddon(
   return { addon, revisions };
 }
 
-/** What became of the version that begins at `stored[at]`. */
+/** The outcome of the version that begins at `stored[at]`. */
 export function outcomeOf(stored: readonly AddonInRevision[], at: number): AddonOutcome {
   const [own, next] = [stored[at], stored.slice(at + 1).find(({ change }) => change !== undefined)];
   if (own === undefined || own.members.size === 0) return "removed";
@@ -60,7 +60,7 @@ function rowOf({ summary, members, change, isAlone }: AddonInRevision, isOldest:
   return { ...summary, objects: members.size, added, changed, removed: removed.length, cause };
 }
 
-/** The summary names the version of a chart. That of manifests is in the revision's objects. */
+/** A chart's version is in the summary. The version of plain manifests must be read from the revision's objects. */
 async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevision): Promise<string | undefined> {
   const { revision: number, charts = {} } = summary;
   if (Object.hasOwn(charts, name)) return charts[name]?.version;
@@ -103,7 +103,7 @@ async function readRecord(
     const records = await new RenderStore({ client, set, namespace: SYSTEM_NAMESPACE }).outlines(signal);
     return records.find(({ name }) => name === addon);
   } catch (error) {
-    // The revisions may be in another namespace, which is all that this user may read.
+    // The user may have permission only for the revisions' namespace.
     if (!isKeelsonError(error, "Forbidden")) throw error;
     return undefined;
   }

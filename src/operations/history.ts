@@ -20,7 +20,7 @@ export function history(settings: Settings, io: OperationIo, addon?: string): Pr
   });
 }
 
-/** The revisions of a set or of one add-on, oldest first, and what is pinned. */
+/** The revisions of a set or of one add-on, oldest first, with the pins. */
 export async function readHistory(ports: HistoryPorts, addon?: string): Promise<HistoryReport> {
   const [revisions, control] = await Promise.all([storeOf(ports).list(ports.signal), controlOf(ports)]);
   const pinned = (name: string): number | undefined =>

@@ -5,7 +5,7 @@ import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges } from 
 import type { PackageState } from "./package-view.ts";
 import { hooksOf, isSkipped, latestOf, postEventOf } from "./records.ts";
 
-/** What a pass would do to a chart, beside writing its objects. */
+/** What a pass would do to a chart, in addition to writing its objects. */
 export interface PackagePlan {
   readonly name: string;
   /** `migrate`: a take-over, of a Helm release or of objects without one. */
@@ -26,7 +26,7 @@ export interface PackagePlan {
   readonly paused?: true;
 }
 
-/** Undefined if the package is no chart, or has nothing to do. Pure. */
+/** Undefined if the package is not a chart, or has nothing to do. Pure. */
 export function planOf({ record, situation, error }: PackageState, previewed: PackageRecord): PackagePlan | undefined {
   const { name, run, next, isMigrating } = previewed;
   const render = latestOf(previewed);

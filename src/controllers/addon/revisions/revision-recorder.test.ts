@@ -17,7 +17,7 @@ const contentsOf = (...names: readonly string[]): Revision["contents"] =>
     return { key, ref, manifest, mode: "Reconcile" };
   });
 
-/** A directory that declares ConfigMap a alone, and a history whose newest revision, if any, has these. */
+/** A fixture whose directory declares only ConfigMap a, and whose newest revision, if any, has these ConfigMaps. */
 function bed(...newest: readonly string[]) {
   const stored: string[] = [];
   const set = desiredSet([desired({ name: "a" })]);

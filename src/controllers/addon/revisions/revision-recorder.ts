@@ -24,16 +24,16 @@ import type { Retention } from "./retention.ts";
 import { objectsOf, type SetDigests, sourceOf } from "./set-digests.ts";
 import type { UnrecordedVersions } from "./unrecorded-versions.ts";
 
-/** What {@link RevisionRecorder} works with. */
+/** The dependencies of {@link RevisionRecorder}. */
 export interface RevisionRecorderPorts {
   readonly store: Pick<RevisionStore, "list" | "load" | "members" | "record">;
   readonly evidence: Pick<DirectoryEvidence, "wasElsewhere" | "faultyFiles">;
   readonly engine: Pick<Engine, "desired" | "isBusy" | "status" | "object">;
   readonly digests: SetDigests;
-  /** Notes what this node's directory contains. */
+  /** Records this node's directory digest. */
   readonly note?: ((signal: AbortSignal) => Promise<void>) | undefined;
   readonly clock: Clock;
-  /** No retry waits longer. */
+  /** The longest delay between retries. */
   readonly intervalMs?: number | undefined;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
@@ -42,13 +42,13 @@ export interface RevisionRecorderPorts {
   readonly limit: number;
   readonly retention: Pick<Retention, "prune">;
   readonly unrecorded: Pick<UnrecordedVersions, "addons" | "changedBy" | "declaring" | "onRecorded">;
-  /** What the engine's desired set was made from. */
+  /** The decisions behind the engine's desired set. */
   readonly enforced: () => Decided | undefined;
   /** Resolves a directory's objects without declaring them. */
   readonly resolve: (input: DesiredInput, signal: AbortSignal) => Promise<DesiredSet>;
-  /** Its place goes into the revision. */
+  /** The journal's current position is stored in each revision. */
   readonly journal?: Pick<Journal, "flush" | "state"> | undefined;
-  /** Another revision is the newest one. */
+  /** Called when the newest revision changes. */
   readonly onRevision: () => void;
 }
 
@@ -59,41 +59,44 @@ interface SeenSet {
   readonly decided: Decided;
 }
 
-/** While much is under way a look finds nothing; each walks over all objects. */
+/** The minimum time between checks. Each iterates over all objects, and finds nothing while the engine is busy. */
 const MIN_CHECK_INTERVAL_MS = 100;
-/** Looks may cost this part of the time. */
+/** Checks may take at most one part in this many of the time. */
 const CHECK_INTERVAL_FACTOR = 20;
 
 /** The summary of a revision is an annotation, whose size is limited. */
 const MAX_FAILED_ADDONS = 20;
 
-/** One change should be one revision, so its renders are awaited. This long at most, once other add-ons have changed. */
+/**
+ * One change should give one revision, so its renders are awaited, but at most this long once other add-ons have
+ * changed.
+ */
 const RENDERS_WITHIN_MS = { first: 30_000, later: 5_000 } as const;
 const FLUSH_WITHIN_MS = 2_000;
 
 const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
 
 /**
- * Stores a revision whenever the desired set is another one than that of the newest revision, and has been applied: every
- * object is as desired, or has failed, or waits for something that may never come. What a fault of the directory hides is in
- * it as it was in the revision before: going back to this one, or a node that lags behind it, would delete it else. Asks
- * nothing while the set stays.
+ * Stores a revision whenever the desired set differs from the newest revision and has been applied, meaning that every
+ * object is in sync, has failed, or waits indefinitely. Objects that an error in the directory hides are copied from
+ * the previous revision; otherwise a rollback to the new revision, or a lagging node, would delete them. Sends no
+ * request while the set is unchanged.
  */
 export class RevisionRecorder {
   readonly #ports: RevisionRecorderPorts;
   readonly #burst: Burst;
-  /** The set of the newest revision. */
+  /** Identifies the set of the newest revision. */
   #recorded: Digest | undefined;
   #newest: RevisionSummary | undefined;
   #made = 0;
-  /** The set that was looked at last. */
+  /** The set that was checked last. */
   #seen: DesiredSet | undefined;
-  /** The last set that there was nothing more to store of, for as long as its directory hides just these keys. */
+  /** The last set that needs no further revision, as long as its directory hides exactly these keys. */
   #settled:
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
   #checkIntervalMs = MIN_CHECK_INTERVAL_MS;
-  /** Since when (monotonic) versions have run that no revision has, only because of a render. */
+  /** Since when (monotonic) running versions have been missing from a revision only because a render is awaited. */
   #waitingSince: number | undefined;
   readonly #flushes: Limiter = new Limiter(1);
 
@@ -113,7 +116,7 @@ export class RevisionRecorder {
     return this.#newest?.revision;
   }
 
-  /** Its summary. */
+  /** The newest revision's summary. */
   get newestSummary(): RevisionSummary | undefined {
     return this.#newest;
   }
@@ -123,12 +126,12 @@ export class RevisionRecorder {
     return this.#settled?.desired === desired ? this.#settled.revision : undefined;
   }
 
-  /** Revisions that were stored, not found to be there already. */
+  /** The number of revisions that this process has created. */
   get made(): number {
     return this.#made;
   }
 
-  /** Stores from now on, until the term ends. Another leader may have stored since what is known. */
+  /** Starts to store revisions for this term. Cached state is reset, because another leader may have stored some. */
   begin(term: Term): void {
     this.#waitingSince = undefined;
     this.#recorded = undefined;
@@ -143,8 +146,8 @@ export class RevisionRecorder {
   }
 
   /**
-   * Stores what has been applied by the end of a term. A node that leads next goes by the newest revision: without this one a
-   * directory that lags behind would count there.
+   * Stores what has been applied by the end of a term. The next leader compares its directory with the newest revision,
+   * and without this one it would apply a lagging directory.
    */
   async end(signal: AbortSignal): Promise<void> {
     await this.#burst.drain();
@@ -232,7 +235,7 @@ export class RevisionRecorder {
     if (revision !== undefined) await this.#ports.unrecorded.onRecorded(revision, desired);
   }
 
-  /** `isFirst`: nothing was stored for this desired set before. */
+  /** `isFirst` means that no revision was stored for this desired set before. */
   async #store(
     desired: DesiredSet,
     {
@@ -260,7 +263,7 @@ export class RevisionRecorder {
     if (!isWhole) await note?.(signal);
   }
 
-  /** The directory that a revision is made from; `own` is what the desired set itself says. */
+  /** Identifies the directory that a revision is made from. `own` is derived from the desired set itself. */
   async #sourceOf(
     own: RevisionSource,
     { directory, decisions }: Decided,
@@ -276,7 +279,7 @@ export class RevisionRecorder {
   async #check({ signal }: Term): Promise<ReconcileOutcome> {
     await this.flush(signal);
     this.#ports.changeLog.clear("revision");
-    // What came meanwhile was not looked at.
+    // A set that arrived in the meantime has not been checked yet.
     if (this.#ports.engine.desired !== this.#seen) return { requeueAfterMs: this.#checkIntervalMs };
     if (this.#waitingSince !== undefined) return { requeueAfterMs: Math.max(this.#checkIntervalMs, 1_000) };
   }
@@ -286,20 +289,20 @@ export class RevisionRecorder {
     this.#ports.changeLog.report({ key: "revision", level: "warn", message, fields: { error } });
   }
 
-  /** Where nothing more is going to happen by itself, the keys of the objects that a fault of the directory hides. */
+  /** The keys of the objects that an error in the directory hides; undefined while the set is still being applied. */
   #hiddenWhereApplied(isLast: boolean): ReadonlySet<string> | undefined {
     const { engine, evidence, clock } = this.#ports;
     if (engine.isBusy && !isLast) return undefined;
     const started = clock.monotonic();
     const { isSynced, unsettled, waiting, kept } = engine.status();
     this.#checkIntervalMs = Math.max(MIN_CHECK_INTERVAL_MS, (clock.monotonic() - started) * CHECK_INTERVAL_FACTOR);
-    // What another source declared is no fault of this one.
+    // Objects that another source declared are not hidden by an error in this one.
     const hidden = kept.filter(
       ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),
     );
-    // A rollout that is never done must not keep the set from being a revision: it is what one goes back from.
+    // A rollout that never finishes must not prevent the revision, because a rollback starts from it.
     const isSettling = waiting.some(({ reason }) => reason === undefined);
-    // What is not done at the end never will be, here.
+    // At the end of a term, unfinished work will not be finished by this process.
     const isApplied = isSynced && (isLast || (!isSettling && unsettled === 0));
     return isApplied ? new Set(hidden.map(({ live }) => live.key)) : undefined;
   }

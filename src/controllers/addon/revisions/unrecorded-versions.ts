@@ -10,7 +10,7 @@ import type { SetNames } from "../state/identity.ts";
 import { type Unrecorded, unrecordedSince, writeUnrecorded } from "../state/unrecorded.ts";
 import { objectsOf } from "./set-digests.ts";
 
-/** What {@link UnrecordedVersions} work with. */
+/** The dependencies of {@link UnrecordedVersions}. */
 export interface UnrecordedPorts {
   readonly store: Pick<RevisionStore, "list" | "members">;
   readonly names: SetNames;
@@ -41,7 +41,7 @@ export class UnrecordedVersions {
     this.#ports = ports;
   }
 
-  /** As the status ConfigMap has it. */
+  /** The value in the status ConfigMap. */
   get stored(): Unrecorded | undefined {
     return this.#stored;
   }
@@ -51,7 +51,7 @@ export class UnrecordedVersions {
     return this.#newest === undefined ? undefined : this.#addons;
   }
 
-  /** Takes what the status ConfigMap has, at the start and before a term. */
+  /** Takes the value from the status ConfigMap, at startup and before a term. */
   restore(stored: Unrecorded | undefined): void {
     [this.#stored, this.#term] = [stored, undefined];
   }
@@ -83,7 +83,7 @@ export class UnrecordedVersions {
     return this.#update(async () => this.#add(changed));
   }
 
-  /** The newest revision has this desired set. */
+  /** Called when the newest revision has this desired set. */
   onRecorded(revision: number, recorded: DesiredSet): Promise<void> {
     return this.#update(async () => {
       this.#newest = revision;
