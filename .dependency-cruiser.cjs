@@ -1,6 +1,6 @@
-// Which folder of src/ may import which. The table is design; the rules are made from it.
+// Which folder of src/ may import which. The rules below are generated from the table.
 
-/** Folder: the folders that it may import, beside itself. */
+/** Each layer lists its own folders and those of all lower layers. */
 const layer0 = ["errors", "async", "loopback"];
 const layer1 = [...layer0, "object", "gotemplate", "log", "metrics"];
 const layer2 = [...layer1, "kube", "manifest", "source", "render", "readiness"];
@@ -18,7 +18,7 @@ const LAYERS = {
   loopback: [],
   object: layer0,
   gotemplate: layer0,
-  // Neighbours within a layer may not import each other, unless said here.
+  // Folders of the same layer may not import each other, unless listed here.
   log: layer0,
   metrics: layer0,
   kube: layer1,
@@ -29,7 +29,7 @@ const LAYERS = {
   converge: layer2,
   history: layer2,
   "leader-election": layer2,
-  // The frame that controllers stand in.
+  // The framework that all controllers use.
   controller: [...layer2, "leader-election"],
   "controllers/addon": layer3,
   "controllers/sriov/api": layer3,
@@ -40,15 +40,15 @@ const LAYERS = {
   "controllers/sriov/pools": [...layer3, "controllers/sriov/api"],
   "controllers/sriov/drain": [...layer3, "controllers/sriov/api"],
   "controllers/sriov/webhook": [...layer3, "controllers/sriov/api"],
-  // Stands in for nodes where there are none.
+  // Simulates the node agents in a cluster without nodes.
   "controllers/sriov/simulation": [...layer3, "controllers/sriov/api"],
   config: layer2,
   setup: [...layer4, "config", "apiserver"],
-  // What commands do once; the controller does the same for as long as it runs.
+  // The one-shot work of commands.
   operations: layer5,
-  // The rest of what it needs comes through ports that it declares.
+  // Its other dependencies are injected.
   http: layer1,
-  // What other programs may import: no election, no wiring of a daemon.
+  // The public API. It must not include the daemon's setup.
   library: [...layer4, "apiserver"],
   dashboard: [...layer5, "operations", "http"],
   daemon: layer6,
@@ -58,7 +58,7 @@ const LAYERS = {
   apiserver: [...layer0, "object", "log"],
 };
 
-// All npm packages are devDependencies: the published package needs none, as what the program uses is in its bundles.
+// All npm packages are devDependencies: the published package needs none, because the build bundles these.
 const BUNDLED = ["commander", "diff", "js-yaml", "picocolors", "prom-client", "re2js", "socks", "valibot"];
 
 const TESTS = "[.](test|case)[.]ts$";
@@ -76,11 +76,11 @@ const indexRules = Object.keys(LAYERS).map((folder) => ({
   severity: "error",
   comment: `Other folders import src/${folder} through its index.ts alone, which is its public interface.`,
   from: { path: "^src/", pathNot: `^src/${folder}/` },
-  // What serves its tests may serve those of others; the program itself imports neither.
+  // Tests may also import another folder's test helpers (*.case.ts). Rule no-test-code keeps those out of the program.
   to: { path: `^src/${folder}/`, pathNot: [`^src/${folder}/index[.]ts$`, "[.]case[.]ts$"] },
 }));
 
-/** Within the engine calls go down, to the table of objects: whoever knows something puts it there, and nobody asks upwards. */
+/** The engine's files, top to bottom. Each imports only lower ones, and they share state through the object table at the bottom. */
 const ENGINE = [
   ["engine"],
   ["worker"],

@@ -1,4 +1,4 @@
-# The commands that people type. Each stands on npm scripts and on programs in tools/; no logic lives here.
+# Entry points for developers. Each target calls npm scripts or programs in tools/, and has no logic of its own.
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
@@ -9,7 +9,7 @@ VERSION ?= v$(shell sed -n 's/^  "version": "\(.*\)",$$/\1/p' package.json)
 ARCH ?= amd64
 export VERSION
 
-# Where vitest writes its counts, for .ci/run to sum up.
+# Where vitest writes its reports, which .ci/run summarizes.
 RESULTS := test-logs/results
 # tools/programs links Helm and kustomize here.
 export PATH := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/keelson/programs/bin:$(PATH)
@@ -40,7 +40,7 @@ publish: ## set VERSION, run all tests, commit and tag; with REGISTRY, also make
 print-version: ## the version of the images
 	@echo $(VERSION)
 
-# Without root or Debian (exit code 3) the scripts say themselves what they lack.
+# Without root or Debian (exit code 3) the scripts print what is missing.
 image-tools-where-possible:
 	@tools/image-tools || [ $$? -eq 3 ]
 
@@ -180,7 +180,7 @@ test-browser: build-program control-plane-where-possible chromium-where-possible
 chromium-where-possible:
 	@tools/debian-packages browser chromium=chromium || [ $$? -eq 3 ]
 
-# For those who wait for it: built only where a source is newer.
+# Rebuilds only if a source file has changed.
 dist/keelson.js: node_modules/.package-lock.json tools/build.mjs package.json $(shell find src ui -name '*.ts' -o -name '*.tsx' -o -name '*.css' -o -name '*.html' -o -name '*.json')
 	npm run build
 
