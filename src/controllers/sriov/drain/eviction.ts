@@ -20,7 +20,7 @@ export interface RemainingPod {
 
 /**
  * Drains one node over several reconciles. Only the Pods that exist once the node is cordoned are evicted. A later Pod
- * tolerates the cordon, so it would be recreated and evicted for ever.
+ * tolerates the cordon, so it would be recreated and evicted forever.
  */
 export class Eviction {
   readonly #options: EvictionOptions;

@@ -61,7 +61,7 @@ export async function initialise(subject: Subject, term: Term): Promise<void> {
 
 /**
  * The request that a recreated node state takes over from its Node. Daemons after 1.6 read their own request from the node
- * state, and would wait for ever for the end of a drain that they seem not to have requested.
+ * state, and would wait forever for the end of a drain that they seem not to have requested.
  */
 async function inheritedRequest({ name, node, state }: Subject, { client, signal }: Term): Promise<string> {
   if (!projectNodeState(state).isOwned || (projectNode(node).request ?? IDLE) === IDLE) return IDLE;

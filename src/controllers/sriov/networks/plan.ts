@@ -166,7 +166,7 @@ function planNetwork(network: Network, same: Namesakes, options: PlanOptions): N
 
 /**
  * If several networks want the same NetworkAttachmentDefinition, its current owner wins, or else the oldest. Otherwise
- * they would overwrite each other for ever (sriov-network-operator#897).
+ * they would overwrite each other forever (sriov-network-operator#897).
  */
 function ownerOf(
   target: string,
