@@ -81,7 +81,7 @@ describe("CodeCache", () => {
   });
 
   it("does not trust another user's file, or write into another user's home", ({ skip }) => {
-    if (!isRoot) skip("only root can make files of somebody else");
+    if (!isRoot) skip("only root can create files for another user");
     cacheOf()?.write(DATA);
     chownSync(theFile(), 12_345, 12_345);
     expect(cacheOf()?.read()).toBeUndefined();
@@ -95,9 +95,9 @@ describe("CodeCache", () => {
 
   it.for([
     ["a folder that others may write", false, (folder: string) => chmodSync(folder, 0o777)],
-    ["a folder of somebody else", true, (folder: string) => chownSync(folder, 12_345, 12_345)],
+    ["another user's folder", true, (folder: string) => chownSync(folder, 12_345, 12_345)],
     [
-      "somebody else's link to a folder",
+      "another user's link to a folder",
       true,
       (folder: string) => {
         renameSync(folder, `${folder}-there`);

@@ -80,8 +80,8 @@ describe("judgeRemovals, for objects that contain others", () => {
     const flux = { manager: "flux", isOtherSet: false };
 
     it.each([
-      { what: "somebody asked to keep", options: { isPruneDisabled: true }, isConfirmable: false },
-      { what: "somebody else applies, too", options: { keeper: flux }, isConfirmable: true },
+      { what: "a user asked to keep", options: { isPruneDisabled: true }, isConfirmable: false },
+      { what: "another field manager also applies", options: { keeper: flux }, isConfirmable: true },
     ])("is kept together with an object that $what", ({ options, isConfirmable }) => {
       const reason = "Widget.example.dev apps/w is kept, and could be deleted with it";
 

@@ -153,7 +153,7 @@ const rows: readonly Row[] = [
     live: { keeper: { manager: "keelson.edge", isOtherSet: true } },
   },
   {
-    row: "somebody else applies it",
+    row: "another field manager applies it",
     filter: "kept-by-another",
     verdict: "keep",
     isConfirmable: true,

@@ -30,11 +30,11 @@ describeWithNodes("Keelson on three control-plane nodes", 3, (cluster) => {
 
   const text = (): Promise<string> => cluster().kubectl("get", "configmap", "web", "-o", "jsonpath={.data}");
 
-  /** Spoils an add-on; the seconds until somebody has put it right. */
+  /** Edits an add-on, and returns the seconds until a leader has reverted the edit. */
   async function repairTime(): Promise<string> {
     const started = performance.now();
     await cluster().kubectl("patch", "configmap", "web", "--type=merge", "-p", '{"data":{"index.html":"spoiled"}}');
-    await eventually("it is put right", async () => !(await text()).includes("spoiled"), PATIENT);
+    await eventually("the edit is reverted", async () => !(await text()).includes("spoiled"), PATIENT);
     return ((performance.now() - started) / 1000).toFixed(1);
   }
 
@@ -70,7 +70,7 @@ describeWithNodes("Keelson on three control-plane nodes", 3, (cluster) => {
     for (const node of [first, ...NODES.filter((each) => each !== first)]) {
       const upgrade = "sed -i 's/served by an add-on/served by release 2/' /etc/kubernetes/addons/web/web.yaml";
       await cluster().sh(node, upgrade);
-      await eventually("the new release is in force", async () => (await text()).includes("release 2"), PATIENT);
+      await eventually("the new release is active", async () => (await text()).includes("release 2"), PATIENT);
       if (node !== first) continue;
       // To a node whose directory is a release behind.
       await signal("STOP", CONTROLLER_MANAGER)(first);

@@ -34,7 +34,7 @@ describe("a directory lags behind the cluster", () => {
     ["it is the newest revision", NEW, { "cp-2": NEW }],
     ["nobody has seen its set: it is the next release", UNKNOWN, { "cp-2": NEW }],
     ["no other node has the newest: the last one went back", OLD, { "cp-1": NEW, "cp-2": OLD }],
-    ["it is the only node: somebody went back while it was down", OLD, { "cp-1": NEW }],
+    ["it is the only node: a user rolled back while it was down", OLD, { "cp-1": NEW }],
   ])("but not if %s", (_, directory, noted) => {
     expect(lag(directory, noted)).toBeUndefined();
   });

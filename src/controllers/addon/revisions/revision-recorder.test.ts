@@ -60,8 +60,8 @@ function bed(...newest: readonly string[]) {
   return { recorder, stored, letGo, digest: () => digests.of(set, {}).digest };
 }
 
-describe("a revision of a directory with a fault", () => {
-  it("has what the fault hides, until a person has let it go", async () => {
+describe("a revision of a directory with an error", () => {
+  it("has the objects that the error hides, until a user confirms their deletion", async () => {
     const { recorder, stored, letGo, digest } = bed("a", "b");
 
     await recorder.flush(signal);
@@ -75,7 +75,7 @@ describe("a revision of a directory with a fault", () => {
     expect(digest()).toBe(setDigest(contentsOf("a")));
   });
 
-  it("is made once nothing is hidden any more that no revision has", async () => {
+  it("is stored once every hidden object is in a revision", async () => {
     const { recorder, stored, letGo } = bed();
 
     await recorder.flush(signal);

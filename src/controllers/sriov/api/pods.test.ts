@@ -20,7 +20,7 @@ describe("the Pods that a drain evicts", () => {
     { name: "an ephemeral container", spec: { containers: [], ephemeralContainers: [VF] }, expected: true },
     { name: "nobody", spec: { containers: [{ name: "plain" }] }, expected: false },
     {
-      name: "somebody with a longer prefix",
+      name: "a container with a longer prefix",
       spec: { containers: [requesting("openshift.io.other/x")] },
       expected: false,
     },

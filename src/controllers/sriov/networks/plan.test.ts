@@ -48,7 +48,7 @@ describe("planNetworks", () => {
       steps: [],
     },
     {
-      name: "makes a definition anew that somebody has deleted",
+      name: "recreates a deleted definition",
       networks: [network({ to: "a", last: "a" })],
       steps: ["create SriovNetwork in a"],
     },

@@ -133,7 +133,7 @@ it.each([
   expect(result).toBe(expected);
 });
 
-it("ends in good order", async () => {
+it("shuts down gracefully", async () => {
   const { port, ended, stop } = await serve();
   await send(port, "/readyz");
   stop();
