@@ -1,6 +1,6 @@
-// Fails if a comment, test name or message uses one of the project's former private words instead of the standard term.
+// Fails if a file of the repository uses one of the project's former private words instead of the standard term.
 //   node tools/plain-words.mjs [ROOT]
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -22,42 +22,26 @@ const WORDS = [
   ['somebody(?!")', "the actor: a user, another client, another field manager"],
 ];
 
-/** The paths that are checked. Add a folder once its comments and test names are rewritten. */
-const CHECKED = [
-  "src/apiserver",
-  "src/async",
-  "src/controller",
-  "src/converge",
-  "src/daemon",
-  "src/errors",
-  "src/gotemplate",
-  "src/http",
-  "src/kube",
-  "src/leader-election",
-  "src/library",
-  "src/loopback",
-  "src/manifest",
-  "src/metrics",
-  "src/object",
-  "src/sandbox",
-  "src/setup",
-  "src/source/bundles",
-  "src/source/directory",
-  "bench",
-  "image",
-  "test",
-  "tools",
+/** Files that are not rewritten yet. */
+const NOT_YET = [
+  "src/controllers/addon/health/stuck-pods.ts",
+  "src/controllers/addon/loop.ts",
+  "src/controllers/addon/parts.ts",
+  "src/controllers/addon/state/saved-state.ts",
+  "src/controllers/addon/status/status-reports.ts",
+  "src/controllers/addon/status/status.ts",
+  "src/history/revision-secrets.ts",
+  "src/operations/rbac.ts",
+  "src/operations/reports.ts",
+  "src/operations/rights.ts",
+  "src/operations/status.ts",
+  "src/readiness/why-unready.ts",
+  "test/integration/chart-life-cycle.test.ts",
+  "tools/node/build",
 ];
 
-/** Folders inside those that are not rewritten yet. */
-const NOT_YET = [
-  "src/apiserver/controllers",
-  "src/converge/prune",
-  "test/integration/chart-life-cycle.test.ts",
-  "test/node",
-  "test/simulation",
-  "tools/node",
-];
+/** Git's own files, and what .gitignore lists. */
+const NOT_SOURCE = /(?:^|\/)(?:node_modules|dist|coverage)$|^(?:\.git|test-logs|build)$|\.log$/;
 
 /** Data, generated files, and this check with its test. */
 const NOT_PROSE = /\/testdata$|\.(?:json|txt|sum)$|^bench\/RESULTS\.md$|^tools\/plain-words\./;
@@ -73,8 +57,8 @@ const root = process.argv[2] ?? join(dirname(fileURLToPath(import.meta.url)), ".
 
 function filesIn(folder) {
   return readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
-    const path = `${folder}/${entry.name}`;
-    if (NOT_YET.includes(path) || NOT_PROSE.test(path)) return [];
+    const path = join(folder, entry.name);
+    if (NOT_YET.includes(path) || NOT_SOURCE.test(path) || NOT_PROSE.test(path)) return [];
     if (entry.isDirectory()) return filesIn(path);
     return entry.isFile() ? [path] : [];
   });
@@ -93,10 +77,6 @@ function findingsIn(path) {
   );
 }
 
-const findings = CHECKED.flatMap((folder) =>
-  existsSync(join(root, folder))
-    ? filesIn(folder).flatMap(findingsIn)
-    : [`${folder}: no such folder: update the list in tools/plain-words.mjs`],
-);
+const findings = filesIn("").flatMap(findingsIn);
 for (const finding of findings) process.stderr.write(`${finding}\n`);
 process.exitCode = findings.length === 0 ? 0 : 1;

@@ -1,20 +1,17 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 
-/** Runs the check on a checkout that has the project's folders, except `without`, and only these files. */
-function check(files: Readonly<Record<string, string>>, without?: string): { status: number | null; lines: string[] } {
+/** Runs the check on a checkout that has only these files. */
+function check(files: Readonly<Record<string, string>>): { status: number | null; lines: string[] } {
   const root = mkdtempSync(join(tmpdir(), "keelson-words-"));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const folders = ["src", "src/source"].flatMap((parent) =>
-    readdirSync(join(import.meta.dirname, "..", parent)).map((name) => `${parent}/${name}`),
-  );
-  for (const folder of [...folders, "bench", "image", "test", "tools", ...Object.keys(files).map(dirname)]) {
-    if (folder !== without) mkdirSync(join(root, folder), { recursive: true });
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(join(root, dirname(path)), { recursive: true });
+    writeFileSync(join(root, path), text);
   }
-  for (const [path, text] of Object.entries(files)) writeFileSync(join(root, path), text);
   const script = join(import.meta.dirname, "plain-words.mjs");
   const { status, stderr } = spawnSync(process.execPath, [script, root], { encoding: "utf8" });
   return { status, lines: stderr.split("\n").filter((line) => line !== "") };
@@ -46,9 +43,9 @@ it("accepts ordinary words, identifiers and test data", () => {
   expect(result).toEqual({ status: 0, lines: [] });
 });
 
-it("fails if a checked folder has moved, instead of skipping it", () => {
-  expect(check({}, "src/kube")).toEqual({
-    status: 1,
-    lines: ["src/kube: no such folder: update the list in tools/plain-words.mjs"],
-  });
+it("checks top-level files and new folders, but not dependencies or build output", () => {
+  const paths = ["README.md", "new/build", "node_modules/a/a.js", "dist/a.js", "build/a", "test-logs/a", "a.log"];
+  const { lines } = check(Object.fromEntries(paths.map((path) => [path, "for ever\n"])));
+
+  expect(lines.map((line) => line.split(":")[0]).sort()).toEqual(["README.md", "new/build"]);
 });
