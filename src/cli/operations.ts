@@ -10,6 +10,7 @@ export {
   audit,
   configMaps,
   confirmPrune,
+  delivery,
   diffRevisions,
   environment,
   explain,

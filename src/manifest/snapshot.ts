@@ -209,6 +209,10 @@ export interface ManifestSnapshot {
    * Its own `overrides` is the next directory, which wins over it.
    */
   readonly overrides?: ManifestSnapshot;
+  /** Of the paths and stored bytes of its manifests, packages and selected environments. Absent if it could not be read. */
+  readonly contentDigest?: string;
+  /** Present if the directory is a volume: the ConfigMaps that it names as its origin, as `NAMESPACE/NAME`. */
+  readonly configMaps?: readonly string[];
   /** Present if the source has the folder `_environments`, or if an environment is selected. */
   readonly environments?: Environments;
   /** Present if the files are those of an artifact. All nodes follow the same tag, so no node lags behind another. */

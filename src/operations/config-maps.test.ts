@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, readdirSync, realpathSync, renameSync, symlinkSync, unlinkSync } from "node:fs";
-import { basename, join } from "node:path";
+import { symlinkSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { ManifestSnapshot } from "../manifest/index.ts";
 import { addonOf } from "../manifest/index.ts";
@@ -14,11 +14,12 @@ import {
   withPackages,
 } from "../source/index.ts";
 import { configMaps } from "./config-maps.ts";
-import { descriptorOf, directoryWith, type Files, labelled, unlabelled, writeFiles } from "./files.case.ts";
+import { descriptorOf, directoryWith, type Files, labelled, mount, unlabelled } from "./files.case.ts";
 
 const names = { namespace: "addons", name: "set" };
 const { signal } = new AbortController();
 const mapsOf = (files: Files) => configMaps(directoryWith(files), names);
+const ORIGIN = "addons.set.keelson-configmaps";
 const keysOf = (files: Files) => mapsOf(files).map(({ data }) => Object.keys(data as object));
 const sourceOn = (root: string) => new DirectorySource({ root, settleMs: 0, fileSystem: withBundles(nodeFileSystem) });
 const release = (name: string): Files => ({
@@ -29,26 +30,11 @@ const release = (name: string): Files => ({
   "dns/core.yaml": labelled("dns"),
 });
 
-/** Updates a projected volume as the kubelet does. */
-function mount(maps: readonly KubeObject[], root = realpathSync(directoryWith({}))): string {
-  const version = mkdtempSync(join(root, "..version"));
-  for (const { data, binaryData = {} } of maps) {
-    writeFiles(version, data as Files);
-    for (const [key, text] of Object.entries(binaryData as object))
-      writeFiles(version, { [key]: Buffer.from(text, "base64") });
-  }
-  symlinkSync(basename(version), join(root, "..next"));
-  renameSync(join(root, "..next"), join(root, "..data"));
-  for (const key of readdirSync(root)) if (!key.startsWith("..")) unlinkSync(join(root, key));
-  for (const key of readdirSync(version)) symlinkSync(`..data/${key}`, join(root, key));
-  return root;
-}
-
 describe("a small directory without packages", () => {
   it("has one key per manifest, and no key twice", () => {
     const files = { "a/b.yaml": "x", "a_b.yaml": "x", "dns/deep er/c.json": "x", "README.md": "x" };
 
-    expect(keysOf(files)).toEqual([["a_b.yaml", "2_a_b.yaml", "dns_deep_er_c.json"], ...Array(7).fill([])]);
+    expect(keysOf(files)).toEqual([["a_b.yaml", "2_a_b.yaml", "dns_deep_er_c.json", ORIGIN], ...Array(7).fill([])]);
   });
 
   it.each([
@@ -67,7 +53,7 @@ describe("a small directory without packages", () => {
   it("continues in the next ConfigMap when one is full", () => {
     const text = "x".repeat(600_000);
 
-    expect(keysOf({ "a.yaml": text, "b.yaml": text }).slice(0, 3)).toEqual([["a.yaml"], ["b.yaml"], []]);
+    expect(keysOf({ "a.yaml": text, "b.yaml": text }).slice(0, 3)).toEqual([["a.yaml", ORIGIN], ["b.yaml"], []]);
   });
 });
 

@@ -2,12 +2,13 @@ import { isUtf8 } from "node:buffer";
 import { KeelsonError } from "../errors/index.ts";
 import type { KubeObject } from "../object/index.ts";
 import type { DirectoryFile } from "../source/index.ts";
-import { packBundle, partName, readDirectory } from "../source/index.ts";
+import { originKey, packBundle, partName, readDirectory } from "../source/index.ts";
 
 /** Bytes of data in one ConfigMap: the API server takes 1 MiB, metadata included. */
 const BUDGET = 900_000;
 /** As many as the Deployment mounts (deploy/base): also the empty ones are made, so that none keeps what has left. */
 const COUNT = 8;
+const MAX_KEY_LENGTH = 253;
 
 /** Where the ConfigMaps go. */
 export interface ConfigMapNames {
@@ -29,12 +30,20 @@ export function configMaps(directory: string, { name, namespace, isBundle }: Con
   const contents =
     (isBundle || hasPackages || hasEnvironments || files.some(refersToAddons) ? undefined : asText(files)) ??
     asBundle(files);
+  const key = originKey(namespace, name);
+  const origin = key.length > MAX_KEY_LENGTH ? {} : { [key]: "" };
   return contents.map((content, index) => ({
     apiVersion: "v1",
     kind: "ConfigMap",
-    metadata: { name: index === 0 ? name : `${name}-${index + 1}`, namespace },
+    metadata: { name: configMapNames(name)[index] ?? name, namespace },
     ...content,
+    ...(index === 0 && { data: { ...content.data, ...origin } }),
   }));
+}
+
+/** The names of a ConfigMap and of those that continue it. */
+export function configMapNames(first: string): readonly string[] {
+  return Array.from({ length: COUNT }, (_, index) => (index === 0 ? first : `${first}-${index + 1}`));
 }
 
 /** These annotations name add-ons or apply to a whole one. Without its folder, each file would be a separate add-on. */

@@ -1,7 +1,18 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
+import type { KubeObject } from "../object/index.ts";
 
 /** Contents by relative path. */
 export type Files = Readonly<Record<string, string | Uint8Array>>;
@@ -35,4 +46,19 @@ export function labelled(name: string, value = "1"): string {
 /** The descriptor of a package with one file, `release.yaml`. */
 export function descriptorOf(name: string): string {
   return `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}}\nspec:\n  manifests: [release.yaml]\n`;
+}
+
+/** Updates a projected volume as the kubelet does. */
+export function mount(maps: readonly KubeObject[], root: string = realpathSync(directoryWith({}))): string {
+  const version = mkdtempSync(join(root, "..version"));
+  for (const { data = {}, binaryData = {} } of maps) {
+    writeFiles(version, data as Files);
+    for (const [key, text] of Object.entries(binaryData as object))
+      writeFiles(version, { [key]: Buffer.from(text, "base64") });
+  }
+  symlinkSync(basename(version), join(root, "..next"));
+  renameSync(join(root, "..next"), join(root, "..data"));
+  for (const key of readdirSync(root)) if (!key.startsWith("..")) unlinkSync(join(root, key));
+  for (const key of readdirSync(version)) symlinkSync(`..data/${key}`, join(root, key));
+  return root;
 }

@@ -19,6 +19,7 @@ export { adopt } from "./adopt.ts";
 export { apply, applyPlan } from "./apply.ts";
 export { type AuditQuery, audit, followAudit, verifyAudit } from "./audit.ts";
 export { type ConfigMapNames, configMaps } from "./config-maps.ts";
+export { delivery } from "./delivery.ts";
 export type { DiffQuery } from "./diff.ts";
 export { diffRevisions, readRevisionDiff } from "./diff.ts";
 export { type EnvironmentReport, environment } from "./environment.ts";

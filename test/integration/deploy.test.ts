@@ -301,6 +301,7 @@ describeWithControlPlane("deploy on an API server", (plane) => {
       ]);
       expect(text).toContain('- "--set=two"');
       const { data } = objects.get("ConfigMap ops keelson-addons") as { data: Record<string, string> };
+      expect(data["ops.keelson-addons.keelson-configmaps"]).toBe("");
       expect(data["dns.yaml"]).toBe(readFileSync(join(repositoryRoot, "examples/addons/banner.yaml"), "utf8"));
     },
   );
@@ -334,8 +335,16 @@ describeWithControlPlane("deploy on an API server", (plane) => {
   });
 
   it.skipIf(helm.kind === "missing").each([
-    ["overrides.dns\\.yaml=kind: Addon", "keelson-overrides", { "dns.yaml": "kind: Addon" }],
-    ["overrides.dns\\.yaml.kind=Addon", "keelson-overrides", { "dns.yaml": "kind: Addon" }],
+    [
+      "overrides.dns\\.yaml=kind: Addon",
+      "keelson-overrides",
+      { "dns.yaml": "kind: Addon", "ops.keelson-overrides.keelson-configmaps": "" },
+    ],
+    [
+      "overrides.dns\\.yaml.kind=Addon",
+      "keelson-overrides",
+      { "dns.yaml": "kind: Addon", "ops.keelson-overrides.keelson-configmaps": "" },
+    ],
     ["overridesConfigMap=mine", "mine", undefined],
   ])("mounts the overrides of the value %s", (value, name, data) => {
     const objects = byIdentity(template("charts/keelson", "ops", `--set=${value}`));

@@ -4,11 +4,14 @@ import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { despiteFailedCheck, lackOfArtifact, parseDigest, rejectionOf } from "../artifact.ts";
 import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
+import { Delivered } from "../delivered.ts";
 import { EXIT } from "../exit-codes.ts";
 import { countOf, formatPlace } from "../table.ts";
 
 /** How long it must stay so: a change of the directory takes about as long to show in the status. */
 const STEADY_MS = 2_000;
+/** While delivered files have not arrived, they are read again this often: another delivery may replace them. */
+const COMPARE_AGAIN_MS = 5_000;
 
 /** For scripts: until all is as it should be. */
 export const waitCommand: Command = {
@@ -17,7 +20,7 @@ export const waitCommand: Command = {
   group: "look",
   summary: "wait until add-ons are in sync or ready",
   description:
-    "Waits until the condition has been true for two seconds, for all add-ons or for ADDON. converged: every object is in sync, no file has an error and no prune is held. ready: converged, and every object is ready by the rules of kstatus. It reads the status that the daemon writes; without a daemon, use keelson apply --wait.",
+    "Waits until the condition has been true for two seconds, for all add-ons or for ADDON. converged: every object is in sync, no file has an error and no prune is held. ready: converged, and every object is ready by the rules of kstatus. If the daemon's files come from ConfigMaps, it also waits until the daemon has read their current content. It reads the status that the daemon writes; without a daemon, use keelson apply --wait.",
   operands: [ADDON_OPERAND],
   options: [
     ADDON_OPTION,
@@ -28,6 +31,7 @@ export const waitCommand: Command = {
       fallback: "ready",
       help: "converged: in sync; ready: in sync and healthy",
     },
+    { name: "for-source", value: "DIR", help: "a local directory whose content must be what runs" },
     { name: "digest", value: "DIGEST", help: "the OCI artifact that must be applied: sha256:HEX" },
     {
       name: "stable",
@@ -39,65 +43,123 @@ export const waitCommand: Command = {
   ],
   examples: [
     { args: "wait --for ready --timeout 5m", does: "in a script, after a change" },
+    { args: "wait --for-source addons/", does: "after addons/ was copied to the nodes" },
     { args: "wait --digest $DIGEST --stable 10m", does: "before an artifact goes to the next stage" },
   ],
   exitCodes: [
     { code: EXIT.ok, meaning: "the condition is met" },
-    { code: EXIT.user, meaning: "the artifact of --digest was rejected or rolled back" },
+    { code: EXIT.user, meaning: "the artifact of --digest was rejected or rolled back, or DIR cannot be read" },
     { code: EXIT.transient, meaning: "timed out, also if the daemon has stopped; the reason is on stderr" },
   ],
   settings: "status",
   takesDirectory: false,
   async run(invocation) {
-    const { io, host, options, settings, durationMs } = invocation;
-    const isReady = options.get("for") !== "converged";
+    const { io, host, options, durationMs } = invocation;
     const timeoutMs = durationMs("--timeout", options.get("timeout") ?? "5m");
     const stableMs = durationMs("--stable", options.get("stable") ?? "0");
-    const digest = parseDigest(options.get("digest"));
-    const lackOf = (report: StatusReport): string | undefined =>
-      lackOfArtifact(report, digest) ?? missing(despiteFailedCheck(report, digest), isReady);
-    const isOver = (report: StatusReport | undefined): boolean => rejectionOf(report, digest) !== undefined;
+    const wait = new Wait(invocation, Math.max(STEADY_MS, stableMs));
+    await wait.delivered.lack(undefined);
     await warnWhereNobodyRuns(invocation);
     const end = withTimeout(io.signal, timeoutMs + stableMs);
-    let last: StatusReport | undefined;
-    let stopped: string | undefined;
     while (!end.aborted) {
-      const isThere = await until(invocation, end, (report) => {
-        last = report;
-        const lacking = report === undefined ? "no status yet" : lackOf(report);
-        io.progress(`waiting: ${escapeControls(lacking ?? "steady?")}`);
-        return lacking === undefined || isOver(report);
-      });
-      if (!isThere) break;
-      const rejection = rejectionOf(last, digest);
-      if (rejection !== undefined) throw new KeelsonError("Refused", rejection);
-      const steady = withTimeout(end, Math.max(STEADY_MS, stableMs));
-      const hasChanged = await until(invocation, steady, (report) => {
-        last = report;
-        return report === undefined || lackOf(report) !== undefined;
-      });
-      if (hasChanged || end.aborted || last === undefined) continue;
-      // Nobody would apply a change that came after this status.
-      stopped = await stoppedDaemon(invocation, last);
-      if (stopped !== undefined) continue;
+      const report = await wait.attempt(end);
+      if (report === undefined) continue;
       const { printReport } = await import("../print-report.ts");
       const { printStatus } = await import("../print-status.ts");
-      printReport(host, options, { report: last, print: printStatus });
+      printReport(host, options, { report, print: printStatus });
       return EXIT.ok;
     }
     if (io.signal.aborted) return EXIT.transient;
-    if (last !== undefined) last = await invocation.operations.explainStatus(settings, last, io);
-    const lacking =
-      stopped ?? (last && lackOfArtifact(last, digest)) ?? describeTimeout(last, isReady, options.get("addon"));
-    const message = `not ${isReady ? "ready" : "converged"} within ${options.get("timeout")}: ${lacking}`;
+    const lacking = await wait.describeTimeout();
+    const message = `not ${wait.isReady ? "ready" : "converged"} within ${options.get("timeout")}: ${lacking}`;
     throw new KeelsonError("Timeout", message);
   },
 };
 
-function describeTimeout(last: StatusReport | undefined, isReady: boolean, addon: string | undefined): string {
-  if (last === undefined)
-    return `no daemon has written a status${addon === undefined ? "" : ` for the add-on ${addon}`}`;
-  return missing(last, isReady) ?? "the condition was not met for long enough";
+/** The condition of one command line, and the last status that it was checked against. */
+class Wait {
+  readonly isReady: boolean;
+  readonly delivered: Delivered;
+  readonly #invocation: BackedInvocation;
+  readonly #steadyMs: number;
+  readonly #digest: string | undefined;
+  #last: StatusReport | undefined;
+  #stopped: string | undefined;
+
+  constructor(invocation: BackedInvocation, steadyMs: number) {
+    this.isReady = invocation.options.get("for") !== "converged";
+    this.delivered = new Delivered(invocation);
+    this.#invocation = invocation;
+    this.#steadyMs = steadyMs;
+    this.#digest = parseDigest(invocation.options.get("digest"));
+  }
+
+  /** Waits until the condition is met. Resolves to the status if it then lasts long enough. */
+  async attempt(end: AbortSignal): Promise<StatusReport | undefined> {
+    const { delivered } = this;
+    const isMet = await this.#until(end, (report) => {
+      const lacking = this.#lackOf(report);
+      this.#showWaiting(lacking ?? "steady?");
+      return lacking === undefined || rejectionOf(report, this.#digest) !== undefined;
+    });
+    if (!isMet) return undefined;
+    const rejection = rejectionOf(this.#last, this.#digest);
+    if (rejection !== undefined) throw new KeelsonError("Refused", rejection);
+    const [compared, undelivered] = [delivered.versionOf(this.#last), await delivered.lack(this.#last)];
+    if (undelivered !== undefined) this.#showWaiting(undelivered);
+    const hasChanged = await this.#until(
+      withTimeout(end, undelivered === undefined ? this.#steadyMs : COMPARE_AGAIN_MS),
+      (report) => this.#lackOf(report) !== undefined || delivered.versionOf(report) !== compared,
+    );
+    const last = this.#last;
+    if (hasChanged || undelivered !== undefined || end.aborted || last === undefined) return undefined;
+    // Nobody would apply a change that came after this status.
+    this.#stopped = await stoppedDaemon(this.#invocation, last);
+    return (this.#stopped ?? (await delivered.lack(last))) === undefined ? last : undefined;
+  }
+
+  async describeTimeout(): Promise<string> {
+    const { operations, settings, io, options } = this.#invocation;
+    const addon = options.get("addon");
+    if (this.#last === undefined)
+      return `no daemon has written a status${addon === undefined ? "" : ` for the add-on ${addon}`}`;
+    const last = await operations.explainStatus(settings, this.#last, io);
+    return (
+      this.#stopped ??
+      lackOfArtifact(last, this.#digest) ??
+      (await this.delivered.lack(last)) ??
+      missing(last, this.isReady) ??
+      this.delivered.overruled(last) ??
+      "the condition was not met for long enough"
+    );
+  }
+
+  #lackOf(report: StatusReport | undefined): string | undefined {
+    if (report === undefined) return "no status yet";
+    return (
+      lackOfArtifact(report, this.#digest) ??
+      missing(despiteFailedCheck(report, this.#digest), this.isReady) ??
+      this.delivered.overruled(report)
+    );
+  }
+
+  #showWaiting(reason: string): void {
+    this.#invocation.io.progress(`waiting: ${escapeControls(reason)}`);
+  }
+
+  async #until(signal: AbortSignal, isEnough: (report: StatusReport | undefined) => boolean): Promise<boolean> {
+    const { operations, settings, io, options } = this.#invocation;
+    const onStatus = (report: StatusReport | undefined): boolean => {
+      this.#last = report;
+      return isEnough(report);
+    };
+    try {
+      return await operations.watchStatus(settings, onStatus, { ...io, signal }, options.get("addon"));
+    } catch (error) {
+      if (isAborted(error)) return false;
+      throw error;
+    }
+  }
 }
 
 /** Why the daemon that wrote a status counts as stopped. The status of a finished `keelson apply` has no daemon. */
@@ -108,19 +170,6 @@ async function stoppedDaemon(
   if (leader === undefined) return undefined;
   const { daemon } = await operations.status(settings, io);
   return daemon.state === "stopped" ? daemon.message : undefined;
-}
-
-async function until(
-  { operations, settings, io, options }: BackedInvocation,
-  signal: AbortSignal,
-  isEnough: (report: StatusReport | undefined) => boolean,
-): Promise<boolean> {
-  try {
-    return await operations.watchStatus(settings, isEnough, { ...io, signal }, options.get("addon"));
-  } catch (error) {
-    if (isAborted(error)) return false;
-    throw error;
-  }
 }
 
 async function warnWhereNobodyRuns({ operations, settings, io, host }: BackedInvocation): Promise<void> {

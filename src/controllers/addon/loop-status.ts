@@ -10,6 +10,7 @@ import { pruneSettingsReport } from "./status/prune-settings.ts";
 import { type StatusInput, statusReport } from "./status/status.ts";
 import { overridesReport } from "./status/status-overrides.ts";
 import type { HeldChangeReport, LeaderReport, StatusReport } from "./status/status-reports.ts";
+import { sourceReports } from "./status/status-sources.ts";
 
 /** What a status needs beside the parts of its set. */
 export interface LoopStatusContext
@@ -55,6 +56,7 @@ export function loopStatus(
   return {
     ...report,
     environment,
+    sources: sourceReports(versions.enforced?.directory.snapshot, context.set),
     ...(leader && { prune: pruneSettingsReport(context.prune) }),
     ...(journal !== undefined && { journal }),
     ...overridesReport(pipeline.current, digest),

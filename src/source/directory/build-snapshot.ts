@@ -1,5 +1,6 @@
 import type { IgnoredFile, ManifestSnapshot, Problem } from "../../manifest/index.ts";
 import { buildProblem } from "../../manifest/index.ts";
+import { digestOfFiles } from "./content.ts";
 import type { FileLedger, TrackedFile } from "./file-ledger.ts";
 import { isTree } from "./package-tree.ts";
 
@@ -9,13 +10,21 @@ export interface SnapshotParts {
   readonly ledger: FileLedger;
   readonly ignored: readonly IgnoredFile[];
   readonly mounts: ReadonlySet<string>;
+  readonly configMaps: readonly string[] | undefined;
   readonly sequence: number;
 }
 
 /**
  * Builds a snapshot from the ledger's published files. A missing root has no files, even if the ledger remembers some.
  */
-export function buildSnapshot({ root, ledger, ignored, mounts, sequence }: SnapshotParts): ManifestSnapshot {
+export function buildSnapshot({
+  root,
+  ledger,
+  ignored,
+  mounts,
+  configMaps,
+  sequence,
+}: SnapshotParts): ManifestSnapshot {
   const isRead = ledger.state.kind === "read";
   const files = isRead ? sortByPath([...ledger.files]) : [];
   return {
@@ -30,6 +39,8 @@ export function buildSnapshot({ root, ledger, ignored, mounts, sequence }: Snaps
     reduced: ledger.reduced,
     blank: new Set(files.filter(isBlank).map(({ path }) => path)),
     mounts,
+    ...(isRead && { contentDigest: digestOfFiles(files.flatMap(({ path, shown }) => (shown ? [[path, shown]] : []))) }),
+    ...(configMaps && { configMaps }),
     lastChange: ledger.lastChange,
     unsettled: ledger.unsettled,
     oldestChange: ledger.takeOldestChange(),

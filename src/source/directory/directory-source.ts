@@ -79,6 +79,7 @@ export class DirectorySource implements Source {
   #shownRevision = -1;
   #ignored: readonly IgnoredFile[] = [];
   #mounts: ReadonlySet<string> = new Set();
+  #configMaps: readonly string[] | undefined;
   #delivered = 0;
   #scanMs = 0;
   #mustReread = false;
@@ -281,14 +282,15 @@ export class DirectorySource implements Source {
   }
 
   /** Records the parts of a snapshot that the ledger does not track. */
-  #noteSurroundings({ ignored, mounts: found, environments }: ScanResult): void {
+  #noteSurroundings({ ignored, mounts: found, environments, configMaps }: ScanResult): void {
     // Keep a removed mount as long as its files, which stay in snapshots until their removal has settled.
     const mounts = this.#ledger.unsettled.size > 0 ? new Set([...this.#mounts, ...found]) : found;
     const isSame = isSameList(
-      [ignored, [...mounts], environments],
-      [this.#ignored, [...this.#mounts], this.#available],
+      [ignored, [...mounts], environments, configMaps],
+      [this.#ignored, [...this.#mounts], this.#available, this.#configMaps],
     );
     this.#available = environments;
+    this.#configMaps = configMaps;
     this.#ignored = ignored;
     this.#mounts = mounts;
     if (!isSame) this.#shownRevision = -1;
@@ -300,7 +302,7 @@ export class DirectorySource implements Source {
     if (this.#snapshot !== undefined && revision === this.#shownRevision) return this.#snapshot;
     this.#shownRevision = revision;
     const sequence = (this.#snapshot?.sequence ?? 0) + 1;
-    const surroundings = { ignored: this.#ignored, mounts: this.#mounts };
+    const surroundings = { ignored: this.#ignored, mounts: this.#mounts, configMaps: this.#configMaps };
     const whole = buildSnapshot({ root: this.root, ledger: this.#ledger, ...surroundings, sequence });
     this.#snapshot = withEnvironments(whole, this.#available, this.#selected);
     return this.#snapshot;

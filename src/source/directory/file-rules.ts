@@ -14,6 +14,9 @@ const EDITOR_FILES: readonly (readonly [RegExp, string])[] = [
   [/\.tmp$/i, "a temporary file"],
 ];
 
+/** A volume does not show which ConfigMaps it has, so they have an empty key `NAMESPACE.NAME.keelson-configmaps`. */
+const ORIGIN_KEY = /^([^.]+)\.(.+)\.keelson-configmaps$/;
+
 const PLAIN_MANIFEST = /^[a-z0-9].*\.(?:yaml|yml|json)$/;
 const MANIFEST = /\.(?:yaml|yml|json)$/i;
 
@@ -24,7 +27,7 @@ const MANIFEST = /\.(?:yaml|yml|json)$/i;
 export function ruleFor(name: string): NameRule {
   // Fast path for the common case, because a scan calls this for every entry.
   if (PLAIN_MANIFEST.test(name)) return { kind: "manifest", warning: undefined };
-  if (name.startsWith("..")) return { kind: "volume-layout" };
+  if (name.startsWith("..") || ORIGIN_KEY.test(name)) return { kind: "volume-layout" };
   if (/^\.sops\.ya?ml$/.test(name)) return { kind: "ignored", reason: "the configuration of sops" };
   if (isMacMetadata(name)) return { kind: "ignored", reason: "metadata that macOS adds" };
   const editorFile = EDITOR_FILES.find(([pattern]) => pattern.test(name));
@@ -33,6 +36,17 @@ export function ruleFor(name: string): NameRule {
   if (ending === undefined) return { kind: "ignored", reason: "its name does not end in .yaml, .yml or .json" };
   const warning = `kube-addon-manager skips it: its extension is ${ending}, not ${ending.toLowerCase()}`;
   return { kind: "manifest", warning: ending === ending.toLowerCase() ? undefined : warning };
+}
+
+/** The key by which a ConfigMap names itself, and those that continue it. */
+export function originKey(namespace: string, name: string): string {
+  return `${namespace}.${name}.keelson-configmaps`;
+}
+
+/** `ManifestSnapshot.configMaps` for a directory with these entries. */
+export function configMapsAmong(names: readonly string[]): readonly string[] | undefined {
+  const named = names.filter((name) => ORIGIN_KEY.test(name)).map((name) => name.replace(ORIGIN_KEY, "$1/$2"));
+  return named.length > 0 || names.includes("..data") ? named.sort() : undefined;
 }
 
 /** The name of a package's descriptor. */

@@ -19,6 +19,8 @@ export interface LoadedFile extends SourceFile {
   readonly identity: string;
   /** In bytes; 0 if nothing could be read. */
   readonly size: number;
+  /** If it has ciphertext: a digest that does not depend on its decryption. */
+  readonly storedDigest?: string;
 
   readonly warnings: readonly FileWarning[];
   readonly isKustomization: boolean;
@@ -75,7 +77,7 @@ export function reloadTouched(file: ScannedFile, shown: LoadedFile, fileSystem: 
   if (file.kind === "unreadable") return undefined;
   try {
     const { bytes, identity } = fileSystem.read(file.readPath, MAX_FILE_BYTES);
-    return identity === file.identity && contentDigest(bytes) === shown.digest
+    return identity === file.identity && contentDigest(bytes) === (shown.storedDigest ?? shown.digest)
       ? { ...shown, identity, realPath: file.readPath }
       : undefined;
   } catch (error) {

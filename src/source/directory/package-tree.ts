@@ -32,6 +32,8 @@ export type PackageFiles = ReadonlyMap<string, PackageFile>;
 /** A tree as snapshots show it, under its folder's path with a trailing slash. */
 interface LoadedTree extends SourceFile {
   readonly members: PackageFiles;
+  /** If not, the package's manifests are entries of their own as well. */
+  readonly isRendered: boolean;
   readonly identity: string;
   readonly size: number;
   readonly warnings: readonly never[];
@@ -112,7 +114,7 @@ export function statOfTree({
  */
 export function loadTree(
   { path: folder, identity, size }: { readonly path: string; readonly identity: string; readonly size: number },
-  { files, errors }: ScannedTree,
+  { files, errors, isRendered }: ScannedTree & Pick<LoadedTree, "isRendered">,
   fileSystem: FileSystem,
 ): LoadedTree | undefined {
   const members = new Map<string, PackageFile>();
@@ -130,6 +132,7 @@ export function loadTree(
     size,
     digest,
     members,
+    isRendered,
     problems,
     objects: [],
     warnings: [],

@@ -3,7 +3,14 @@ import type { IgnoredFile, SnapshotState } from "../../manifest/index.ts";
 import { MAX_FILE_BYTES } from "../../manifest/index.ts";
 import { needsPrograms, parseDescriptor } from "../packages/descriptor.ts";
 import { encryptedSpec } from "../sops/ciphertext.ts";
-import { DESCRIPTOR_FILE, type DirectoryRole, ENVIRONMENTS_FOLDER, isEnvironmentPath, ruleFor } from "./file-rules.ts";
+import {
+  configMapsAmong,
+  DESCRIPTOR_FILE,
+  type DirectoryRole,
+  ENVIRONMENTS_FOLDER,
+  isEnvironmentPath,
+  ruleFor,
+} from "./file-rules.ts";
 import { type DirectoryEntry, FileError, type FileStat, type FileSystem } from "./file-system.ts";
 import { type ScannedTree, scanTree, statOfTree } from "./package-tree.ts";
 
@@ -20,7 +27,7 @@ export type ScannedFile =
       readonly changedMs: number;
       readonly warning: string | undefined;
       /** Present if the entry stands for all files of a package; its path then ends with a slash. */
-      readonly tree?: ScannedTree;
+      readonly tree?: ScannedTree & { readonly isRendered: boolean };
     }
   | {
       readonly kind: "unreadable";
@@ -49,6 +56,8 @@ export interface ScanResult {
   readonly mounts: ReadonlySet<string>;
   /** The folders in `_environments`, sorted; undefined if there is no such folder. */
   readonly environments?: readonly string[] | undefined;
+  /** See `ManifestSnapshot.configMaps`. */
+  readonly configMaps?: readonly string[] | undefined;
   /** An entry disappeared during the scan, so scan again soon. */
   readonly hasRaced: boolean;
 }
@@ -90,6 +99,7 @@ class Scan {
   readonly #mounts: Set<string> = new Set();
   #links: PendingLink[] = [];
   #environments: readonly string[] | undefined;
+  #configMaps: readonly string[] | undefined;
   #hasRaced = false;
 
   constructor(fileSystem: FileSystem, root: string, { role = "addons", environments = [] }: ScanScope) {
@@ -109,6 +119,7 @@ class Scan {
       watchTargets: this.#targets,
       mounts: this.#mounts,
       environments: this.#environments,
+      configMaps: this.#configMaps,
       hasRaced: this.#hasRaced,
     };
   }
@@ -120,7 +131,9 @@ class Scan {
       if (stat === undefined) return missing("ENOENT", "it does not exist");
       if (stat.kind !== "directory") return missing("ENOTDIR", `it is ${stat.what}, not a directory`);
       const real = this.#fileSystem.realPath(this.#root);
-      this.#walk({ real, path: "", stat, entries: this.#fileSystem.list(real) });
+      const entries = this.#fileSystem.list(real);
+      this.#configMaps = configMapsAmong(entries.map(({ name }) => name));
+      this.#walk({ real, path: "", stat, entries });
       this.#followLinks();
       return { kind: "read" };
     } catch (error) {
@@ -217,7 +230,7 @@ class Scan {
     if (descriptor === undefined || this.#role === "overrides" || isEnvironmentPath(path)) return entries;
     const isRendered = this.#needsPrograms(`${real}/${DESCRIPTOR_FILE}`);
     if (isRendered === undefined || !(isRendered || this.#role === "overridden")) return entries;
-    const tree = scanTree(this.#fileSystem, real);
+    const tree = { ...scanTree(this.#fileSystem, real), isRendered };
     for (const [directory, { inode, changedMs }] of tree.directories)
       this.#targets.set(directory, { inode, changedMs, names: undefined });
     const key = `${path}/`;

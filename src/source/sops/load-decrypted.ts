@@ -56,7 +56,7 @@ export async function loadDecrypted(
   if (loaded === undefined) return undefined;
   const lacksKey = [...outcomes.values()].some((outcome) => isKeelsonError(outcome, "NoDecryptionKey"));
   const retryMs = lacksKey ? Math.min(2 * (previous?.retryMs ?? FIRST_RETRY_MS / 2), MAX_RETRY_MS) : loaded.retryMs;
-  return Object.assign(withOutcomes(loaded, file.path, byPath), { retryMs, outcomes });
+  return Object.assign(withOutcomes(loaded, file.path, byPath), { retryMs, outcomes, storedDigest: first.digest });
 }
 
 function outcomesOf(file: (LoadedFile & { readonly outcomes?: Outcomes }) | undefined): Outcomes | undefined {

@@ -7,6 +7,8 @@ metadata:
   labels:
     {{- include "keelson.labels" $ | nindent 4 }}
 data:
+  # Lets `keelson wait` find this ConfigMap.
+  {{ printf "%s.%s.keelson-configmaps" $.Release.Namespace (include "keelson.overrides" $) | quote }}: ""
   {{- range $file, $text := . }}
   {{ $file | quote }}: {{ kindIs "string" $text | ternary $text (toYaml $text) | quote }}
   {{- end }}

@@ -8,6 +8,7 @@ import type { Addon } from "../state/addon.ts";
 import type { Stage } from "../versions/decide.ts";
 import type { PruneSettingsReport } from "./prune-settings.ts";
 import type { OverridesReport } from "./status-overrides.ts";
+import type { SourceReport } from "./status-sources.ts";
 
 // What `keelson status` answers, and what the status ConfigMap holds.
 
@@ -313,6 +314,8 @@ export interface StatusReport {
   readonly updated: string;
   /** The directory it reads. */
   readonly path: string;
+  /** What the desired objects were read from: that directory, then each `--overrides`. Earlier releases leave it out. */
+  readonly sources?: readonly SourceReport[];
   /** The OCI artifact that the desired objects came from. */
   readonly artifact?: Artifact;
   /** Why the tag's artifact is not active, or not all of it: its signature, its content or a rollback. */

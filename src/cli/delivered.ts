@@ -1,0 +1,49 @@
+import type { StatusReport } from "../controllers/addon/index.ts";
+import { KeelsonError } from "../errors/index.ts";
+import { escapeControls } from "../log/index.ts";
+import type { BackedInvocation } from "./command.ts";
+
+/** The files that `keelson wait` expects the daemon to have: those of `--for-source`, and of the ConfigMaps that it mounts. */
+export class Delivered {
+  readonly #invocation: BackedInvocation;
+  readonly #directory: string | undefined;
+  #hasWarned = false;
+
+  constructor(invocation: BackedInvocation) {
+    this.#invocation = invocation;
+    this.#directory = invocation.options.get("for-source");
+    if (this.#directory?.trim() === "")
+      throw new KeelsonError("InvalidFlag", '--for-source="": expected a directory', { object: "--for-source" });
+  }
+
+  /** Changes when the daemon reads other files. Undefined if no files are expected, so that other add-ons may change. */
+  versionOf(report: StatusReport | undefined): string | undefined {
+    const isExpected = this.#directory !== undefined || report?.sources?.some(({ configMaps }) => configMaps);
+    return isExpected ? JSON.stringify([report?.sources, report?.environment]) : undefined;
+  }
+
+  /** Reads the expected files, and says how a status differs from them. Rejects if the directory cannot be read. */
+  async lack(report: StatusReport | undefined): Promise<string | undefined> {
+    const { operations, settings, io, host } = this.#invocation;
+    if (this.versionOf(report) === undefined) return undefined;
+    const { lack, warning } = await operations.delivery(settings, { report, directory: this.#directory }, io);
+    if (warning !== undefined && !this.#hasWarned) host.stderr.write(`keelson: ${escapeControls(warning)}\n`);
+    this.#hasWarned ||= warning !== undefined;
+    return lack;
+  }
+
+  /** With `--for-source`: why another version runs in place of the files that the daemon has read. */
+  overruled({ hold, pins = [], addons = [] }: StatusReport): string | undefined {
+    if (this.#directory === undefined) return undefined;
+    const pin = [...(hold === undefined ? [] : [hold]), ...pins].find(({ automatic, waiting }) => {
+      const changes = waiting && waiting.added + waiting.changed + waiting.removed + (waiting.packages?.length ?? 0);
+      return automatic !== true && changes !== 0;
+    });
+    if (pin !== undefined) {
+      const resume = ["keelson resume", pin.addon ?? []].flat().join(" ");
+      return `${pin.addon ?? "the set"} is rolled back to revision ${pin.revision}: to follow the source again, run ${resume}`;
+    }
+    const lagging = addons.find(({ stage }) => stage === "lagging");
+    return lagging && (lagging.message ?? "the leader's files are older than the cluster's");
+  }
+}

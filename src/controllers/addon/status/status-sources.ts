@@ -1,0 +1,28 @@
+import type { ManifestSnapshot } from "../../../manifest/index.ts";
+import { overrideDirectories } from "../../../source/index.ts";
+import { SYSTEM_NAMESPACE } from "../state/identity.ts";
+
+/** What the writer of a status has read from one directory. */
+export interface SourceReport {
+  readonly path: string;
+  /** Of the paths and bytes of its files. Absent if the directory could not be read. */
+  readonly digest?: string;
+  /** If it is a volume of ConfigMaps: `NAMESPACE/NAME` of each, without `NAME-2` to `NAME-8`. */
+  readonly configMaps?: readonly string[];
+}
+
+/** What the Deployment of deploy/base mounts. Unless `keelson configmaps` made it, its volume does not name it. */
+const DEFAULT_CONFIG_MAP = `${SYSTEM_NAMESPACE}/keelson-addons`;
+
+/** The add-on directory, then each `--overrides`. Pure. */
+export function sourceReports(snapshot: ManifestSnapshot | undefined, set: string): readonly SourceReport[] {
+  const directories = snapshot === undefined ? [] : [snapshot, ...overrideDirectories(snapshot)];
+  return directories.map(({ root, contentDigest, configMaps: named }, at) => {
+    const configMaps = named?.length === 0 && at === 0 && set === "" ? [DEFAULT_CONFIG_MAP] : (named ?? []);
+    return {
+      path: root,
+      ...(contentDigest !== undefined && { digest: contentDigest }),
+      ...(configMaps.length > 0 && { configMaps }),
+    };
+  });
+}
