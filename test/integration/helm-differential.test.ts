@@ -6,11 +6,13 @@ import { Random } from "../random.ts";
 import { TEST_SEED } from "../seed.ts";
 import { clientOf } from "./addon-bed/admin.ts";
 import { describeWithApiServer } from "./addon-bed/embedded-plane.ts";
-import { scenarioOf } from "./helm-differential/generate.ts";
+import { scenarioOf, type Values } from "./helm-differential/generate.ts";
 import { Release } from "./helm-differential/release.ts";
 
 const SEQUENCES = Number(process.env.KEELSON_HELM_SEQUENCES || (IS_NIGHTLY ? 60 : 3));
 const SEEDS = Array.from({ length: SEQUENCES }, (_, at) => TEST_SEED + at);
+/** Who takes the add-on again after `mode: Unmanaged`. Three seeds in a row cover all. */
+const HEIRS = ["helm", "keelson", undefined] as const;
 
 // The allowances below are rows of the table in docs/reference/helm-differences.md.
 describeWithApiServer("a chart beside Helm", (plane) => {
@@ -36,6 +38,22 @@ describeWithApiServer("a chart beside Helm", (plane) => {
       });
     };
 
+    const handBack = async (values: Values, heir: "helm" | "keelson"): Promise<void> => {
+      await subject.unmanage();
+      await agree("mode: Unmanaged");
+      expect(await subject.managers()).toEqual([]);
+      const again = heir === "helm" ? { ...values, step: `${values.step}-back` } : values;
+      if (heir === "helm") {
+        await oracle.unmanage();
+        await Promise.all([oracle, subject].map((each) => each.byHelm(again, "--take-ownership", "--force-conflicts")));
+        await agree("the hand-back to Helm");
+        expect(await subject.managers()).toEqual(["helm"]);
+      }
+      await subject.byKeelson(again);
+      await agree("the next take-over");
+      expect(await subject.managers()).toEqual(["keelson"]);
+    };
+
     for (const [at, values] of scenario.steps.entries()) {
       await Promise.all([
         oracle.byHelm(values),
@@ -45,6 +63,8 @@ describeWithApiServer("a chart beside Helm", (plane) => {
       subject.touch();
       // Prunes follow the post hooks.
       await agree(JSON.stringify(values), (_, isInHelm) => isInHelm || !values.fail.startsWith("post-"));
+      const heir = HEIRS[seed % HEIRS.length];
+      if (heir !== undefined && at === scenario.unmanagedAfter) await handBack(values, heir);
     }
     await Promise.all([oracle.remove(), subject.remove()]);
 

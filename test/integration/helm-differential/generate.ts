@@ -18,6 +18,8 @@ export interface Scenario {
   readonly steps: readonly Values[];
   /** How many steps Helm runs before Keelson takes over. */
   readonly helmSteps: number;
+  /** The successful upgrade after which the package can be `Unmanaged` for a while. */
+  readonly unmanagedAfter: number;
 }
 
 const EVENTS = ["pre-install", "post-install", "pre-upgrade", "post-upgrade", "pre-delete", "post-delete"];
@@ -127,7 +129,9 @@ export function scenarioOf(random: Random): Scenario {
       steps.push({ ...values, step: `s${steps.length}`, fail });
     steps.push({ ...values, step: `s${steps.length}`, fail: "" });
   }
-  const helmSteps = random.chance(0.4) ? 1 + random.below(steps.length - 1) : 0;
+  const chosen = random.chance(0.4) ? 1 + random.below(steps.length - 1) : 0;
   // A release that was never deployed is installed again, which no Helm command does while its objects exist.
-  return { files, steps, helmSteps: steps[helmSteps - 1]?.fail === "post-install" ? helmSteps + 1 : helmSteps };
+  const helmSteps = steps[chosen - 1]?.fail === "post-install" ? chosen + 1 : chosen;
+  const upgrades = steps.flatMap(({ fail }, at) => (fail === "" ? [at] : [])).slice(1);
+  return { files, steps, helmSteps, unmanagedAfter: random.pick(upgrades.filter((at) => at + 1 >= helmSteps)) };
 }

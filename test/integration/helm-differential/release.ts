@@ -71,13 +71,13 @@ export class Release {
   }
 
   /** `helm upgrade --install` */
-  async byHelm(values: Values): Promise<void> {
+  async byHelm(values: Values, ...more: readonly string[]): Promise<void> {
     // Keelson retries a failed pre-install hook; Helm would go on with the upgrade hooks.
     if (this.#values?.fail === "pre-install") await this.#helm("uninstall", "r", "--no-hooks");
     this.#values = values;
     const folder = folderOf({ ...this.#files, "values.json": JSON.stringify(values) });
     // Helm waits for its CRDs only with --wait.
-    const flags = ["--install", "--wait", `--values=${join(folder, "values.json")}`];
+    const flags = ["--install", "--wait", `--values=${join(folder, "values.json")}`, ...more];
     await this.#helm("upgrade", "r", join(folder, "p/chart"), ...flags).catch((error: unknown) => {
       if (values.fail === "") throw error;
     });
@@ -116,7 +116,25 @@ export class Release {
       },
       SLOW,
     );
-    await this.#keelson("wait", "--timeout=80s");
+    await this.#waitForFiles();
+  }
+
+  /** Leaves the objects without a manager: `mode: Unmanaged`, or the loss of Helm's release. */
+  async unmanage(): Promise<void> {
+    if (this.#daemon === undefined) {
+      await this.#admin.delete(`/api/v1/namespaces/${this.#namespace}/secrets?labelSelector=owner=helm`);
+      return;
+    }
+    const spec = { chart: "chart", values: this.#values, mode: "Unmanaged" };
+    this.#daemon.write("p/keelson.yaml", descriptor(spec, "r", this.#namespace));
+    await this.#waitForFiles();
+  }
+
+  /** Whether Helm has a release, and whether the objects have Keelson's label. */
+  async managers(): Promise<readonly string[]> {
+    const { metadata } = await this.#admin.find(`/api/v1/namespaces/${this.#namespace}/configmaps/marker`);
+    const releases = await this.#admin.list(`/api/v1/namespaces/${this.#namespace}/secrets?labelSelector=owner=helm`);
+    return [...(releases.length > 0 ? ["helm"] : []), ...("keelson.dev/package" in metadata.labels ? ["keelson"] : [])];
   }
 
   /** Changes files that no render reads. */
@@ -194,6 +212,10 @@ export class Release {
     await this.#admin.patch(`${path}/status`, {
       status: { startTime: now, conditions, ...(!fails && { completionTime: now }) },
     });
+  }
+
+  #waitForFiles(): Promise<void> {
+    return this.#keelson("wait", `--for-source=${this.#daemon?.path}`, "--timeout=80s");
   }
 
   async #until(claim: string, holds: (status: string) => boolean): Promise<void> {
