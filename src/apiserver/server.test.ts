@@ -241,6 +241,41 @@ describe("the controllers", () => {
     await eventually("it is ready", async () => (await call("GET", `${path}/d`)).body.status.readyReplicas === 2);
   });
 
+  it("count the disruptions of a PodDisruptionBudget, after each change", async () => {
+    await start({ simulateWorkloadsMs: 5 });
+    const path = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
+    const observed = async () => (await call("GET", `${path}/b`)).body;
+
+    await call("POST", path, { metadata: { name: "b" }, spec: { maxUnavailable: 1 } });
+    await eventually("it is observed", async () => (await observed()).status.observedGeneration === 1);
+    await call("PUT", `${path}/b`, { ...(await observed()), spec: { maxUnavailable: 2 } });
+
+    await eventually("its change is observed", async () => (await observed()).status.observedGeneration === 2);
+  });
+
+  it("accept the kind of a claim template as no change of a StatefulSet", async () => {
+    await start({});
+    const path = "/apis/apps/v1/namespaces/default/statefulsets";
+    const template = { metadata: { labels: { a: "b" } }, spec: { containers: [{ name: "c", image: "i" }] } };
+    const withClaim = (more: object, storage = "1Gi") => {
+      const claim = {
+        ...more,
+        metadata: { name: "d" },
+        spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage } } },
+      };
+      return {
+        metadata: { name: "s" },
+        spec: { selector: { matchLabels: { a: "b" } }, template, volumeClaimTemplates: [claim] },
+      };
+    };
+    await call("POST", path, withClaim({}));
+
+    const typed = await call("PUT", `${path}/s`, withClaim({ apiVersion: "v1", kind: "PersistentVolumeClaim" }));
+    const resized = await call("PUT", `${path}/s`, withClaim({}, "2Gi"));
+
+    expect([typed.status, resized.status]).toEqual([200, 422]);
+  });
+
   it("hold the Lease of the controller manager in the name of a host", async () => {
     await start({ leaseHost: "node-1" });
 
