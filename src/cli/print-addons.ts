@@ -62,8 +62,7 @@ function addonCells(addon: AddonStatus, paint: Paint): TableRow {
 /** `coredns 1.46.2 (app 1.13.1) of revision 7 is active, not 1.47.0`. Empty if there is nothing to say. */
 export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): string {
   const { chart, version, nextChart, revision, stage, objects } = addon;
-  if (objects === 0 && addon.held !== undefined) return "removed from the source, and still in the cluster";
-  if (objects === 0) return stage === "failed" || stage === "waiting" || stage === "hooks" ? "not installed" : "";
+  if (objects === 0) return describeAbsence(addon);
   const app = chart?.appVersion === undefined || !hasAppVersion ? "" : ` (app ${chart.appVersion})`;
   const active = [
     ...(chart === undefined ? (version === undefined ? [] : [version]) : [`${chart.name} ${chart.version}${app}`]),
@@ -72,6 +71,13 @@ export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): str
   if (active === "") return stage === "failed" ? "the last good version is still active" : "";
   const next = nextChart === undefined || nextChart.version === chart?.version ? "" : `, not ${nextChart.version}`;
   return `${active} is ${stage === "failed" ? "still " : ""}active${next}`;
+}
+
+/** For an add-on without desired objects. One that has failed or waits is still in the source. */
+function describeAbsence({ held, stage, pending }: AddonStatus): string {
+  if (held !== undefined)
+    return stage === "failed" || pending ? "" : "removed from the source, and still in the cluster";
+  return stage === "failed" || stage === "waiting" || stage === "hooks" ? "not installed" : "";
 }
 
 /** Shows a line for each add-on while `apply` works, the unfinished ones first. */

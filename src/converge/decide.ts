@@ -13,7 +13,7 @@ export interface ObjectFacts {
   readonly isVerified?: boolean;
   /** It has been seen in the cluster since it became desired. */
   readonly wasThere: boolean;
-  /** It is a finished Job that its TTL removed or is removing: see `FinishedJobs`. */
+  /** It is a Job that has succeeded and is gone or going, and does not run again: see `FinishedJobs`. */
   readonly isDone: boolean;
   readonly jobBackoff?: JobBackoff | undefined;
   /** Whether it exists is known, from a watch or a lookup. */
@@ -134,6 +134,11 @@ function decideEnsure(desired: DesiredObject, live: LiveRecord): Decision {
   return { kind: "step", step: { kind: "relabel", key, desired, live, reason: { kind: "mode-changed" } } };
 }
 
+/** Whether an object is a Job that is being deleted by its TTL, or after its success. */
+export function isLeavingJob({ expires, hasSucceeded, terminating }: LiveRecord): boolean {
+  return expires === 0 || (hasSucceeded === true && terminating !== undefined);
+}
+
 /** The readiness of a desired object; undefined if only its metadata was seen. */
 export function readinessIn({
   live,
@@ -141,7 +146,7 @@ export function readinessIn({
   jobBackoff,
 }: Pick<ObjectFacts, "live" | "jobBackoff"> & { readonly decision: Decision }): ReadinessKind | "NotFound" | undefined {
   if (jobBackoff !== undefined) return "Failed";
-  // The TTL of a Job that has succeeded may be deleting it, or have deleted it.
-  if (decision.kind === "converged" && (live === undefined || live.expires === 0)) return "Current";
+  // A Job that has succeeded may be gone, or going.
+  if (decision.kind === "converged" && (live === undefined || isLeavingJob(live))) return "Current";
   return live === undefined ? "NotFound" : live.readiness;
 }

@@ -20,6 +20,7 @@ import {
 import type { DeprecatedAddons } from "./deprecated-policies.ts";
 import { declarationInForce, describeDuplicates } from "./duplicates.ts";
 import { withHelmMarks } from "./helm-marks.ts";
+import type { ChartRelease } from "./live/finished-jobs.ts";
 import { type ApplyPhase, phaseOf } from "./phase.ts";
 import type { RemovalPolicies } from "./removal-policy.ts";
 import type { SetIdentity } from "./set.ts";
@@ -85,6 +86,8 @@ export interface DesiredSet extends DeprecatedAddons {
   /** Why it is desired, if not because the source changed: `rollback to 7 by alice`. */
   readonly cause: string | undefined;
   readonly policies?: RemovalPolicies | undefined;
+  /** By package. */
+  readonly releases?: ReadonlyMap<string, ChartRelease> | undefined;
   /** Objects that wait for a dependency, by key. {@link objects} has the applied version of each, if that is known. */
   readonly delayed?: ReadonlyMap<string, DesiredObject> | undefined;
   readonly remarks: readonly SetRemark[];
@@ -108,6 +111,8 @@ export interface DesiredInput extends DeprecatedAddons {
   readonly isHeld?: boolean;
   /** See {@link DesiredSet.cause}. */
   readonly cause?: string | undefined;
+  /** See {@link DesiredSet.releases}. Default none. */
+  readonly releases?: DesiredSet["releases"];
   /** Default: the prune rules alone decide. */
   readonly policies?: RemovalPolicies | undefined;
 }
@@ -169,7 +174,7 @@ export async function resolveDesired(
   }
   const isEmpty = input.isMissing || (input.declared.length === 0 && input.isEmptyMeant !== true);
   const told = remarks.filter(({ code, key }) => code !== "NoMatch" || !isDefinedIn(objects, key));
-  const { snapshot, broken, reduced, isHeld = false, cause, policies, packages, pinned, rolledBack } = input;
+  const { snapshot, broken, reduced, isHeld = false, cause, policies, releases, packages, pinned, rolledBack } = input;
   return {
     snapshot,
     objects,
@@ -180,6 +185,7 @@ export async function resolveDesired(
     isHeld,
     cause,
     policies,
+    releases,
     packages,
     pinned,
     rolledBack,

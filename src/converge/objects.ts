@@ -1,7 +1,7 @@
 import type { WorkQueue } from "../async/index.ts";
 import type { KeelsonError } from "../errors/index.ts";
 import { addonOf } from "../manifest/index.ts";
-import { decide, type ObjectFacts } from "./decide.ts";
+import { decide, isLeavingJob, type ObjectFacts } from "./decide.ts";
 import { type DesiredObject, type DesiredSet, NOTHING_DESIRED } from "./desired.ts";
 import type { NotedFailure } from "./failures.ts";
 import type { Contest } from "./fights.ts";
@@ -114,6 +114,8 @@ export class Objects {
     this.maskSecrets = secretsMaskOf(desired);
     for (const key of before.objects.keys()) if (!desired.objects.has(key)) this.#declare(key, undefined);
     for (const object of changed) this.#declare(object.key, object);
+    // An upgrade of a chart concerns its unchanged Jobs too.
+    for (const { key } of this.#ports.jobs.state) this.reconsider(key);
     this.#generation += 1;
   }
 
@@ -318,9 +320,11 @@ export class Objects {
   #followJob(row: Changing): void {
     const { jobs, queue, onJobFailed } = this.#ports;
     const { desired, live, jobBackoff: before } = row;
-    if (desired !== undefined && live !== undefined) jobs.seen(desired, live);
-    const isGoing = desired !== undefined && row.isKnown && (live === undefined || live.expires === 0);
-    row.isDone = isGoing && jobs.isDone(desired);
+    const of = desired?.manifest.package;
+    const release = of?.isChart === true ? this.#desired.releases?.get(of.name) : undefined;
+    if (desired !== undefined && live !== undefined) jobs.seen(desired, live, release);
+    const isGoing = desired !== undefined && row.isKnown && (live === undefined || isLeavingJob(live));
+    row.isDone = isGoing && jobs.isDone(desired, release);
     row.jobBackoff = isGoing ? jobs.backoffOf(desired) : undefined;
     if (row.jobBackoff === undefined) return;
     queue.add(row.key, row.jobBackoff.untilMs);

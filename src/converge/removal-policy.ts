@@ -12,6 +12,8 @@ export interface RemovalPolicy {
   readonly orphan?: string | undefined;
   /** Why its objects are not known, so that none of them counts as removed. */
   readonly unknown?: string | undefined;
+  /** Its objects are still being taken over: they are declared, but not desired yet. */
+  readonly isTakingOver?: boolean | undefined;
   /** Why nothing of it is deleted, even if a user confirms. */
   readonly keep?: string | undefined;
   /** The keys of the Secrets whose generated values its remaining volumes need. They are leftovers like those. */

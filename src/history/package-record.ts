@@ -103,6 +103,8 @@ export interface RenderDetails {
   readonly blank?: readonly string[] | undefined;
   /** The chart's rollback hooks, which never run: `pre-rollback Job undo`. */
   readonly rollbackHooks?: readonly string[] | undefined;
+  /** The Jobs that were already deleted when it was taken over, as `NAMESPACE/NAME`. They do not run again. */
+  readonly succeededJobs?: readonly string[] | undefined;
   readonly expiry?: Expiry | undefined;
   readonly isUpgrade?: boolean | undefined;
   /** The cluster that the chart was last rendered for. Absent if the chart does not read the cluster. */

@@ -49,6 +49,7 @@ const RENDER = v.object({
   chart: v.optional(CHART),
   blank: v.optional(TEXTS),
   rollbackHooks: v.optional(TEXTS),
+  succeededJobs: v.optional(TEXTS),
   expiry: v.optional(v.object({ object: v.string(), at: v.number() })),
   isUpgrade: FLAG,
   capabilities: v.optional(

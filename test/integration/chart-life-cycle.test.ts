@@ -169,6 +169,33 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     );
   });
 
+  it("runs a Job that its post hook deletes once for each installation and upgrade", async () => {
+    const init = job("init", "").replace(/, annotations: .*/, "}");
+    const chart = await install("cleanup", VALUE + init + job("cleanup", "post-install,post-upgrade"));
+    /** As in Consul's chart. A foreground deletion shows the Job as terminating first. */
+    const cleanUp = async (before: string | undefined, propagation: string): Promise<string> => {
+      const hook = await chart.hook("cleanup", before);
+      await chart.finish("init");
+      await admin.delete(`${chart.jobs}/init?propagationPolicy=${propagation}`);
+      await chart.finish("cleanup");
+      return hook;
+    };
+    const staysGone = async (v: string): Promise<void> => {
+      await chart.drift("a");
+      await chart.has("a", v);
+      expect(await chart.keelson("wait", "--timeout=60s")).toMatchObject({ code: 0 });
+      expect(await admin.get(`${chart.jobs}/init`)).toBeUndefined();
+    };
+
+    const first = await cleanUp(undefined, "Background");
+    await chart.restart(() => chart.daemon().write("p/README.md", "no upgrade"));
+    await staysGone("1");
+
+    chart.change("2");
+    await cleanUp(first, "Foreground");
+    await staysGone("2");
+  });
+
   it("deletes earlier hook objects after a failure, and creates them again for the retry", async () => {
     const rights = mark("rights", "post-install", "helm.sh/hook-delete-policy: hook-succeeded");
     const chart = await install("retry", VALUE + rights + job("post", "post-install"));

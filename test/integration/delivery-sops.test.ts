@@ -9,7 +9,7 @@ import { lint } from "../../src/operations/lint.ts";
 import { loadOffline } from "../../src/operations/render-packages.ts";
 import { archiveOf, chartOf } from "../../src/render/packages.case.ts";
 import { commandSource, type OperationIo } from "../../src/setup/index.ts";
-import { findPackages } from "../../src/source/index.ts";
+import { digestOfDirectory, findPackages } from "../../src/source/index.ts";
 import { hasPrograms, Workstation } from "../delivery/programs.ts";
 
 const HIDDEN = "hidden & 'quoted' 7731";
@@ -91,6 +91,22 @@ describe.skipIf(!hasPrograms("sops", "age-keygen", "helm", "kustomize"))("files 
     for (const each of objects.filter(({ name }) => name !== "open"))
       expect([treeOf(each).data, maskSecret(treeOf(each)).data]).toEqual([{ v: HIDDEN }, { v: "***" }]);
     expect(objects.at(-1)?.origin.line).toBe(whole.split("\n").indexOf("---") + 2);
+  });
+
+  it("have one content digest with and without their key", async () => {
+    const files = {
+      ...CHART,
+      "a.yaml": await station.encrypt(configMap("a")),
+      "app/keelson.yaml": descriptor("{chart: chart, valuesFiles: [v.yaml]}"),
+      "app/v.yaml": await station.encrypt(`v: "${HIDDEN}"\n`),
+    };
+    const { root, source } = open(files);
+    const other = station.directory({ ...files, "app/v.yaml": await station.encrypt("v: other\n") });
+
+    const { contentDigest, problems } = await source.load(signal);
+
+    expect([contentDigest, problems]).toEqual([await digestOfDirectory(root, {}, signal), []]);
+    expect(contentDigest).not.toBe(await digestOfDirectory(other, {}, signal));
   });
 
   it("are unreadable without a key or sops, after an edit by hand, and without their end", async () => {

@@ -46,6 +46,12 @@ spec:
       annotations: {sum: "${PASSWORD.replaceAll('"', "`")} | sha256sum }}", upgrade: "{{ .Release.IsUpgrade }}"}
     spec: {containers: [{name: c, image: "example.test/a:{{ .Values.v }}"}]}
 `;
+const JOB = `---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: init}
+spec: {suspend: true, template: {spec: {restartPolicy: Never, containers: [{name: c, image: example.test/a}]}}}
+`;
 const APP = VALUE + GENERATED + WORKLOAD + HOOKS;
 
 describeWithControlPlane("the take-over of a chart", (plane) => {
@@ -76,7 +82,11 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
     const value = async (name: string) => (await admin.get(`${core}/configmaps/${name}`))?.data.v;
     const web = () => admin.find(`/apis/apps/v1/namespaces/${set}/deployments/web`);
     const chart = (v: string) => [set, join(root, "p/chart"), `--set-string=v=${v}`];
+    const write = (v: string, name = set) =>
+      writeFiles(root, { "p/keelson.yaml": descriptor({ chart: "chart", values: { v } }, name, set) });
     return {
+      write,
+      root,
       core,
       value,
       web,
@@ -85,7 +95,7 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
       template: async (v: string) => (await run("template", ...chart(v), "--no-hooks")).stdout,
       hasRelease: async () => (await run("list", "-q")).stdout.includes(set),
       async apply(v: string, name = set, ...flags: string[]) {
-        writeFiles(root, { "p/keelson.yaml": descriptor({ chart: "chart", values: { v } }, name, set) });
+        write(v, name);
         const { code, out, err } = await keelson(
           "apply",
           root,
@@ -135,6 +145,51 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
       before.values[2],
       expect.any(String),
     ]);
+  });
+
+  it("is no removal while it fails midway, and then continues", async () => {
+    const { helm, apply, facts, hasRelease, keelson } = fixture("midway", APP);
+    await helm("1");
+    const [before, backups] = [await facts(), "/api/v1/namespaces/keelson-system/secrets"];
+    await plane().kubectl("apply", "-f", "-", {
+      input: "{apiVersion: v1, kind: Namespace, metadata: {name: keelson-system}}",
+    });
+    // The type of a Secret is immutable.
+    await admin.create(backups, { metadata: { name: "keelson-helm-backup.midway.midway.v1" } });
+
+    for (const _ of ["at first", "after a restart"]) {
+      const { code, text } = await apply("1");
+      expect([code, text]).toEqual([1, expect.stringContaining("the take-over has not finished")]);
+      const [shown, { held, addons }] = [
+        await keelson("status"),
+        JSON.parse((await keelson("status", "-o", "json")).out),
+      ];
+      expect(text + shown.out).not.toMatch(/removed|prune/);
+      expect([held, addons[0].stage, await hasRelease()]).toEqual([{ objects: [] }, "failed", true]);
+    }
+
+    await admin.delete(`${backups}/keelson-helm-backup.midway.midway.v1`);
+    expect(await apply("1")).toMatchObject({ code: 0 });
+    expect([await facts(), await hasRelease()]).toEqual([before, false]);
+  });
+
+  it("counts a Job that is gone as succeeded, until the next upgrade", async () => {
+    const { helm, apply, facts, keelson, root, write } = fixture("job", APP + JOB);
+    const job = "/apis/batch/v1/namespaces/job/jobs/init";
+    await helm("1");
+    await admin.delete(`${job}?propagationPolicy=Background`);
+    const before = await facts();
+
+    for (const _ of ["the take-over", "a restart"]) expect(await apply("1")).toMatchObject({ code: 0 });
+    await loseRenders();
+    expect((await keelson("plan", root)).out).not.toContain("init");
+    expect(await apply("1")).toMatchObject({ code: 0 });
+    expect([await facts(), await admin.get(job)]).toEqual([before, undefined]);
+
+    write("2");
+    expect((await keelson("plan", root)).out).toMatch(/\+ .*Job.*init/);
+    expect(await apply("2")).toMatchObject({ code: 0 });
+    expect(await admin.get(job)).toBeDefined();
   });
 
   it("finds a release that Flux stores in another namespace", async () => {

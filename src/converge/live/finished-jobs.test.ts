@@ -91,6 +91,44 @@ describe("FinishedJobs", () => {
     expect([jobs.isDone(desired(of)), jobs.backoffOf(desired(of))]).toEqual([true, undefined]);
   });
 
+  describe("of a chart", () => {
+    const plain = desired(of);
+    const ref = { name: "p", namespace: "a", mode: "Reconcile", isChart: true } as const;
+    const ofChart = { ...plain, manifest: { ...plain.manifest, package: ref } };
+    const [first, second] = [{ id: "1" }, { id: "2" }];
+
+    it.each([
+      { name: "has succeeded", seen: { hasSucceeded: true }, isDone: true },
+      { name: "has succeeded, and has a long TTL", seen: { hasSucceeded: true, expires: soon }, isDone: true },
+      { name: "is running", seen: {}, isDone: false },
+      { name: "has failed", seen: { hasFailed: true }, isDone: false },
+    ])("says of a deleted one that $name whether it is done: $isDone", ({ seen, isDone }) => {
+      const before = new FinishedJobs(clock);
+      before.seen(ofChart, live(of, seen), first);
+
+      const jobs = new FinishedJobs(clock, JSON.parse(JSON.stringify(before.state)));
+
+      expect([jobs.isDone(ofChart, first), jobs.isDone(ofChart, second)]).toEqual([isDone, false]);
+    });
+
+    it("does not apply to other Jobs, which a user deletes to run them again", () => {
+      const jobs = new FinishedJobs(clock);
+
+      jobs.seen(plain, live(of, { hasSucceeded: true }));
+
+      expect(jobs.isDone(plain)).toBe(false);
+    });
+
+    it.each([
+      ["that an earlier release stored", [{ key: plain.key, digest: plain.digest, expires: 0 }], []],
+      ["that was gone at the take-over", [], [`${plain.ref.namespace}/${plain.ref.name}`]],
+    ])("runs one %s only with the next upgrade", (_, stored, succeededJobs) => {
+      const jobs = new FinishedJobs(clock, stored);
+
+      expect([jobs.isDone(ofChart, { ...first, succeededJobs }), jobs.isDone(ofChart, second)]).toEqual([true, false]);
+    });
+  });
+
   it("resumes from the stored state, and forgets Jobs that no manifest declares", () => {
     const before = new FinishedJobs(clock);
     before.seen(desired(of), live(of, { expires: 0 }));

@@ -3,19 +3,28 @@ import { type Digest, fieldOf, type KubeObject } from "../../object/index.ts";
 import type { DesiredObject } from "../desired.ts";
 import type { LiveRecord } from "./record.ts";
 
-/** A finished Job that its TTL deletes. JSON. */
+/** A finished Job that its TTL deletes, or a chart's Job that has succeeded. JSON. */
 export interface FinishedJob {
   readonly key: string;
   /** Of the manifest that it ran from. */
   readonly digest: Digest;
-  /** See {@link expiryOf}. */
+  /** See {@link expiryOf}. 0 for a chart's Job that has succeeded: any deletion is final. */
   readonly expires: number;
+  /** The {@link ChartRelease} that it was last seen in. */
+  readonly release?: string;
   /** How many runs of this manifest failed in a row. Absent if the Job succeeded. */
   readonly failures?: number;
   /** Of the last run that failed. */
   readonly uid?: string;
   /** When (wall clock, milliseconds) it may run again. */
   readonly retryAt?: number;
+}
+
+/** The installation or upgrade of a chart that is active. As under Helm, each one creates the Jobs that are missing. */
+export interface ChartRelease {
+  readonly id: string;
+  /** The Jobs that it had already deleted when it was taken over, as `NAMESPACE/NAME`. */
+  readonly succeededJobs?: readonly string[] | undefined;
 }
 
 /** A failed Job that its TTL removed, and that waits for its next run. */
@@ -31,12 +40,12 @@ const LONGEST_RETRY_MS = 60 * 60_000;
 /** The expiry of a Job that is running again after a failure. */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
-/** Whether an object is a failed Job, also while it is being deleted. */
-export function isFailedJob({ kind, status }: KubeObject): boolean {
+/** Whether an object is a Job that has ended in this way, also while it is being deleted. */
+export function hasEnded({ kind, status }: KubeObject, type: "Complete" | "Failed"): boolean {
   const conditions = kind === "Job" ? fieldOf(status, "conditions") : undefined;
   return (
     Array.isArray(conditions) &&
-    conditions.some((each) => fieldOf(each, "type") === "Failed" && fieldOf(each, "status") === "True")
+    conditions.some((each) => fieldOf(each, "type") === type && fieldOf(each, "status") === "True")
   );
 }
 
@@ -64,6 +73,7 @@ export function expiryOf(object: KubeObject): number | undefined {
 /**
  * Remembers finished Jobs until their manifests change. A Job that its TTL removed does not run again. One that
  * disappeared earlier was deleted by a user who wants it rerun. A failed Job runs again after a back-off.
+ * A chart's Job that has succeeded runs again only with the next upgrade, whoever deletes it: the chart's own hooks may.
  */
 export class FinishedJobs {
   readonly #clock: Pick<Clock, "now" | "monotonic">;
@@ -75,12 +85,15 @@ export class FinishedJobs {
   }
 
   /** Records the live state of a desired object. */
-  seen({ key, mode, digest }: DesiredObject, { applied, expires, hasFailed, uid }: LiveRecord): void {
+  seen({ key, mode, digest, manifest }: DesiredObject, live: LiveRecord, release?: ChartRelease): void {
+    const { applied, expires, hasFailed, hasSucceeded, uid } = live;
     // An EnsureExists Job satisfies the current manifest, whichever manifest it was created from.
     const of = mode === "Reconcile" ? applied : digest;
     const known = this.#jobs.get(key);
     const failed = known?.digest === of && known?.failures !== undefined ? known : undefined;
-    if (failed !== undefined && (expires === undefined || failed.uid === uid))
+    if (hasSucceeded === true && of !== undefined && manifest.package?.isChart === true)
+      this.#jobs.set(key, { key, digest: of, expires: 0, ...(release && { release: release.id }) });
+    else if (failed !== undefined && (expires === undefined || failed.uid === uid))
       this.#jobs.set(key, { ...failed, expires: expires ?? NEVER });
     else if (expires === undefined || of === undefined) this.#jobs.delete(key);
     else if (hasFailed !== true) this.#jobs.set(key, { key, digest: of, expires });
@@ -105,12 +118,19 @@ export class FinishedJobs {
   }
 
   /** Whether a missing desired object is a Job that has already succeeded. */
-  isDone({ key, digest }: DesiredObject): boolean {
-    const job = this.#jobs.get(key);
-    if (job === undefined || job.expires <= this.#clock.now())
-      return job?.digest === digest && job.failures === undefined;
-    this.#jobs.delete(key);
-    return false;
+  isDone({ key, ref, digest }: DesiredObject, release?: ChartRelease): boolean {
+    const wasTakenOver =
+      ref.kind === "Job" && release?.succeededJobs?.includes(`${ref.namespace}/${ref.name}`) === true;
+    const job = this.#jobs.get(key) ?? (wasTakenOver ? { key, digest, expires: 0 } : undefined);
+    if (job === undefined) return false;
+    if (job.expires > this.#clock.now()) {
+      this.#jobs.delete(key);
+      return false;
+    }
+    if (job.digest !== digest || job.failures !== undefined) return false;
+    // An earlier release of Keelson stored no release, and an upgrade of Keelson must run no Job.
+    if (job.release === undefined && release !== undefined) this.#jobs.set(key, { ...job, release: release.id });
+    return release === undefined || wasTakenOver || (job.release ?? release.id) === release.id;
   }
 
   /** Adds the Jobs that another process saw. This process's own records are newer, and win. */

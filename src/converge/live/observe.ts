@@ -35,7 +35,7 @@ import { isMissingHelmMark } from "../helm-marks.ts";
 import type { ObjectIdentity, SetIdentity } from "../set.ts";
 import { identityFor, packageOf } from "../set.ts";
 import { mayYield, yieldsFields } from "../yielded-fields.ts";
-import { expiryOf, isFailedJob } from "./finished-jobs.ts";
+import { expiryOf, hasEnded } from "./finished-jobs.ts";
 import { type Baseline, equalsBaseline, type Keeper, type LiveRecord } from "./record.ts";
 import { serviceAddresses } from "./service-addresses.ts";
 
@@ -183,7 +183,8 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
     isRestored: place !== undefined && !isCopy && entry === undefined && !isAppliedByAnySet(object, identity),
     mayYield: mayYield(object, ref.kind),
     fingerprint: undefined,
-    hasFailed: isFailedJob(object),
+    hasFailed: hasEnded(object, "Failed"),
+    hasSucceeded: hasEnded(object, "Complete"),
     addresses: serviceAddresses(ref, object),
     hasLastApplied: annotations[LAST_APPLIED_ANNOTATION] !== undefined,
     isTrackingReliable: trackingReliable(object, context.servedVersions),

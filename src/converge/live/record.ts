@@ -50,6 +50,8 @@ export interface LiveRecord {
   readonly fingerprint?: string | undefined;
   /** It is a Job that failed. */
   readonly hasFailed?: boolean;
+  /** It is a Job that is complete. */
+  readonly hasSucceeded?: boolean;
   /** See `serviceAddresses`. */
   readonly addresses?: readonly string[] | undefined;
   /** It has kubectl's last-applied annotation. */

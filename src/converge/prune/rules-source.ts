@@ -39,6 +39,7 @@ function untilFixed(message: string | undefined): Found | undefined {
 
 /** The rules of the first question. */
 export const SOURCE_RULES: readonly ObjectRule[] = [
+  { name: "taking-over", find: ({ policy }) => (policy.isTakingOver ? { effect: "ignore", message: "" } : undefined) },
   {
     name: "delayed",
     doc: ["It is declared, and waits for a [dependency](../guides/safe-upgrades.md).", "stays"],

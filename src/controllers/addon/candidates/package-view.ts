@@ -16,6 +16,8 @@ export interface PackageView extends PackageContent {
   readonly rendered: Digest | undefined;
   /** The id of that render, if it is a chart's. */
   readonly renderId?: Digest | undefined;
+  /** See `RenderDetails.succeededJobs`. */
+  readonly succeededJobs?: readonly string[] | undefined;
   /** What a rejection knows the input of that render by, and that of its files. */
   readonly keys?: { readonly rendered: Digest | undefined; readonly files: Digest };
   /**

@@ -3,7 +3,7 @@
 import { gunzipSync } from "node:zlib";
 import * as v from "valibot";
 import type { Term } from "../../../controller/index.ts";
-import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
+import { isAborted, isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
 import { defineResource, type Target } from "../../../kube/index.ts";
 import { compareText, fieldOf, type KubeObject, PART_OF_LABEL } from "../../../object/index.ts";
@@ -138,6 +138,20 @@ export async function readRelease(of: ReleaseName, term: Term): Promise<HelmRele
 
 /** Makes the objects of a take-over Keelson's own, and moves the release's Secrets where Helm does not list them. Can be repeated. */
 export async function takeRelease(
+  name: string,
+  render: Render,
+  term: Term & { readonly manager: string },
+): Promise<void> {
+  try {
+    await moveRelease(name, render, term);
+  } catch (cause) {
+    if (!isKeelsonError(cause) || isAborted(cause)) throw cause;
+    const message = `the take-over has not finished and is retried; the existing objects keep running: ${cause.message}`;
+    throw new KeelsonError(cause.code, message, { cause });
+  }
+}
+
+async function moveRelease(
   name: string,
   { namespace, objects }: Render,
   term: Term & { readonly manager: string },

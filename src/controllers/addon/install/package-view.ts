@@ -1,5 +1,5 @@
 import { type RemovalHold, UNTIL_RESUMED } from "../../../converge/index.ts";
-import type { HookRun, PackageRecord, Render } from "../../../history/index.ts";
+import { type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf, type Problem } from "../../../manifest/index.ts";
 import { groupVersionKindOf, type ObjectRef } from "../../../object/index.ts";
 import {
@@ -52,7 +52,8 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
   const view = {
     ...base,
     aliases: aliasesOf(found),
-    renderId: active?.id,
+    renderId: idOf(active),
+    succeededJobs: active?.succeededJobs,
     keys: { rendered: active && inputKey(mergedOf(active)), files: inputKey(mergedOf(found)) },
     ...(hasObjects ? { objects: objectsOf(record), stage: run && stageOf(run) } : { objects: [] }),
     isTakingOver: isTakingOver || undefined,
@@ -74,6 +75,11 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     return { ...view, state: "failed", problems, message: `${place}: ${first.message}` };
   }
   return { ...view, ...progressOf(found, state) };
+}
+
+/** A chart's render in a plan is not stored, so it has no id of its own. */
+function idOf(render: Render | undefined): PackageView["renderId"] {
+  return render?.chart === undefined ? render?.id : renderId(render);
 }
 
 function progressOf(

@@ -51,6 +51,8 @@ export interface DryRun extends Located {
   readonly changes: readonly string[];
   /** The fields that Keelson would own or remove; undefined if the object would stay as it is. */
   readonly fields: FieldSet | undefined;
+  /** It is a Job that is gone, and counts as succeeded. */
+  readonly hasSucceeded?: true;
   /** An error that may not happen again. */
   readonly failure?: KeelsonError;
 }
@@ -70,6 +72,15 @@ export function dryRun(
     const again = await locate(object, context);
     const isSame = again.live?.metadata.resourceVersion === first.live.metadata.resourceVersion;
     return isSame ? first : dryRunOf(again, options, context);
+  });
+}
+
+/** The dry runs of a chart that was installed completely. A Job that is gone has run: its TTL or a hook has deleted it. */
+export function withSucceededJobs(runs: readonly DryRun[]): readonly DryRun[] {
+  return runs.map((run) => {
+    const { object, live, changes } = run;
+    const isGone = `${object.apiVersion} ${object.kind}` === "batch/v1 Job" && live === undefined && changes.length > 0;
+    return isGone ? { ...run, changes: [], hasSucceeded: true } : run;
   });
 }
 

@@ -10,7 +10,7 @@ import { type ValidPackage, withSubcharts } from "../../../source/index.ts";
 import { identityOf } from "./package-view.ts";
 import { hasHooks, latestOf } from "./records.ts";
 import type { Candidate, TakeOverContext } from "./take-over-candidate.ts";
-import { dryRun } from "./take-over-dry-run.ts";
+import { dryRun, withSucceededJobs } from "./take-over-dry-run.ts";
 import { withLiveGenerated } from "./take-over-live-values.ts";
 import { helmControllerOf, keelsonEntries, type Located, locate, mapInParallel } from "./take-over-managers.ts";
 
@@ -115,7 +115,10 @@ async function compared(
     const live = differing.length === 0 ? undefined : (await locate(object, context)).live;
     return differing.reduce((each, pair) => withLiveGenerated(each, pair, live), object);
   });
-  return { render: { ...render, objects }, runs: await dryRun(objects, [], context) };
+  const runs = await dryRun(objects, [], context);
+  // Helm and Keelson create all objects together. `kubectl apply` of a part of the chart may never have had its Jobs.
+  const wasReleased = runs.some(({ live }) => live?.metadata.annotations?.["meta.helm.sh/release-name"] !== undefined);
+  return { render: { ...render, objects }, runs: wasReleased ? withSucceededJobs(runs) : runs };
 }
 
 function changesOf({ runs }: Pick<Candidate, "runs">): number {

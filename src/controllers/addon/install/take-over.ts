@@ -12,7 +12,7 @@ import { inputDifferences } from "./helm-release-inputs.ts";
 import { identityOf } from "./package-view.ts";
 import { withRender } from "./records.ts";
 import type { Candidate, TakeOverContext } from "./take-over-candidate.ts";
-import { type DryRun, dryRun } from "./take-over-dry-run.ts";
+import { type DryRun, dryRun, withSucceededJobs } from "./take-over-dry-run.ts";
 import { asLive } from "./take-over-live-values.ts";
 import { installerEntries } from "./take-over-managers.ts";
 import { fromObjects } from "./take-over-objects.ts";
@@ -46,7 +46,9 @@ export async function takeOver(
     throw refusal(record.name, { ...candidate, isUpgrade }, changes);
 
   const migrating = { ...record, isInstalled, isMigrating: true, owesHooks: false };
-  if (!isUpgrade) return { ...migrating, active: { ...render, expiry: firstExpiry(render.objects) } };
+  const jobs = runs.filter((run) => run.hasSucceeded).map(({ target }) => `${target.namespace}/${target.name}`);
+  const succeededJobs = jobs.length === 0 ? undefined : jobs;
+  if (!isUpgrade) return { ...migrating, active: { ...render, succeededJobs, expiry: firstExpiry(render.objects) } };
   const next = await context.renders.first(isInstalled);
   const objects = [...runs, ...(await leftOver(next, { runs, release }, context))].flatMap(asItRuns);
   const active = { ...render, objects, expiry: firstExpiry(objects), input: digestOf(revision), merged: undefined };
@@ -86,7 +88,7 @@ async function fromRelease(release: HelmRelease, found: ValidPackage, context: T
   const chart = isUpgrade ? { name, version, ...(appVersion && { appVersion }) } : rendered.chart;
   return {
     render: { ...rendered, objects, hooks, chart },
-    runs: await dryRun(objects, writers, context),
+    runs: withSucceededJobs(await dryRun(objects, writers, context)),
     subject,
     obstacles: [...obstacles, ...(inputs.length === 0 ? [] : [`differs from the package (${listed(inputs)})`])],
     isInstalled: true,

@@ -7,6 +7,7 @@ import type {
   RemovalPolicy,
   RemovalWait,
 } from "../../../converge/index.ts";
+import { digestOf } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
@@ -36,15 +37,27 @@ export function desiredInput(
 ): DesiredInput {
   const { input } = directory.addons;
   const policies = policiesOf(directory.packages, decisions, guards);
+  const releases = releasesOf({ directory, decisions });
   const { stage } = decisions.of();
   // Nothing that a lagging node's source lacks or has counts.
   if (stage === "lagging")
-    return { ...NOTHING, policies, declared: declaredOf(decisions, moves, { ...objects, source: [] }) };
+    return { ...NOTHING, policies, releases, declared: declaredOf(decisions, moves, { ...objects, source: [] }) };
   const declared = declaredOf(decisions, moves, objects);
   // Errors in the source are still noted, so that they hide nothing after a resume: they existed while the objects were desired.
   if (stage === "pinned")
-    return { ...NOTHING, snapshot: input.snapshot, broken: input.broken, isHeld: true, policies, declared };
-  return { ...input, policies, declared };
+    return { ...NOTHING, snapshot: input.snapshot, broken: input.broken, isHeld: true, policies, releases, declared };
+  return { ...input, policies, releases, declared };
+}
+
+/** An upgrade changes the input of a chart, and `keelson refresh` its render. */
+function releasesOf(decided: Pick<Decided, "directory" | "decisions">): DesiredInput["releases"] {
+  return new Map(
+    decided.directory.packages.flatMap(({ name, renderId, succeededJobs }) => {
+      const { id, input } = activeRender(name, decided);
+      if (id === undefined || input === undefined) return [];
+      return [[name, { id: digestOf([id, input]).slice(-16), succeededJobs: id === renderId ? succeededJobs : [] }]];
+    }),
+  );
 }
 
 function policiesOf(packages: readonly PackageView[], decisions: Decisions, guards: RemovalGuards): RemovalPolicies {
@@ -68,6 +81,7 @@ function policiesOf(packages: readonly PackageView[], decisions: Decisions, guar
     const isUnknown = own !== undefined && own.rendered === undefined;
     return {
       ...always,
+      isTakingOver: view?.isTakingOver,
       wait: guards.waitOf(addon),
       orphan: isPackage && guards.isOrphaned(addon) ? `package ${addon} is Unmanaged` : undefined,
       unknown: isUnknown
@@ -124,7 +138,7 @@ export function activeChart(
 /** The stored render of an add-on's active version: its id, and the key of its input. */
 export function activeRender(
   addon: string,
-  { directory, decisions }: Decided,
+  { directory, decisions }: Pick<Decided, "directory" | "decisions">,
 ): { readonly id: string | undefined; readonly input: string | undefined } {
   const { version } = decisions.of(addon);
   if (version.kind === "revision")
