@@ -134,6 +134,9 @@ export class Inventory {
 
   /** What is known of an object that the current snapshot lacks. */
   of(key: string): InventoryEntry {
+    const known = this.#entries.get(key);
+    // The rules ask several times for each object in each judgement, and most entries need no default.
+    if (known !== undefined && hasAllFields(known)) return known;
     return {
       files: [],
       changes: [],
@@ -141,7 +144,7 @@ export class Inventory {
       sinceEmpty: this.#wasEmpty,
       sinceMs: this.#startedMs,
       isLeftOver: this.#isFirstLook,
-      ...this.#entries.get(key),
+      ...known,
     };
   }
 
@@ -215,4 +218,9 @@ export class Inventory {
   #update(key: string, change: Partial<InventoryEntry>): void {
     this.#entries.set(key, { ...this.#entries.get(key), ...change });
   }
+}
+
+function hasAllFields(entry: Partial<InventoryEntry>): entry is InventoryEntry {
+  const { files, changes, knownBroken, sinceEmpty, sinceMs, isLeftOver } = entry;
+  return ![files, changes, knownBroken, sinceEmpty, sinceMs, isLeftOver].includes(undefined);
 }

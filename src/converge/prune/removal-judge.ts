@@ -53,6 +53,8 @@ interface Judgement {
   readonly generation: number;
   /** Monotonic milliseconds until which it holds, by itself: the first of those that wait has waited long enough then. */
   readonly until: number;
+  /** The add-on of every candidate is known. */
+  needsNoRecall?: boolean;
 }
 
 /** Collects the facts for the prune rules, and keeps their result for as long as no fact has changed. */
@@ -171,9 +173,13 @@ export class RemovalJudge {
   async recall(signal: AbortSignal): Promise<void> {
     const { source, onChange } = this.#ports;
     if (this.#recalled !== undefined || source?.recall === undefined) return this.#recalled;
+    // Every step asks, and the answer lasts as long as the judgement.
+    const known = this.#judgement?.generation === this.#ports.objects.generation ? this.#judgement : undefined;
+    if (known?.needsNoRecall === true) return;
     const keys = this.#candidates().flatMap((live) =>
       live.hasApplyEntry && this.lastAddonOf(live) === undefined ? live.key : [],
     );
+    if (known !== undefined) known.needsNoRecall = keys.length === 0;
     if (keys.length === 0) return;
     this.#recalled = source.recall(keys, signal).then(() => {
       this.#forget();

@@ -32,27 +32,29 @@ export function judgeRemovals(
   return new Map(objects.map((object) => [object.live.key, removalOf(object, judged)]));
 }
 
+/** All objects are judged again before each group of deletes. Most have no finding, and those allocate next to nothing. */
 interface Row {
   readonly object: Removed;
-  /** By the rule's index in the table. */
-  readonly findings: Map<number, Finding>;
+  /** By the place of the rule in the table. Undefined if there has been none. */
+  findings: Map<number, Finding> | undefined;
   outcome: Outcome;
 }
+
+const DELETED: Outcome = { open: [], lead: undefined };
+const OBJECT_RULES = RULES.flatMap((rule, at) => ("find" in rule ? [{ name: rule.name, find: rule.find, at }] : []));
 
 class Judgement implements Batch {
   readonly objects: readonly Removed[];
   readonly #rows: Map<string, Row> = new Map();
+  /** The places of the batch rules that have had findings. */
+  readonly #hasFound: Set<number> = new Set();
   readonly #confirmed: Confirmed;
 
   constructor(objects: readonly Removed[], facts: PruneFacts, confirmed: Confirmed) {
     this.#confirmed = confirmed;
     for (const object of objects) {
-      const findings = new Map<number, Finding>();
-      RULES.forEach((rule, at) => {
-        const found = "find" in rule ? rule.find(object, facts) : undefined;
-        if (found !== undefined) findings.set(at, { ...found, rule: rule.name });
-      });
-      const outcome = this.#decide(object, findings);
+      const findings = findingsOf(object, facts);
+      const outcome = findings === undefined ? DELETED : this.#decide(object, findings);
       if (outcome.lead?.effect !== "ignore") this.#rows.set(object.live.key, { object, findings, outcome });
     }
     this.objects = [...this.#rows.values()].map(({ object }) => object);
@@ -94,11 +96,14 @@ class Judgement implements Batch {
     const found = new Map<string, Finding>();
     for (const [key, each] of rule.findAll(this, facts))
       if (!found.has(key)) found.set(key, { ...each, rule: rule.name });
+    if (found.size === 0 && !this.#hasFound.has(at)) return false;
+    this.#hasFound.add(at);
     let hasGrown = false;
     for (const [key, row] of this.#rows) {
-      const [before, now] = [row.findings.get(at), found.get(key)];
+      const [before, now] = [row.findings?.get(at), found.get(key)];
       const [held, holds] = [before !== undefined && isHolding(before), now !== undefined && isHolding(now)];
       if (before === now || (held && !holds)) continue;
+      row.findings ??= new Map();
       if (now === undefined) row.findings.delete(at);
       else row.findings.set(at, now);
       row.outcome = this.#decide(row.object, row.findings);
@@ -111,6 +116,17 @@ class Judgement implements Batch {
     const inOrder = [...findings].sort(([a], [b]) => a - b).map(([, finding]) => finding);
     return outcomeOf(inOrder, (finding) => this.#confirmed.covers(live.uid, finding));
   }
+}
+
+function findingsOf(object: Removed, facts: PruneFacts): Row["findings"] {
+  let findings: Row["findings"];
+  OBJECT_RULES.forEach(({ name, find, at }) => {
+    const found = find(object, facts);
+    if (found === undefined) return;
+    findings ??= new Map();
+    findings.set(at, { ...found, rule: name });
+  });
+  return findings;
 }
 
 /**

@@ -220,9 +220,9 @@ function* besideAdopted(batch: Batch): Iterable<readonly [string, Found]> {
 
 /** A changed default namespace must not move an add-on unnoticed: its volumes would stay behind. */
 function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string, Found]> {
-  const objects = batch.objects.map(({ live }) => live).filter(({ key }) => batch.mayGo(key));
-  if (objects.length === 0) return;
   const successorOf = successorsIn(facts);
+  if (successorOf === undefined) return;
+  const objects = batch.objects.map(({ live }) => live).filter(({ key }) => batch.mayGo(key));
   const moves = new Map<string, { readonly of: PackageRef; readonly from: string }>();
   for (const live of objects) {
     const of = successorOf(live);
@@ -239,8 +239,8 @@ function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string,
   }
 }
 
-/** Finds the package that declares an object of the same kind and name in the package's namespace. */
-function successorsIn({ desired }: PruneFacts): (live: LiveRecord) => PackageRef | undefined {
+/** Finds the package that declares an object of the same kind and name in the package's namespace. Undefined if none can. */
+function successorsIn({ desired }: PruneFacts): ((live: LiveRecord) => PackageRef | undefined) | undefined {
   const found = new Map<string, PackageRef>();
   for (const { ref, manifest } of desired.objects.values()) {
     const of = manifest.package;
@@ -248,5 +248,6 @@ function successorsIn({ desired }: PruneFacts): (live: LiveRecord) => PackageRef
     found.set(refKey({ ...ref, namespace: of.name }), of);
     if (manifest.namespace === undefined) found.set(refKey({ ...ref, namespace: "" }), of);
   }
+  if (found.size === 0) return undefined;
   return (live) => found.get(refKey({ ...live.ref, namespace: live.package ?? "" }));
 }

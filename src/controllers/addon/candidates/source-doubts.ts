@@ -61,23 +61,22 @@ export function doubtsOf(seen: Seen): Doubts {
   const lasting = lastingDoubts(seen, note);
   const unreadable = unreadableDoubts(seen, note);
   const anywhere = [...lasting, newest(unreadable) ?? []].flat().sort((a, b) => b.since - a.since);
+  const lastingOnly = anywhere.filter((doubt) => "lasting" in doubt);
   const byFile = new Map(unreadable.map((doubt) => [doubt.file, doubt]));
   const at = doubtsByPlace(seen, note);
   const byName = unresolvedByName(seen, note);
+  // Usually no condition began after an object was last declared.
+  const latest = [...since.values()].reduce((a, b) => Math.max(a, b), Number.NEGATIVE_INFINITY);
   return {
     since,
     faultySince: (file) => byFile.get(file)?.since ?? since.get(`blank ${file}`),
     doubtOf({ files, set }, ignored) {
+      if (latest <= set) return undefined;
       // An error in the object's own file is more informative than an error elsewhere.
       const own = [...files.map((file) => byFile.get(file)), ...at(files)];
       return firstAfter(set, files.length === 0 ? [...anywhere, ...own] : [...own, ...anywhere], ignored);
     },
-    lastingDoubtOf: ({ set }, ignored) =>
-      firstAfter(
-        set,
-        anywhere.filter((doubt) => "lasting" in doubt),
-        ignored,
-      ),
+    lastingDoubtOf: ({ set }, ignored) => (latest <= set ? undefined : firstAfter(set, lastingOnly, ignored)),
     protectedBy(ref, last) {
       const named = byName.get(ref.name)?.find((document) => mayMean(document, ref, last));
       return named === undefined ? undefined : describe(named);
