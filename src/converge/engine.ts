@@ -58,6 +58,8 @@ export class Engine {
   #input: DesiredInput | undefined;
   #scope: Scope = { kinds: [], unserved: [] };
   #turn: Promise<void> = Promise.resolve();
+  /** The declaration of the latest set, until it starts. */
+  #queued: Promise<void> | undefined;
   #signal: AbortSignal | undefined;
   #mode: "watch" | "list" = "watch";
   /** In list mode: {@link sync} has listed everything. */
@@ -161,14 +163,18 @@ export class Engine {
   /** Sets a new desired set, and resolves when it is active. Calls are processed in order. */
   declare(input: DesiredInput): Promise<void> {
     this.#input = input;
-    const turn = this.#turn.then(() => this.#adopt(input));
+    const turn: Promise<void> = this.#turn.then(() => {
+      if (this.#queued === turn) this.#queued = undefined;
+      return this.#adopt(input);
+    });
+    this.#queued = turn;
     this.#turn = turn.catch(() => {});
     return turn;
   }
 
   /** Resolves the latest set again, because the served kinds or the gate's result have changed. */
   async redeclare(): Promise<void> {
-    if (this.#input !== undefined) await this.declare(this.#input);
+    if (this.#input !== undefined) await (this.#queued ?? this.declare(this.#input));
   }
 
   /** Confirms the prune of objects by uid, or a {@link HeldChange} by digest, so that holds no longer apply to them. */

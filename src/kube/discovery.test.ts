@@ -291,3 +291,18 @@ test.each([400, 401, 403])("HTTP %d from one group leaves the other groups disco
   expect(await discovery.all()).toMatchObject([{ kind: "Pod" }]);
   expect(discovery.unavailableGroups()).toEqual(["metrics.k8s.io"]);
 });
+
+test("a reload keeps the objects of unchanged resources, and replaces changed ones", async () => {
+  const things = (...verbs: readonly string[]): unknown =>
+    group("example.com", { version: "v1", resources: [resource("things", "Thing", { verbs })] });
+  const thing = { group: "example.com", kind: "Thing" };
+  let served = groups(apps, things("get"));
+  const { discovery } = clientFor((await startAggregated(() => served)).url);
+  const before = await discovery.preferred(deployment);
+
+  served = groups(apps, things("get", "watch"));
+  discovery.invalidate();
+
+  expect(await discovery.preferred(deployment)).toBe(before);
+  expect((await discovery.preferred(thing))?.verbs).toEqual(["get", "watch"]);
+});

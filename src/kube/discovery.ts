@@ -110,7 +110,8 @@ export class CachedDiscovery implements Discovery {
     const document = parseAnswer(answer.text, root);
     const isWhole = isAggregated(answer.headers["content-type"]);
     const fresh = isWhole ? parseAggregated(document) : await this.#loadEach(parseGroupList(document));
-    const versions = fresh.map((served) => keepKnown(served, known?.versions ?? []));
+    const before = new Map(known?.versions.map((served) => [apiVersionOf(served), served]));
+    const versions = fresh.map((served) => keepKnown(served, before.get(apiVersionOf(served))));
     this.#answers.set(root, { etag: isWhole ? answer.headers.etag : undefined, versions });
     return versions;
   }
@@ -156,11 +157,15 @@ export class CachedDiscovery implements Discovery {
   }
 }
 
-/** A group-version whose server is down keeps its previously known kinds. */
-function keepKnown(served: ServedVersion, known: readonly ServedVersion[]): ServedVersion {
-  if (!served.isStale || served.resources.length > 0) return served;
-  const before = known.find(({ group, version }) => group === served.group && version === served.version);
-  return before === undefined ? served : { ...served, resources: before.resources };
+/**
+ * A group-version whose server is down keeps its previously known kinds. Unchanged resources stay the same objects, because
+ * callers detect changes by reference.
+ */
+function keepKnown(served: ServedVersion, before: ServedVersion | undefined): ServedVersion {
+  if (before === undefined) return served;
+  const isDown = served.isStale && served.resources.length === 0;
+  const isSame = isDown || JSON.stringify(served.resources) === JSON.stringify(before.resources);
+  return isSame ? { ...served, resources: before.resources } : served;
 }
 
 function snapshotOf(served: readonly ServedVersion[]): Snapshot {

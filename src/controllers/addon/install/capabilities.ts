@@ -77,7 +77,9 @@ export class CapabilityReader {
     const unavailable = client.discovery.unavailableGroups();
     const [last, at] = [this.#last, this.#clock.monotonic()];
     const isSame =
-      last?.resources.length === resources.length && last.resources.every((each, index) => each === resources[index]);
+      last?.resources.length === resources.length &&
+      equalJson(last.value.unavailable, unavailable) &&
+      last.resources.every((each, index) => each === resources[index]);
     if (isSame && at - last.at < VERSION_EVERY_MS) return last.value;
     const server = parseJson((await client.raw("GET", "/version", { signal })).body);
     const version = /\d+\.\d+/.exec(String(fieldOf(server, "gitVersion")))?.[0] ?? "";
