@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import type { ManifestObject } from "../manifest/index.ts";
-import type { Digest } from "../object/index.ts";
+import { type Digest, gunzipOptions } from "../object/index.ts";
 
 /**
  * The size of one Secret's value. Even in base64 and with metadata and managedFields, this stays well below the API
@@ -16,6 +16,8 @@ const PACK_CHARACTERS = 4 << 20;
 
 /** Limits decompression, in case another client has planted a Secret. */
 const MAX_TEXT_BYTES = 256 << 20;
+
+const NEWLINE = 0x0a;
 
 const compress = promisify(gzip);
 const decompress = promisify(gunzip);
@@ -31,11 +33,23 @@ export interface Pack {
 }
 
 /** Compresses a text without blocking the event loop. */
-export async function packText(text: string): Promise<Pack> {
-  const compressed = await compress(text, { level: 6 });
+export function packText(text: string): Promise<Pack> {
+  return packBytes(Buffer.from(text));
+}
+
+/** As {@link packText} for the lines joined. One character beyond Latin-1 would double the size of the joined string. */
+export function packLines(lines: readonly string[]): Promise<Pack> {
+  const bytes = Buffer.alloc(lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0));
+  let end = 0;
+  for (const line of lines) end = bytes.writeUInt8(NEWLINE, end + bytes.write(line, end));
+  return packBytes(bytes);
+}
+
+async function packBytes(bytes: Buffer): Promise<Pack> {
+  const compressed = await compress(bytes, { level: 6 });
   const chunks: Buffer[] = [];
   for (let at = 0; at < compressed.length; at += CHUNK_BYTES) chunks.push(compressed.subarray(at, at + CHUNK_BYTES));
-  return { name: packName(text), chunks };
+  return { name: packName(bytes), chunks };
 }
 
 /**
@@ -44,19 +58,33 @@ export async function packText(text: string): Promise<Pack> {
  * @throws KeelsonError Unreadable if a chunk is damaged or belongs to another pack
  */
 export async function unpackText(pack: Pack): Promise<string> {
-  const text = await decompress(Buffer.concat(pack.chunks), { maxOutputLength: MAX_TEXT_BYTES }).then(
-    (bytes) => bytes.toString(),
-    (cause: unknown) => {
-      throw new KeelsonError("Unreadable", `${pack.name}: damaged: ${messageOf(cause)}`, { cause });
-    },
-  );
-  if (packName(text) !== pack.name)
-    throw new KeelsonError("Unreadable", `${pack.name}: its content does not match its digest`);
-  return text;
+  return (await unpackBytes(pack)).toString();
 }
 
-function packName(text: string): string {
-  return createHash("sha256").update(text).digest("hex").slice(0, 20);
+/** The inverse of {@link packLines}. Each line is a string of its own, so it keeps no other in memory. Throws as {@link unpackText}. */
+export async function unpackLines(pack: Pack): Promise<readonly string[]> {
+  const bytes = await unpackBytes(pack);
+  const lines: string[] = [];
+  for (let start = 0; start < bytes.length; ) {
+    const found = bytes.indexOf(NEWLINE, start);
+    const end = found < 0 ? bytes.length : found;
+    lines.push(bytes.toString("utf8", start, end));
+    start = end + 1;
+  }
+  return lines;
+}
+
+async function unpackBytes({ name, chunks }: Pack): Promise<Buffer> {
+  const compressed = Buffer.concat(chunks);
+  const bytes = await decompress(compressed, gunzipOptions(compressed, MAX_TEXT_BYTES)).catch((cause: unknown) => {
+    throw new KeelsonError("Unreadable", `${name}: damaged: ${messageOf(cause)}`, { cause });
+  });
+  if (packName(bytes) !== name) throw new KeelsonError("Unreadable", `${name}: its content does not match its digest`);
+  return bytes;
+}
+
+function packName(bytes: Buffer): string {
+  return createHash("sha256").update(bytes).digest("hex").slice(0, 20);
 }
 
 /** Splits bodies into groups of one pack each. Sorts by digest, so that equal sets produce equal packs. */
@@ -82,9 +110,9 @@ export function writeBodies(bodies: Bodies): string {
 }
 
 /** The inverse of {@link writeBodies}. Returns only the bodies for which `isWanted` is true. */
-export function readBodies(text: string, isWanted: (digest: Digest) => boolean): Bodies {
+export function readBodies(lines: readonly string[], isWanted: (digest: Digest) => boolean): Bodies {
   const bodies = new Map<Digest, string>();
-  for (const line of text.split("\n")) {
+  for (const line of lines) {
     const blank = line.indexOf(" ");
     const digest = line.slice(0, blank);
     if (blank > 0 && isWanted(digest)) bodies.set(digest, line.slice(blank + 1));

@@ -5,7 +5,7 @@ import { isKeelsonError, KeelsonError } from "../errors/index.ts";
 import { Reflector, type ReflectorEvent } from "../kube/index.ts";
 import type { ManifestObject } from "../manifest/index.ts";
 import { withPackage } from "../manifest/index.ts";
-import { packText } from "./pack.ts";
+import { packLines } from "./pack.ts";
 import type { EarlierRender, PackageRecord, Render, RenderDetails } from "./package-record.ts";
 import { HEAD_KEY, type Head, type PackedRender, parseHead, renderId } from "./render-head.ts";
 import { manifestOfBody } from "./revision.ts";
@@ -31,6 +31,7 @@ const ENTRY = v.pipe(
     package: v.exactOptional(PACKAGE_REF),
     initial: v.exactOptional(v.string()),
     hooks: v.exactOptional(v.array(v.string())),
+    parsedFrom: v.exactOptional(v.object({ text: v.string(), digest: v.string() })),
   }),
 );
 
@@ -171,7 +172,7 @@ export class RenderStore {
     const pack =
       this.#packs.get(objects) ??
       (await this.#secrets.writePack(
-        await packText([...objects, ...hooks].map(linesOf).join("")),
+        await packLines([...objects, ...hooks].flatMap(linesOf)),
         { kind: "render" },
         signal,
       ));
@@ -183,7 +184,7 @@ export class RenderStore {
     const details = digest === undefined ? stored : { ...stored, input: digest, legacyInput: stored.input };
     const known = inMemory(details);
     if (known !== undefined) return { ...details, objects: known, hooks: [] };
-    const lines = (await this.#secrets.readPack(pack, [], signal)).split("\n");
+    const lines = await this.#secrets.readLines(pack, signal);
     const objects: ManifestObject[] = [];
     const hooks: ManifestObject[] = [];
     for (let at = 0; at + 1 < lines.length; at += 2) {
@@ -202,6 +203,6 @@ function ifUnreadable(error: unknown): undefined {
   if (!isKeelsonError(error, "Unreadable")) throw error;
 }
 
-function linesOf({ digest, origin, package: of, initial, hooks, body }: ManifestObject): string {
-  return `${JSON.stringify({ digest, origin, package: of, initial, hooks })}\n${body}\n`;
+function linesOf({ digest, origin, package: of, initial, hooks, parsedFrom, body }: ManifestObject): readonly string[] {
+  return [JSON.stringify({ digest, origin, package: of, initial, hooks, parsedFrom }), body];
 }

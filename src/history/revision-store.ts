@@ -111,8 +111,8 @@ export class RevisionStore {
     for (const [at, digests] of wanted) {
       const pack = index.packs[at];
       if (pack === undefined) continue;
-      const text = await this.#secrets.readPack(pack, [], signal);
-      for (const [digest, body] of readBodies(text, (each) => digests.has(each))) bodies.set(digest, body);
+      const lines = await this.#secrets.readLines(pack, signal);
+      for (const [digest, body] of readBodies(lines, (each) => digests.has(each))) bodies.set(digest, body);
     }
     const contents = [...index.entries].map(([key, entry]) => this.#objectOf(key, entry, bodies));
     return { ...summary, contents };

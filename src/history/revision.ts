@@ -4,9 +4,8 @@ import {
   digestOfJson,
   isJsonObject,
   KEELSON_PREFIX,
-  type KubeObject,
   type ObjectRef,
-  parseJson,
+  parseObjectHead,
   refKey,
 } from "../object/index.ts";
 import type { ChartVersion } from "../render/index.ts";
@@ -141,7 +140,7 @@ export function compareSets(
  * not stored separately.
  */
 export function manifestOfBody(body: string, { digest, origin }: { digest: Digest; origin: Origin }): ManifestObject {
-  const { apiVersion, kind, metadata } = parseJson(body) as KubeObject;
+  const { apiVersion, kind, metadata } = parseObjectHead(body);
   const { name = "", namespace, labels, annotations } = metadata;
   const own = Object.entries(annotations ?? {}).filter(([key]) => key.startsWith(KEELSON_PREFIX));
   return {

@@ -4,7 +4,7 @@ import type { KubeClient } from "../kube/index.ts";
 import { inOwnNamespace } from "../kube/index.ts";
 import type { KubeObject } from "../object/index.ts";
 import type { Pack } from "./pack.ts";
-import { unpackText } from "./pack.ts";
+import { unpackLines, unpackText } from "./pack.ts";
 import type { PackRef } from "./revision-index.ts";
 import type { PackKind } from "./revision-secrets.ts";
 import { chunkName, chunkSecret, packedValueOf, packOf, packSelector, SECRETS } from "./revision-secrets.ts";
@@ -82,7 +82,16 @@ export class SecretStore {
   }
 
   /** Reads a pack; `first` are the chunks that are known already. Rejects with `Unreadable` if it is damaged. */
-  async readPack({ name, chunks }: PackRef, first: readonly Buffer[], signal: AbortSignal): Promise<string> {
+  async readPack(pack: PackRef, first: readonly Buffer[], signal: AbortSignal): Promise<string> {
+    return unpackText(await this.#fetch(pack, first, signal));
+  }
+
+  /** As {@link readPack}, line by line. */
+  async readLines(pack: PackRef, signal: AbortSignal): Promise<readonly string[]> {
+    return unpackLines(await this.#fetch(pack, [], signal));
+  }
+
+  async #fetch({ name, chunks }: PackRef, first: readonly Buffer[], signal: AbortSignal): Promise<Pack> {
     const { set, namespace } = this.#options;
     const pieces = [...first];
     while (pieces.length < chunks) {
@@ -91,7 +100,7 @@ export class SecretStore {
       if (object === undefined) throw new KeelsonError("Unreadable", `Secret ${namespace}/${secret} is gone`);
       pieces.push(packedValueOf(object));
     }
-    return unpackText({ name, chunks: pieces });
+    return { name, chunks: pieces };
   }
 
   /** Deletes all packs of a kind except those that are needed. */

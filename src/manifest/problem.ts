@@ -1,5 +1,5 @@
-import { createHash } from "node:crypto";
 import type { ErrorCode } from "../errors/index.ts";
+import { sha256 } from "../object/index.ts";
 import type { DocumentName, ManifestIdentity, Problem } from "./snapshot.ts";
 
 /** The input for building a {@link Problem}. */
@@ -26,5 +26,5 @@ function nameOf(identity: ManifestIdentity | undefined): DocumentName | undefine
 
 /** Digest of unusable content: 32 hexadecimal digits of SHA-256. */
 export function contentDigest(content: string | Uint8Array): string {
-  return createHash("sha256").update(content).digest("hex").slice(0, 32);
+  return sha256(content).slice(0, 32);
 }

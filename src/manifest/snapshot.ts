@@ -47,6 +47,8 @@ export interface ManifestObject extends ManifestIdentity {
   readonly package?: PackageRef;
   /** The events of its `helm.sh/hook` annotation; absent without one. */
   readonly hooks?: readonly string[];
+  /** For a chart's CRD: the digest of its text in Helm's output, and the digest that the object had when it was parsed. */
+  readonly parsedFrom?: { readonly text: string; readonly digest: Digest };
   /** In plans only: the fields that its chart generates in each render, and its digest without their values. */
   readonly generated?: { readonly fields: readonly string[]; readonly digest: Digest };
   /** The fields that overrides have changed, in the order of merging. Absent without overrides, and in stored revisions. */

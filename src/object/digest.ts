@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import * as crypto from "node:crypto";
 import { canonicalJson } from "./json.ts";
 import type { Digest } from "./types.ts";
 
@@ -9,5 +9,11 @@ export function digestOf(value: unknown): Digest {
 
 /** Like {@link digestOf}, for text that is already canonical JSON. */
 export function digestOfJson(text: string): Digest {
-  return `v1:${createHash("sha256").update(text).digest("hex").slice(0, 32)}`;
+  return `v1:${sha256(text).slice(0, 32)}`;
+}
+
+/** The SHA-256 of a text or bytes, in hexadecimal digits. */
+export function sha256(content: string | Uint8Array): string {
+  // Node.js has had `hash` since 20.12. It needs no native object, which costs more than hashing a short text.
+  return crypto.hash?.("sha256", content) ?? crypto.createHash("sha256").update(content).digest("hex");
 }

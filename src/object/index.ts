@@ -10,10 +10,11 @@
  * It does not talk to a cluster and knows no schema.
  */
 export { detach } from "./detach.ts";
-export { digestOf, digestOfJson } from "./digest.ts";
+export { digestOf, digestOfJson, sha256 } from "./digest.ts";
 export { editDistance } from "./edit-distance.ts";
 export { type FieldChange, type FieldDiffOptions, fieldDiff } from "./field-diff.ts";
 export { type FieldPath, formatPath, type PathStep } from "./field-path.ts";
+export { gunzipOptions } from "./gunzip-options.ts";
 export { canonicalJson, isJsonObject, parseJson, stringifyJson } from "./json.ts";
 export { guardedPatch, type JsonPatch, type JsonPatchOperation, jsonPointer } from "./json-patch.ts";
 export { equalJson, fieldOf } from "./json-value.ts";
@@ -76,6 +77,7 @@ export {
   maskFields,
   withMaskedLeaves,
 } from "./masked-fields.ts";
+export { parseObjectHead } from "./object-head.ts";
 export { ParentRepair } from "./parent-repair.ts";
 export { parseReadyWhen, READY_WHEN_ANNOTATION, type ReadyWhen } from "./ready-when.ts";
 export {

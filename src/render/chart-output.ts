@@ -5,6 +5,7 @@ import { KeelsonError } from "../errors/index.ts";
 import { Interner, type ManifestObject } from "../manifest/index.ts";
 import type { Descriptor } from "../source/index.ts";
 import { hookEventsOf, isRunEvent, parseOutput } from "./output.ts";
+import { ParsedCrds } from "./parsed-crds.ts";
 import type { Workspace } from "./workspace.ts";
 
 const CRD_FILE = /^(?:charts\/[^/]+\/)*crds\/.*\.(?:ya?ml|json)$/i;
@@ -20,17 +21,22 @@ export function parseHelmOutput(
   return parseOutput(text, file, { interner, isHelm: true, isOptional });
 }
 
+interface OutputContext {
+  readonly descriptor: Descriptor;
+  readonly previous: readonly ManifestObject[] | undefined;
+}
+
 /** The folder that `helm template` writes to. */
 export class ChartOutput {
   readonly #folder: string;
   readonly #origin: string;
   readonly #maxBytes: number;
   readonly #options: { readonly descriptor: Descriptor; readonly interner: Interner };
-  /** By the text of their file. Helm copies these files to its output, and they are most of a large chart. */
-  readonly #crds: Map<string, readonly ManifestObject[]> = new Map();
+  readonly #crds: ParsedCrds;
 
-  /** @param origin the path of the chart's folder in object origins */
-  constructor(origin: string, descriptor: Descriptor, { root, limits }: Workspace) {
+  /** @param origin what origins call the chart's folder */
+  constructor(origin: string, { descriptor, previous }: OutputContext, { root, limits }: Workspace) {
+    this.#crds = new ParsedCrds(previous);
     this.#folder = join(root, "output");
     this.#origin = origin;
     this.#maxBytes = limits.outputBytes;
@@ -39,12 +45,13 @@ export class ChartOutput {
 
   /** The objects in `crds/` of a chart and all its subcharts. An error counts only if its file is in the output. */
   async parseCrds(files: ReadonlyMap<string, Uint8Array>): Promise<readonly ManifestObject[]> {
+    const objects = new Map<string, readonly ManifestObject[]>();
     for (const [path, content] of [...files].filter(([each]) => CRD_FILE.test(each))) {
-      const text = new TextDecoder().decode(content);
-      const objects = await parseHelmOutput(`${text}\n`, path, this.#options).catch(() => undefined);
-      if (objects !== undefined) this.#crds.set(text, objects);
+      // Helm copies the file to its output, and adds a line feed.
+      const text = `${new TextDecoder().decode(content)}\n`;
+      objects.set(text, await this.#parse(text, path).catch(() => []));
     }
-    return [...this.#crds.values()].flat();
+    return [...objects.values()].flat();
   }
 
   clear(): void {
@@ -65,18 +72,15 @@ export class ChartOutput {
           "LimitExceeded",
           `the chart renders more than ${this.#maxBytes / 2 ** 20} MiB: split it`,
         );
-      objects.push(await this.#parse(readFileSync(join(this.#folder, path), "utf8"), path.slice(path.indexOf("/"))));
+      const file = this.#origin + path.slice(path.indexOf("/"));
+      objects.push(await this.#parse(readFileSync(join(this.#folder, path), "utf8"), file));
       // Yield, so that drift can be reverted during a long parse.
       await setImmediate();
     }
     return objects.flat();
   }
 
-  async #parse(text: string, path: string): Promise<readonly ManifestObject[]> {
-    const file = this.#origin + path;
-    const known = path.includes("/crds/")
-      ? this.#crds.get(text.replace(/^---\n# Source: .*\n/, "").slice(0, -1))
-      : undefined;
-    return known?.map((each) => ({ ...each, origin: { file, line: 1 } })) ?? parseHelmOutput(text, file, this.#options);
+  #parse(text: string, file: string): Promise<readonly ManifestObject[]> {
+    return this.#crds.read(text, file, (part) => parseHelmOutput(part, file, this.#options));
   }
 }

@@ -26,6 +26,8 @@ export interface ChartContext {
   /** Without one, `lookup` finds nothing and `.Capabilities` has Helm's defaults. */
   readonly client?: Pick<KubeClient, "raw"> | undefined;
   readonly isUpgrade?: boolean;
+  /** The objects of an earlier render of the package. They only save work: an unchanged CRD is not parsed again. */
+  readonly previous?: readonly ManifestObject[] | undefined;
 }
 
 /** A package whose source is a chart. */
@@ -83,7 +85,7 @@ export async function requireHelm4(workspace: Workspace): Promise<void> {
 /** Runs `helm template`. */
 export async function renderChart(
   found: ChartPackage,
-  { client, isUpgrade }: ChartContext,
+  { client, isUpgrade, previous }: ChartContext,
   workspace: Workspace,
 ): Promise<RenderedChart> {
   const values = chartValues(found);
@@ -95,7 +97,7 @@ export async function renderChart(
   const files = withSubcharts(loaded.files);
   const text = new ChartText(files, values);
   const origin = posix.join(found.folder, loaded.base);
-  const output = new ChartOutput(origin, found.descriptor, workspace);
+  const output = new ChartOutput(origin, { descriptor: found.descriptor, previous }, workspace);
   let looksUp = false;
   const run = async (crds: PromisedCrds): Promise<readonly ManifestObject[]> => {
     output.clear();

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { sha256 } from "../digest.ts";
 import { canonicalJson, isJsonObject } from "../json.ts";
 import { fieldOf } from "../json-value.ts";
 import type { KubeObject, ManagedFieldsEntry } from "../types.ts";
@@ -34,7 +34,7 @@ export function ownedRecord(
 }
 
 function hash(text: string): string {
-  return createHash("sha256").update(text).digest().toString("base64url", 0, 16);
+  return Buffer.from(sha256(text), "hex").toString("base64url", 0, 16);
 }
 
 /** Serialises the owned part of `live`. Each value is canonical JSON or a marker, so the text is unambiguous. */

@@ -1,6 +1,7 @@
 import { gunzipSync } from "node:zlib";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
 import { describeLfsPointer } from "../../manifest/index.ts";
+import { gunzipOptions } from "../../object/index.ts";
 import { MAX_PACKAGE_BYTES } from "../directory/package-tree.ts";
 
 const BLOCK = 512;
@@ -17,7 +18,7 @@ export function readChartArchive(archive: Uint8Array, name: string): ReadonlyMap
   if (pointer !== undefined) throw new KeelsonError("Unreadable", `${name}: ${pointer}`);
   let tar: Buffer;
   try {
-    tar = gunzipSync(archive, { maxOutputLength: MAX_PACKAGE_BYTES });
+    tar = gunzipSync(archive, gunzipOptions(archive, MAX_PACKAGE_BYTES));
   } catch (error) {
     throw invalid(error instanceof RangeError ? "it unpacks to more than 50 MiB" : messageOf(error));
   }

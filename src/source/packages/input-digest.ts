@@ -121,6 +121,8 @@ function digestOfYaml(source: Uint8Array | string): Digest {
 /** Ignores a byte order mark and carriage returns, unless the content is binary. */
 function digestOfText({ buffer, byteOffset, length }: Uint8Array): string {
   const bytes = Buffer.from(buffer, byteOffset, length);
-  if ((bytes[0] !== 0xef && !bytes.includes("\r\n")) || bytes.includes(0)) return contentDigest(bytes);
+  // The search for one byte is many times faster.
+  const hasCrlf = bytes.includes(0x0d) && bytes.includes("\r\n");
+  if ((bytes[0] !== 0xef && !hasCrlf) || bytes.includes(0)) return contentDigest(bytes);
   return contentDigest(Buffer.from(bytes.toString("latin1").replace(/^\xef\xbb\xbf|\r(?=\n)/g, ""), "latin1"));
 }

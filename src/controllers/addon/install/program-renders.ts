@@ -28,6 +28,9 @@ interface ChangeOptions extends Omit<TakeOverContext, "renders"> {
   readonly isPlan: boolean;
 }
 
+/** A term, and the objects of an earlier render, which save work. */
+type RenderContext = Term & { readonly previous?: Render["objects"] | undefined };
+
 /** A render, and whether the chart has called `lookup` for it. */
 interface Attempt {
   readonly render: Render;
@@ -47,8 +50,8 @@ export class ProgramRenders {
   /** The record after a change of the files, or `keelson refresh`. */
   async change(record: PackageRecord, found: ValidPackage, options: ChangeOptions): Promise<PackageRecord> {
     const { metadata, spec } = found.descriptor;
-    const renders = this.#rendersOf(found, options);
     const latest = latestOf(record);
+    const renders = this.#rendersOf(found, { ...options, previous: latest?.objects });
     if (spec.chart !== undefined && (latest?.chart === undefined || latest.namespace !== metadata.namespace)) {
       const taken = await takeOver(record, found, { ...options, renders });
       if (taken !== undefined) return taken;
@@ -111,7 +114,8 @@ export class ProgramRenders {
         return { ...active, capabilities: { ...capabilities, unavailable } };
     }
     const isUpgrade = active.isUpgrade === true;
-    const { render, looksUp } = await this.#render(found, isUpgrade, term);
+    const context = { ...term, previous: active.objects };
+    const { render, looksUp } = await this.#render(found, isUpgrade, context);
     const changed = differences(active.objects, render.objects);
     const rendered = new Set(render.objects.map(identityOf));
     // The API server has deleted these already.
@@ -120,7 +124,7 @@ export class ProgramRenders {
     const remaining = active.objects.filter((object) => !isGone(object));
     const { kept, added } = withAdditions(remaining, render.objects);
     const needsTwin = looksUp ? added.length > 0 : changed.length > 0;
-    const twin = needsTwin ? await this.#again(found, isUpgrade, term) : render;
+    const twin = needsTwin ? await this.#again(found, isUpgrade, context) : render;
     const generated = differences(render.objects, twin.objects);
     // An earlier release dropped the nulls of overrides, and applied a `targetPath` earlier. Both reach the objects only with the next upgrade.
     const hasOtherValues =
@@ -144,14 +148,14 @@ export class ProgramRenders {
     };
   }
 
-  #rendersOf(found: ValidPackage, options: ChangeOptions): Renders {
+  #rendersOf(found: ValidPackage, options: ChangeOptions & RenderContext): Renders {
     const firsts = new Map<boolean, Promise<Render>>();
     const renderFirst = async (isUpgrade: boolean): Promise<Render> => {
       const { render, looksUp } = await this.#render(found, isUpgrade, options);
       // With `lookup`, a generated value is the same in each render, so every Secret counts as generated.
       const findsPasswords = !looksUp && mayHavePasswords(render);
       if (!findsPasswords && (!options.isPlan || render.chart === undefined)) return render;
-      const twin = (await this.#render(found, isUpgrade, options)).render;
+      const twin = (await this.#render(found, isUpgrade, { ...options, previous: render.objects })).render;
       return {
         ...render,
         ...(findsPasswords && { generatedSecrets: generatedSecrets(render, twin) }),
@@ -166,16 +170,16 @@ export class ProgramRenders {
     return { renderer: this.#renderer, first, again: (isUpgrade) => this.#again(found, isUpgrade, options) };
   }
 
-  async #again(found: ValidPackage, isUpgrade: boolean, term: Term): Promise<Render> {
+  async #again(found: ValidPackage, isUpgrade: boolean, term: RenderContext): Promise<Render> {
     await setTimeout(1_000 - (Date.now() % 1_000));
     return (await this.#render(found, isUpgrade, term)).render;
   }
 
-  async #render(found: AliasedPackage, isUpgrade: boolean, term: Term): Promise<Attempt> {
-    const { client, signal } = term;
+  async #render(found: AliasedPackage, isUpgrade: boolean, term: RenderContext): Promise<Attempt> {
+    const { client, signal, previous } = term;
     // Read first: an API that appears during the render then counts as new.
     const before = found.descriptor.spec.chart === undefined ? undefined : await this.#capabilities.read(term);
-    const { traits, ...rendered } = await this.#renderer.render(found, { client, isUpgrade }, signal);
+    const { traits, ...rendered } = await this.#renderer.render(found, { client, isUpgrade, previous }, signal);
     const after = traits?.readsCluster === true ? await this.#capabilities.read(term) : undefined;
     const capabilities = before &&
       after && {

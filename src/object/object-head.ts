@@ -1,0 +1,22 @@
+import { parseJson } from "./json.ts";
+import type { KubeObject } from "./types.ts";
+
+/** The fields that identify an object. */
+export type ObjectHead = Pick<KubeObject, "apiVersion" | "kind" | "metadata">;
+
+/** Reads them from the JSON text of an object. They usually come before `spec`, which is then not parsed: a CRD's can have a megabyte. */
+export function parseObjectHead(text: string): ObjectHead {
+  const end = text.indexOf(',"spec":');
+  const head = end < 0 ? undefined : tryParse(`${text.slice(0, end)}}`);
+  const isComplete = head?.apiVersion !== undefined && head.kind !== undefined && head.metadata !== undefined;
+  return (isComplete ? head : parseJson(text)) as ObjectHead;
+}
+
+/** The text is no JSON if that `spec` was not a top-level field. */
+function tryParse(text: string): Partial<ObjectHead> | undefined {
+  try {
+    return parseJson(text) as Partial<ObjectHead>;
+  } catch {
+    return undefined;
+  }
+}

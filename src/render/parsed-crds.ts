@@ -1,0 +1,59 @@
+import { contentDigest, inPackage, type ManifestObject } from "../manifest/index.ts";
+import { parseObjectHead } from "../object/index.ts";
+
+/** A smaller text is parsed at once. */
+const MIN_CHARACTERS = 4096;
+/** What Helm puts before each document. */
+const HEADER = /^---\n(?:# Source: .*\n)?/;
+
+type Parse = (text: string) => Promise<readonly ManifestObject[]>;
+
+/** The CRDs whose text has been parsed before. They are most of a large chart, and rarely change with its values. */
+export class ParsedCrds {
+  /** By the digest of their text. */
+  readonly #known: Map<string, ManifestObject> = new Map();
+
+  /** @param previous the objects of an earlier render of the package */
+  constructor(previous: readonly ManifestObject[] = []) {
+    for (const object of previous) {
+      const parsed = asParsed(object);
+      if (parsed?.parsedFrom !== undefined) this.#known.set(parsed.parsedFrom.text, parsed);
+    }
+  }
+
+  /** The same objects as `parse(text)`, which is called only for the documents that are not known. */
+  async read(text: string, file: string, parse: Parse): Promise<readonly ManifestObject[]> {
+    if (text.length < MIN_CHARACTERS || !text.includes("CustomResourceDefinition")) return parse(text);
+    const objects: ManifestObject[] = [];
+    for (let start = 0; start < text.length; ) {
+      const end = text.indexOf("\n---\n", start) + 1 || text.length;
+      for (const object of await this.#readDocument(text.slice(start, end), parse))
+        objects.push({ ...object, origin: { file, line: 1 } });
+      start = end;
+    }
+    return objects;
+  }
+
+  async #readDocument(document: string, parse: Parse): Promise<readonly ManifestObject[]> {
+    if (document.length < MIN_CHARACTERS) return parse(document);
+    const text = contentDigest(document.replace(HEADER, ""));
+    const known = this.#known.get(text);
+    if (known !== undefined) return [known];
+    const objects = await parse(document);
+    const [only] = objects;
+    // With several documents in it, a descriptor's `hooks` could decide whether the text is valid.
+    const isSingle = objects.length === 1 && !document.includes("\n---");
+    if (!isSingle || only?.kind !== "CustomResourceDefinition" || only.hooks !== undefined) return objects;
+    const crd = { ...only, parsedFrom: { text, digest: only.digest } };
+    this.#known.set(text, crd);
+    return [crd];
+  }
+}
+
+/** An object of a render as it was parsed; undefined if anything but its package has changed it since. */
+function asParsed({ package: ref, ...object }: ManifestObject): ManifestObject | undefined {
+  if (ref === undefined || object.parsedFrom === undefined) return undefined;
+  const parsed = { ...object, digest: object.parsedFrom.digest };
+  if (inPackage(parsed, ref).digest !== object.digest) return undefined;
+  return { ...parsed, labels: parseObjectHead(object.body).metadata.labels ?? {} };
+}
