@@ -17,6 +17,9 @@ export interface Bed {
   readonly home: string;
 }
 
+/** What a measured program needs of a {@link Bed}. */
+export type Access = Pick<Bed, "home" | "kubeconfigPath">;
+
 /** Runs `measure` on a control plane of its own. */
 export async function withBed<T>(measure: (bed: Bed) => Promise<T>): Promise<T> {
   const plane = await startControlPlane({
@@ -69,4 +72,13 @@ export async function countLive({ client }: Bed): Promise<number> {
     count += (JSON.parse(body) as { readonly items: readonly unknown[] }).items.length;
   }
   return count;
+}
+
+/** Deletes the workload and everything that Keelson has recorded. */
+export async function emptyCluster(bed: Bed): Promise<void> {
+  const remove = (path: string): Promise<unknown> => bed.client.send({ method: "DELETE", path });
+  await Promise.all(Object.values(collections).map((path) => remove(`${path}?labelSelector=${MODE_LABEL}`)));
+  for (const kind of ["configmaps", "secrets"]) await remove(`/api/v1/namespaces/keelson-system/${kind}`);
+  rmSync(join(bed.home, "state"), { recursive: true, force: true });
+  await untilQuiet(bed);
 }

@@ -39,7 +39,8 @@ export function writeCrdLoad(directory: string, scale: number): CrdLoad {
   return { directory, definitions: files * FIELDS.length, otherObjects: objects.length, megabytes: bytes / 1e6 };
 }
 
-function definitionOf(kind: string, group: string, spec: object): object {
+/** A CRD with this schema of its `spec`. */
+export function definitionOf(kind: string, group: string, spec: object): object {
   const plural = `${kind.toLowerCase()}s`;
   const schema = { openAPIV3Schema: { type: "object", properties: { spec } } };
   return {
@@ -56,7 +57,8 @@ function definitionOf(kind: string, group: string, spec: object): object {
   };
 }
 
-function schemaOf(fields: number, random: () => number, isDescribed: boolean): object {
+/** A random schema with about so many fields. */
+export function schemaOf(fields: number, random: () => number, isDescribed: boolean): object {
   const some = <T>(most: number, make: (at: number) => T): T[] =>
     Array.from({ length: 1 + Math.floor(random() * most) }, (_, at) => make(at));
   const word = (): string => WORDS[Math.floor(random() * WORDS.length)] ?? "";

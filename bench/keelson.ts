@@ -3,9 +3,9 @@ import { closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { get } from "node:http";
 import { join } from "node:path";
 import { repositoryRoot } from "../test/control-plane/binaries.ts";
-import { eventually } from "../test/control-plane/eventually.ts";
+import { eventually, pause } from "../test/control-plane/eventually.ts";
 import { findFreePorts } from "../test/control-plane/ports.ts";
-import type { Bed } from "./bed.ts";
+import type { Access } from "./bed.ts";
 import { BenchError } from "./errors.ts";
 import { cpuSecondsOf, peakMegabytesOf, residentMegabytesOf } from "./process-tree.ts";
 import type { Command } from "./run-pass.ts";
@@ -14,7 +14,7 @@ import type { Command } from "./run-pass.ts";
 export const keelsonProgram: string = process.env.KEELSON_BENCH_PROGRAM ?? join(repositoryRoot, "bin/keelson");
 
 /** kube-addon-manager's environment as a static Pod would set it, with leader election disabled. */
-export function keelsonEnvironment(bed: Bed, directory: string): NodeJS.ProcessEnv {
+export function keelsonEnvironment(bed: Access, directory: string): NodeJS.ProcessEnv {
   const { KUBECONFIG: _, ...inherited } = process.env;
   return {
     ...inherited,
@@ -28,13 +28,15 @@ export function keelsonEnvironment(bed: Bed, directory: string): NodeJS.ProcessE
   };
 }
 
-export function keelsonApply(bed: Bed, directory: string): Command {
+export function keelsonApply(bed: Access, directory: string): Command {
   return { program: keelsonProgram, args: ["apply", directory], environment: keelsonEnvironment(bed, directory) };
 }
 
 export interface DaemonOptions {
-  readonly bed: Bed;
+  readonly bed: Access;
   readonly directory: string;
+  /** Default: {@link keelsonProgram}. */
+  readonly program?: string;
   /** Seconds between passes; default 60. */
   readonly intervalSeconds?: number;
   /** Added to the environment that all benchmark daemons have. */
@@ -56,7 +58,7 @@ export class Daemon {
   readonly #logPath: string;
 
   static async start(options: DaemonOptions): Promise<Daemon> {
-    const { bed, directory, intervalSeconds, isServing = true } = options;
+    const { bed, directory, intervalSeconds, isServing = true, program = keelsonProgram } = options;
     const [port = 0] = await findFreePorts(1);
     mkdirSync(join(bed.home, "state"), { recursive: true });
     const environment = {
@@ -65,22 +67,25 @@ export class Daemon {
       ...(intervalSeconds === undefined ? {} : { TEST_ADDON_CHECK_INTERVAL_SEC: String(intervalSeconds) }),
       ...options.environment,
     };
-    return new Daemon(environment, { port, logPath: join(bed.home, "daemon.log") });
+    return new Daemon(environment, { program, port, logPath: join(bed.home, "daemon.log") });
   }
 
-  private constructor(environment: NodeJS.ProcessEnv, { port, logPath }: { port: number; logPath: string }) {
+  private constructor(
+    environment: NodeJS.ProcessEnv,
+    { program, port, logPath }: { program: string; port: number; logPath: string },
+  ) {
     this.port = port;
     this.#logPath = logPath;
     const log = openSync(logPath, "a");
     this.startedAt = performance.now();
     this.startedOn = Date.now();
-    this.#process = spawn(keelsonProgram, ["run"], { env: environment, stdio: ["ignore", log, log] });
+    this.#process = spawn(program, ["run"], { env: environment, stdio: ["ignore", log, log] });
     closeSync(log);
     // A failed part may leave it running.
     const kill = (): boolean => this.#process.kill("SIGKILL");
     process.once("exit", kill);
     this.#process.once("exit", () => process.off("exit", kill));
-    if (this.#process.pid === undefined) throw new BenchError(`${keelsonProgram} cannot be run`);
+    if (this.#process.pid === undefined) throw new BenchError(`${program} cannot be run`);
     this.pid = this.#process.pid;
     this.#exited = new Promise((resolve) => {
       this.#process.once("exit", () => resolve());
@@ -99,10 +104,25 @@ export class Daemon {
     return peakMegabytesOf(this.pid);
   }
 
+  /** The end of its log. */
+  lastLog(): string {
+    return readFileSync(this.#logPath, "utf8").slice(-800);
+  }
+
   /** Waits until it reports that its first pass is done. @returns seconds since its start. */
   async untilReady(timeoutMs = 180_000): Promise<number> {
     await eventually("keelson is ready", () => this.#isReady(), { timeoutMs, intervalMs: 10 });
     return (performance.now() - this.startedAt) / 1000;
+  }
+
+  /** Waits until it has used next to no CPU time for two seconds. */
+  async untilIdle(): Promise<void> {
+    const isIdle = async (): Promise<boolean> => {
+      const before = this.cpuSeconds();
+      await pause(2000);
+      return Math.abs(this.cpuSeconds() - before) < 0.035;
+    };
+    await eventually("keelson is idle", isIdle, { timeoutMs: 180_000 });
   }
 
   /** Stops it gracefully. @returns the seconds that took. */
@@ -117,7 +137,7 @@ export class Daemon {
 
   #isReady(): Promise<boolean> {
     if (this.#process.exitCode !== null) {
-      const log = readFileSync(this.#logPath, "utf8").slice(-800);
+      const log = this.lastLog();
       return Promise.reject(new BenchError(`keelson run ended with exit code ${this.#process.exitCode}: ${log}`));
     }
     return new Promise((resolve) => {

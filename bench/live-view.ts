@@ -20,6 +20,7 @@ export class LiveView {
   readonly #names = new Set<string>();
   readonly #pending = new Map<string, Pending>();
   #addedAt = 0;
+  #deletedAt = 0;
 
   static async open(client: ApiClient): Promise<LiveView> {
     const view = new LiveView();
@@ -39,6 +40,15 @@ export class LiveView {
       throw new BenchError(`${this.#names.size} of ${count} objects are there after ${timeoutMs / 1000} s`);
     }
     return this.#addedAt;
+  }
+
+  /** Waits until only `count` workload objects are left. @returns when the last deletion was seen. */
+  async untilOnly(count: number): Promise<number> {
+    await eventually("the objects are deleted", () => this.#names.size <= count, {
+      timeoutMs: 600_000,
+      intervalMs: 100,
+    });
+    return this.#deletedAt;
   }
 
   /** The time at which an object reaches the expected state; `undefined` if that takes more than 10 s. */
@@ -69,8 +79,9 @@ export class LiveView {
 
   #take(collection: string, { type, object, seenAt }: WatchEvent): void {
     const key = `${collection}/${object.metadata.name}`;
-    if (type === "DELETED") this.#names.delete(key);
-    else if (object.metadata.name.startsWith("bench-") && !this.#names.has(key)) {
+    if (type === "DELETED") {
+      if (this.#names.delete(key)) this.#deletedAt = seenAt;
+    } else if (object.metadata.name.startsWith("bench-") && !this.#names.has(key)) {
       this.#names.add(key);
       this.#addedAt = seenAt;
     }

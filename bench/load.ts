@@ -35,10 +35,14 @@ const KINDS: readonly LoadKind[] = ["ConfigMap", "ServiceAccount", "Service", "C
 const OBJECTS_PER_FILE = 5;
 
 /** Writes `count` objects into a fresh folder: five to a file, one of each kind; one in ten is EnsureExists. */
-export function writeLoad(directory: string, count: number): Load {
+export function writeLoad(
+  directory: string,
+  count: number,
+  { isAllReconciled = false }: { readonly isAllReconciled?: boolean } = {},
+): Load {
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
-  const objects = Array.from({ length: count }, (_, index) => describeObject(index));
+  const objects = Array.from({ length: count }, (_, index) => describeObject(index, isAllReconciled));
   for (let first = 0; first < count; first += OBJECTS_PER_FILE) {
     const inFile = objects.slice(first, first + OBJECTS_PER_FILE);
     writeFileSync(join(directory, inFile[0]?.file ?? ""), renderFile(inFile));
@@ -63,14 +67,14 @@ export function settingOf({ index }: LoadObject): string {
   return `value of ${index}`;
 }
 
-function describeObject(index: number): LoadObject {
+function describeObject(index: number, isAllReconciled: boolean): LoadObject {
   const kind = KINDS[index % KINDS.length] ?? "ConfigMap";
   return {
     index,
     kind,
     name: `bench-${index}`,
     collection: collections[kind],
-    mode: index % 10 === 0 ? "EnsureExists" : "Reconcile",
+    mode: index % 10 === 0 && !isAllReconciled ? "EnsureExists" : "Reconcile",
     file: `addon-${String(Math.floor(index / OBJECTS_PER_FILE)).padStart(5, "0")}.yaml`,
   };
 }

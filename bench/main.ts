@@ -17,20 +17,26 @@ import { measureCharts } from "./parts/charts.ts";
 import { measureChartsDaemon } from "./parts/charts-daemon.ts";
 import { measureDaemonParts } from "./parts/daemon.ts";
 import { measureDelivery } from "./parts/delivery.ts";
+import { measureEarlier } from "./parts/earlier.ts";
+import { measureEnvironment } from "./parts/environment.ts";
 import { measureFleet } from "./parts/fleet.ts";
+import { measureHangingRender } from "./parts/hanging-render.ts";
 import { measureHistory } from "./parts/history.ts";
 import { measureLargeCrds } from "./parts/large-crds.ts";
 import { measureMemory } from "./parts/memory.ts";
 import { measureNode } from "./parts/node.ts";
 import { measureOverrides } from "./parts/overrides.ts";
 import { measurePasses } from "./parts/passes.ts";
+import { measurePlatform } from "./parts/platform.ts";
 import { measureProgram } from "./parts/program.ts";
 import { measureReleases } from "./parts/releases.ts";
+import { measureRemoval } from "./parts/removal.ts";
 import { measureSandbox } from "./parts/sandbox.ts";
 import { measureServing } from "./parts/serving.ts";
 import { measureSriov } from "./parts/sriov.ts";
 import { measureSriovDrain } from "./parts/sriov-drain.ts";
 import { measureSriovNodes } from "./parts/sriov-nodes.ts";
+import { measureStorage } from "./parts/storage.ts";
 import { measureTrouble } from "./parts/trouble.ts";
 import { type PartName, renderSection, type Section } from "./results.ts";
 
@@ -48,7 +54,13 @@ const GROUPS: readonly {
   { parts: ["history"], measure: measureHistory },
   { parts: ["charts"], measure: measureCharts },
   { parts: ["charts-daemon"], measure: measureChartsDaemon },
+  { parts: ["platform", "platform-daemon"], measure: measurePlatform },
+  { parts: ["storage"], measure: measureStorage },
+  { parts: ["hanging-render"], measure: measureHangingRender },
   { parts: ["overrides"], measure: measureOverrides },
+  { parts: ["environment"], measure: measureEnvironment },
+  { parts: ["removal"], measure: measureRemoval },
+  { parts: ["earlier"], measure: measureEarlier },
   { parts: ["delivery"], measure: measureDelivery },
   { parts: ["trouble"], measure: measureTrouble },
   { parts: ["sandbox"], measure: measureSandbox },

@@ -10,6 +10,8 @@ export interface Settings {
   readonly parts: readonly PartName[];
   /** Contenders by id. */
   readonly peers: readonly string[];
+  /** The commit of the earlier release that some parts are measured beside. */
+  readonly earlier: string;
   /** Object counts of the passes. All contenders and rounds run at `mainSize`. */
   readonly passSizes: readonly number[];
   readonly mainSize: number;
@@ -41,6 +43,7 @@ export interface Settings {
   readonly progress: (message: string) => void;
 }
 
+const EARLIER = "1492bd9";
 const DEFAULT_PEERS = contenderIds.filter((id) => id !== "original-1.32");
 
 export const help: string = `Usage: tools/node24 bench/bench.mjs [flags]     on the shipped Node.js, like make bench
@@ -52,6 +55,7 @@ updates bench/RESULTS.md after each part. The default parts take about 25 minute
   --only PARTS        default: ${PAGE_PARTS.join(",")}
                       on request: ${OTHER_PARTS.join(",")}
   --peers IDS         of ${contenderIds.join(",")} (all but the last)
+  --earlier COMMIT    the release that earlier, removal and platform-daemon are compared with (${EARLIER})
   --pass-sizes N,…    objects, for apply (500)
   --daemon-sizes N,…  objects, for steady, drift, file and restart (500)
   --memory-sizes N,…  objects, for rss (500,5000; 20000 and 50000 have targets too)
@@ -108,6 +112,7 @@ export function parseOptions(args: readonly string[], workspace: string): Settin
       help: { type: "boolean", short: "h" },
       only: { type: "string" },
       peers: { type: "string" },
+      earlier: { type: "string" },
       "pass-sizes": { type: "string" },
       "daemon-sizes": { type: "string" },
       "memory-sizes": { type: "string" },
@@ -131,6 +136,7 @@ export function parseOptions(args: readonly string[], workspace: string): Settin
     ...defaults,
     parts: words(values.only, [...PAGE_PARTS, ...OTHER_PARTS]) ?? PAGE_PARTS,
     peers: words(values.peers, contenderIds) ?? DEFAULT_PEERS,
+    earlier: values.earlier ?? EARLIER,
     passSizes,
     mainSize: passSizes.includes(500) ? 500 : (passSizes[0] ?? 0),
     daemonSizes: numbers(values["daemon-sizes"]) ?? defaults.daemonSizes,

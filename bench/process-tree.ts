@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 
-/** CPU seconds that a process and its descendants have used, from /proc: in steps of 10 ms. */
+/** CPU seconds that a process and its descendants have used, also those that have ended. From /proc, in steps of 10 ms. */
 export function cpuSecondsOf(pid: number): number {
-  return sum(treeOf(pid), (member) => ticksOf(member, 11) + ticksOf(member, 12)) / TICKS_PER_SECOND;
+  return sum(treeOf(pid), (member) => sum([11, 12, 13, 14], (field) => ticksOf(member, field))) / TICKS_PER_SECOND;
 }
 
 /** Resident memory of a process and its descendants, in MB (10^6 bytes). */

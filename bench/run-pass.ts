@@ -17,7 +17,7 @@ export interface PassCost {
   readonly peakMegabytes: number;
 }
 
-const PASS_TIMEOUT_MS = 300_000;
+const PASS_TIMEOUT_MS = 1_200_000;
 
 /** Runs commands in sequence, and returns their total cost. */
 export async function runPass(commands: readonly Command[]): Promise<PassCost> {

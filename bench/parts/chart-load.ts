@@ -1,9 +1,10 @@
 // The charts that the parts "charts" and "charts-daemon" install. KEELSON_BENCH_CHARTS names a folder of charts to use.
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { repositoryRoot } from "../../test/control-plane/binaries.ts";
-import type { Bed } from "../bed.ts";
+import type { Access } from "../bed.ts";
+import { keelsonApply } from "../keelson.ts";
 import type { Settings } from "../options.ts";
 import type { Command } from "../run-pass.ts";
 
@@ -24,21 +25,20 @@ export interface Charts {
   readonly settings: Settings;
 }
 
-export function writeCharts(settings: Settings): Charts {
-  const given = process.env.KEELSON_BENCH_CHARTS;
-  const example = join(repositoryRoot, "examples/packages/hello/chart");
-  const found: (readonly [string, string])[] =
-    given === undefined
-      ? Array.from({ length: settings.isQuick ? 2 : 10 }, (_, at) => [`hello-${at}`, example])
-      : readdirSync(given).map((file) => [file.replace(/(?:-v?\d.*)?\.tgz$/, ""), join(given, file)]);
-  const helm = execFileSync(join(repositoryRoot, "tools/programs"), ["helm"], { encoding: "utf8" }).trim();
+/** Release names, and the paths of their charts. */
+type Found = readonly (readonly [string, string])[];
+
+/** @param generated charts to use instead of those in KEELSON_BENCH_CHARTS, in their order of installation. */
+export function writeCharts(settings: Settings, generated?: Found): Charts {
+  const found = generated ?? findCharts(settings);
+  const helm = findHelm();
   const root = mkdtempSync(join(settings.workspace, "charts-"));
   const bySize = found.toSorted(([, a], [, b]) => statSync(a).size - statSync(b).size).map(([name]) => name);
   const probed = bySize.filter((_, at) => at === 0 || at === bySize.length - 1);
   const ranked = found.map(([name, path]) => ({
     name,
     path: probed.includes(name) ? withProbe(helm, path, join(root, name)) : path,
-    rank: Number(guardsServices(helm, path)),
+    rank: Number(generated === undefined && guardsServices(helm, path)),
   }));
   const charts = new Map(ranked.sort((a, b) => a.rank - b.rank).map(({ name, path }) => [name, path]));
   const countedHelm = join(root, "helm");
@@ -54,6 +54,26 @@ export function writeCharts(settings: Settings): Charts {
   return load;
 }
 
+function findCharts({ isQuick }: Settings): Found {
+  const given = process.env.KEELSON_BENCH_CHARTS;
+  const example = join(repositoryRoot, "examples/packages/hello/chart");
+  return given === undefined
+    ? Array.from({ length: isQuick ? 2 : 10 }, (_, at) => [`hello-${at}`, example])
+    : readdirSync(given).map((file) => [file.replace(/(?:-v?\d.*)?\.tgz$/, ""), join(given, file)]);
+}
+
+function findHelm(): string {
+  return execFileSync(join(repositoryRoot, "tools/programs"), ["helm"], { encoding: "utf8" }).trim();
+}
+
+/** Makes an archive of each chart folder, beside it. */
+export function packageCharts(folders: Found): Found {
+  return folders.map(([name, folder]) => {
+    execFileSync("tar", ["-czf", `${folder}.tgz`, "-C", dirname(folder), basename(folder)]);
+    return [name, `${folder}.tgz`];
+  });
+}
+
 /** Writes the descriptor of a chart. */
 export function writeValues({ directory, charts, probed }: Charts, name: string, benchProbe: number): void {
   const spec = {
@@ -65,9 +85,15 @@ export function writeValues({ directory, charts, probed }: Charts, name: string,
   writeFileSync(join(directory, name, "keelson.yaml"), JSON.stringify(descriptor));
 }
 
+/** `keelson apply` of all charts. */
+export function applyCharts(bed: Access, { directory, helm }: Charts, ...flags: readonly string[]): Command {
+  const apply = keelsonApply(bed, directory);
+  return { ...apply, args: [...apply.args, "--helm", helm, ...flags] };
+}
+
 /** `helm upgrade --install` with the same values. */
 export function helmUpgrade(
-  bed: Bed,
+  bed: Access,
   { helm, charts, probed }: Charts,
   [name, benchProbe]: readonly [string, number],
 ): Command {

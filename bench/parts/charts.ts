@@ -104,7 +104,7 @@ async function measureKeelson(bed: Bed, load: Charts) {
     await untilQuiet(bed);
     const [restart, megabytes] = [await duringRestart(), daemon.residentMegabytes()];
     const edits: number[] = [];
-    for (const name of load.probed) edits.push(await editValues(bed, load, name));
+    for (const name of load.probed) edits.push(await editValues(bed, load, [name, 1]));
     return { first, renders, unchanged, needless, restart, megabytes, edits };
   });
 }
@@ -114,14 +114,15 @@ async function markWork(bed: Bed, load: Charts): Promise<() => Promise<Needless>
   return async () => ({ writes: countRequests(await since()).writes, children: takeHelmRuns(load).length });
 }
 
-async function editValues(bed: Bed, load: Charts, name: string): Promise<number> {
+/** @returns the seconds until a daemon has applied a new value of a probed chart. */
+export async function editValues(bed: Bed, load: Charts, [name, value]: readonly [string, number]): Promise<number> {
   let appliedAt: number | undefined;
   const path = `/api/v1/namespaces/kube-system/configmaps?watch=1&fieldSelector=metadata.name=probe-${name}`;
   await bed.client.watch(path, ({ object, seenAt }) => {
-    if (JSON.stringify(object).includes('"v":"v1"')) appliedAt ??= seenAt;
+    if (JSON.stringify(object).includes(`"v":"v${value}"`)) appliedAt ??= seenAt;
   });
   const editedAt = performance.now();
-  writeValues(load, name, 1);
+  writeValues(load, name, value);
   const seconds =
     ((await eventually("the edit is applied", () => appliedAt, { timeoutMs: 120_000 })) - editedAt) / 1000;
   await untilQuiet(bed);

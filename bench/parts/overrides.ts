@@ -1,11 +1,11 @@
 // "overrides": the cost of overriding every tenth object, in the first convergence and when idle.
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Bed, untilQuiet, withBed } from "../bed.ts";
+import { type Bed, emptyCluster, untilQuiet, withBed } from "../bed.ts";
 import { BenchError } from "../errors.ts";
 import { Daemon } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
-import { collections, type Load, MODE_LABEL, NAMESPACE, writeLoad } from "../load.ts";
+import { collections, type Load, NAMESPACE, writeLoad } from "../load.ts";
 import type { Settings } from "../options.ts";
 import { atMost, type Section } from "../results.ts";
 import { median, spread } from "../statistics.ts";
@@ -48,8 +48,8 @@ export function measureOverrides(settings: Settings): Promise<readonly Section[]
 }
 
 /** One file for every second Deployment, with a list item that merges by key. */
-function writeOverrides(directory: string, { objects }: Load): Fixture["overrides"] {
-  mkdirSync(directory);
+export function writeOverrides(directory: string, { objects }: Load): Fixture["overrides"] {
+  mkdirSync(directory, { recursive: true });
   const targets = objects.filter(({ kind, index }) => kind === "Deployment" && index % 2 === 0);
   for (const { name } of targets) {
     const text = `apiVersion: apps/v1
@@ -89,22 +89,18 @@ async function converge({ bed, load, view, overrides }: Fixture, isOverridden: b
   try {
     const doneAt = await view.untilCount(load.objects.length);
     const sample = { wallSeconds: (doneAt - daemon.startedAt) / 1000, cpuSeconds: daemon.cpuSeconds() };
-    const { body } = await bed.client.send({ method: "GET", path: collections.Deployment });
-    const [found, expected] = [body.split(`"image":"${IMAGE}"`).length - 1, isOverridden ? overrides.count : 0];
-    if (found !== expected) throw new BenchError(`${found} Deployments are overridden, expected ${expected}`);
+    await requireOverridden(bed, isOverridden ? overrides.count : 0);
     return sample;
   } finally {
     await daemon.stop();
   }
 }
 
-/** Deletes the workload and everything that Keelson has recorded. */
-async function emptyCluster(bed: Bed): Promise<void> {
-  const remove = (path: string): Promise<unknown> => bed.client.send({ method: "DELETE", path });
-  await Promise.all(Object.values(collections).map((path) => remove(`${path}?labelSelector=${MODE_LABEL}`)));
-  for (const kind of ["configmaps", "secrets"]) await remove(`/api/v1/namespaces/keelson-system/${kind}`);
-  rmSync(join(bed.home, "state"), { recursive: true });
-  await untilQuiet(bed);
+/** @throws BenchError unless this many Deployments have the image of {@link writeOverrides}. */
+export async function requireOverridden({ client }: Bed, expected: number): Promise<void> {
+  const { body } = await client.send({ method: "GET", path: collections.Deployment });
+  const found = body.split(`"image":"${IMAGE}"`).length - 1;
+  if (found !== expected) throw new BenchError(`${found} Deployments are overridden, expected ${expected}`);
 }
 
 function sectionOf(samples: Samples, { size, requests, listing }: SteadySample, count: number): Section {

@@ -1,0 +1,91 @@
+// "earlier": the default workload beside an earlier release.
+import { join } from "node:path";
+import { type Bed, emptyCluster, untilQuiet, withBed } from "../bed.ts";
+import { alternate } from "../earlier-release.ts";
+import { BenchError } from "../errors.ts";
+import { Daemon, keelsonApply } from "../keelson.ts";
+import { LiveView } from "../live-view.ts";
+import { writeLoad } from "../load.ts";
+import type { Settings } from "../options.ts";
+import { type Ratio, reportRatios } from "../ratios.ts";
+import type { Section } from "../results.ts";
+import { runPass } from "../run-pass.ts";
+import { median } from "../statistics.ts";
+import { measureDrift } from "./drift.ts";
+import type { Session } from "./session.ts";
+import { measureSteady } from "./steady.ts";
+
+const IDLE_PASSES = 10;
+const MAX_DRIFTS = 60;
+const MEASUREMENTS = {
+  first: ["first apply", "s"],
+  firstCpu: ["first apply, CPU time", "s"],
+  unchanged: ["unchanged apply", "s"],
+  unchangedCpu: ["unchanged apply, CPU time", "s"],
+  drift: ["drift reverted, median", "ms"],
+  idleRequests: [`requests in ${IDLE_PASSES} idle passes`, "requests"],
+  megabytes: ["idle daemon", "MB"],
+} as const;
+
+type Sample = Readonly<Record<keyof typeof MEASUREMENTS, number>>;
+
+export async function measureEarlier(given: Settings): Promise<readonly Section[]> {
+  const settings = { ...given, steadySeconds: IDLE_PASSES, drifts: Math.min(given.drifts, MAX_DRIFTS) };
+  const load = writeLoad(join(settings.workspace, "earlier"), settings.mainSize);
+  const samples = await withBed(async (bed) => {
+    const view = await LiveView.open(bed.client);
+    // The first writes of each kind are slow in a new API server.
+    await runPass([keelsonApply(bed, load.directory)]);
+    return alternate(settings, (program) => measure({ bed, view, load, settings }, program));
+  });
+  const ratios = Object.entries(MEASUREMENTS).map(
+    ([field, [name, unit]]): Ratio => ({
+      name,
+      unit,
+      own: samples.own.map((sample) => sample[field as keyof Sample]),
+      peer: "earlier release",
+      other: samples.earlier.map((sample) => sample[field as keyof Sample]),
+      limit: 1.05,
+    }),
+  );
+  const method = `This build and ${settings.earlier} alternate ${settings.rounds} times on one control plane. Each applies ${load.objects.length} objects, applies them three times unchanged, and then runs as a daemon for ${IDLE_PASSES} idle passes and ${settings.drifts} edits and deletions. Idle requests include those for Keelson's own objects.`;
+  const title = "Beside an earlier release";
+  return [{ part: "earlier", title, method, ...reportRatios(ratios), tables: [], notes: [] }];
+}
+
+async function measure(fixture: Omit<Session, "daemon">, program: string): Promise<Sample> {
+  const { bed, load } = fixture;
+  await emptyCluster(bed);
+  const passes = await measurePasses(bed, load.directory, program);
+  const daemon = await Daemon.start({ bed, directory: load.directory, program, intervalSeconds: 1 });
+  try {
+    await daemon.untilReady();
+    await untilQuiet(bed);
+    const { requests } = await measureSteady({ ...fixture, daemon });
+    const megabytes = daemon.residentMegabytes();
+    const { repairs } = await measureDrift({ ...fixture, daemon });
+    const times = repairs.flatMap(({ milliseconds }) => milliseconds ?? []);
+    if (times.length < repairs.length) throw new BenchError(`${program} has not reverted every drift`);
+    const idleRequests = requests.total + requests.own - requests.watches;
+    return { ...passes, drift: median(times), idleRequests, megabytes };
+  } finally {
+    await daemon.stop();
+  }
+}
+
+async function measurePasses(
+  bed: Bed,
+  directory: string,
+  program: string,
+): Promise<Pick<Sample, "first" | "firstCpu" | "unchanged" | "unchangedCpu">> {
+  const apply = [{ ...keelsonApply(bed, directory), program }];
+  const first = await runPass(apply);
+  await untilQuiet(bed);
+  const again = [await runPass(apply), await runPass(apply), await runPass(apply)];
+  return {
+    first: first.wallSeconds,
+    firstCpu: first.cpuSeconds,
+    unchanged: median(again.map(({ wallSeconds }) => wallSeconds)),
+    unchangedCpu: median(again.map(({ cpuSeconds }) => cpuSeconds)),
+  };
+}

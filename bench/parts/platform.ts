@@ -1,0 +1,125 @@
+// "platform": charts with many CRDs. The first installation beside Helm, and the daemon beside an earlier release.
+import { join } from "node:path";
+import { type Access, type Bed, withBed } from "../bed.ts";
+import { alternate } from "../earlier-release.ts";
+import { kubectl, withEmbeddedServer } from "../embedded-bed.ts";
+import { BenchError } from "../errors.ts";
+import { Daemon, keelsonProgram } from "../keelson.ts";
+import type { Settings } from "../options.ts";
+import { type Platform, writePlatform } from "../platform-load.ts";
+import { type Ratio, reportRatios } from "../ratios.ts";
+import { atMost, type Section } from "../results.ts";
+import { type PassCost, runPass } from "../run-pass.ts";
+import { median } from "../statistics.ts";
+import { applyCharts, type Charts, helmUpgrade, packageCharts, writeCharts, writeValues } from "./chart-load.ts";
+
+const TITLE = "Charts with many CRDs";
+const LARGEST = "addon-00";
+
+type DaemonSample = Readonly<Record<"restart" | "edit" | "megabytes", number>>;
+
+export async function measurePlatform(settings: Settings): Promise<readonly Section[]> {
+  const size = settings.isQuick ? { charts: 4, scale: 0.05 } : { charts: 24, scale: 1 };
+  const platform = writePlatform(join(settings.workspace, "platform"), size);
+  const load = writeCharts(settings, packageCharts(platform.charts));
+  return [
+    ...(settings.parts.includes("platform") ? [await measureInstallation(load, platform)] : []),
+    ...(settings.parts.includes("platform-daemon")
+      ? [await withEmbeddedServer((bed) => measureDaemons(bed, load))]
+      : []),
+  ];
+}
+
+async function measureInstallation(load: Charts, { charts, definitions, megabytes }: Platform): Promise<Section> {
+  const { peerRounds, progress } = load.settings;
+  const samples = { Keelson: [] as PassCost[], Helm: [] as PassCost[] };
+  for (let round = 1; round <= peerRounds; round += 1)
+    for (const tool of round % 2 === 0 ? (["Keelson", "Helm"] as const) : (["Helm", "Keelson"] as const)) {
+      progress(`platform, round ${round}: ${tool}`);
+      await withBed(async (bed) => {
+        const loop = [...load.charts.keys()].map((name) => helmUpgrade(bed, load, [name, 0]));
+        samples[tool].push(await runPass(tool === "Helm" ? loop : [applyCharts(bed, load)]));
+        await requireDefinitions(bed, definitions);
+      });
+    }
+  const ratio = (name: string, field: keyof PassCost, limit: number): Ratio => ({
+    name,
+    unit: "s",
+    own: samples.Keelson.map((sample) => sample[field]),
+    peer: "Helm",
+    other: samples.Helm.map((sample) => sample[field]),
+    limit,
+  });
+  const method = `${charts.length} generated charts with ${definitions} CRDs, ${megabytes.toFixed(1)} MB of YAML. \`keelson apply\` and a loop of \`helm upgrade --install\` alternate on ${peerRounds} new control planes each. Keelson's CPU time includes that of \`helm template\`.`;
+  const ratios = [ratio("first install", "wallSeconds", 1 / 1.5), ratio("first install, CPU time", "cpuSeconds", 0.8)];
+  return { part: "platform", title: TITLE, method, ...reportRatios(ratios), tables: [], notes: [] };
+}
+
+async function requireDefinitions({ client }: Bed, expected: number): Promise<void> {
+  const path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions?limit=1";
+  const found = 1 + JSON.parse((await client.send({ method: "GET", path })).body).metadata.remainingItemCount;
+  if (found !== expected) throw new BenchError(`${found} CRDs are installed, expected ${expected}`);
+}
+
+async function measureDaemons(bed: Access, load: Charts): Promise<Section> {
+  const { settings } = load;
+  await runPass([applyCharts(bed, load)]);
+  let [edits, lastProgram] = [0, keelsonProgram];
+  const samples = await alternate(settings, async (program): Promise<DaemonSample> => {
+    const edit = async (daemon: Daemon): Promise<number> => {
+      edits += 1;
+      const before = daemon.cpuSeconds();
+      writeValues(load, LARGEST, edits);
+      const applied = `--for=jsonpath={.data.v}=v${edits}`;
+      await kubectl(bed, "wait", "-n", "kube-system", `configmap/probe-${LARGEST}`, applied, "--timeout=3m");
+      await daemon.untilIdle();
+      return daemon.cpuSeconds() - before;
+    };
+    // Each build starts from what it has stored itself.
+    if (program !== lastProgram) await withIdleDaemon(bed, { load, program }, edit);
+    lastProgram = program;
+    return withIdleDaemon(bed, { load, program }, async (daemon) => ({
+      restart: daemon.cpuSeconds(),
+      megabytes: daemon.residentMegabytes(),
+      edit: await edit(daemon),
+    }));
+  });
+  const ratio = (name: string, field: keyof DaemonSample, limit: number): Ratio => ({
+    name,
+    unit: field === "megabytes" ? "MB" : "s",
+    own: samples.own.map((sample) => sample[field]),
+    peer: "earlier release",
+    other: samples.earlier.map((sample) => sample[field]),
+    limit,
+  });
+  const memory = ratio("idle daemon", "megabytes", 1.05);
+  const { figures, ...table } = reportRatios([
+    ratio("restart, CPU time", "restart", 0.5),
+    ratio("values edit of the largest chart, CPU time", "edit", 0.5),
+    memory,
+  ]);
+  return {
+    part: "platform-daemon",
+    title: TITLE,
+    method: `The daemons of this build and of ${settings.earlier} alternate ${settings.rounds} times on the embedded API server. CPU time is counted until the daemon is idle, and memory is measured between the restart and the edit.`,
+    ...table,
+    figures: [...figures, atMost("idle daemon", median(memory.own), { limit: 90, unit: "MB" })],
+    tables: [],
+    notes: [],
+  };
+}
+
+async function withIdleDaemon<T>(
+  bed: Access,
+  { load: { directory, helm }, program }: { readonly load: Charts; readonly program: string },
+  measure: (daemon: Daemon) => Promise<T>,
+): Promise<T> {
+  const daemon = await Daemon.start({ bed, directory, program, environment: { KEELSON_HELM: helm } });
+  try {
+    await daemon.untilReady();
+    await daemon.untilIdle();
+    return await measure(daemon);
+  } finally {
+    await daemon.stop();
+  }
+}

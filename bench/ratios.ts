@@ -1,0 +1,71 @@
+// Targets that are a ratio between two series of measurements, with what the noise lets one say about them.
+import type { Figure, Section } from "./results.ts";
+import { median, spread } from "./statistics.ts";
+
+/** A cost of Keelson, and the same cost of a reference. */
+export interface Ratio {
+  readonly name: string;
+  readonly unit: "s" | "ms" | "MB" | "requests";
+  readonly own: readonly number[];
+  /** The reference's name, without digits. */
+  readonly peer: string;
+  readonly other: readonly number[];
+  /** The highest ratio of the medians that meets the target. */
+  readonly limit: number;
+}
+
+/** The figures of a section, and the table that shows them on the page. */
+export function reportRatios(ratios: readonly Ratio[]): Pick<Section, "figures" | "comparison"> {
+  return {
+    figures: ratios.map(figureOf),
+    comparison: {
+      columns: ["measurement", "Keelson", "beside", "its result", "ratio", "target"],
+      rows: ratios.map((each) => [
+        each.unit === "requests" ? each.name : `${each.name}, ${each.unit}`,
+        spread(each.own, digitsOf(each)),
+        each.peer,
+        spread(each.other, digitsOf(each)),
+        `${ratioOf(each).toFixed(2)}${isNoise(each) ? ", within the noise" : ""}`,
+        `${barOf(each)}: ${verdictOf(each)}`,
+      ]),
+    },
+  };
+}
+
+function figureOf(ratio: Ratio): Figure {
+  const { name, unit, own, peer, other, limit } = ratio;
+  const text = (values: readonly number[]): string => `${median(values).toFixed(digitsOf(ratio))} ${unit}`;
+  // Only the second form counts as a win or a loss.
+  const measured = isNoise(ratio)
+    ? `${text(own)} against ${text(other)}, within the noise`
+    : `${text(own)}; ${peer} ${text(other)}`;
+  return { name, bar: `${barOf(ratio)} times ${peer}`, measured, isMet: ratioOf(ratio) <= limit, isMinor: true };
+}
+
+function verdictOf(ratio: Ratio): string {
+  const { own, other, limit } = ratio;
+  const isMet = ratioOf(ratio) <= limit;
+  const isClear = isMet
+    ? Math.max(...own) <= limit * Math.min(...other)
+    : Math.min(...own) > limit * Math.max(...other);
+  return `${isMet ? "met" : "**missed**"}${isClear ? "" : " by the medians only"}`;
+}
+
+/** Whether the ranges of the two series overlap, and are more than one value. */
+function isNoise({ own, other }: Ratio): boolean {
+  const overlap = Math.min(...own) <= Math.max(...other) && Math.min(...other) <= Math.max(...own);
+  return overlap && new Set([...own, ...other]).size > 1;
+}
+
+function ratioOf({ own, other }: Ratio): number {
+  return median(own) === median(other) ? 1 : median(own) / median(other);
+}
+
+function barOf({ limit }: Ratio): string {
+  return `≤ ${Number(limit.toFixed(2))}`;
+}
+
+function digitsOf({ unit, own }: Ratio): number {
+  if (unit === "requests") return 0;
+  return median(own) < 10 ? 2 : 1;
+}
