@@ -20,7 +20,6 @@ import {
 import type { DeprecatedAddons } from "./deprecated-policies.ts";
 import { declarationInForce, describeDuplicates } from "./duplicates.ts";
 import { withHelmMarks } from "./helm-marks.ts";
-import type { ChartRelease } from "./live/finished-jobs.ts";
 import { type ApplyPhase, phaseOf } from "./phase.ts";
 import type { RemovalPolicies } from "./removal-policy.ts";
 import type { SetIdentity } from "./set.ts";
@@ -63,6 +62,13 @@ export interface SetRemark {
   readonly message: string;
   readonly origin: Origin;
   readonly key: string;
+}
+
+/** The installation or upgrade of a chart that is active. As under Helm, each one creates the Jobs that are missing. */
+export interface ChartRelease {
+  readonly id: string;
+  /** The Jobs that it had already deleted when it was taken over, as `NAMESPACE/NAME`. */
+  readonly succeededJobs?: readonly string[] | undefined;
 }
 
 /** The desired set: the objects that a snapshot declares for one cluster. Immutable. */

@@ -1,6 +1,6 @@
 import type { Clock } from "../../async/index.ts";
 import { type Digest, fieldOf, type KubeObject } from "../../object/index.ts";
-import type { DesiredObject } from "../desired.ts";
+import type { ChartRelease, DesiredObject } from "../desired.ts";
 import type { LiveRecord } from "./record.ts";
 
 /** A finished Job that its TTL deletes, or a chart's Job that has succeeded. JSON. */
@@ -18,13 +18,6 @@ export interface FinishedJob {
   readonly uid?: string;
   /** When (wall clock, milliseconds) it may run again. */
   readonly retryAt?: number;
-}
-
-/** The installation or upgrade of a chart that is active. As under Helm, each one creates the Jobs that are missing. */
-export interface ChartRelease {
-  readonly id: string;
-  /** The Jobs that it had already deleted when it was taken over, as `NAMESPACE/NAME`. */
-  readonly succeededJobs?: readonly string[] | undefined;
 }
 
 /** A failed Job that its TTL removed, and that waits for its next run. */
