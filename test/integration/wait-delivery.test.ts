@@ -15,7 +15,7 @@ import {
 import { nodeFileSystem, withBundles, withOverrides } from "../../src/source/index.ts";
 import { clientOf } from "./addon-bed/admin.ts";
 import { type DaemonOptions, startDaemon } from "./addon-bed/daemon.ts";
-import { describeWithApiServer } from "./addon-bed/embedded-plane.ts";
+import { describeWithApiServer, skipWhereEmbedded } from "./addon-bed/embedded-plane.ts";
 
 const plain = (name: string, value: string): Files => ({ "dns/a.yaml": labelled(name, value) });
 const packaged = (name: string, value: string): Files => ({
@@ -102,6 +102,24 @@ describeWithApiServer("keelson wait after a delivery", (plane) => {
     await (await start("far", mount(maps))).converged();
 
     expect(await wait("far", LONG)).toMatchObject({ code: 0, err: expect.stringContaining("not in this cluster") });
+  });
+
+  it("says that it cannot check ConfigMaps that the user may not read", async (context) => {
+    skipWhereEmbedded(context, plane(), "has no RBAC");
+    await (await start("reader", mount(await deliver("unread", plain("reader", "1"))))).converged();
+    await plane().kubectl(
+      "create",
+      "role",
+      "status",
+      "-n=keelson-system",
+      "--verb=get,list,watch",
+      "--resource=configmaps",
+    );
+    await plane().kubectl("create", "rolebinding", "status", "-n=keelson-system", "--role=status", "--user=someone");
+
+    const ran = await wait("reader", LONG, `--kubeconfig=${plane().kubeconfigFor("someone")}`);
+
+    expect(ran).toMatchObject({ code: 0, err: expect.stringContaining("default/unread: get permission to read them") });
   });
 
   it("--for-source waits for a copy, and for the end of a rollback", async () => {
