@@ -65,7 +65,7 @@ export function doubtsOf(seen: Seen): Doubts {
   const byFile = new Map(unreadable.map((doubt) => [doubt.file, doubt]));
   const at = doubtsByPlace(seen, note);
   const byName = unresolvedByName(seen, note);
-  // Usually no condition began after an object was last declared.
+  // Allows a fast path in `doubtOf`: usually no condition began after the object was last declared.
   const latest = [...since.values()].reduce((a, b) => Math.max(a, b), Number.NEGATIVE_INFINITY);
   return {
     since,

@@ -5,10 +5,13 @@ import type { ApiResource } from "../../../kube/index.ts";
 import { contentDigest } from "../../../manifest/index.ts";
 import { equalJson, fieldOf, type GroupVersionKind, groupVersionKindOf, parseJson } from "../../../object/index.ts";
 
-/** Nothing announces an upgrade of the API server that leaves discovery as it is. */
+/** The version is polled, because no event reports an API server upgrade that leaves discovery unchanged. */
 const VERSION_EVERY_MS = 10 * 60_000;
 
-/** Whether a chart has to be rendered again: for another minor version, an API that came or went, or discovery that is complete now. */
+/**
+ * Whether a chart must be rendered again: the minor version changed, an API was added or removed, or discovery is
+ * complete now.
+ */
 export function isOutdated(rendered: Capabilities | undefined, current: Capabilities | undefined): boolean {
   if (rendered === undefined || current === undefined) return false;
   if (rendered.version !== current.version || (rendered.unavailable.length > 0 && current.unavailable.length === 0))

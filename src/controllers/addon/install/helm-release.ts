@@ -11,7 +11,7 @@ import { isFromCrds, MAX_PACKAGE_BYTES } from "../../../source/index.ts";
 import { SYSTEM_NAMESPACE } from "../state/identity.ts";
 import { absorb, isHelmCommand } from "./take-over-managers.ts";
 
-/** What `keelson adopt` accepts in place of a Helm revision, for objects that have no release. */
+/** The value that `keelson adopt` records instead of a Helm revision, for objects that have no release. */
 export const NO_RELEASE = "none";
 
 const SECRETS = defineResource("v1", "Secret", "secrets");
@@ -74,7 +74,7 @@ interface StoredFile {
 export interface StoredRelease {
   /** The uid of the newest revision's Secret. */
   readonly uid: string;
-  /** The namespace of its Secrets. Flux keeps them beside the HelmRelease. */
+  /** The namespace of its Secrets. Flux stores them in the HelmRelease's namespace. */
   readonly storage: string;
   /** Their metadata, oldest first. */
   readonly secrets: readonly KubeObject[];
@@ -91,7 +91,7 @@ export interface HelmRelease extends StoredRelease {
   readonly controller: string | undefined;
 }
 
-/** Which release. Without a namespace: the releases of that name in all namespaces. */
+/** Selects a release. Without a namespace, it selects the releases of that name in all namespaces. */
 interface ReleaseName {
   readonly name: string;
   readonly namespace?: string | undefined;
@@ -136,7 +136,10 @@ export async function readRelease(of: ReleaseName, term: Term): Promise<HelmRele
   };
 }
 
-/** Makes the objects of a take-over Keelson's own, and moves the release's Secrets where Helm does not list them. Can be repeated. */
+/**
+ * Takes ownership of a take-over's objects, and moves the release's Secrets to backups that Helm does not list.
+ * Idempotent.
+ */
 export async function takeRelease(
   name: string,
   render: Render,
@@ -224,7 +227,7 @@ function writersOf({ metadata }: KubeObject): readonly string[] {
     .map(({ manager = "" }) => manager);
 }
 
-/** k3s runs Helm's command line, so only its HelmChart gives it away. */
+/** k3s runs Helm's command line, so it can be detected only by its HelmChart object. */
 async function k3sController({ name, namespace }: ReleaseName, { client, signal }: Term): Promise<string | undefined> {
   const resource = await client.discovery.preferred({ group: "helm.cattle.io", kind: "HelmChart" }, signal);
   if (resource === undefined) return undefined;

@@ -18,7 +18,7 @@ import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
 import { hooksOf, latestOf } from "./records.ts";
 
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
-/** After this time a hook is reported, and drift repair no longer yields to one whose Pod has not started. */
+/** After `SLOW_HOOK_MS` a hook is reported as slow, and drift is reverted again if its Pod has not started. */
 const AWAITING_HOOKS = "the pre-delete hooks run first";
 const SLOW_HOOK_MS = 10 * 60_000;
 
@@ -111,14 +111,17 @@ function startedHook(record: PackageRecord): ObjectRef | undefined {
   return { group, kind, namespace: hook.namespace ?? render?.namespace ?? "", name: hook.name };
 }
 
-/** A pre hook may scale a workload down or delete it. One whose Pod does not start may need the very object that is missing. */
+/**
+ * Until when drift is not reverted, because a pre hook may scale a workload down or delete it. The time is limited if
+ * the hook's Pod has not started, because it may need an object that is missing.
+ */
 function yieldsUntil({ record: { run }, situation: { now, isFollowing }, error }: PackageState): number | undefined {
   if (run?.startedAt === undefined || !run.event.startsWith("pre-") || error !== undefined) return undefined;
   if (run.pod === "started" && isFollowing) return UNTIL_RESUMED;
   return now < run.startedAt + SLOW_HOOK_MS ? run.startedAt + SLOW_HOOK_MS : undefined;
 }
 
-/** What keeps the objects that a package no longer has from being pruned. Pure. */
+/** The hold on pruning the objects that a package no longer has. Pure. */
 export function holdOf({ record, situation: { found, isFollowing }, error }: PackageState): RemovalHold | undefined {
   const { name, active, run } = record;
   if (found === undefined) {

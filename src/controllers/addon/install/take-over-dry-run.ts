@@ -27,7 +27,7 @@ import {
 } from "./take-over-managers.ts";
 
 const MAX_REJECTION = 200;
-/** Every former entry gets one name, so the result is the same for every set. */
+/** All former field managers are merged under one name, so the result is the same for every set. */
 const IDENTITY = { ...addonIdentity(namesOf("")), sibling: FORMER_MANAGER };
 const MARK_PREFIXES: readonly string[] = [KEELSON_PREFIX, "meta.helm.sh/"];
 const MARKS: readonly string[] = [
@@ -36,10 +36,10 @@ const MARKS: readonly string[] = [
   LAST_APPLIED_ANNOTATION,
   "app.kubernetes.io/managed-by",
 ];
-/** Argo CD and Flux add these to what a chart renders. They go with their field manager. */
+/** Argo CD and Flux add these to a chart's objects. They are removed together with their field manager. */
 const TRACKING = /^(?:app\.kubernetes\.io\/instance$|argocd\.argoproj\.io\/|helm\.toolkit\.fluxcd\.io\/)/;
 
-/** What a dry run works with. */
+/** The dependencies of a dry run. */
 export interface DryRunContext extends Term {
   /** Objects after their overrides, without those that an override disables. */
   readonly overridden: (objects: readonly ManifestObject[]) => readonly ManifestObject[];
@@ -53,7 +53,7 @@ export interface DryRun extends Located {
   readonly fields: FieldSet | undefined;
   /** It is a Job that is gone, and counts as succeeded. */
   readonly hasSucceeded?: true;
-  /** An error that may not happen again. */
+  /** A transient error. */
   readonly failure?: KeelsonError;
 }
 

@@ -41,7 +41,7 @@ export async function fromObjects(
   if (isHarmless && !isInstalled) return undefined;
 
   const first = await compared(render, twins, context);
-  // The objects do not tell whether an installation or an upgrade rendered them.
+  // The objects do not show whether an installation or an upgrade rendered them.
   const other = changesOf(first) === 0 ? undefined : await renders.first(!isInstalled).catch(unlessAborted);
   const second = other && (await compared(other, await twinsOf(!isInstalled), context));
   const closest = second !== undefined && changesOf(second) < changesOf(first) ? second : first;

@@ -36,7 +36,7 @@ export async function takeOver(
   const candidate = await (release ? fromRelease(release, found, context) : fromObjects(record, found, context));
   if (candidate === undefined) return undefined;
   const { render, runs, isInstalled } = candidate;
-  // A passing error must not turn a take-over into an upgrade.
+  // A transient error must not turn a take-over into an upgrade.
   const failure = runs.find((run) => run.failure !== undefined)?.failure;
   const changes = runs.flatMap((run) => run.changes);
   const isUpgrade = candidate.isUpgrade || changes.length > runs.filter((run) => run.failure).length;
@@ -121,8 +121,8 @@ async function leftOver(
 }
 
 /**
- * An object until the pre hooks of an accepted upgrade have run. It stays as it is: a failed revision may have rolled it out,
- * and the deployed one may no longer fit its data.
+ * The form in which an object is reconciled until the pre hooks of an accepted upgrade have run. It keeps its live
+ * content, because a failed revision may have rolled it out, and the deployed revision may no longer fit its data.
  */
 function asItRuns({ object, live, fields }: DryRun): readonly ManifestObject[] {
   if (isFromCrds(object)) return [object];

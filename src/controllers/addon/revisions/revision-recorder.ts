@@ -155,9 +155,9 @@ export class RevisionRecorder {
   }
 
   /**
-   * Before a desired set takes effect: stores the previous one if it has a version that would otherwise be missing from the history.
-   * That is a package's render, or any version that only waited for another add-on's render. Plain files that change again within
-   * moments are one change. Never rejects.
+   * Call before a new desired set takes effect. Stores the previous one as a revision if it has a version that the
+   * history would otherwise miss: a package's render, or a version that was only waiting for another add-on's render.
+   * Edits of plain files in quick succession count as one change. Never rejects.
    */
   async declaring(desired: DesiredSet, next: Decided, signal: AbortSignal): Promise<void> {
     const { unrecorded, enforced } = this.#ports;
@@ -170,7 +170,10 @@ export class RevisionRecorder {
     await unrecorded.declaring(desired, changed);
   }
 
-  /** Stores what is due now, if anything is. `isLast`: the desired set is about to end, so nothing is awaited. Rejects if that fails. */
+  /**
+   * Stores a revision now, if one is due. With `isLast`, the desired set is about to be replaced, so it does not wait
+   * for pending work. Rejects if the write fails.
+   */
   flush(signal: AbortSignal, isLast = false): Promise<void> {
     return this.#flushes.run(() => this.#flush(signal, isLast), signal);
   }

@@ -77,7 +77,7 @@ export class UnrecordedVersions {
     return changedAddons(this.#desired.objects, desired, ({ manifest }) => addonOf(manifest));
   }
 
-  /** Before a desired set takes effect, with the result of {@link changedBy}. */
+  /** Call before a new desired set takes effect, with the result of {@link changedBy}. */
   declaring(desired: DesiredSet, changed: ReadonlySet<string>): Promise<void> {
     this.#desired = desired;
     return this.#update(async () => this.#add(changed));

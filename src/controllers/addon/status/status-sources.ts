@@ -2,16 +2,19 @@ import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { overrideDirectories } from "../../../source/index.ts";
 import { SYSTEM_NAMESPACE } from "../state/identity.ts";
 
-/** What the writer of a status has read from one directory. */
+/** Identifies the files that the writer of a status has read from one directory. */
 export interface SourceReport {
   readonly path: string;
-  /** Of the paths and bytes of its files. Absent if the directory could not be read. */
+  /** A digest of its files' paths and contents. Absent if the directory could not be read. */
   readonly digest?: string;
   /** If it is a volume of ConfigMaps: `NAMESPACE/NAME` of each, without `NAME-2` to `NAME-8`. */
   readonly configMaps?: readonly string[];
 }
 
-/** What the Deployment of deploy/base mounts. Unless `keelson configmaps` made it, its volume does not name it. */
+/**
+ * The ConfigMap that the Deployment in deploy/base mounts. Its volume reveals the name only if `keelson configmaps`
+ * generated it.
+ */
 const DEFAULT_CONFIG_MAP = `${SYSTEM_NAMESPACE}/keelson-addons`;
 
 /** The add-on directory, then each `--overrides`. Pure. */
