@@ -32,7 +32,7 @@ export class Delivered {
     return lack;
   }
 
-  /** With `--for-source`: why another version runs in place of the files that the daemon has read. */
+  /** With `--for-source`: explains why the daemon runs another version than the files that it has read. */
   overruled({ hold, pins = [], addons = [] }: StatusReport): string | undefined {
     if (this.#directory === undefined) return undefined;
     const pin = [...(hold === undefined ? [] : [hold]), ...pins].find(({ automatic, waiting }) => {

@@ -37,7 +37,10 @@ export function packText(text: string): Promise<Pack> {
   return packBytes(Buffer.from(text));
 }
 
-/** As {@link packText} for the lines joined. One character beyond Latin-1 would double the size of the joined string. */
+/**
+ * Like {@link packText} of the joined lines, without joining them: one non-Latin-1 character would double that string's
+ * size.
+ */
 export function packLines(lines: readonly string[]): Promise<Pack> {
   const bytes = Buffer.alloc(lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0));
   let end = 0;
@@ -61,7 +64,10 @@ export async function unpackText(pack: Pack): Promise<string> {
   return (await unpackBytes(pack)).toString();
 }
 
-/** The inverse of {@link packLines}. Each line is a string of its own, so it keeps no other in memory. Throws as {@link unpackText}. */
+/**
+ * The inverse of {@link packLines}. Each line is a separate string, so keeping one does not keep the rest in memory.
+ * Throws like {@link unpackText}.
+ */
 export async function unpackLines(pack: Pack): Promise<readonly string[]> {
   const bytes = await unpackBytes(pack);
   const lines: string[] = [];

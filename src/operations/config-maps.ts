@@ -4,16 +4,18 @@ import type { KubeObject } from "../object/index.ts";
 import type { DirectoryFile } from "../source/index.ts";
 import { originKey, packBundle, partName, readDirectory } from "../source/index.ts";
 
-/** Bytes of data in one ConfigMap: the API server takes 1 MiB, metadata included. */
+/** The bytes of data in one ConfigMap. The API server's limit is 1 MiB including metadata. */
 const BUDGET = 900_000;
-/** As many as the Deployment mounts (deploy/base): also the empty ones are made, so that none keeps what has left. */
+/**
+ * The number that the Deployment mounts (deploy/base). Empty ones are printed too, so that none keeps removed files.
+ */
 const COUNT = 8;
 const MAX_KEY_LENGTH = 253;
 
-/** Where the ConfigMaps go. */
+/** The names and namespace of the ConfigMaps. */
 export interface ConfigMapNames {
   readonly namespace: string;
-  /** Of the first; the others are `NAME-2`, `NAME-3`, … */
+  /** The name of the first; the others are `NAME-2`, `NAME-3`, … */
   readonly name: string;
   /** Makes a bundle even if one key per file is possible. */
   readonly isBundle?: boolean;
@@ -81,7 +83,7 @@ function asBundle(files: readonly DirectoryFile[]): readonly Content[] {
   return parts.map((part, index) => ({ data: {}, binaryData: { [partName(index)]: part.toString("base64") } }));
 }
 
-/** A key has no folders: `dns/coredns.yaml` becomes `dns_coredns.yaml`. No two files get the same one. */
+/** A unique ConfigMap key for a file. Keys cannot contain slashes, so `dns/coredns.yaml` becomes `dns_coredns.yaml`. */
 function keyFor(path: string, taken: Set<string>): string {
   const plain = path.replace(/[^-._a-zA-Z0-9]/g, "_").slice(-200);
   let key = plain;

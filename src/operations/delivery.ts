@@ -1,4 +1,5 @@
-// Whether the files that a user has delivered are those of a status. A kubelet takes up to two minutes to update a volume.
+// Checks whether a status reflects the files that a user has delivered. A kubelet takes up to two minutes to update a
+// volume.
 import type { Settings } from "../config/index.ts";
 import { CONFIG_MAPS, type StatusReport } from "../controllers/addon/index.ts";
 import { isKeelsonError } from "../errors/index.ts";

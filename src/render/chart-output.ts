@@ -34,7 +34,7 @@ export class ChartOutput {
   readonly #options: { readonly descriptor: Descriptor; readonly interner: Interner };
   readonly #crds: ParsedCrds;
 
-  /** @param origin what origins call the chart's folder */
+  /** @param origin the path of the chart's folder in object origins */
   constructor(origin: string, { descriptor, previous }: OutputContext, { root, limits }: Workspace) {
     this.#crds = new ParsedCrds(previous);
     this.#folder = join(root, "output");

@@ -8,12 +8,12 @@ import { Delivered } from "../delivered.ts";
 import { EXIT } from "../exit-codes.ts";
 import { countOf, formatPlace } from "../table.ts";
 
-/** How long it must stay so: a change of the directory takes about as long to show in the status. */
+/** How long the condition must last. A change in the directory takes about this long to reach the status. */
 const STEADY_MS = 2_000;
 /** While delivered files have not arrived, they are read again this often: another delivery may replace them. */
 const COMPARE_AGAIN_MS = 5_000;
 
-/** For scripts: until all is as it should be. */
+/** Waits until add-ons are in sync or ready, for scripts. */
 export const waitCommand: Command = {
   kind: "backed",
   name: "wait",
@@ -113,7 +113,7 @@ class Wait {
     );
     const last = this.#last;
     if (hasChanged || undelivered !== undefined || end.aborted || last === undefined) return undefined;
-    // Nobody would apply a change that came after this status.
+    // If the daemon has stopped, this status may be out of date.
     this.#stopped = await stoppedDaemon(this.#invocation, last);
     return (this.#stopped ?? (await delivered.lack(last))) === undefined ? last : undefined;
   }
@@ -185,7 +185,7 @@ async function warnWhereNobodyRuns({ operations, settings, io, host }: BackedInv
   }
 }
 
-/** What is missing, in words; undefined where nothing is. */
+/** Describes the unmet condition; undefined if it is met. */
 function missing(report: StatusReport, isReady: boolean): string | undefined {
   if (!report.asDeclared) return notAsDeclared(report);
   return isReady && !report.healthy ? notHealthy(report) : undefined;

@@ -67,13 +67,13 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
       return found && { ...found, doubt: "first" };
     }),
   },
-  // These two are for sets that have only snapshots. A directory reports the same as doubtful-source.
+  // These two rules are for sets that have only snapshots. A directory reports the same cases as doubtful-source.
   {
     name: "behind-a-problem",
     find: doubt(({ live }, { inventory, source }) => {
       const [holder] = inventory.holdersOf(live.key);
       if (holder === undefined) return undefined;
-      // Problem keys end with a digest behind the last `@`.
+      // A problem key ends with `@` and a digest.
       return untilFixed(source?.doubtOf(live.ref, LASTING) ?? describeUnreadable(holder.replace(/@[^@]*$/, "")));
     }),
   },
@@ -123,7 +123,7 @@ function lastingDoubt({ live, entry }: Removed, { source, desired }: PruneFacts)
   const message = source?.lastingDoubtOf?.(live.ref, ignored) ?? source?.doubtOf(live.ref, ignored);
   if (message === undefined || message === source?.doubtOf(live.ref, LASTING)) return undefined;
   const found: Found = { effect: "confirm", message, remedy: CHECK_FIRST };
-  // It had left before the directory was empty or replaced.
+  // It was removed before the directory became empty or was replaced.
   return entry.isLeftOver && !desired.isEmpty ? { ...found, doubt: "late" } : found;
 }
 

@@ -1,10 +1,10 @@
-// What identifies the files of a directory, wherever they are stored. `keelson wait` compares it with the daemon's.
+// A digest that identifies a directory's files, wherever they are stored. `keelson wait` compares it with the daemon's.
 import { contentDigest } from "../../manifest/index.ts";
 import type { LoadedFile } from "./load-file.ts";
 import { isTree } from "./package-tree.ts";
 
 /**
- * The same for every role of the directory, and with or without the keys of its encrypted files.
+ * The digest does not depend on the directory's role, or on whether its encrypted files can be decrypted.
  *
  * @param files in any order
  */

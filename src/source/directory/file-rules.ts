@@ -38,7 +38,7 @@ export function ruleFor(name: string): NameRule {
   return { kind: "manifest", warning: ending === ending.toLowerCase() ? undefined : warning };
 }
 
-/** The key by which a ConfigMap names itself, and those that continue it. */
+/** The marker key that records a ConfigMap's name in its volume. It also stands for `NAME-2` to `NAME-8`. */
 export function originKey(namespace: string, name: string): string {
   return `${namespace}.${name}.keelson-configmaps`;
 }

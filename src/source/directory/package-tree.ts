@@ -32,7 +32,7 @@ export type PackageFiles = ReadonlyMap<string, PackageFile>;
 /** A tree as snapshots show it, under its folder's path with a trailing slash. */
 interface LoadedTree extends SourceFile {
   readonly members: PackageFiles;
-  /** If not, the package's manifests are entries of their own as well. */
+  /** Whether the package is rendered. If not, its manifests are also listed as separate entries. */
   readonly isRendered: boolean;
   readonly identity: string;
   readonly size: number;

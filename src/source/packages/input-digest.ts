@@ -121,7 +121,7 @@ function digestOfYaml(source: Uint8Array | string): Digest {
 /** Ignores a byte order mark and carriage returns, unless the content is binary. */
 function digestOfText({ buffer, byteOffset, length }: Uint8Array): string {
   const bytes = Buffer.from(buffer, byteOffset, length);
-  // The search for one byte is many times faster.
+  // Search for a single byte first, which is many times faster.
   const hasCrlf = bytes.includes(0x0d) && bytes.includes("\r\n");
   if ((bytes[0] !== 0xef && !hasCrlf) || bytes.includes(0)) return contentDigest(bytes);
   return contentDigest(Buffer.from(bytes.toString("latin1").replace(/^\xef\xbb\xbf|\r(?=\n)/g, ""), "latin1"));

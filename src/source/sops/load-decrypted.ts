@@ -10,7 +10,7 @@ import { describeCiphertext } from "./hidden-ciphertext.ts";
 import type { Plaintext, Use } from "./plaintext.ts";
 import type { SopsOptions } from "./run-sops.ts";
 
-/** What became of a file that may be encrypted. */
+/** The result of decrypting a file; `plain` if it was not encrypted. */
 type Outcome = Plaintext | KeelsonError | "plain";
 
 /** A file of a package that was encrypted. */
@@ -26,7 +26,7 @@ type Outcomes = Map<string, Outcome>;
 const FIRST_RETRY_MS = 2_000;
 const MAX_RETRY_MS = 5 * 60_000;
 
-/** As `loadFile`, but no reader of the result sees ciphertext: an encrypted file is decrypted, or it is unreadable. */
+/** Like `loadFile`, but the result never contains ciphertext: an encrypted file is either decrypted or unreadable. */
 export async function loadDecrypted(
   file: ScannedFile,
   options: LoadOptions & { readonly sops: SopsOptions | undefined },
@@ -63,7 +63,10 @@ function outcomesOf(file: (LoadedFile & { readonly outcomes?: Outcomes }) | unde
   return file?.outcomes;
 }
 
-/** Reads plain text in place of ciphertext. Other ciphertext reads as a comment with its digest, and is noted in `unknown`. */
+/**
+ * A file system that returns plain text for decrypted files. Ciphertext that is not decrypted yet is added to
+ * `unknown`, and reads as a comment with its digest.
+ */
 function plainView(inner: FileSystem, outcomes: Outcomes, unknown: Map<string, Uint8Array>): FileSystem {
   const read: FileSystem["read"] = (path, limit) => {
     const stored = inner.read(path, limit);
@@ -103,7 +106,9 @@ async function outcomeOf(
   }
 }
 
-/** Ciphertext that sops does not see. In the input of a package it counts only if it reaches the render. */
+/**
+ * Finds ciphertext that sops would not decrypt. In a package's input, that is an error only if it reaches the render.
+ */
 function ciphertextIn(bytes: Uint8Array, use: Use): KeelsonError | undefined {
   if (use === "input" || !mayBeEncrypted(bytes)) return undefined;
   const [message] = [...readDocuments(bytes)].flatMap((document) => describeCiphertext(contentOf(document)) ?? []);
