@@ -36,8 +36,6 @@ const NOT_YET = [
   "src/operations/rights.ts",
   "src/operations/status.ts",
   "src/readiness/why-unready.ts",
-  "test/integration/chart-life-cycle.test.ts",
-  "tools/node/build",
 ];
 
 /** Git's own files, and what .gitignore lists. */

@@ -210,7 +210,7 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     expect(await chart.value("rights")).toBe(before);
   });
 
-  it("installs anew in another namespace, upgrades no EnsureExists package, and names skipped rollback hooks", async () => {
+  it("reinstalls in another namespace, upgrades no EnsureExists package, and names skipped rollback hooks", async () => {
     const hooks = mark("installed", "pre-install") + mark("up", "pre-upgrade") + mark("undo", "pre-rollback");
     const chart = await install("identity", VALUE + configMap("b{{ .Values.v }}") + hooks);
     const { revision } = await chart

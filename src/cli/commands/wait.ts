@@ -59,7 +59,7 @@ export const waitCommand: Command = {
     const stableMs = durationMs("--stable", options.get("stable") ?? "0");
     const wait = new Wait(invocation, Math.max(STEADY_MS, stableMs));
     await wait.delivered.lack(undefined);
-    await warnWhereNobodyRuns(invocation);
+    await warnIfNoDaemon(invocation);
     const end = withTimeout(io.signal, timeoutMs + stableMs);
     while (!end.aborted) {
       const report = await wait.attempt(end);
@@ -172,7 +172,7 @@ async function stoppedDaemon(
   return daemon.state === "stopped" ? daemon.message : undefined;
 }
 
-async function warnWhereNobodyRuns({ operations, settings, io, host }: BackedInvocation): Promise<void> {
+async function warnIfNoDaemon({ operations, settings, io, host }: BackedInvocation): Promise<void> {
   try {
     const { daemon, leader } = await operations.status(settings, io);
     if (leader === undefined)
