@@ -29,7 +29,7 @@ function objectsOf(text: string): readonly ManifestObject[] {
   return objects;
 }
 
-/** By identity, so that the order of documents does not count. */
+/** Keyed by kind, namespace and name, so that the order of documents does not matter. */
 function byIdentity(text: string): ReadonlyMap<string, unknown> {
   return new Map(
     objectsOf(text).map(({ kind, namespace, name, body }) => [`${kind} ${namespace} ${name}`, parseJson(body)]),
@@ -102,7 +102,7 @@ describe("deploy", () => {
     );
 
     expect(images).toHaveLength(10);
-    // Keelson's own, which is the webhook, too, comes as a release's archive.
+    // The exception is Keelson's own image, which also runs the webhook. It comes from a release's archive.
     expect(images.filter((image) => !/^(?:ghcr|quay)\.io\//.test(image))).toEqual([`localhost/keelson:v${version}`]);
   });
 
@@ -162,7 +162,7 @@ describeWithControlPlane("deploy on an API server", (plane) => {
     const input = [ISSUER, CERTIFICATE].map((kind) => JSON.stringify(definitionOf(kind))).join("\n---\n");
     await plane().kubectl("create", "-f", "-", { input });
     await plane().kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=30s");
-    // What violates the strictest level of Pod security is answered with a warning.
+    // The API server then warns of any violation of the restricted Pod Security Standard.
     for (const namespace of ["keelson-system", "sriov-network-operator"])
       await plane().kubectl("create", "namespace", namespace);
     for (const namespace of ["kube-system", "keelson-system", "sriov-network-operator"])
@@ -188,7 +188,10 @@ describeWithControlPlane("deploy on an API server", (plane) => {
     expect(stdout.match(/serverside-applied/g)).toHaveLength(readdirSync(deploy("crds")).length);
   });
 
-  /** The Pods' part of a Deployment after a patch of ours. It goes with the test: others apply one of its name. */
+  /**
+   * Returns a Deployment's Pod spec after one of the shipped patches. The Deployment is deleted afterwards, because
+   * other tests use its name.
+   */
   // biome-ignore lint/suspicious/noExplicitAny: the test reads any field
   async function patched(input: string, patch: string): Promise<any> {
     const { stdout: name } = await plane().kubectl("create", "-o", "name", "-f", "-", { input });
@@ -273,7 +276,7 @@ describeWithControlPlane("deploy on an API server", (plane) => {
         const certificate = new X509Certificate(decode("tls.crt"));
         expect(certificate.checkHost(`${service}.ops.svc`)).toBeDefined();
         expect(certificate.checkPrivateKey(createPrivateKey(decode("tls.key")))).toBe(true);
-        // The variable holds the CA in base64.
+        // The variable contains the CA in base64.
         expect(decode("bundle")).toBe(data["tls.crt"]);
       }
       expect(text).toMatch(/CERT_MANAGER_ENABLED\n +value: "false"/);

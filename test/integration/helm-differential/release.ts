@@ -166,7 +166,9 @@ export class Release {
     return this.#writes.toSorted((a, b) => a.version - b.version).map(({ text }) => text);
   }
 
-  /** The chart's objects by kind and name, without Keelson's own marks. A generated value is replaced by its number. */
+  /**
+   * The chart's objects by kind and name, without Keelson's own metadata. A generated value is replaced by its number.
+   */
   async objects(): Promise<Record<string, unknown>> {
     const kinds = [
       ["v1", "configmaps"],
@@ -199,7 +201,10 @@ export class Release {
     return (await this.#admin.get(path))?.items ?? [];
   }
 
-  /** A Job fails if it runs for the event that this step fails in. Before the marker has this step, that is a pre hook. */
+  /**
+   * Ends a Job, and fails it if it runs for the step's failing event. It is a pre hook if the marker does not have this
+   * step yet.
+   */
   async #finish(name: string): Promise<void> {
     const path = `/apis/batch/v1/namespaces/${this.#namespace}/jobs/${name}`;
     const { fail = "", step = "" } = this.#values ?? {};
