@@ -59,7 +59,7 @@ function template(chart: string, namespace: string, ...flags: readonly string[])
 }
 
 describe("deploy", () => {
-  it.each(PODS)("%s names this version, flags that there are, and probes that are served", (path) => {
+  it.each(PODS)("%s names this version, known flags, and probes that are served", (path) => {
     const text = read(path);
     const flags = [...text.matchAll(/^ +- (--[a-z-]+)=/gm)].map(([, flag]) => flag);
     const known = Object.values(SETTINGS).map(({ flag }) => flag);
@@ -75,7 +75,7 @@ describe("deploy", () => {
     expect([...text.matchAll(/scheme: HTTPS/g)]).toHaveLength(isExposed ? 2 : 0);
   });
 
-  it("gives the static pod what it reads and writes of the host, and nothing beside it", () => {
+  it("mounts into the static Pod only the host paths that it reads and writes", () => {
     const text = read("static-pod/kube-addon-manager.yaml");
     const hostPaths = [...text.matchAll(/hostPath: \{ path: ([^,]+),/g)].map(([, path]) => path);
 
@@ -96,7 +96,7 @@ describe("deploy", () => {
     ]);
   });
 
-  it("names no image of the operands that nobody can pull", () => {
+  it("names only operand images from public registries", () => {
     const images = [...read("sriov/deployment.yaml").matchAll(/_IMAGE\n +value: (.+)$/gm)].map(
       ([, image = ""]) => image,
     );
@@ -107,7 +107,7 @@ describe("deploy", () => {
   });
 
   // Copies, not a link: archives and some checkouts lose links.
-  it("has the same definitions in the chart as beside it", () => {
+  it("has the same CRDs in the chart as in deploy/crds", () => {
     const definitions = (folder: string): readonly (readonly [string, string])[] =>
       readdirSync(deploy(folder)).map((name) => [name, read(`${folder}/${name}`)]);
 
@@ -178,11 +178,11 @@ describeWithControlPlane("deploy on an API server", (plane) => {
     expect(stderr).toBe("");
   }
 
-  it.each(["base", "sriov"])("takes the kustomization %s, without a warning of Pod security", async (path) => {
+  it.each(["base", "sriov"])("accepts the kustomization %s without a Pod Security warning", async (path) => {
     await dryRun(rendered[path] ?? "");
   });
 
-  it("takes the definitions", async () => {
+  it("accepts the CRDs", async () => {
     const { stdout } = await plane().kubectl("apply", "--server-side", "--dry-run=server", "-f", deploy("crds"));
 
     expect(stdout.match(/serverside-applied/g)).toHaveLength(readdirSync(deploy("crds")).length);
@@ -203,7 +203,7 @@ describeWithControlPlane("deploy on an API server", (plane) => {
     return JSON.parse(stdout).spec.template.spec;
   }
 
-  it("lays an empty folder over the templates of the original's config controller, and over nothing else", async () => {
+  it("mounts an empty folder over the templates of upstream's config controller, and over nothing else", async () => {
     const pod = { containers: [{ name: "sriov-network-operator", image: "i", command: ["sriov-network-operator"] }] };
     const labels = { name: "sriov-network-operator" };
     const original = {
@@ -224,7 +224,7 @@ describeWithControlPlane("deploy on an API server", (plane) => {
     );
   });
 
-  it("renders the original's own templates with a patch, so that a take-over restarts nothing", async () => {
+  it("renders upstream's own templates with a patch, so that a take-over restarts nothing", async () => {
     const deployment = objectsOf(rendered.sriov ?? "").find(({ kind }) => kind === "Deployment");
 
     const { initContainers, containers } = await patched(deployment?.body ?? "", "sriov/original-templates.yaml");
@@ -236,7 +236,7 @@ describeWithControlPlane("deploy on an API server", (plane) => {
     expect(containers[0].volumeMounts).toMatchObject([{ mountPath }]);
   });
 
-  it("takes the static pod, whose host paths and root user alone are beyond the strictest level", async () => {
+  it("accepts the static Pod, which violates the restricted level only by its host paths and root user", async () => {
     const { stderr } = await plane().kubectl("apply", "--server-side", "--dry-run=server", "-f", deploy(PODS[0]));
 
     const complaints = stderr.replace(/^.*restricted:latest": /, "").split(/, (?=[a-z]+ |unrest|run)/);
@@ -250,7 +250,7 @@ describeWithControlPlane("deploy on an API server", (plane) => {
   });
 
   it.skipIf(helm.kind === "missing").each(CHARTS)(
-    `renders $chart to the objects of $base, which the API server takes${helm.kind === "missing" ? ` (skipped: ${helm.why})` : ""}`,
+    `renders $chart to the objects of $base, which the API server accepts${helm.kind === "missing" ? ` (skipped: ${helm.why})` : ""}`,
     async ({ chart, base, namespace }) => {
       const text = template(chart, namespace);
 
@@ -261,7 +261,7 @@ describeWithControlPlane("deploy on an API server", (plane) => {
   );
 
   it.skipIf(helm.kind === "missing")(
-    `makes certificates itself where there is no cert-manager, and hands on their CAs${helm.kind === "missing" ? ` (skipped: ${helm.why})` : ""}`,
+    `generates certificates without cert-manager, and passes their CAs on${helm.kind === "missing" ? ` (skipped: ${helm.why})` : ""}`,
     () => {
       const text = template("charts/keelson-sriov", "ops", "--set=certificates=self-made");
 
@@ -366,7 +366,7 @@ describeWithControlPlane("deploy on an API server", (plane) => {
   });
 
   it.skipIf(helm.kind === "missing").each(CHARTS)(
-    `gives the Prometheus operator an account of $chart that may read metrics and nothing else${helm.kind === "missing" ? ` (skipped: ${helm.why})` : ""}`,
+    `gives the Prometheus operator a ServiceAccount of $chart that may only read metrics${helm.kind === "missing" ? ` (skipped: ${helm.why})` : ""}`,
     async ({ chart, namespace }) => {
       const text = template(chart, namespace, "--set=podMonitor=true,podMonitorLabels.release=stack");
 
@@ -378,7 +378,7 @@ describeWithControlPlane("deploy on an API server", (plane) => {
       const documents = text.split(/^---$/m).filter((document) => !document.includes("kind: PodMonitor"));
       await plane().kubectl("apply", "-f", "-", { input: documents.join("---") });
       const secret = ["secret", authorization.credentials.name, "-n", namespace] as const;
-      await eventually("there is a token", async () => {
+      await eventually("the token exists", async () => {
         const { data } = await plane().kubectlJson<{ data?: Record<string, string> }>("get", ...secret);
         return data?.[authorization.credentials.key];
       });
