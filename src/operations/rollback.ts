@@ -2,20 +2,19 @@ import type { Settings } from "../config/index.ts";
 import type { PinReport } from "../controllers/addon/index.ts";
 import { namesOf, pinReport, readOwn, unrecordedOf, unrecordedSince, writePin } from "../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../errors/index.ts";
-import type { IndexEntry, Members } from "../history/index.ts";
 import { unservedKinds } from "../history/index.ts";
 import { equalJson, type KubeObject, MASKED_ANNOTATION, parseJson } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
-import { isFromCrds } from "../source/index.ts";
-import { outcomeOf, unappliedOfAddon } from "./addon-history.ts";
+import { unappliedOfAddon } from "./addon-history.ts";
 import { type AddonInRevision, readLineage, readRollbackScope } from "./addon-lineage.ts";
 import { revisionOfAddon, versionInRevision } from "./addon-name.ts";
 import type { HistoryPorts, Request } from "./history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
 import { isAlreadyActive } from "./imported-revision.ts";
+import { rollbackTarget } from "./rollback-target.ts";
 import { rejectOlderDaemon } from "./stored-status.ts";
-import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
+import { ifUnreadable } from "./stored-version.ts";
 
 /** What to roll back, and to which revision. */
 export interface RollbackTarget {
@@ -47,21 +46,20 @@ export async function findPreviousRevision(ports: HistoryPorts, text: string): P
     const message = `${addon} was already rolled back to revision ${pin.revision}: fix its files, or name an older revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message);
   }
-  const versions = [...stored.entries()].filter(
-    ([, { change, summary }]) => change !== undefined && summary.revision <= (pin?.revision ?? summary.revision),
+  const versions = stored.filter(
+    ({ change, summary }) => change !== undefined && summary.revision <= (pin?.revision ?? summary.revision),
   );
-  const [newest, changedIn = 0] = [all.at(-1)?.revision, versions.at(-1)?.[1].summary.revision];
+  const [newest, changedIn = 0] = [all.at(-1)?.revision, versions.at(-1)?.summary.revision];
   const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn }));
   // The leader may have stored the newer version between these reads.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return findPreviousRevision(ports, text);
-  while (!hasNewer && (await isOnlyMasked(ports, versions.at(-2)?.[1], versions.at(-1)?.[1]))) versions.pop();
-  for (const [at, { summary, name, members }] of (hasNewer ? versions : versions.slice(0, -1)).toReversed()) {
-    const isRejected = rejected?.get(name)?.versions?.includes(storedVersionOf(name, members)) === true;
-    // A rejected version runs again after a resume.
-    const isRunning = hasNewer && at === versions.at(-1)?.[0];
-    const isApplied = !["pending", "abandoned"].includes(outcomeOf(stored, at));
-    if (hasRun(members) && isApplied && !isContinued(stored, at) && (isRunning || !isRejected)) return summary.revision;
-  }
+  while (!hasNewer && (await isOnlyMasked(ports, versions.at(-2), versions.at(-1)))) versions.pop();
+  const target = rollbackTarget(stored, {
+    latest: versions.at(-1)?.summary.revision ?? 0,
+    hasNewer,
+    isRejected: (name, version) => rejected?.get(name)?.versions?.includes(version) === true,
+  });
+  if (target !== undefined) return target;
   throw new KeelsonError(
     "Refused",
     `the history has no earlier version of ${addon} to return to: fix or restore its files`,
@@ -85,24 +83,6 @@ function withoutMask(body: string): KubeObject {
   const object = parseJson(body) as KubeObject;
   const kept = Object.entries(object.metadata.annotations ?? {}).filter(([key]) => !key.startsWith(MASKED_ANNOTATION));
   return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } };
-}
-
-/** A revision may have only a chart's Namespace and `crds/`, which precede its install hooks. A rollback to it would uninstall. */
-function hasRun(members: Members): boolean {
-  const precedesHooks = (key: string, { file, mode, package: of }: IndexEntry): boolean =>
-    of !== undefined &&
-    (key.startsWith("Namespace/") ? mode === "EnsureExists" : of.isChart === true && isFromCrds({ origin: { file } }));
-  return [...members].some(([key, entry]) => !precedesHooks(key, entry));
-}
-
-/** Whether the files returned to the version at `stored[at]` before any other had run. Then it has never been replaced. */
-function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
-  const later = [...stored.entries()].filter(([index, { change }]) => index > at && change !== undefined);
-  const returned = later.findIndex(([index]) => outcomeOf(stored, index) !== "abandoned");
-  const [before, after] = [stored[at], later[returned]?.[1]].map(
-    (each) => each && storedVersionOf(each.name, each.members),
-  );
-  return returned > 0 && before === after;
 }
 
 /** Whether an add-on has a version that the newest revision lacks: it waits, has failed, or has only just been applied. */
