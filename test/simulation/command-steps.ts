@@ -86,7 +86,9 @@ async function followAdvice(simulation: Simulation, addon: Addon, pick: number):
   if (chosen === undefined) return;
   const [verb = ""] = chosen.args;
   const codes = await simulation.both(async (world) => {
-    const own = advice[simulation.worlds.indexOf(world)]!.find(({ purpose }) => purpose === chosen.purpose);
+    const own = advice[simulation.worlds.indexOf(world)]!.find(
+      ({ purpose, args }) => purpose === chosen.purpose && args.length === chosen.args.length,
+    );
     simulation.require(own !== undefined, "Comparison/advice", `only the undisturbed status says "${chosen.purpose}"`);
     const { args } = own ?? chosen;
     const { code, err } = await world.keelson(args);

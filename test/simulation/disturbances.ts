@@ -79,8 +79,8 @@ function relayout(simulation: Simulation, addon: Addon, change: (fresh: number) 
   const { disturbed, machine, source } = simulation;
   // Plain files are known by their path or their objects. If both are gone, nothing tells a rename from a new add-on.
   const { isRemoved, hasTypo } = source.addons[addon.id]!;
-  if (!isPackage(addon) && (isRemoved || hasTypo)) return Promise.resolve();
-  disturbed.layouts.set(addon.id, { ...disturbed.layoutOf(addon), ...change(Math.floor(machine.now() / 1000)) });
+  if (isPackage(addon) || !(isRemoved || hasTypo))
+    disturbed.layouts.set(addon.id, { ...disturbed.layoutOf(addon), ...change(Math.floor(machine.now() / 1000)) });
   return simulation.publish(disturbed);
 }
 
@@ -124,8 +124,10 @@ async function savePlan(world: World, machine: Machine): Promise<readonly string
 }
 
 /** The next change reaches the disturbed run in an unusual way. */
-function deliveryBy(simulation: Simulation, how: string, n: number): () => Promise<void> {
+function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number): () => Promise<void> {
   const { disturbed: world, machine, addons } = simulation;
+  if (how === "rename") return () => relayout(simulation, addon, (fresh) => ({ folder: `${addon.id}-${fresh}` }));
+  if (how === "busy-neighbour") return () => neighbour(simulation, n % 2 === 0 ? "busy" : "upgrade", n);
   if (how === "kill")
     return async () => {
       let left = 1 + n * 2 + (Math.floor(machine.now()) % 2);
@@ -156,7 +158,7 @@ function deliveryBy(simulation: Simulation, how: string, n: number): () => Promi
     await simulation.publish(world);
     const saved = how === "saved-plan" ? await savePlan(world, machine) : [];
     const { code } = await world.keelson(["apply", ...saved, "--yes", "--wait", "--timeout=30s"], world.leader);
-    if (code === 0) for (const addon of addons) requireReady(simulation, world, addon, "apply --wait");
+    if (code === 0) for (const each of addons) requireReady(simulation, world, each, "apply --wait");
     for (const node of up) world.start(node);
   };
 }
@@ -212,11 +214,11 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
   },
   "next-change-by": {
     law: "Writer",
-    weight: 5,
+    weight: 7,
     hasNumber: true,
-    variants: ["kill", "apply", "saved-plan", "stalled-copy"],
-    play: async (simulation, _, { how, n }) => {
-      simulation.delivery = deliveryBy(simulation, how!, n!);
+    variants: ["kill", "apply", "saved-plan", "stalled-copy", "rename", "busy-neighbour"],
+    play: async (simulation, addon, { how, n }) => {
+      simulation.delivery = deliveryBy(simulation, addon, how!, n!);
     },
   },
 };
