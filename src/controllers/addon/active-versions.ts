@@ -3,6 +3,7 @@ import type { Term } from "../../controller/index.ts";
 import type { DesiredInput, Engine } from "../../converge/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
+import { addonOf } from "../../manifest/index.ts";
 import { equalJson } from "../../object/index.ts";
 import type { DirectoryEvidence } from "./candidates/directory-evidence.ts";
 import type { AddonSnapshot } from "./candidates/pipeline.ts";
@@ -128,11 +129,10 @@ export class ActiveVersions {
 
   /** Decides again, and declares the result if it differs. Nothing is declared before the records and the lag are known. */
   async declare(): Promise<void> {
-    const { records, lag, guards, evidence, pauses, defaultNamespace } = this.#ports;
+    const { records, lag, guards, evidence, pauses } = this.#ports;
     const [directory, last] = [this.#directory, this.#latest];
     if (directory === undefined || this.#stored === undefined || !lag.isKnown) return;
-    const running = (this.#isStale ? records.ranBefore : undefined) ?? this.#running;
-    const objects = { source: directory.addons.input.declared, running, defaultNamespace };
+    const objects = this.#objectsOf(directory);
     const { decisions, moves } = this.#decide(directory, objects);
     const { stage, reason } = decisions.of();
     if (!this.#isStale && last?.directory === directory && isSame(last.decisions, decisions)) return last.declared;
@@ -186,6 +186,18 @@ export class ActiveVersions {
     const digests = view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory);
     const inputs = [digests?.input ?? view?.keys?.files ?? []].flat();
     await writeAutomaticPin(term, names, { addon, revision, reason, at, inputs, version: digests?.version });
+  }
+
+  /** On a lagging node the newest revision stands in for the source, except for the add-ons that have changed since. */
+  #objectsOf(directory: AddonSnapshot): Objects {
+    const { records, lag, defaultNamespace } = this.#ports;
+    if (overrule(records.recordOf("", false), lag)?.stage === "lagging") {
+      const { revision, unrecorded = [] } = lag.lag ?? {};
+      const newest = revision?.contents.filter(({ manifest }) => !unrecorded.includes(addonOf(manifest))) ?? [];
+      return { source: newest, running: newest, defaultNamespace };
+    }
+    const running = (this.#isStale ? records.ranBefore : undefined) ?? this.#running;
+    return { source: directory.addons.input.declared, running, defaultNamespace };
   }
 
   #decide(directory: AddonSnapshot, objects: Objects): Required<Pick<Decided, "decisions" | "moves">> {

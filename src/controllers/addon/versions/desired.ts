@@ -39,10 +39,9 @@ export function desiredInput(
   const policies = policiesOf(directory.packages, decisions, guards);
   const releases = releasesOf({ directory, decisions });
   const { stage } = decisions.of();
-  // Nothing that a lagging node's source lacks or has counts.
-  if (stage === "lagging")
-    return { ...NOTHING, policies, releases, declared: declaredOf(decisions, moves, { ...objects, source: [] }) };
   const declared = declaredOf(decisions, moves, objects);
+  // A lagging node's files and their errors do not count.
+  if (stage === "lagging") return { ...NOTHING, policies, releases, declared };
   // Errors in the source are still noted, so that they hide nothing after a resume: they existed while the objects were desired.
   if (stage === "pinned")
     return { ...NOTHING, snapshot: input.snapshot, broken: input.broken, isHeld: true, policies, releases, declared };
