@@ -5,6 +5,8 @@ export class Beliefs {
   /** Add-ons that a user has rolled back. */
   readonly pinned: Set<string> = new Set();
   readonly paused: Set<string> = new Set();
+  /** Packages with a `keelson refresh` that may still wait, for a pause to end for example. */
+  readonly refreshing: Set<string> = new Set();
   isSetPinned = false;
   /** By add-on: the inputs, with their overrides, that were rolled back automatically. */
   readonly rejected: Map<string, Set<string>> = new Map();
@@ -41,6 +43,7 @@ export class Beliefs {
   commanded(verb: string, id: string): void {
     if (verb === "rollback") this.pinned.add(id);
     if (verb === "resume") this.pinned.delete(id);
+    if (verb === "refresh") this.refreshing.add(id);
     if (verb === "pause") this.paused.add(id);
     if (verb === "unpause") this.paused.delete(id);
     if (verb === "resume" || verb === "refresh" || verb === "retry") this.rejected.delete(id);

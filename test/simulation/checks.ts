@@ -9,9 +9,12 @@ import type { World } from "./world.ts";
 
 type Statuses = readonly (StatusReport | undefined)[];
 
+/** While the whole set is pinned, add-ons have the names of that revision. */
 const entryOf = (status: StatusReport | undefined, world: World, addon: Addon) =>
-  status?.addons?.find(({ name, renamedTo = [] }) =>
-    [name, ...renamedTo].some((each) => each.replace(/\/$|\.yaml$/, "") === world.nameOf(addon)),
+  status?.addons?.find(
+    ({ name, renamedTo = [] }) =>
+      [name, ...renamedTo].some((each) => each.replace(/\/$|\.yaml$/, "") === world.nameOf(addon)) ||
+      (status.hold !== undefined && name.split(/[-./]/)[0] === addon.id),
   );
 
 /** The changes of each object, and the hooks of each add-on, in order. How often a hook fails depends on timers. */
@@ -173,6 +176,8 @@ export async function observe(simulation: Simulation): Promise<void> {
       .effectsIn(calm)
       .filter(({ key }) => key === `Deployment/${id}`)
       .map(({ stamp }) => stamp);
+    if (entryOf(statuses[0], calm, addon)?.stage === "current" && isFree(simulation, addon))
+      beliefs.refreshing.delete(id);
     const isRolledBack = entryOf(statuses[0], calm, addon)?.stage === "rolled-back";
     if (
       isRolledBack &&

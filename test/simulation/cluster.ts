@@ -45,6 +45,10 @@ export class Cluster {
     const plane = await machine.startPlane();
     const cluster = new Cluster(machine, plane, await machine.program.connect(plane.route().kubeconfig), log);
     for (const name of [NAMESPACE, SYSTEM]) await cluster.createNamespace(name);
+    // Without a ready node, automatic rollback is suspended.
+    const status = { conditions: [{ type: "Ready", status: "True" }] };
+    await cluster.create("/api/v1/nodes", { apiVersion: "v1", kind: "Node", metadata: { name: "worker" } });
+    await cluster.patch("/api/v1/nodes/worker/status", { status });
     for (const kind of Object.keys(RESOURCES)) cluster.#watch(kind as Kind);
     return cluster;
   }

@@ -2,7 +2,7 @@
 import { describeEffect } from "./effects.ts";
 import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, changed, has, type Source, stampOf } from "./source.ts";
+import { type Addon, changed, has, isPackage, type Source, stampOf } from "./source.ts";
 import { edited } from "./source-steps.ts";
 import type { World } from "./world.ts";
 
@@ -13,11 +13,13 @@ const DELAYS_MS = [0, 120, 500, 1_100, 2_000, 4_000];
 async function upgradeAnd(
   simulation: Simulation,
   addon: Addon,
-  { n = 0 }: Step,
+  { how, n = 0 }: Step,
   act: (world: World, before: Source) => Promise<unknown>,
 ): Promise<Source> {
   const { source, machine } = simulation;
-  const next = changed(source, addon.id, { release: edited(simulation, addon, n % 2 === 0 ? "version" : "objects") });
+  // Plain files that lose an object and regain it within --prune-settle are a stalled copy, not a version.
+  const removes = n % 2 === 1 && (how !== "revert" || isPackage(addon));
+  const next = changed(source, addon.id, { release: edited(simulation, addon, removes ? "objects" : "version") });
   simulation.sources.push(next);
   simulation.touch(addon.id);
   await simulation.both(async (world) => {

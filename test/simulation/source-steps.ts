@@ -7,6 +7,7 @@ import {
   type Addon,
   changed,
   type Flaw,
+  has,
   MOVABLES,
   ownedBy,
   type Release,
@@ -65,6 +66,20 @@ const edit: StepKind["play"] = (simulation, addon, step) =>
     step,
   );
 
+/** A release whose image is missing is rolled back, if its add-on asks for that and was healthy. */
+const breakRelease: StepKind["play"] = async (simulation, addon, step) => {
+  const { source, beliefs } = simulation;
+  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
+  const before = simulation.running(addon);
+  const isHealthy = before === stampOf(source, addon.id) && !release.flaw && !isRemoved && !hasTypo;
+  const isProtected = has(addon, "auto-rollback") && isHealthy && !beliefs.isHeld(addon.id) && !addon.after;
+  await edit(simulation, addon, step);
+  if (step.how !== "image" || !isProtected) return;
+  await simulation.settle();
+  const running = simulation.running(addon);
+  simulation.require(running === before, "Truth/automatic-rollback", `${addon.id} runs ${running}, not ${before}`);
+};
+
 const toggle =
   (field: "isRemoved" | "hasTypo"): StepKind["play"] =>
   (simulation, addon, step) =>
@@ -80,7 +95,7 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, beliefs, calm } = simulation;
   const { id } = addon;
   const stamp = simulation.running(addon);
-  if (stamp === undefined || beliefs.isSetPinned) return;
+  if (stamp === undefined || beliefs.isSetPinned || beliefs.refreshing.has(id)) return;
   const release = releaseOf(stamp);
   // An object has moved since, or the version that runs has something left to do.
   if (stampOf(source, id, release) !== stamp || (release.flaw !== undefined && release.flaw !== "slow-hook")) return;
@@ -108,7 +123,13 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
 
 export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
   edit: { weight: 12, changesSource: true, variants: ["version", "values", "objects"], play: edit },
-  break: { weight: 10, changesSource: true, variants: [...FLAWS, "image", "image"], fits: fitsFlaw, play: edit },
+  break: {
+    weight: 10,
+    changesSource: true,
+    variants: [...FLAWS, "image", "image"],
+    fits: fitsFlaw,
+    play: breakRelease,
+  },
   typo: { weight: 1, changesSource: true, isToggle: true, play: toggle("hasTypo") },
   "remove-or-restore": { weight: 4, changesSource: true, isToggle: true, play: toggle("isRemoved") },
   undo: { weight: 7, play: undo },
