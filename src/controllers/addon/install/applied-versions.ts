@@ -1,4 +1,4 @@
-// Finds out from a chart's live objects which of its versions is running.
+// Finds out from a package's live objects which of its versions is running.
 import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
 import { APPLIED_ANNOTATION, type KubeObject, MODE_LABEL, PACKAGE_LABEL } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
@@ -6,7 +6,7 @@ import type { DryRunContext } from "./take-over-dry-run.ts";
 import { locate, mapInParallel } from "./take-over-managers.ts";
 
 /**
- * Whether a chart's objects were applied from a version that its restored record does not have. Applying the record
+ * Whether a package's objects were applied from a version that its restored record does not have. Applying the record
  * would then downgrade them. Missing objects are not a contradiction: a backup may be restoring the passwords into an
  * empty cluster.
  */
@@ -15,7 +15,7 @@ export async function isContradicted(
   running: Revision | undefined,
   context: DryRunContext,
 ): Promise<boolean> {
-  if (active?.chart === undefined) return false;
+  if (active === undefined) return false;
   const objects = context.overridden([...active.objects, ...(next?.objects ?? [])]);
   const known = new Set(
     [...objects, ...(running?.contents.map(({ manifest }) => manifest) ?? [])].map(({ digest }) => digest),
