@@ -21,7 +21,7 @@ export interface AddonChange {
 export type AddonChanges = ReadonlyMap<string, AddonChange>;
 
 /** The number of versions kept for each add-on, however often the other add-ons change. */
-const VERSIONS_PER_ADDON = 5;
+export const VERSIONS_PER_ADDON = 5;
 const SHOWN = 3;
 
 /** Compares two revisions. */

@@ -24,6 +24,7 @@ export {
   type Members,
   revisionsOfVersions,
   sourceName,
+  VERSIONS_PER_ADDON,
 } from "./addon-changes.ts";
 export { importRevisions } from "./import-revisions.ts";
 export { Journal, type JournalOptions, type JournalState } from "./journal.ts";

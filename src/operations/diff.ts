@@ -9,6 +9,7 @@ import { addonsOfRevision, requireAddon, revisionOfAddon } from "./addon-name.ts
 import type { HistoryPorts } from "./history-ports.ts";
 import { historyPorts, storeOf } from "./history-ports.ts";
 import type { RevisionDiffReport } from "./reports.ts";
+import { requireServed } from "./served-kind.ts";
 
 /** Which revisions to compare. */
 export interface DiffQuery {
@@ -35,6 +36,7 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
   const { isRollback = false } = between;
   const names = (isRollback ? [after] : [before, after]).flatMap(addonsOfRevision);
   const select = await selection(ports, { ...between, to }, names);
+  if (isRollback) await requireServed(ports, select(after));
   const all = changesBetween(select(before), select(after));
   const staying = before.contents.filter(
     ({ ref, manifest }) => ref.kind === "CustomResourceDefinition" && names.includes(manifest.package?.name ?? ""),

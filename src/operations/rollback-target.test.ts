@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { IndexEntry, RevisionSummary } from "../history/index.ts";
 import type { AddonInRevision } from "./addon-lineage.ts";
-import { rollbackTarget } from "./rollback-target.ts";
+import { maySkipVersion, rollbackTarget } from "./rollback-target.ts";
 import { storedVersionOf } from "./stored-version.ts";
 
 function membersOf(version: string): Map<string, IndexEntry> {
@@ -18,7 +18,10 @@ function historyOf(text: string): AddonInRevision[] {
   const versions = text.replaceAll("!", "").split(" ");
   return text.split(" ").map((word, at) => {
     const members = membersOf(versions[at]!);
-    const summary = { revision: at + 1, ...(word.endsWith("!") && { unapplied: ["db"] }) } as RevisionSummary;
+    const summary = {
+      revision: at + 1,
+      ...(word.endsWith("!") && { unapplied: ["db"] }),
+    } as unknown as RevisionSummary;
     const change = versions[at] === versions[at - 1] ? undefined : { added: 0, changed: 1, removed: [], files: [] };
     return { summary, name: "db", members, all: members, change, isAlone: true };
   });
@@ -43,4 +46,14 @@ it.each([
   const isRejected = (name: string, version: string) => version === storedVersionOf(name, membersOf(rejected));
 
   expect(rollbackTarget(historyOf(history), { latest, hasNewer, isRejected })).toBe(target);
+});
+
+it.each([
+  { name: "not among the last five", history: "a a b c d e", expired: 2, skips: false },
+  { name: "not if every revision is stored", history: "a b c d e f g", expired: 0, skips: false },
+  { name: "if a revision before those has expired", history: "a b c d e f g", expired: 2, skips: true },
+])("a rollback may skip a version: $name", ({ history, expired, skips }) => {
+  const stored = historyOf(history).filter(({ summary }) => summary.revision !== expired);
+
+  expect(maySkipVersion(stored, 1, 3)).toBe(skips);
 });

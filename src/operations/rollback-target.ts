@@ -1,5 +1,5 @@
 // Which revision `keelson rollback ADDON` goes to. Pure.
-import type { IndexEntry, Members } from "../history/index.ts";
+import { type IndexEntry, type Members, VERSIONS_PER_ADDON } from "../history/index.ts";
 import type { Digest } from "../object/index.ts";
 import { isFromCrds } from "../source/index.ts";
 import { outcomeOf } from "./addon-history.ts";
@@ -25,9 +25,8 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
   const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, { name, members }]) => {
     // A rejected version runs again after a resume.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
-    const isApplied = !["pending", "abandoned"].includes(outcomeOf(stored, at));
     const isAllowed = isRunning || !isRejected(name, storedVersionOf(name, members));
-    return hasRun(members) && isApplied && !isContinued(stored, at) && isAllowed;
+    return hasRun(members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
   });
   return found?.[1].summary.revision;
 }
@@ -48,4 +47,16 @@ function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
     (each) => each && storedVersionOf(each.name, each.members),
   );
   return returned > 0 && before === after;
+}
+
+/** Whether a version between the target and `latest` may have expired. Older revisions are kept only for other add-ons. */
+export function maySkipVersion(stored: readonly AddonInRevision[], target: number, latest: number): boolean {
+  const since = stored.filter(({ summary }) => summary.revision >= target);
+  const ran = since.filter((each) => each.change !== undefined && isApplied(stored, stored.indexOf(each)));
+  const between = since.filter(({ summary }) => summary.revision <= latest);
+  return ran.length > VERSIONS_PER_ADDON && between.length <= latest - target;
+}
+
+function isApplied(stored: readonly AddonInRevision[], at: number): boolean {
+  return !["pending", "abandoned"].includes(outcomeOf(stored, at));
 }

@@ -2,7 +2,6 @@ import type { Settings } from "../config/index.ts";
 import type { PinReport } from "../controllers/addon/index.ts";
 import { namesOf, pinReport, readOwn, unrecordedOf, unrecordedSince, writePin } from "../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../errors/index.ts";
-import { unservedKinds } from "../history/index.ts";
 import { equalJson, type KubeObject, MASKED_ANNOTATION, parseJson } from "../object/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
@@ -12,7 +11,8 @@ import { revisionOfAddon, versionInRevision } from "./addon-name.ts";
 import type { HistoryPorts, Request } from "./history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
 import { isAlreadyActive } from "./imported-revision.ts";
-import { rollbackTarget } from "./rollback-target.ts";
+import { maySkipVersion, rollbackTarget } from "./rollback-target.ts";
+import { requireServed } from "./served-kind.ts";
 import { rejectOlderDaemon } from "./stored-status.ts";
 import { ifUnreadable } from "./stored-version.ts";
 
@@ -54,11 +54,16 @@ export async function findPreviousRevision(ports: HistoryPorts, text: string): P
   // The leader may have stored the newer version between these reads.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return findPreviousRevision(ports, text);
   while (!hasNewer && (await isOnlyMasked(ports, versions.at(-2), versions.at(-1)))) versions.pop();
+  const latest = versions.at(-1)?.summary.revision ?? 0;
   const target = rollbackTarget(stored, {
-    latest: versions.at(-1)?.summary.revision ?? 0,
+    latest,
     hasNewer,
     isRejected: (name, version) => rejected?.get(name)?.versions?.includes(version) === true,
   });
+  if (target !== undefined && maySkipVersion(stored, target, latest)) {
+    const message = `the previous version of ${addon} may have expired: name a revision from keelson history ${addon}`;
+    throw new KeelsonError("Refused", message);
+  }
   if (target !== undefined) return target;
   throw new KeelsonError(
     "Refused",
@@ -110,8 +115,8 @@ export function rollback(settings: Settings, to: RollbackTarget, io: OperationIo
 }
 
 /**
- * Asks the leader to go back to a revision and to hold it there. Rejects with `NotFound` where there is no such revision,
- * and with `Refused` where its set cannot exist: the API server no longer serves a kind of it.
+ * Asks the leader to apply a revision and to pin it. Rejects with `NotFound` if there is no such revision, and with `Refused` if
+ * the API server no longer serves one of its kinds.
  */
 export async function requestRollback(ports: HistoryPorts, request: Request & RollbackTarget): Promise<PinReport> {
   const { client, signal } = ports;
@@ -120,18 +125,13 @@ export async function requestRollback(ports: HistoryPorts, request: Request & Ro
   const stored = await storeOf(ports).load(revision, signal);
   const scope = request.addon === undefined ? undefined : await readRollbackScope(ports, request.addon, revision);
   const addon = scope?.addon;
-  const { contents, unserved: never = [], isImported } = revisionOfAddon(stored, addon);
+  const target = revisionOfAddon(stored, addon);
+  const { contents, isImported } = target;
   if (isImported && request.isAgreed !== true && !(await isAlreadyActive(ports, contents))) {
     const message = `revision ${revision} comes from a namespace where others may write: review it (keelson show ${revision}), then pass --yes`;
     throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
   }
-  const unserved = await unservedKinds(contents, client.discovery, signal);
-  // What was not served when the revision was applied does not make it another set now.
-  const lost = unserved.filter((kind) => !never.includes(kind));
-  if (lost.length > 0) {
-    const message = `rollback ${revision}: the API server no longer serves ${lost.join(", ")}, so the revision cannot be applied; nothing was changed`;
-    throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
-  }
+  await requireServed(ports, target);
   await writePin(client, namesOf(ports.set), { ...scope, revision, by, at: isoOf(now), reason, signal });
   const version = addon === undefined ? undefined : versionInRevision(stored, addon);
   return {

@@ -1,5 +1,7 @@
-import { matchesPattern, type ObjectPattern } from "../history/index.ts";
+import { KeelsonError } from "../errors/index.ts";
+import { matchesPattern, type ObjectPattern, type Revision, unservedKinds } from "../history/index.ts";
 import type { ApiResource, KubeClient } from "../kube/index.ts";
+import type { HistoryPorts } from "./history-ports.ts";
 
 /**
  * Resolves a pattern's kind by any name that kubectl accepts: kind, plural or short name, with or without the group.
@@ -28,4 +30,13 @@ export async function asServed(
   if (found === undefined) return pattern;
   const { kind, group } = found;
   return { ...pattern, kind: (group === "" ? kind : `${kind}.${group}`).toLowerCase() };
+}
+
+/** @throws KeelsonError `Refused` if a revision has a kind that was served when it was applied, and no longer is */
+export async function requireServed({ client, signal }: HistoryPorts, target: Revision): Promise<void> {
+  const { revision, contents, unserved: never = [] } = target;
+  const lost = (await unservedKinds(contents, client.discovery, signal)).filter((kind) => !never.includes(kind));
+  if (lost.length === 0) return;
+  const message = `rollback ${revision}: the API server no longer serves ${lost.join(", ")}, so the revision cannot be applied; nothing was changed`;
+  throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
 }
