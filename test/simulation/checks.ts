@@ -4,18 +4,18 @@ import { awaitsAdoption } from "./deletions.ts";
 import { DETOUR } from "./disturbances.ts";
 import { describeEffect, type Effect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
-import { type Addon, has, MOVABLES, releaseOf, stampOf } from "./source.ts";
+import { type Addon, has, isPackage, MOVABLES, releaseOf, stampOf } from "./source.ts";
 import type { World } from "./world.ts";
 
 type Statuses = readonly (StatusReport | undefined)[];
 
-/** While the whole set is pinned, add-ons have the names of that revision. */
-const entryOf = (status: StatusReport | undefined, world: World, addon: Addon) =>
-  status?.addons?.find(
-    ({ name, renamedTo = [] }) =>
-      [name, ...renamedTo].some((each) => each.replace(/\/$|\.yaml$/, "") === world.nameOf(addon)) ||
-      (status.hold !== undefined && name.split(/[-./]/)[0] === addon.id),
-  );
+/** A pinned add-on is listed under the name that it had in that revision. */
+function entryOf(status: StatusReport | undefined, world: World, addon: Addon) {
+  const isIt = (name: string): boolean => name.replace(/\/$|\.yaml$/, "") === world.nameOf(addon);
+  const isFormer = (name: string): boolean => status?.hold !== undefined && name.split(/[-./]/)[0] === addon.id;
+  const all = status?.addons ?? [];
+  return all.find(({ renamedTo }) => renamedTo?.some(isIt)) ?? all.find(({ name }) => isIt(name) || isFormer(name));
+}
 
 /** The changes of each object, and the hooks of each add-on, in order. How often a hook fails depends on timers. */
 function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
@@ -46,7 +46,9 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
       const entry = entryOf(statuses[at], world, addon);
       // Keelson may need an apply to find out whether an object is in sync, and a pause forbids that.
       const state = simulation.beliefs.paused.has(addon.id) ? "paused" : entry?.state;
-      return entry === undefined ? "not listed" : `${state} (${entry.stage})`;
+      // Nothing shows that an unreadable file is the renamed one of a pinned add-on.
+      const stage = simulation.source.addons[addon.id]!.hasTypo && !isPackage(addon) ? "unreadable" : entry?.stage;
+      return entry === undefined ? "not listed" : `${state} (${stage})`;
     });
     simulation.require(
       first === second,

@@ -5,7 +5,7 @@ import { describeEffect } from "./effects.ts";
 import { crdOf, MONITORING, TOKEN } from "./files.ts";
 import { checkWait } from "./outputs.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, isPackage, releaseOf, stampOf } from "./source.ts";
+import { type Addon, has, isPackage, releaseOf, stampOf } from "./source.ts";
 import type { World } from "./world.ts";
 
 /** Runs `keelson VERB ADDON`, and returns whether it succeeded. */
@@ -34,6 +34,13 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
 }
 
 async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
+  if (simulation.beliefs.isPinned(addon.id) || has(addon, "capabilities")) {
+    // Only the last five versions are kept, and a version may need an API that is gone.
+    const previews = await simulation.both((world) => world.keelson(["rollback", world.nameOf(addon), "--dry-run"]));
+    const isExpired =
+      simulation.beliefs.isPinned(addon.id) && previews.some(({ err }) => /expired|no earlier/.test(err));
+    if (isExpired || previews.every(({ err }) => err.includes("no longer serves"))) return;
+  }
   const target = rollbackTarget(simulation, addon);
   const isDone = await order(simulation, addon, "rollback", "--yes");
   await simulation.settle();
