@@ -230,16 +230,16 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
   },
   "lose-state": {
     weight: 1,
-    play: async (simulation) => {
+    variants: ["back-at-once", "back-later"],
+    play: async (simulation, _, { how }) => {
       const { beliefs, machine } = simulation;
       beliefs.lineage.clear();
       beliefs.revisions.length = 0;
       await simulation.both(async (world) => {
         await world.cluster.delete(`/api/v1/namespaces/${SYSTEM}`);
         while ((await world.cluster.get(`/api/v1/namespaces/${SYSTEM}`))?.metadata.deletionTimestamp)
-          await machine.sleep(200);
-        // If the namespace is back within milliseconds, it looks as if a user had deleted only the control ConfigMap.
-        await machine.sleep(2_000);
+          await machine.sleep(5);
+        if (how === "back-later") await machine.sleep(2_000);
         await world.cluster.createNamespace(SYSTEM);
         await world.restoreValues();
       });

@@ -77,9 +77,9 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
 
 function relayout(simulation: Simulation, addon: Addon, change: (fresh: number) => Partial<Layout>): Promise<void> {
   const { disturbed, machine, source } = simulation;
-  // Plain files are known by their path or their objects. If both are gone, nothing tells a rename from a new add-on.
+  // An add-on is known by its path, or by its descriptor or objects. If both are gone, nothing tells a rename from a new add-on.
   const { isRemoved, hasTypo } = source.addons[addon.id]!;
-  if (isPackage(addon) || !(isRemoved || hasTypo))
+  if (!hasTypo && (isPackage(addon) || !isRemoved))
     disturbed.layouts.set(addon.id, { ...disturbed.layoutOf(addon), ...change(Math.floor(machine.now() / 1000)) });
   return simulation.publish(disturbed);
 }

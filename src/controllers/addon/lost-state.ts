@@ -64,12 +64,10 @@ export class LostState {
    */
   async keepsControl(control: OwnConfigMap): Promise<boolean> {
     const term = this.#leading?.term;
-    if (
-      term === undefined ||
-      term.signal.aborted ||
-      !(await isNamespaceGone(term, this.#loop.parts.names.controlConfigMap))
-    )
-      return false;
+    if (term === undefined || term.signal.aborted) return false;
+    const isGone = await isNamespaceGone(term, this.#loop.parts.names.controlConfigMap);
+    // Any write of this leader may have created the namespace again.
+    if (!isGone && this.#loss?.isStatusLost !== true) return false;
     this.onDeleted("status");
     if (this.#loss !== undefined) this.#loss.control = control;
     return true;
