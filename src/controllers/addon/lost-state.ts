@@ -1,3 +1,4 @@
+import * as v from "valibot";
 import type { Clock } from "../../async/index.ts";
 import { Burst, type Term } from "../../controller/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
@@ -7,12 +8,25 @@ import type { AddonLoop } from "./loop.ts";
 import { writeActiveRevisions } from "./state/active-revisions.ts";
 import { parseControl, subjectOf } from "./state/control.ts";
 import { SYSTEM_NAMESPACE } from "./state/identity.ts";
-import { CONFIG_MAPS, type OwnConfigMap, writeOwn } from "./state/own-config-map.ts";
+import { CONFIG_MAPS, type OwnConfigMap, readOwn, writeOwn } from "./state/own-config-map.ts";
 import type { SetClaim } from "./state/set-claim.ts";
 
 /** Deletions come in bursts, and a namespace takes a while to terminate. */
 const TOGETHER_MS = 500;
 const RETRY = { baseMs: 1_000, maxMs: 2_000 } as const;
+
+/** What pins name until their versions are stored again. No revision has this number, so a successor changes nothing. */
+const NO_REVISION = 0;
+
+/** What was deleted, and is not stored again yet. */
+interface Loss {
+  readonly newest: RevisionSummary | undefined;
+  isStatusLost: boolean;
+  /** The deleted control ConfigMap. */
+  control?: OwnConfigMap | undefined;
+  /** The stored pins name {@link NO_REVISION}. */
+  awaitsRevision?: boolean;
+}
 
 /** Stores the leader's state again if it is deleted from the cluster, for example with the whole namespace. */
 export class LostState {
@@ -20,7 +34,7 @@ export class LostState {
   readonly #clock: Clock;
   readonly #burst: Burst;
   #leading: { readonly term: Term; readonly claim: SetClaim; isWatching: boolean } | undefined;
-  #loss: { readonly newest: RevisionSummary | undefined; isStatusLost: boolean; control?: OwnConfigMap } | undefined;
+  #loss: Loss | undefined;
 
   constructor(loop: AddonLoop, { clock, changeLog }: { readonly clock: Clock; readonly changeLog: ChangeLog }) {
     [this.#loop, this.#clock] = [loop, clock];
@@ -82,43 +96,55 @@ export class LostState {
       if (versions.isFollowing("")) await pipeline.storeOverrides(term.signal, true);
       await this.#loop.parts.nodes?.storeAgain(term.signal);
       this.#loop.rewrite(term);
-      await this.#restoreControl(term, { ...loss, renumbered: await this.#renumbered(loss.newest, term) });
+      const renumbered = await this.#renumbered(loss, term);
+      if (renumbered !== NO_REVISION || loss.awaitsRevision !== true || loss.control !== undefined)
+        await this.#restoreControl(term, loss, renumbered);
+      if (renumbered === NO_REVISION) {
+        Object.assign(loss, { control: undefined, awaitsRevision: true });
+        throw new KeelsonError("Timeout", "the active versions are not stored as a revision yet");
+      }
     }
     this.#loss = undefined;
   }
 
   /** If the revisions are lost too, their numbers start again: resolves to the new revision that has the active versions. */
-  async #renumbered(newest: RevisionSummary | undefined, { signal }: Term): Promise<number | undefined> {
+  async #renumbered({ newest }: Loss, { signal }: Term): Promise<number | undefined> {
     const { store, revisions, engine, healthy } = this.#loop.parts;
     if (newest === undefined || revisions === undefined) return undefined;
     if ((await store.list(signal)).some(({ revision, time }) => revision === newest.revision && time === newest.time))
       return undefined;
     healthy.clear();
     await revisions.flush(signal);
-    const revision = revisions.revisionOf(engine.desired);
-    if (revision === undefined)
-      throw new KeelsonError("Timeout", "the active versions are not stored as a revision yet");
-    return revision;
+    return revisions.revisionOf(engine.desired) ?? NO_REVISION;
   }
 
-  async #restoreControl(
-    term: Term,
-    { control, renumbered }: { readonly control?: OwnConfigMap; readonly renumbered: number | undefined },
-  ): Promise<void> {
+  async #restoreControl(term: Term, loss: Loss, renumbered: number | undefined): Promise<void> {
     const { records, names, versions } = this.#loop.parts;
-    const active = records.activeRevisions.map(
+    const stored = records.activeRevisions.map(
       ([addon, revision, isAutomatic]) => [addon, renumbered ?? revision, isAutomatic] as const,
     );
-    if (active.length > 0) await writeActiveRevisions(term, names, active);
+    if (stored.length > 0) await writeActiveRevisions(term, names, stored);
+    // This leader still has the objects of those versions, and needs them for the revision.
+    const active = renumbered === NO_REVISION ? undefined : stored;
+    // Users may have changed the entries since they were restored.
+    const control =
+      loss.control ??
+      (loss.awaitsRevision ? await readOwn(term.client, names.controlConfigMap, term.signal) : undefined);
     if (control === undefined) return versions.onControl(records.control, active);
-    const invalid = new Set(parseControl(control).invalid.map(({ key }) => key));
     const entries = Object.entries(control.data).map(([key, text]) => {
-      const isRenumbered = renumbered !== undefined && subjectOf(key, text).kind === "pin" && !invalid.has(key);
-      return [key, isRenumbered ? JSON.stringify({ ...JSON.parse(text), revision: renumbered }) : text];
+      const pin = renumbered !== undefined && subjectOf(key, text).kind === "pin" ? parsedPin(text) : undefined;
+      const isStale = pin !== undefined && (loss.control !== undefined || pin.revision === NO_REVISION);
+      return [key, isStale ? JSON.stringify({ ...pin, revision: renumbered }) : text];
     });
     const write = { data: Object.fromEntries(entries), manager: `${names.manager}-status`, signal: term.signal };
     await versions.onControl(parseControl(await writeOwn(term.client, names.controlConfigMap, write)), active);
   }
+}
+
+/** Undefined if the entry names no revision. */
+function parsedPin(text: string): { readonly revision: number } | undefined {
+  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), v.looseObject({ revision: v.number() })), text);
+  return parsed.success ? parsed.output : undefined;
 }
 
 /** Checks with a dry-run create, which needs no permission for Namespaces. */
