@@ -96,6 +96,9 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const { id } = addon;
   const stamp = simulation.running(addon);
   if (stamp === undefined || beliefs.isSetPinned || beliefs.refreshing.has(id)) return;
+  // After an uninstall a return is an installation, also if a rollback has brought the objects back.
+  const wasUninstalled = calm.cluster.effects.all.some(({ key, what }) => key === `Deployment/${id}` && what === "deleted");
+  if (wasUninstalled && beliefs.isPinned(id)) return;
   const release = releaseOf(stamp);
   // An object has moved since, or the version that runs has something left to do.
   if (stampOf(source, id, release) !== stamp || (release.flaw !== undefined && release.flaw !== "slow-hook")) return;
