@@ -8,7 +8,10 @@ export interface PackageView extends PackageContent {
   readonly name: string;
   /** The input digest of its files. */
   readonly input: Digest;
-  /** Present if `input` also covers values from the cluster, which say nothing about the age of a node's files. */
+  /**
+   * The digest by which any node knows these files. Present if `input` also covers values from the cluster, or if their render
+   * has failed, which only the leader knows.
+   */
   readonly filesInput?: Digest;
   /** The other digests under which a release of Keelson may have stored these files. */
   readonly aliases?: readonly Digest[];

@@ -55,8 +55,8 @@ export interface AddonSnapshot {
   /** The directories of overrides that take effect, environments included. */
   readonly overrideRoots?: readonly string[] | undefined;
   /**
-   * Identifies each package without rendering it, by its input and overrides. A failed package has the digest of its
-   * active render.
+   * Identifies each package without rendering it, by its input and overrides. A package with invalid files or a failed
+   * hook has the digest of its active render.
    */
   readonly packageInputs: Readonly<Record<string, Digest>>;
   /** The other digests that another Keelson release may have stored for those inputs. */

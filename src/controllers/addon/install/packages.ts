@@ -134,9 +134,11 @@ export class Packages {
   /** The packages of the directory, by folder. Of two with one name, only the first has objects. */
   get views(): readonly PackageView[] {
     return this.#found.map((found, at, all) => {
-      const view = viewOf(this.#aliased(found), this.#stateOf(found.name ?? `${found.folder}/`));
+      const state = this.#stateOf(found.name ?? `${found.folder}/`);
+      const view = viewOf(this.#aliased(found), state);
       if (all.findIndex(({ name }) => name === found.name) !== at) return { ...view, objects: [] };
-      const filesInput = referencesOf(found).length === 0 ? undefined : found.input;
+      const hasRenderError = found.kind === "valid" && state.error !== undefined;
+      const filesInput = referencesOf(found).length > 0 ? found.input : hasRenderError ? view.input : undefined;
       return this.#webhooks.filter(filesInput === undefined ? view : { ...view, filesInput }, () => this.#active);
     });
   }
