@@ -145,7 +145,10 @@ export class ActiveVersions {
     const cause = setPin === undefined ? this.#cause : describeRollback(setPin);
     const decided = { directory, decisions, moves, cause };
     const input = { ...desiredInput(decided, objects, guards), cause: stage === "lagging" ? reason : cause };
-    this.#running = input.declared;
+    // A package has no objects while its restored render is checked, but they still run.
+    const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
+    const stillRunning = objects.running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
+    this.#running = stillRunning.length === 0 ? input.declared : [...new Set([...stillRunning, ...input.declared])];
     this.#byInput.set(input, decided);
     this.#latest = { ...decided, declared: this.#enforce(input, decisions) };
     return this.#latest.declared;
