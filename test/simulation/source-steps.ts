@@ -1,5 +1,5 @@
 // What operators do to the source. These steps happen in both runs.
-import { describeEffect } from "./effects.ts";
+import { describeEffect, type Effect } from "./effects.ts";
 import { FLAWS, fitsFlaw, type Step } from "./history.ts";
 import { checkPlan, checkWait, planIn } from "./outputs.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
@@ -97,7 +97,9 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const stamp = simulation.running(addon);
   if (stamp === undefined || beliefs.isSetPinned || beliefs.refreshing.has(id)) return;
   // After an uninstall a return is an installation, also if a rollback has brought the objects back.
-  const wasUninstalled = calm.cluster.effects.all.some(({ key, what }) => key === `Deployment/${id}` && what === "deleted");
+  const wasUninstalled = calm.cluster.effects.all.some(
+    ({ key, what }) => key === `Deployment/${id}` && what === "deleted",
+  );
   if (wasUninstalled && beliefs.isPinned(id)) return;
   const release = releaseOf(stamp);
   // An object has moved since, or the version that runs has something left to do.
@@ -113,8 +115,13 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   await simulation.settle();
   for (const world of simulation.worlds) {
     // A prune that was waiting may go on, and so may the repair of drift.
-    const effects = simulation
-      .effectsIn(world)
+    const own = simulation.effectsIn(world);
+    // So may a post hook that was interrupted.
+    const isPost = (effect: Effect): boolean => effect.key === `Job/${id}-post` && effect.stamp === stamp;
+    const { all } = world.cluster.effects;
+    const owesHook = !all.some((each) => isPost(each) && each.what === "succeeded" && !own.includes(each));
+    const effects = own
+      .filter((effect) => !(owesHook && isPost(effect)))
       .filter(
         ({ addon: of, key, what }) =>
           of === id && !/-extra$/.test(key) && !(key.endsWith("-config") && what !== "deleted"),
