@@ -75,6 +75,13 @@ const ROWS: readonly Row[] = [
     obstacle: "dependency",
   },
   { name: "a restored record is checked first", record: { isRestored: true }, found: files("2"), step: "verify" },
+  {
+    name: "also under a pin",
+    record: { isRestored: true },
+    running: ROLLED_BACK.running,
+    isFollowing: false,
+    step: "verify",
+  },
   { name: "a take-over is completed", record: { isMigrating: true }, step: "migrate" },
   { name: "hooks run once their objects are applied", record: { run: newRun("run", "post-upgrade") }, step: "hook" },
   { name: "but not before", record: { run: newRun("run", "post-upgrade") }, live: { isReadyFor: () => false } },

@@ -50,7 +50,7 @@ export function nextStep(record: PackageRecord, situation: Situation, live: Live
   const { found, isFollowing, isListed } = situation;
   const { name, run } = record;
   if (found?.kind === "valid" && needsSync(record, situation)) return { kind: "sync", found };
-  if (!isFollowing) return undefined;
+  if (!isFollowing) return pinnedStep(record, situation);
   if (isOrphaned(record, situation)) {
     if (record.isOrphaning !== true && latestOf(record) !== undefined) return { kind: "orphan" };
     return (isListed || latestOf(record)) && live.isUninstalled(name) ? { kind: "forget" } : undefined;
@@ -62,6 +62,11 @@ export function nextStep(record: PackageRecord, situation: Situation, live: Live
   if (run !== undefined && (isSuperseded(record, situation) || isDue(record, situation, live)))
     return { kind: "hook", run };
   return found.kind === "valid" ? renderStep(record, found, situation) : undefined;
+}
+
+/** A pin needs a restored render too: it shows which objects have moved into the package. */
+function pinnedStep({ isRestored }: PackageRecord, { running }: Situation): PackageStep | undefined {
+  return isRestored === true && running !== undefined ? { kind: "verify" } : undefined;
 }
 
 function renderStep(record: PackageRecord, found: AliasedPackage, situation: Situation): PackageStep | undefined {

@@ -204,9 +204,12 @@ export class RevisionRecorder {
     );
   }
 
-  #awaitsRenders({ decisions }: Decided, isLast: boolean): boolean {
+  #awaitsRenders({ decisions, directory }: Decided, isLast: boolean): boolean {
     const { unrecorded, clock } = this.#ports;
-    const isRendering = decisions.some(({ stage }) => stage === "rendering");
+    const isRendering =
+      decisions.some(({ stage }) => stage === "rendering") ||
+      // Such a package has no objects for a moment, and a rollback to that revision would uninstall it.
+      directory.packages.some(({ state, isTakingOver }) => state === "rendering" && isTakingOver === true);
     if (!isRendering || unrecorded.addons?.size === 0) {
       this.#waitingSince = undefined;
       return isRendering;
