@@ -276,6 +276,22 @@ describe("the controllers", () => {
     expect([typed.status, resized.status]).toEqual([200, 422]);
   });
 
+  it.each([
+    ["Always", "Running"],
+    ["Never", "Succeeded"],
+    ["OnFailure", "Succeeded"],
+  ])("report a Pod that restarts %s as %s", async (restartPolicy, phase) => {
+    await start({ simulateWorkloadsMs: 5 });
+    const path = "/api/v1/namespaces/default/pods";
+
+    await call("POST", path, {
+      metadata: { name: "p" },
+      spec: { restartPolicy, containers: [{ name: "c", image: "i" }] },
+    });
+
+    await eventually(phase, async () => (await call("GET", `${path}/p`)).body.status.phase === phase);
+  });
+
   it("hold the Lease of the controller manager in the name of a host", async () => {
     await start({ leaseHost: "node-1" });
 

@@ -19,6 +19,8 @@ export class Kubelet {
   readonly #report: Report;
   /** The generation that each object was last started in, by uid. */
   readonly #started: Map<string, number> = new Map();
+  /** The uids of the Deployments that have ready Pods. */
+  readonly #serving: Set<string> = new Set();
   #running = 0;
 
   constructor(machine: Machine, report: Report) {
@@ -51,16 +53,22 @@ export class Kubelet {
     await this.#machine.sleep(400);
     if (this.#started.get(uid) !== generation) return;
     const { replicas } = deployment.spec;
-    const ready = tag === "missing" ? 0 : replicas;
+    const isStuck = tag === "missing";
+    if (!isStuck) this.#serving.add(uid);
+    // A rolling update that is stuck has started a quarter of the new Pods, rounded up, and stopped a quarter of the old, rounded down.
+    const old = isStuck && this.#serving.has(uid) ? replicas - Math.floor(replicas / 4) : 0;
+    const total = old > 0 ? replicas + Math.ceil(replicas / 4) : replicas;
+    const ready = isStuck ? old : replicas;
     await this.#report(deployment, {
       observedGeneration: generation,
-      replicas,
-      updatedReplicas: replicas,
+      replicas: total,
+      updatedReplicas: total - old,
+      unavailableReplicas: total - ready,
       readyReplicas: ready,
       availableReplicas: ready,
       conditions: [
         condition("Available", "MinimumReplicas", ready > 0 ? "True" : "False"),
-        condition("Progressing", ready > 0 ? "NewReplicaSetAvailable" : "ReplicaSetUpdated"),
+        condition("Progressing", isStuck ? "ReplicaSetUpdated" : "NewReplicaSetAvailable"),
       ],
     });
   }

@@ -1,5 +1,5 @@
-import type { JsonObject } from "../../object/index.ts";
-import { metadataOf } from "../managers/index.ts";
+import { digestOf, type JsonObject } from "../../object/index.ts";
+import { metadataOf, metaText } from "../managers/index.ts";
 import { type Api, nowText, type ServedCluster } from "../rest/index.ts";
 import { numberAt, objectAt, objectsAt } from "../strategy/index.ts";
 import { mergeInto } from "./objects.ts";
@@ -30,14 +30,15 @@ const STATUS_OF: Readonly<Record<string, StatusOf>> = {
   },
   "statefulsets.apps": (object) => {
     const replicas = replicasOf(object);
+    const revision = `${metaText(object, "name")}-${digestOf(objectAt(objectAt(object, "spec"), "template") ?? {}).slice(-10)}`;
     return {
       replicas,
       currentReplicas: replicas,
       updatedReplicas: replicas,
       readyReplicas: replicas,
       availableReplicas: replicas,
-      currentRevision: "simulated",
-      updateRevision: "simulated",
+      currentRevision: revision,
+      updateRevision: revision,
     };
   },
   "daemonsets.apps": () => ({
@@ -54,6 +55,13 @@ const STATUS_OF: Readonly<Record<string, StatusOf>> = {
     disruptionsAllowed: 0,
     expectedPods: 0,
   }),
+  // A Pod that is not restarted runs to its end, as a hook does.
+  pods: (object, now) => {
+    const isServer = objectAt(object, "spec")?.restartPolicy === "Always";
+    const ready = isServer ? { status: "True" } : { status: "False", reason: "PodCompleted" };
+    const conditions = [{ type: "Ready", ...ready, lastTransitionTime: now }];
+    return { phase: isServer ? "Running" : "Succeeded", startTime: now, conditions };
+  },
   "jobs.batch": (object, now) => {
     const conditions = ["SuccessCriteriaMet", "Complete"].map((type) => {
       const { lastUpdateTime: _, ...rest } = condition(type, "CompletionsReached", now);
@@ -76,6 +84,8 @@ export const WORKLOAD_TABLES: readonly string[] = Object.keys(STATUS_OF);
 export function isBehind(object: JsonObject): boolean {
   const generation = numberAt(metadataOf(object), "generation") ?? 0;
   const status = objectAt(object, "status");
+  if (object.kind === "Pod")
+    return status?.phase === "Pending" && objectsAt(objectAt(object, "spec"), "schedulingGates").length === 0;
   if (object.kind === "Job")
     return objectsAt(status, "conditions").length === 0 && objectAt(object, "spec")?.suspend !== true;
   return (numberAt(status, "observedGeneration") ?? 0) < generation;

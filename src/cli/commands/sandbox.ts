@@ -24,7 +24,7 @@ export const sandboxCommand: Command = {
       value: "PATH",
       help: "kubeconfig to write once the API is ready; default: a temporary file",
     },
-    { name: "simulate-workloads", help: "Deployments, DaemonSets, StatefulSets and Jobs become ready" },
+    { name: "simulate-workloads", help: "Deployments, DaemonSets, StatefulSets, Jobs and Pods become ready" },
     {
       name: "simulate-sriov",
       value: "NODES",
