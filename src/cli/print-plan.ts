@@ -53,12 +53,19 @@ export function printPlanNotes(report: PlanReport, paint: Paint, isComplete = fa
     report.artifact ? `${paint.strong("Artifact:")} ${escapeControls(describeArtifact(report.artifact))}\n` : "",
     printDaemon(report, paint),
     printServerWarnings(report, paint, isComplete),
+    printWarnings(report, paint),
     printPausedObjects(report, paint),
     // A problem is often the reason for a held prune, and must be read before the command that confirms it.
     printProblems(report.problems, paint),
     printHeld(report.held, paint, report.set),
     printOmitted(report.omitted, paint),
   ]);
+}
+
+function printWarnings({ warnings = [] }: PlanReport, paint: Paint): string {
+  return warnings
+    .map(({ addon, message }) => `${paint.warned("Warning:")} ${escapeControls(`${addon}: ${message}`)}\n`)
+    .join("");
 }
 
 function printDaemon({ daemon }: PlanReport, paint: Paint): string {

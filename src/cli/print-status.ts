@@ -24,6 +24,7 @@ import { cellOf, stateCell } from "./print-state.ts";
 import { shellQuote } from "./shell-quote.ts";
 import {
   causesIn,
+  describeFailedPods,
   describeHeld,
   hasHolds,
   type NextStep,
@@ -117,7 +118,7 @@ function printAddon(addon: AddonStatus, report: StatusReport, view: View): strin
   const warnings = addon.warnings?.map((warning) => `Warning: ${warning}`) ?? [];
   const [problems = [], pins = [], ...effects] = causesIn(own, now);
   const message = ownMessage(addon, own).filter((text) => !view.common.has(text));
-  const causes = [problems, pins, message, ...effects, held, warnings];
+  const causes = [problems, pins, message, describeFailedPods(addon, isWhole), ...effects, held, warnings];
   const hasMore = (addon.chart ?? addon.held) !== undefined || own.objects.some(({ after }) => after !== undefined);
   if (causes.flat().length === 0 && !(isWhole && hasMore)) return "";
   const name = shellQuote(addon.name);

@@ -82,6 +82,23 @@ it("gives writes in the objects' namespaces only, and delete only for what may l
   expect(about("secrets")).toEqual([]);
 });
 
+it.each([
+  ["StatefulSet", "Reconcile", [], ["a pods delete", "a pods list"]],
+  ["StatefulSet", "EnsureExists", [], []],
+  ["DaemonSet", "Reconcile", [], []],
+  ["Deployment", "Reconcile", ["--rollback-after=5m"], ["a pods list", "a pods/log get"]],
+  [
+    "DaemonSet",
+    "Reconcile",
+    ["--rollback-after=5m"],
+    ["a pods list", "a pods/log get", "a controllerrevisions.apps list"],
+  ],
+])("gives for the Pods of a %s in mode %s with %j: %j", async (kind, mode, flags, expected) => {
+  const rows = rowsOf(await rbacOf([{ apiVersion: "apps/v1", kind, namespace: "a", mode }], ...TABLE, ...flags));
+
+  expect(rows.filter((row) => /^\S+ (?:pods|controllerrevisions)/.test(row))).toEqual(expected);
+});
+
 it("gives escalate and bind by name, and escalate on all roles only where the request has no name", async () => {
   const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" };
   const reconciled = rowsOf(

@@ -15,6 +15,8 @@ import { stateCell } from "./print-state.ts";
 import { shellQuote } from "./shell-quote.ts";
 import { formatPlace } from "./table.ts";
 
+const SHORT_LOG_LINES = 3;
+
 /** A suggested command and its purpose. */
 export type NextStep = readonly [purpose: string, command: string];
 
@@ -50,6 +52,14 @@ function describeObject({ object, state, since, retry, message, ...place }: Stat
   const age = since === undefined ? "" : ` for ${formatAge(since, now)}`;
   const next = retry === undefined ? "" : `, retry in ${formatAge(retry, now)}`;
   return `${describeRef(object)}${where}: ${stateCell("object", state).text}${age}${next}\n${message}`;
+}
+
+/** The kept exit of each failed Pod, with its last log lines. */
+export function describeFailedPods({ failedPods = [] }: AddonStatus, isWhole: boolean): readonly string[] {
+  return failedPods.map(({ pod, message, log }) => {
+    const lines = log?.split(/\r?\n/).slice(isWhole ? 0 : -SHORT_LOG_LINES) ?? [];
+    return [`Pod ${pod}: ${message}`, ...lines.map((line) => `| ${line}`)].join("\n");
+  });
 }
 
 /** Held prunes and changes without their digests: a digest is only printed with the whole list that it confirms. */

@@ -135,7 +135,12 @@ export class Objects {
     const { live: before, isKnown } = row;
     if (source !== "") row.source = source;
     if (before === live && isKnown && baseline === undefined) return;
-    if (isKnown && (before?.readiness !== live.readiness || before?.unready !== live.unready)) this.#ports.onStatus();
+    const hasNews =
+      before?.readiness !== live.readiness ||
+      before?.unready !== live.unready ||
+      before?.pods?.generation !== live.pods?.generation ||
+      before?.pods?.outdated !== live.pods?.outdated;
+    if (isKnown && hasNews) this.#ports.onStatus();
     const wasStalled = isStalled(row);
     this.#change(row, { live, isKnown: isKnown || isSettled, baseline: baseline ?? row.baseline });
     // No step follows that would report this change.

@@ -26,6 +26,7 @@ export {
   sourceName,
   VERSIONS_PER_ADDON,
 } from "./addon-changes.ts";
+export { type Failure, FailureStore, type PodFailure } from "./failure-store.ts";
 export { importRevisions } from "./import-revisions.ts";
 export { Journal, type JournalOptions, type JournalState } from "./journal.ts";
 export type { JournalEntry, JournalField, JournalLine, JournalTail } from "./journal-line.ts";
@@ -70,7 +71,7 @@ export {
 export { contentOf, diffRevisions, type RevisionChange } from "./revision-diff.ts";
 export type { IndexEntry } from "./revision-index.ts";
 export { addonOfEntry } from "./revision-index.ts";
-export { overridesName, renderName } from "./revision-secrets.ts";
+export { failuresName, overridesName, renderName } from "./revision-secrets.ts";
 export { type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
 export { unservedKinds } from "./served.ts";
 export { FIRST_REVISION, listedRevisions, oldestListed } from "./set-history.ts";

@@ -82,6 +82,11 @@ export function overridesName(set: string): string {
   return prefix("keelson-overrides", set);
 }
 
+/** Name of the Secret with the exits and log lines of failed hooks and of versions that were rolled back. */
+export function failuresName(set: string): string {
+  return prefix("keelson-failures", set);
+}
+
 /** Name of a revision's Secret. A dot cannot be in a set's name, so that no two sets meet. */
 export function revisionName(set: string, revision: number): string {
   return `${prefix("keelson-revision", set)}.${revision}`;

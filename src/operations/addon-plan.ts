@@ -45,6 +45,7 @@ export function planOfAddon(report: PlanReport, { parts: { engine }, directory }
     omitted: report.omitted.filter(isOwn),
     ...(paused && { paused }),
     ...(report.packages && { packages: report.packages.filter(({ name }) => name === addon) }),
+    ...(report.warnings && { warnings: report.warnings.filter((each) => each.addon === addon) }),
     ...(report.pins && { pins: report.pins.filter((pin) => pin.addon === addon) }),
   };
 }

@@ -23,7 +23,13 @@ export interface LeadingDaemon<Options> {
 const LED = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({ instance: v.string(), path: v.string(), leader: v.object({}), prune: v.optional(v.unknown()) }),
+  v.object({
+    instance: v.string(),
+    path: v.string(),
+    leader: v.object({}),
+    prune: v.optional(v.unknown()),
+    rollbackAfterMs: v.fallback(v.number(), 0),
+  }),
 );
 
 /** The daemon that has claimed the set and written its status, if any. A daemon gives up its claim when it stops. */
@@ -33,12 +39,12 @@ export function leadingDaemon<Options extends SetOptions>(
 ): LeadingDaemon<Options> | undefined {
   const status = v.safeParse(LED, stored?.data[STATUS_KEY]);
   if (!status.success || ownerOf(stored) === undefined) return undefined;
-  const { instance, path, prune: published } = status.output;
+  const { instance, path, prune: published, rollbackAfterMs } = status.output;
   const { source = own.source, namespace } = parseSourceName(decodeState(stored?.data[STATE_KEY])?.source?.source);
   const prune = prunePolicyFrom(published, own.prune);
   return {
     report: { instance, path, ...(prune === undefined && { unknownSettings: true }) },
-    options: { ...own, source, prune: prune ?? own.prune, usesStoredOverrides: true },
+    options: { ...own, source, prune: prune ?? own.prune, rollbackAfterMs, usesStoredOverrides: true },
     namespace,
   };
 }

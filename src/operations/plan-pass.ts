@@ -18,6 +18,7 @@ import { planOfAddon } from "./addon-plan.ts";
 import { desiredDigest } from "./bound-plan.ts";
 import { type OpenLoop, openPrediction, type PassOptions, type PassPorts } from "./open-loop.ts";
 import { omittedReport, planReport } from "./pass-report.ts";
+import { planWarnings } from "./plan-warnings.ts";
 import { removedAddons } from "./removed-addons.ts";
 import type { PlanReport } from "./reports.ts";
 
@@ -29,7 +30,13 @@ export async function planPass(
 ): Promise<PlanReport> {
   const { opened, client, daemon } = await openPrediction(ports, options, signal);
   const planned = await reportPlan(opened, options, { client, signal });
-  const report = { ...planned, ...removedAddons(planned, opened), ...(daemon && { daemon }) };
+  const warnings = await planWarnings(opened.parts, planned.steps);
+  const report = {
+    ...planned,
+    ...(warnings.length > 0 && { warnings }),
+    ...removedAddons(planned, opened),
+    ...(daemon && { daemon }),
+  };
   return options.addon === undefined ? report : planOfAddon(report, opened, options.addon);
 }
 

@@ -57,6 +57,7 @@ async function report(
   const admission = await resolveDesired(controls, { discovery: finder, defaultNamespace: "default" });
   const kinds = prunableKinds(settings);
   const pruned = (await Promise.all(kinds.map((kind) => finder.find(kind)))).filter((each) => each !== undefined);
+  const rules = offlineRules({ snapshot, packages });
   const rights = await computeRights({
     desired,
     admission,
@@ -65,7 +66,8 @@ async function report(
     pruned,
     set: settings.set,
     isApplySet: settings.applySet,
-    rollsBack: settings.rollbackAfterMs > 0 || offlineRules({ snapshot, packages }).rollbackAfter.size > 0,
+    rollsBack: settings.rollbackAfterMs > 0 || rules.rollbackAfter.size > 0,
+    hasDependencies: rules.dependencies.length > 0,
     valuesFrom: packages.flatMap(({ valuesFrom = [] }) => valuesFrom),
     hasOverrides: settings.overrides.length > 0 || snapshot.environments !== undefined,
     hasEnvironment: (settings.environment ?? snapshot.environments) !== undefined,

@@ -1,6 +1,6 @@
 import { KUBE_SYSTEM, namesOf, SYSTEM_NAMESPACE, workloadResource } from "../controllers/addon/index.ts";
 import { type DesiredObject, type DesiredSet, isMounted, ROLLOUT_KINDS } from "../converge/index.ts";
-import { overridesName } from "../history/index.ts";
+import { failuresName, overridesName } from "../history/index.ts";
 import type { ApiResource, Discovery } from "../kube/index.ts";
 import {
   fieldOf,
@@ -41,6 +41,8 @@ export interface RightsInput {
   readonly isApplySet: boolean;
   /** Whether any add-on is rolled back automatically. */
   readonly rollsBack?: boolean;
+  /** Whether any add-on waits for another. */
+  readonly hasDependencies?: boolean;
   /** Whether a copy of the overrides is stored. */
   readonly hasOverrides?: boolean;
   /** Whether the cluster's environment is stored. */
@@ -57,6 +59,8 @@ export interface RightsInput {
   readonly discovery: Pick<Discovery, "find">;
 }
 
+const PODS = { group: "", resource: "pods" };
+const NODES = { group: "", resource: "nodes" };
 const RBAC = "rbac.authorization.k8s.io";
 /** Namespace of Events about cluster-scoped objects. */
 const EVENTS_NAMESPACE = "default";
@@ -99,7 +103,7 @@ export async function computeRights(input: RightsInput): Promise<readonly Right[
     rights.push(...(await consequentRights(object, at, input.discovery)));
     rights.push(...eventRights(place(object.ref.namespace === "" ? EVENTS_NAMESPACE : object.ref.namespace)));
   }
-  rights.push(...(await chartRights(input, place)), ...rollbackRights(input, place));
+  rights.push(...(await chartRights(input, place)), ...rollbackRights(input), ...podRights(input, place));
   for (const object of admission.objects.values()) {
     const { resource, ref } = object;
     if (resource === undefined) continue;
@@ -110,22 +114,47 @@ export async function computeRights(input: RightsInput): Promise<readonly Right[
   return withoutImplied(rights);
 }
 
-/** Automatic rollback checks that a node is ready, reads why Pods do not start, and writes the pin. */
-function rollbackRights(
-  { rollsBack, desired, set }: RightsInput,
+/** Dependencies and automatic rollback look for lost nodes, a rollback keeps logs, and a StatefulSet's stuck Pod is deleted. */
+function podRights(
+  { rollsBack, hasDependencies, desired, set, revisionNamespace }: RightsInput,
   place: (namespace: string) => string,
 ): readonly Right[] {
-  if (rollsBack !== true) return [];
+  const isJudged = rollsBack === true || hasDependencies === true;
   const workloads = [...desired.objects.values()].filter(({ ref }) => workloadResource(ref) !== undefined);
+  return workloads.flatMap(({ ref: { kind, namespace }, mode }) => {
+    const at = place(namespace);
+    return [
+      ...rightsTo(PODS, at, kind === "StatefulSet" && mode === "Reconcile" ? ["list", "delete"] : []),
+      ...rightsTo(PODS, at, isJudged ? ["list"] : []),
+      ...rightsTo(NODES, "", isJudged ? ["list"] : []),
+      ...rightsTo(
+        { group: "apps", resource: "controllerrevisions" },
+        at,
+        isJudged && kind === "DaemonSet" ? ["list"] : [],
+      ),
+      ...(rollsBack === true && revisionNamespace !== undefined ? logRights(set, at) : []),
+    ];
+  });
+}
+
+function logRights(set: string, namespace: string): readonly Right[] {
   return [
-    ...rightsTo({ group: "", resource: "nodes" }, "", ["list"]),
-    ...workloads.flatMap(({ ref }) => rightsTo({ group: "", resource: "pods" }, place(ref.namespace), ["list"])),
+    ...rightsTo({ group: "", resource: "pods/log" }, namespace, ["get"]),
+    ...rightsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, ["get", "create", "patch"], [failuresName(set)]),
+  ];
+}
+
+/** Automatic rollback checks that a node is ready, and writes the pin. */
+function rollbackRights({ rollsBack, set }: RightsInput): readonly Right[] {
+  if (rollsBack !== true) return [];
+  return [
+    ...rightsTo(NODES, "", ["list"]),
     ...rightsTo({ group: "", resource: "configmaps" }, SYSTEM_NAMESPACE, ["patch"], [namesOf(set).controlConfigMap]),
   ];
 }
 
 async function chartRights(
-  { hooks = [], releaseNamespaces = [], discovery }: RightsInput,
+  { hooks = [], releaseNamespaces = [], discovery, set }: RightsInput,
   place: (namespace: string) => string,
 ): Promise<readonly Right[]> {
   const rights = releaseNamespaces.flatMap((namespace) =>
@@ -137,6 +166,7 @@ async function chartRights(
     const awaiting = ["Job", "Pod"].includes(hook.ref.kind) ? ["list", "watch"] : [];
     rights.push(
       ...rightsTo(hook.resource, at, ["get", "create", "patch", "delete", ...awaiting]),
+      ...(awaiting.length === 0 ? [] : [...rightsTo(PODS, at, awaiting), ...logRights(set, at)]),
       ...(await consequentRights(hook, at, discovery)),
     );
   }

@@ -18,6 +18,7 @@ import type { OperationIo } from "../setup/index.ts";
 import { withClient } from "../setup/index.ts";
 import { findAddon } from "./addon-name.ts";
 import { addonsIn, listedName, statusOfAddon } from "./addon-status.ts";
+import { withKeptFailures } from "./kept-failures.ts";
 import type { StoredStatus } from "./stored-status.ts";
 import { findStatus, parseStatus } from "./stored-status.ts";
 import { explainUnready } from "./why-unready.ts";
@@ -33,7 +34,7 @@ export async function status(settings: Settings, io: OperationIo, addon?: string
     const stored = await findStatus({ client, set: settings.set, signal: io.signal });
     const report = addon === undefined ? required(stored) : statusOfAddon(required(stored), addon);
     const [explained, daemon] = await Promise.all([
-      explainUnready(client, report, io.signal),
+      explain(client, report, io.signal),
       daemonReport(client, { names: stored.names, report, signal: io.signal }),
     ]);
     return { ...explained, daemon, clusterName };
@@ -42,7 +43,11 @@ export async function status(settings: Settings, io: OperationIo, addon?: string
 
 /** A record with the reasons why Pods do not start. */
 export function explainStatus(settings: Settings, report: StatusReport, io: OperationIo): Promise<StatusReport> {
-  return withClient(settings, io, (client) => explainUnready(client, report, io.signal));
+  return withClient(settings, io, (client) => explain(client, report, io.signal));
+}
+
+async function explain(client: KubeClient, report: StatusReport, signal: AbortSignal): Promise<StatusReport> {
+  return explainUnready(client, await withKeptFailures(client, report, signal), signal);
 }
 
 /** The stored status alone. Throws `NotFound` if there is none. */

@@ -13,6 +13,15 @@
  */
 
 export { conditionOf } from "./fields.ts";
+export {
+  lostSince,
+  type PodCounts,
+  type PodFacts,
+  podCounts,
+  podFacts,
+  type WorkloadFacts,
+  workloadFacts,
+} from "./pod-facts.ts";
 export { type PodTrouble, podTrouble } from "./pod-trouble.ts";
 export { rolloutProgress } from "./progress.ts";
 export { readinessOf } from "./readiness.ts";

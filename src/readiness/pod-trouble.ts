@@ -26,12 +26,15 @@ const STARTING: ReadonlySet<string> = new Set(["ContainerCreating", "PodInitiali
 
 /**
  * The first thing that stands in a Pod's way, in the order in which it starts: its node, then container by container.
- * Undefined where it is ready, done, or being deleted. Pure.
+ * Undefined where it is ready, done, or (unless `isAfterwards`) being deleted. Pure.
  */
-export function podTrouble(pod: KubeObject): PodTrouble | undefined {
+export function podTrouble(
+  pod: KubeObject,
+  { isAfterwards = false }: { readonly isAfterwards?: boolean } = {},
+): PodTrouble | undefined {
   const phase = textOf(pod, "status", "phase");
   const isWell = phase === "Succeeded" || conditionOf(pod, "Ready").status === "True";
-  if (isWell || pod.metadata.deletionTimestamp !== undefined) return undefined;
+  if (isWell || (pod.metadata.deletionTimestamp !== undefined && !isAfterwards)) return undefined;
   const scheduled = conditionOf(pod, "PodScheduled");
   if (scheduled.status === "False") return { reason: scheduled.reason, message: scheduled.message };
   // Evicted, or refused by its node: what its containers came to is no cause.

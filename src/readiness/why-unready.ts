@@ -10,6 +10,8 @@ export interface UnreadyEvidence {
   /** What {@link nextEvidence} asked for, where that was to be had. */
   readonly events?: readonly KubeObject[] | undefined;
   readonly log?: string | undefined;
+  /** Leaves out the termination message, which may be the end of the log. */
+  readonly hidesOutput?: boolean;
 }
 
 /** What else would tell why: the Events of one object, or the end of a container's log. */
@@ -23,25 +25,36 @@ const MAX_TEXT = 500;
  * Why the Pods of a workload do not start, as one line: the image, a missing ConfigMap or Secret, a crash with its last
  * words, no node, a quota or webhook that refuses them. Undefined where the evidence does not tell. Pure.
  */
-export function whyUnready({ workload, pods = [], events = [], log = "" }: UnreadyEvidence): string | undefined {
+export function whyUnready({
+  workload,
+  pods = [],
+  events = [],
+  log = "",
+  hidesOutput,
+}: UnreadyEvidence): string | undefined {
   if (readinessOf(workload).kind === "Current") return undefined;
   const refused = refusalOf(workload);
   if (refused !== undefined) return oneLine(refused, workload);
   const warning = newestWarning(events);
-  const troubled = mostTroubled(pods);
+  const troubled = mostTroubled(workload, pods);
   if (troubled === undefined) return warning === undefined ? undefined : oneLine(warning, workload);
   const { pod, trouble } = troubled;
   const { reason, message, container } = trouble;
   // Of a container that has ended, Events only say that it is started again.
-  const said = container?.hasEnded ? container.lastWords || lastLine(log) : warning;
-  const words = [`Pod ${pod.metadata.name}`, reason, message, said];
+  const said = container?.hasEnded ? (hidesOutput ? "" : container.lastWords) || lastLine(log) : warning;
+  const words = [
+    `Pod ${pod.metadata.name}${isOfOtherRevision(workload, pod) ? " (of an earlier revision)" : ""}`,
+    reason,
+    message,
+    said,
+  ];
   return oneLine(words.filter((word) => word).join(": "), workload);
 }
 
 /** What to look up before {@link whyUnready} is asked; undefined: all that can be known is known. Pure. */
 export function nextEvidence({ workload, pods }: UnreadyEvidence): NextEvidence | undefined {
   if (pods === undefined || refusalOf(workload) !== undefined) return undefined;
-  const troubled = mostTroubled(pods);
+  const troubled = mostTroubled(workload, pods);
   if (troubled === undefined) return { kind: "events", about: workload };
   const { pod, trouble } = troubled;
   const { message, container } = trouble;
@@ -56,11 +69,22 @@ function refusalOf(workload: KubeObject): string | undefined {
   return status === "True" ? `${reason}: ${message}` : undefined;
 }
 
-/** The Pod that tells most: one whose status names a cause before one that merely starts, or runs and is not ready. */
+function isOfOtherRevision(workload: KubeObject, { metadata }: KubeObject): boolean {
+  const [own, wanted] = [metadata.labels?.["controller-revision-hash"], textOf(workload, "status", "updateRevision")];
+  return own !== undefined && wanted !== "" && own !== wanted;
+}
+
+/**
+ * The Pod that tells most: one whose status names a cause before one that merely starts, or runs and is not ready. Among those, one of
+ * the workload's own revision, and else the newest.
+ */
 function mostTroubled(
+  workload: KubeObject,
   pods: readonly KubeObject[],
 ): { readonly pod: KubeObject; readonly trouble: PodTrouble } | undefined {
-  const troubled = pods.flatMap((pod) => {
+  const isOther = (pod: KubeObject): number => Number(isOfOtherRevision(workload, pod));
+  const inOrder = pods.toSorted((a, b) => isOther(a) - isOther(b) || timeOf(b) - timeOf(a));
+  const troubled = inOrder.flatMap((pod) => {
     const trouble = podTrouble(pod);
     return trouble === undefined ? [] : [{ pod, trouble }];
   });
@@ -77,7 +101,7 @@ function newestWarning(events: readonly KubeObject[]): string | undefined {
   return `${textOf(newest, "reason")}: ${textOf(newest, "message")}`;
 }
 
-/** An Event of either API, whichever wrote it. */
+/** Of an Event of either API, or the creation of any other object. */
 function timeOf(event: KubeObject): number {
   const times = [
     textOf(event, "series", "lastObservedTime"),

@@ -36,14 +36,21 @@ const UNAUTHORIZED = 401;
  */
 export class ApiHealth {
   #isAnswering = false;
+  #unansweredAt: number | undefined;
 
   get isAnswering(): boolean {
     return this.#isAnswering;
   }
 
+  /** When a request last got no response, in milliseconds since the epoch. */
+  get unansweredAt(): number | undefined {
+    return this.#unansweredAt;
+  }
+
   /** Records the result of a request; `code` 0 means no response. */
   note(code: number): void {
     this.#isAnswering = code !== 0 && code !== UNAUTHORIZED;
+    if (code === 0) this.#unansweredAt = systemClock.now();
   }
 }
 

@@ -4,6 +4,7 @@ import { folderOf, writeFiles } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import type { Daemon } from "./addon-bed/daemon.ts";
 import { configMap, crd, file, HandElector, namespace, pathOf, startDaemon } from "./addon-bed/index.ts";
+import { workloadOf } from "./addon-bed/scripted-pods.ts";
 import { workload } from "./addon-bed/simulated-node.ts";
 import { addonDescriptor, limited, PATIENT, plain, RolloutCluster, valued, waitingFor } from "./addon-bed/upgrades.ts";
 
@@ -136,6 +137,21 @@ describeWithControlPlane("automatic rollback", (plane) => {
     expect(await pinOf(second)).toMatchObject({ revision: 1, automatic: true });
     await cluster.runs("unstored", "1");
     expect(await uidOf("unstored-1")).toBe(uid);
+  });
+
+  it("brings a StatefulSet back, and shows how its rejected Pod had failed", async () => {
+    const release = (tag: string) => plain(workloadOf("StatefulSet", "db", tag));
+    const daemon = await startDaemon(plane(), { ...OPTIONS, set: "db", files: { "db.yaml": release("1") } });
+    const pod = () => cluster.admin.find("/api/v1/namespaces/default/pods/db-0");
+    await daemon.knowsHealthy("db.yaml");
+
+    daemon.write("db.yaml", release("bad"));
+
+    await pinOf(daemon);
+    await eventually("the Pod is replaced", async () => (await pod()).spec.containers[0].image === "db:1", PATIENT);
+    await daemon.statusWhere("pinned", ({ pins }) => pins !== undefined);
+    expect(daemon.journal.filter(({ object }) => object?.kind === "Pod")).toMatchObject([{ result: "deleted" }]);
+    expect((await cluster.keelson("db", "status", "db.yaml")).out).toContain("Pod default/db-0: ImagePullBackOff");
   });
 
   it("leaves a slow rollout alone, and an add-on that was never healthy", async () => {

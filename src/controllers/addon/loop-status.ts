@@ -14,7 +14,7 @@ import { sourceReports } from "./status/status-sources.ts";
 
 /** What a status needs beside the parts of its set. */
 export interface LoopStatusContext
-  extends Pick<SetOptions, "set" | "instance" | "path" | "prune">,
+  extends Pick<SetOptions, "set" | "instance" | "path" | "prune" | "rollbackAfterMs">,
     Pick<StatusInput, "engine" | "isUrgentOnly" | "isComplete"> {
   readonly leader?: LeaderReport | undefined;
   readonly memory: ChangeMemory;
@@ -43,6 +43,7 @@ export function loopStatus(
     delayed: delayedAddons(engine.desired),
     dependencies: parts.dependencies.reports,
     upgrades: parts.rollback.reports,
+    warnings: [...parts.stuckPods.warnings, ...parts.rollback.warnings],
     suspended: suspended && pinReport(suspended),
     now: clock.now(),
     revision: parts.revisions?.newest,
@@ -58,6 +59,7 @@ export function loopStatus(
     environment,
     sources: sourceReports(versions.enforced?.directory.snapshot, context.set),
     ...(leader && { prune: pruneSettingsReport(context.prune) }),
+    ...(leader && context.rollbackAfterMs ? { rollbackAfterMs: context.rollbackAfterMs } : {}),
     ...(journal !== undefined && { journal }),
     ...overridesReport(pipeline.current, digest),
     ...artifactReport(versions.enforced, records.pins),

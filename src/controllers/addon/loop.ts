@@ -86,6 +86,7 @@ export class AddonLoop {
       state: former?.state ?? decodeState(stored?.data[STATE_KEY]),
       engine: { listener: this.#engineListener(), selfCheckMs: SELF_CHECK_MS, ...(admit && { admit }) },
       note: (entry) => this.note(entry),
+      term: () => (this.#term?.signal.aborted === false ? this.#term : undefined),
       store: () => this.#store().catch(() => {}),
       onDirectory: (directory) => {
         listener.onDirectory?.(directory);
@@ -244,7 +245,12 @@ export class AddonLoop {
     revisions?.changed();
     applySet?.changed();
     this.#options.listener.engine.onStatus();
-    const isUsed = !packages.isEmpty || pipeline.hasStoreError || dependencies.isUsed || rollback.isUsed;
+    const isUsed =
+      !packages.isEmpty ||
+      pipeline.hasStoreError ||
+      dependencies.isUsed ||
+      rollback.isUsed ||
+      this.parts.stuckPods.isUsed;
     if (isUsed || records.pins.size > 0 || versions.isDue || this.#options.mode !== "daemon") this.#changed.notify();
   }
 
@@ -286,17 +292,20 @@ export class AddonLoop {
 
   /** Decides, and starts what is due. Resolves to the milliseconds after which it has to run again even if nothing changes. */
   async #step(term: Term): Promise<number | undefined> {
-    const { versions, records, dependencies, rollback } = this.parts;
+    const { versions, records, dependencies, rollback, stuckPods } = this.parts;
     const packagesMs = this.#startSteps(term, this.#options.isBound !== true);
     await versions.declare();
     await this.#storeVersions(term);
     await dependencies.update();
-    if (this.#options.prune.isPartial !== true) await rollback.update(term);
+    if (this.#options.prune.isPartial !== true) {
+      await stuckPods.update(term);
+      await rollback.update(term);
+    }
     this.#ports.changeLog.clear("step");
     const awaitsFiles =
       (records.pins.size > 0 || this.parts.packages.removed.length > 0) &&
       this.parts.evidence.restlessUntil() + AGAIN_MS > this.#ports.clock.monotonic();
-    return dependencies.isDue || rollback.isDue || awaitsFiles
+    return dependencies.isDue || rollback.isDue || stuckPods.isDue || awaitsFiles
       ? Math.min(AGAIN_MS, packagesMs ?? AGAIN_MS)
       : packagesMs;
   }

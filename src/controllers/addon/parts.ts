@@ -1,7 +1,7 @@
 // The wiring of one set. Nothing here makes a request.
 import { resolve } from "node:path";
 import { type Clock, type Watchdog, withTimeout } from "../../async/index.ts";
-import { untilAnswered } from "../../controller/index.ts";
+import { type Term, untilAnswered } from "../../controller/index.ts";
 import {
   type DesiredInput,
   type DesiredSet,
@@ -13,7 +13,7 @@ import {
   resolveDesired,
 } from "../../converge/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
-import { type Journal, OverrideStore, RenderStore, RevisionStore } from "../../history/index.ts";
+import { FailureStore, type Journal, OverrideStore, RenderStore, RevisionStore } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import { refKey } from "../../object/index.ts";
@@ -30,6 +30,9 @@ import { isSettled } from "./health/addon-rows.ts";
 import { AutomaticRollback } from "./health/automatic-rollback.ts";
 import { Dependencies } from "./health/dependencies.ts";
 import { DependencyMemory } from "./health/dependency-memory.ts";
+import { FailureKeeper } from "./health/failure-keeper.ts";
+import { PodReader } from "./health/pod-reader.ts";
+import { StuckPods } from "./health/stuck-pods.ts";
 import { liveObjects } from "./install/live-objects.ts";
 import { Packages } from "./install/packages.ts";
 import { confirmationEntry, type Entry, pauseEntry, pinEntry } from "./journal-entries.ts";
@@ -96,7 +99,7 @@ export interface SetPorts {
   readonly journal?: Pick<Journal, "append" | "flush" | "state"> | undefined;
   readonly watchdog?: Watchdog | undefined;
   /** Whether the API server responded to the last request. */
-  readonly health?: { readonly isAnswering: boolean };
+  readonly health?: { readonly isAnswering: boolean; readonly unansweredAt?: number | undefined };
 }
 
 /** Who runs the loop: the daemon for ever, `apply` until it is idle, `plan` once without writes. */
@@ -109,6 +112,8 @@ export interface PartsContext {
   readonly engine: Pick<EngineOptions, "admit" | "selfCheckMs"> & { readonly listener: EngineListener };
   /** Appends to the journal during a term. */
   readonly note: (entry: Entry) => void;
+  /** The running term, if this process leads. */
+  readonly term: () => Term | undefined;
   /** Stores what has to be stored before new objects are applied. Must not reject. */
   readonly store: () => Promise<void>;
   readonly onDirectory: (directory: AddonSnapshot) => void;
@@ -142,6 +147,7 @@ export class SetParts {
   readonly versions: ActiveVersions;
   readonly dependencies: Dependencies;
   readonly rollback: AutomaticRollback;
+  readonly stuckPods: StuckPods;
   /** Undefined if no revisions are kept. */
   readonly revisions: RevisionRecorder | undefined;
   /** Runs a read. The daemon repeats it until it succeeds. */
@@ -150,6 +156,7 @@ export class SetParts {
   readonly #options: SetOptions;
   readonly #context: PartsContext;
   readonly nodes: NodeSets | undefined;
+  readonly #failures: FailureKeeper;
   readonly #digests: SetDigests = new SetDigests();
   readonly #order: DependencyMemory = new DependencyMemory();
 
@@ -171,6 +178,8 @@ export class SetParts {
     this.healthy = new Map(state?.healthy);
     this.evidence = this.#buildEvidence();
     this.engine = this.#buildEngine();
+    const failures = new FailureStore({ client, set, namespace: SYSTEM_NAMESPACE });
+    this.#failures = new FailureKeeper({ ...ports, engine: this.engine, store: failures });
     this.packages = this.#buildPackages();
     this.pipeline = this.#buildPipeline();
     this.pauses = new Pauses({
@@ -198,7 +207,8 @@ export class SetParts {
       signal,
     });
     this.versions = this.#buildVersions();
-    const view = { ...ports, ...this, enforced: () => this.versions.enforced, onChange };
+    const pods = new PodReader({ client, clock, engine: this.engine, signal });
+    const view = { ...ports, ...this, pods, enforced: () => this.versions.enforced, onChange };
     this.dependencies = new Dependencies(
       { ...view, memory: this.#order, store: revisions?.limit ? this.store : undefined },
       state?.dependencies,
@@ -209,8 +219,13 @@ export class SetParts {
       defaultMs: options.rollbackAfterMs ?? 0,
       refusal: mode === "apply" ? "keelson apply rolls back only with --wait" : undefined,
       isAnswering: () => ports.health?.isAnswering !== false,
+      onReject: (rows) => this.stuckPods.reject(rows),
       onRollback: context.onRollback,
     });
+    this.stuckPods = new StuckPods(
+      { ...view, note, isDaemon: mode === "daemon", stableMsOf: (addon) => this.rollback.facts.stableMsOf(addon) },
+      state?.statefulSets,
+    );
     this.revisions = this.#buildRecorder();
     signal.addEventListener("abort", () => this.pauses.stop(), { once: true });
   }
@@ -229,6 +244,7 @@ export class SetParts {
         ...this.packages.removed.map((name) => refKey(packageRef(name))),
       ]),
       dependencies: this.dependencies.state,
+      statefulSets: this.stuckPods.state,
       healthy: this.healthy.size === 0 ? undefined : [...this.healthy],
     };
   }
@@ -251,6 +267,11 @@ export class SetParts {
     await this.revisions.declaring(desired, decided, signal);
     if (isNewFiles && this.unrecorded.addons?.size)
       await this.#note(decided, desired, withTimeout(signal, NOTE_WITHIN_MS));
+  }
+
+  async #keepFailures(after: Decided | undefined): Promise<void> {
+    const [term, before] = [this.#context.term(), this.versions.enforced];
+    if (term && before && after) await this.#failures.beforeRollbacks(term, { before, after, pins: this.records.pins });
   }
 
   async #note(decided: Decided | undefined, resolved: DesiredSet, signal: AbortSignal): Promise<void> {
@@ -300,6 +321,7 @@ export class SetParts {
       gate: (desired, signal) => this.dependencies.filter(desired, signal),
       beforeDeclared: async (desired, input) => {
         await context.store();
+        await this.#keepFailures(input && this.versions.decidedFor(input));
         await this.#announce(desired, input && this.versions.decidedFor(input));
         this.evidence.declaring(desired);
         await this.applySet?.declaring(desired);
@@ -321,6 +343,7 @@ export class SetParts {
       store: this.renders,
       signal: this.#context.signal,
       note: this.#context.note,
+      failures: this.#failures,
       names: this.names,
       live: liveObjects(this.engine, (): Decided | undefined => this.versions.enforced),
       render,

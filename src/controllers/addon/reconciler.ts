@@ -50,7 +50,7 @@ export interface AddonPorts {
   readonly admission: Pick<Source, "load">;
   readonly elector: LeaderElector;
   /** Whether the API server answered the last request; without it only failing writes tell. */
-  readonly health?: { readonly isAnswering: boolean };
+  readonly health?: { readonly isAnswering: boolean; readonly unansweredAt?: number | undefined };
   /** Counts what happens; default: nobody does. */
   readonly meter?: EngineMeter | undefined;
   /** Told that the loops go round; default: nobody is. */
@@ -293,6 +293,7 @@ export class AddonController {
     const state = decodeState(stored?.data[STATE_KEY]);
     if (state !== undefined) engine.remember(state);
     rollback.restore(state?.healthy);
+    loop.parts.stuckPods.restore(state?.statefulSets);
     if (state?.source !== undefined) evidence.remember(state.source);
     await loop.restore(stored, parseControl(await this.#read(this.#names.controlConfigMap, signal)));
     if (this.#options.isRemote === true) await evidence.look(signal);

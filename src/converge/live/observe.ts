@@ -26,7 +26,7 @@ import {
   refOf,
   trackingReliable,
 } from "../../object/index.ts";
-import { readinessOf, rolloutProgress } from "../../readiness/index.ts";
+import { podCounts, readinessOf, rolloutProgress } from "../../readiness/index.ts";
 import { staysHeadless } from "../actions/headless.ts";
 import { hasInstaller, needsTakeover } from "../actions/takeover.ts";
 import { type DesiredObject, placeMark, treeOnto, withBareDigest } from "../desired.ts";
@@ -207,6 +207,7 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
     drift: NO_DRIFT,
     unready,
     progress: unready === undefined ? undefined : rolloutProgress(object),
+    pods: podCounts(object),
   };
 }
 

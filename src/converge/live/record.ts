@@ -1,5 +1,5 @@
 import type { Digest, DriftedField, EmptyLeaves, ObjectRef, ResourceVersion, Uid } from "../../object/index.ts";
-import type { ReadinessKind } from "../../readiness/index.ts";
+import type { PodCounts, ReadinessKind } from "../../readiness/index.ts";
 
 /** Another field manager that manages an object. */
 export interface Keeper {
@@ -96,6 +96,8 @@ export interface LiveRecord {
   readonly unready: string | undefined;
   /** See `rolloutProgress`; only while it is not `Current`. */
   readonly progress?: number | undefined;
+  /** See `podCounts`. */
+  readonly pods?: PodCounts | undefined;
 }
 
 /** The API server's response to our last apply of an object: the state that counts as in sync. */

@@ -1,6 +1,7 @@
 import { systemClock } from "../../../src/async/index.ts";
 import { isKeelsonError } from "../../../src/errors/index.ts";
 import { createClient, type KubeClient, loadKubeconfig } from "../../../src/kube/index.ts";
+import type { ApiHealth } from "../../../src/setup/index.ts";
 import type { Plane } from "./embedded-plane.ts";
 
 /** An untyped live object. */
@@ -17,10 +18,19 @@ const PATCH_TYPES = {
 } as const;
 
 /** Connects to the plane as one of its users, or through a kubeconfig given whole. */
-export async function clientOf(plane: Plane, user = "keelson", kubeconfig?: string): Promise<KubeClient> {
+export async function clientOf(
+  plane: Plane,
+  user = "keelson",
+  kubeconfig?: string,
+  health?: ApiHealth,
+): Promise<KubeClient> {
   const flags = { kubeconfig: kubeconfig ?? plane.kubeconfigFor(user) };
   const config = await loadKubeconfig({ flags, env: {}, home: "/" });
-  return createClient({ config, clock: systemClock });
+  return createClient({
+    config,
+    clock: systemClock,
+    observer: { onRequest: ({ code, isAborted }) => (isAborted ? undefined : health?.note(code)) },
+  });
 }
 
 /** Makes requests as the administrator, by path, to act as other clients. */

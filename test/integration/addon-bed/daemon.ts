@@ -21,6 +21,7 @@ import type { JournalEntry, JournalState } from "../../../src/history/index.ts";
 import { createEventRecorder, type EventRecorder, type KubeClient } from "../../../src/kube/index.ts";
 import { alwaysLeader, type LeaderElector } from "../../../src/leader-election/index.ts";
 import { createLogger } from "../../../src/log/index.ts";
+import { ApiHealth } from "../../../src/setup/index.ts";
 import { DirectorySource, type Source } from "../../../src/source/index.ts";
 import { eventually } from "../../control-plane/index.ts";
 import { clientOf, type Live } from "./admin.ts";
@@ -72,7 +73,11 @@ export class Daemon {
   readonly #stop: AbortController = new AbortController();
   readonly #client: KubeClient;
 
-  constructor(client: KubeClient, path: string, options: DaemonOptions & { readonly admissionPath: string }) {
+  constructor(
+    client: KubeClient,
+    path: string,
+    options: DaemonOptions & { readonly admissionPath: string; readonly health: ApiHealth },
+  ) {
     this.#client = client;
     this.path = path;
     this.names = namesOf(options.set);
@@ -109,7 +114,7 @@ export class Daemon {
     const { recorder } = this;
     const journal = { append: (entry: Daemon["journal"][number]) => this.journal.push(entry), flush: () => {}, state };
     this.controller = new AddonController(
-      { client, clock: systemClock, log, recorder, source, admission, elector, journal },
+      { client, clock: systemClock, log, recorder, source, admission, elector, journal, health: options.health },
       settings,
     );
     this.ended = this.controller.run(this.#stop.signal);
@@ -216,7 +221,8 @@ const state: JournalState = {
 
 /** Starts one that ends with the test. */
 export async function startDaemon(plane: Plane, options: DaemonOptions): Promise<Daemon> {
-  const client = await clientOf(plane, "keelson", options.kubeconfig);
+  const health = new ApiHealth();
+  const client = await clientOf(plane, "keelson", options.kubeconfig, health);
   const root = mkdtempSync(join(tmpdir(), "keelson-addons-"));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const path = options.directory ?? join(root, "addons");
@@ -224,7 +230,7 @@ export async function startDaemon(plane: Plane, options: DaemonOptions): Promise
   writeInto(path, options.files ?? {});
   const admissionPath = join(root, "admission-controls");
   writeInto(admissionPath, options.admission ?? {});
-  const daemon = new Daemon(client, path, { ...options, admissionPath });
+  const daemon = new Daemon(client, path, { ...options, admissionPath, health });
   onTestFinished(() => daemon.stop());
   return daemon;
 }

@@ -67,18 +67,23 @@ export class RolloutCluster {
     await eventually(`Deployment ${name} is ${tag}`, async () => (await this.tag(name)) === tag, PATIENT);
   }
 
-  async keelson(set: string, ...args: string[]): Promise<Ran & { warnings: string }> {
-    const environment = {
-      KUBECONFIG: this.#plane().kubeconfigFor("keelson"),
-      KEELSON_HELM: PROGRAMS.helm,
-      KEELSON_SET: set,
-      KEELSON_PRUNE_SETTLE: "200ms",
-      KEELSON_STATE_DIR: folderOf(),
-      HOME: folderOf(),
-    };
-    const warnings: string[] = [];
-    const warn = (message: string, fields = {}) => void warnings.push(`${message} ${JSON.stringify(fields)}`);
-    const ran = await runCli(args, { environment, operations, log: { ...silentLogger, warn } });
-    return { ...ran, warnings: warnings.join("\n") };
+  keelson(set: string, ...args: string[]): ReturnType<typeof runKeelson> {
+    return runKeelson(this.#plane(), set, ...args);
   }
+}
+
+/** Runs a command for a set, in this process. */
+export async function runKeelson(plane: Plane, set: string, ...args: string[]): Promise<Ran & { warnings: string }> {
+  const environment = {
+    KUBECONFIG: plane.kubeconfigFor("keelson"),
+    KEELSON_HELM: PROGRAMS.helm,
+    KEELSON_SET: set,
+    KEELSON_PRUNE_SETTLE: "200ms",
+    KEELSON_STATE_DIR: folderOf(),
+    HOME: folderOf(),
+  };
+  const warnings: string[] = [];
+  const warn = (message: string, fields = {}) => void warnings.push(`${message} ${JSON.stringify(fields)}`);
+  const ran = await runCli(args, { environment, operations, log: { ...silentLogger, warn } });
+  return { ...ran, warnings: warnings.join("\n") };
 }

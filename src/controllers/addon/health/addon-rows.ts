@@ -37,9 +37,16 @@ export function rowsByAddon(engine: Pick<Engine, "objects">): ReadonlyMap<string
   return groups;
 }
 
-/** The most serious reason for which one of the objects is not applied or not ready. Drift does not count. */
-export function unreadyIn(rows: readonly DesiredRow[]): Unready | undefined {
-  const found = rows.flatMap((row) => unreadyObject(row) ?? []);
+/**
+ * The most serious reason for which one of the objects is not applied or not ready. Drift does not count.
+ *
+ * @param countsAsReady whether an applied object is ready although its status says otherwise
+ */
+export function unreadyIn(
+  rows: readonly DesiredRow[],
+  countsAsReady: (row: DesiredRow) => boolean = () => false,
+): Unready | undefined {
+  const found = rows.flatMap((row) => unreadyObject(row, countsAsReady) ?? []);
   return (
     found.find(({ isTemporary }) => !isTemporary) ?? found.find(({ ref }) => ref && workloadResource(ref)) ?? found[0]
   );
@@ -87,11 +94,12 @@ export interface SetView {
   readonly clock: Clock;
 }
 
-function isDesired(row: ObjectRow): row is DesiredRow {
+/** Whether a row is that of a desired object. */
+export function isDesired(row: ObjectRow): row is DesiredRow {
   return row.desired !== undefined;
 }
 
-function unreadyObject(row: DesiredRow): Unready | undefined {
+function unreadyObject(row: DesiredRow, countsAsReady: (row: DesiredRow) => boolean): Unready | undefined {
   const {
     desired: { ref, digest },
     live,
@@ -108,7 +116,7 @@ function unreadyObject(row: DesiredRow): Unready | undefined {
   if (decision.kind === "paused") return because("is paused and out of sync", false);
   if (decision.kind !== "converged" && live?.applied !== digest) return because("is not applied yet", false);
   const readiness = readinessIn(row) ?? "Current";
-  return readiness === "Current"
+  return readiness === "Current" || countsAsReady(row)
     ? undefined
     : because(`is not ready: ${live?.unready ?? "it does not exist"}`, readiness !== "Failed");
 }

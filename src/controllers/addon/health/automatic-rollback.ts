@@ -2,35 +2,34 @@ import { formatDuration } from "../../../async/index.ts";
 import type { Term } from "../../../controller/index.ts";
 import { type DesiredSet, type RemovalWait, secretsMaskOf } from "../../../converge/index.ts";
 import type { Logger } from "../../../log/index.ts";
-import type { Digest } from "../../../object/index.ts";
 import { equalJson } from "../../../object/index.ts";
 import { hasInvalidFiles } from "../candidates/pipeline.ts";
 import { addonsOfSnapshot } from "../candidates/rules.ts";
 import { writeAutomaticPin } from "../state/control-writes.ts";
 import type { SetNames } from "../state/identity.ts";
 import type { HealthyVersion, SavedState } from "../state/saved-state.ts";
-import { digestsOf, rejectedBy, versionsOf } from "../versions/digests.ts";
-import type { AddonRecords } from "../versions/records.ts";
-import type { DesiredRow, SetView, Unready } from "./addon-rows.ts";
-import { delayedAddons, isSettled, partlyHiddenAddons, rowsByAddon, unreadyIn } from "./addon-rows.ts";
+import { digestsOf, rejectedBy } from "../versions/digests.ts";
+import type { DesiredRow, Unready } from "./addon-rows.ts";
+import { delayedAddons, isSettled, partlyHiddenAddons, rowsByAddon } from "./addon-rows.ts";
+import { CrashWatch, type CrashWatchPorts } from "./crash-watch.ts";
 import { HealthTimer } from "./health-timer.ts";
 import { clusterOutage, podError } from "./rollback-requests.ts";
+import { UpgradeFacts, type UpgradeFactsPorts } from "./upgrade-facts.ts";
 
 /** What {@link AutomaticRollback} works with. */
-export interface AutomaticRollbackPorts extends SetView {
+export interface AutomaticRollbackPorts extends UpgradeFactsPorts, Pick<CrashWatchPorts, "health"> {
   readonly names: SetNames;
   readonly log: Logger;
-  readonly records: Pick<AddonRecords, "control">;
   /** The revision that has a desired set, once it is stored. */
   readonly revisionOf: (desired: DesiredSet) => number | undefined;
   /** Why this process rolls nothing back. */
   readonly refusal?: string | undefined;
   /** By add-on. It is part of the saved state, and its revisions are not deleted. */
   readonly healthy: Map<string, HealthyVersion>;
-  /** `--rollback-after`; 0 if only annotations switch it on. */
-  readonly defaultMs: number;
   /** Whether the API server responded to the last request. */
   readonly isAnswering: () => boolean;
+  /** The templates of these workloads are about to be rolled back. */
+  readonly onReject: (rows: readonly DesiredRow[]) => void;
   readonly onRollback: (addon: string, note: string) => void;
   /** The reports or the healthy versions have changed. */
   readonly onChange: () => void;
@@ -65,21 +64,26 @@ const MAX_CAUSE = 600;
 const MAX_FORMER_NAMES = 5;
 
 /**
- * Pins an add-on to its last healthy revision if an upgrade stays unhealthy. Only the healthy versions are stored: a new leader
- * cannot know whether there was an outage, so it starts every timer again.
+ * Pins an add-on to its last healthy revision if an upgrade stays unhealthy, or soon crashes in a loop. Only the healthy versions are
+ * stored: a new leader cannot know whether there was an outage, so it starts every timer again.
  */
 export class AutomaticRollback {
+  readonly facts: UpgradeFacts;
   readonly #ports: AutomaticRollbackPorts;
   readonly #timers: Map<string, HealthTimer> = new Map();
-  #versions: { readonly of: DesiredSet; readonly byAddon: ReadonlyMap<string, Digest> } | undefined;
+  readonly #crashes: CrashWatch;
   #reports: readonly UpgradeReport[] = [];
+  #warnings: readonly (readonly [addon: string, message: string])[] = [];
   #checked: { readonly at: number; readonly outage: string | undefined } | undefined;
   /** The healthy versions that a successor would find. Nothing that a rollback to them needs is deleted. */
   #stored: ReadonlyMap<string, HealthyVersion>;
 
   constructor(ports: AutomaticRollbackPorts) {
     this.#ports = ports;
+    this.facts = new UpgradeFacts(ports);
     this.#stored = new Map(ports.healthy);
+    this.#crashes = new CrashWatch(ports);
+    this.#crashes.noteOutage();
   }
 
   /** Whether it is switched on for any add-on, or was. */
@@ -100,17 +104,24 @@ export class AutomaticRollback {
 
   /** The revisions that this process or a successor may roll back to. */
   get revisions(): readonly number[] {
-    return [...this.#ports.healthy.values(), ...this.#stored.values()].map(({ revision }) => revision);
+    return [...this.#ports.healthy.values(), ...this.#stored.values()].flatMap(({ revision, previous }) =>
+      previous === undefined ? [revision] : [revision, previous.revision],
+    );
   }
 
   /** Whether {@link update} has to be called again even if nothing else happens. */
   get isDue(): boolean {
-    return this.isUsed && (this.#timers.size > 0 || !isSettled(this.#ports));
+    return this.isUsed && (this.#timers.size > 0 || this.#crashes.isDue || !isSettled(this.#ports));
   }
 
   /** The upgrades that are not known to be healthy yet. */
   get reports(): readonly UpgradeReport[] {
     return this.#reports;
+  }
+
+  /** The add-ons whose next upgrade is not protected, or only in part. */
+  get warnings(): readonly (readonly [addon: string, message: string])[] {
+    return this.#warnings;
   }
 
   /** A term begins. */
@@ -121,6 +132,7 @@ export class AutomaticRollback {
     this.#stored = new Map(stored);
     this.#timers.clear();
     this.#checked = undefined;
+    this.#crashes.noteOutage();
   }
 
   /** The saved state was written with these versions. */
@@ -135,7 +147,7 @@ export class AutomaticRollback {
     const { pipeline, healthy } = this.#ports;
     const isPlain = (addon: string): boolean => pipeline.current?.packages.some(({ name }) => name === addon) !== true;
     const suspects = of === undefined ? [...healthy.keys()].filter(isPlain) : [of];
-    const addon = suspects.find((name) => this.#isUpgraded(name) || this.#isUnstored(name));
+    const addon = suspects.find((name) => this.facts.isUpgraded(name) || this.#isUnstored(name));
     if (addon === undefined) return undefined;
     const report = this.#reports.find((each) => each.addon === addon);
     return {
@@ -149,13 +161,43 @@ export class AutomaticRollback {
     const { engine, pipeline, healthy, onChange } = this.#ports;
     const directory = pipeline.current;
     if (directory === undefined || !this.isUsed) return;
-    const before = [this.#reports, [...healthy]];
+    const before = [this.#reports, this.#warnings, [...healthy]];
+    const isAway = !engine.health.isSynced || !engine.health.isReachable || !this.#ports.isAnswering();
+    if (isAway) this.#crashes.noteOutage();
     if (!engine.health.isSynced) return this.#timers.clear();
     await this.#checkCluster(term);
+    if (!isAway) await this.#readPods(term);
     const upgrades = this.#observe();
     this.#reports = upgrades.map((upgrade) => this.#report(upgrade));
-    if (!equalJson(before, [this.#reports, [...healthy]])) onChange();
+    if (!equalJson(before, [this.#reports, this.#warnings, [...healthy]])) onChange();
     for (const upgrade of upgrades) await this.#rollBackIfDue(upgrade, term);
+  }
+
+  /** Reads the Pods that may explain an unready workload. A crash loop takes a version's health back. */
+  async #readPods(term: Term): Promise<void> {
+    const { engine, pods, healthy, clock } = this.#ports;
+    const rows = rowsByAddon(engine);
+    await Promise.all(
+      [...rows].map(([addon, own]) => {
+        const limit = this.facts.limitOf(addon);
+        if (limit === 0) return undefined;
+        const maxAgeMs = this.#timers.has(addon) ? Math.min(CHECK_MS, limit * CHECK_SHARE) : undefined;
+        return pods.read(this.facts.suspectsIn(addon, own), maxAgeMs);
+      }),
+    );
+    for (const [addon, crash] of await this.#crashes.crashes(rows)) {
+      const isBlamed = (): boolean =>
+        healthy.get(addon)?.version === this.facts.versionOf(addon) &&
+        !this.facts.isPinned(addon) &&
+        this.facts.limitOf(addon) > 0 &&
+        this.#suspensionOf(addon, rows.get(addon) ?? []) === undefined;
+      if (isBlamed()) await this.#check(term);
+      const current = healthy.get(addon);
+      if (current?.previous === undefined || !isBlamed()) continue;
+      const { until: _, ...previous } = current.previous;
+      healthy.set(addon, { ...previous, limitMs: current.limitMs, formerNames: current.formerNames });
+      this.#timers.set(addon, new HealthTimer(current.version, clock.monotonic(), crash));
+    }
   }
 
   #observe(): readonly Upgrade[] {
@@ -169,18 +211,23 @@ export class AutomaticRollback {
     const isRecorded = this.#ports.revisionOf(engine.desired) !== undefined;
     const hidden = current && partlyHiddenAddons(engine, current);
     for (const addon of this.#timers.keys())
-      if (!rows.has(addon) || this.#limitOf(addon) === 0) this.#timers.delete(addon);
+      if (!rows.has(addon) || this.facts.limitOf(addon) === 0) this.#timers.delete(addon);
     if (current !== undefined && isSettled(this.#ports) && !engine.desired.isEmpty)
       for (const addon of healthy.keys()) {
         const isOver = rows.has(addon)
-          ? this.#limitOf(addon) === 0 && !this.#isPinned(addon)
+          ? this.facts.limitOf(addon) === 0 && !this.facts.isPinned(addon)
           : !addonsOfSnapshot(current.snapshot, current.packages).has(addon);
         if (isOver && isRecorded && !hasInvalidFiles(addon, current) && !hidden?.has(addon)) healthy.delete(addon);
       }
 
-    return [...rows].flatMap(([addon, own]) =>
-      this.#limitOf(addon) === 0 ? [] : (this.#observeAddon(addon, own, hidden?.has(addon) !== true) ?? []),
+    const judged = [...rows].filter(([addon]) => this.facts.limitOf(addon) > 0);
+    const upgrades = judged.flatMap(
+      ([addon, own]) => this.#observeAddon(addon, own, hidden?.has(addon) !== true) ?? [],
     );
+    this.#warnings = judged.flatMap(([addon, own]) =>
+      this.facts.warningsOf(addon, own).map((text) => [addon, text] as const),
+    );
+    return upgrades;
   }
 
   /** A version stays healthy under another name, once a revision has it under that name. */
@@ -191,11 +238,12 @@ export class AutomaticRollback {
     for (const addon of rows.keys()) {
       const former = healthy.has(addon)
         ? undefined
-        : ended.find(([, { version }]) => version === this.#versionOf(addon));
+        : ended.find(([, { version }]) => version === this.facts.versionOf(addon));
       if (former !== undefined)
         healthy.set(addon, {
           ...former[1],
           revision,
+          previous: undefined,
           formerNames: [former[0], ...(former[1].formerNames ?? [])].slice(0, MAX_FORMER_NAMES),
         });
     }
@@ -203,64 +251,87 @@ export class AutomaticRollback {
 
   #observeAddon(addon: string, rows: readonly DesiredRow[], isComplete: boolean): Upgrade | undefined {
     const { engine, clock, revisionOf, healthy: all } = this.#ports;
-    const [now, limit, healthy, version = ""] = [
-      clock.monotonic(),
-      this.#limitOf(addon),
-      all.get(addon),
-      this.#versionOf(addon),
-    ];
-    const unready = unreadyIn(rows) ?? (healthy?.version === version ? undefined : this.#unfinishedIn(addon));
+    const [now, limit, version = ""] = [clock.monotonic(), this.facts.limitOf(addon), this.facts.versionOf(addon)];
+    const healthy = this.#dated(addon);
+    const unready =
+      this.facts.unreadyIn(addon, rows) ?? (healthy?.version === version ? undefined : this.facts.unfinishedIn(addon));
     const running = this.#timers.get(addon);
     const timer = running?.version === version ? running : new HealthTimer(version, now);
     timer.observe(rows, unready === undefined, now);
-    if (this.#isPinned(addon)) timer.restart(now);
+    if (this.facts.isPinned(addon) || this.facts.excuseOf(addon, rows) !== undefined) timer.restart(now);
     this.#timers.delete(addon);
     const revision = revisionOf(engine.desired);
-    const names = healthy?.formerNames && { formerNames: healthy.formerNames };
+    const common = (): Omit<HealthyVersion, "revision"> => ({
+      version,
+      limitMs: limit,
+      formerNames: healthy?.formerNames,
+      templates: this.#crashes.templatesOf(rows),
+    });
     if (unready === undefined && healthy?.version === version)
       all.set(addon, {
-        version,
-        limitMs: limit,
+        ...common(),
         revision: revision ?? healthy.revision,
-        ...names,
-        ...this.#keyOf(addon, healthy),
+        previous: healthy.previous,
+        ...this.facts.keyOf(addon, healthy),
       });
     else if (isComplete && timer.isStable(limit, now) && revision !== undefined && isSettled(this.#ports))
-      all.set(addon, { version, limitMs: limit, revision, ...names, ...this.#keyOf(addon) });
+      all.set(addon, {
+        ...common(),
+        revision,
+        previous: this.#previousOf(addon, rows, timer),
+        ...this.facts.keyOf(addon),
+      });
     // A version that has become unhealthy by itself is nothing to go back to.
     else if (healthy?.version === version && timer.isExpired(limit, now)) all.delete(addon);
     else if (healthy !== undefined || unready === undefined) this.#timers.set(addon, timer);
-    return healthy !== undefined && this.#isUpgraded(addon) ? { addon, timer, healthy, unready, rows } : undefined;
+    return healthy !== undefined && this.facts.isUpgraded(addon) ? { addon, timer, healthy, unready, rows } : undefined;
   }
 
-  #report({ addon, healthy: { revision }, unready, rows }: Upgrade): UpgradeReport {
-    const suspended = this.#suspensionOf(addon, rows);
+  /** The healthy version, after noting when an upgrade has replaced it, and without a previous version whose time is over. */
+  #dated(addon: string): HealthyVersion | undefined {
+    const { healthy, clock } = this.#ports;
+    const before = healthy.get(addon);
+    if (before === undefined) return undefined;
+    const isWatched = before.version === this.facts.versionOf(addon) && !this.facts.isPinned(addon);
+    const dated = {
+      ...before,
+      leftAt: this.facts.isUpgraded(addon) ? this.facts.lostBy(addon) : undefined,
+      previous: isWatched && clock.now() < (before.previous?.until ?? 0) ? before.previous : undefined,
+    };
+    healthy.set(addon, dated);
+    return dated;
+  }
+
+  /** What an upgrade that has just become healthy returns to if its changed Pods crash. */
+  #previousOf(addon: string, rows: readonly DesiredRow[], timer: HealthTimer): HealthyVersion["previous"] {
+    const { healthy, clock } = this.#ports;
+    const [before, remainingMs] = [healthy.get(addon), timer.appliedAt + this.facts.limitOf(addon) - clock.monotonic()];
+    if (before === undefined || !this.facts.isUpgraded(addon) || remainingMs <= 0) return undefined;
+    const { version, revision, key, templates, leftAt } = before;
+    if (!rows.some((row) => this.#crashes.isChanged(row, templates))) return undefined;
+    return { version, revision, key, templates, leftAt, until: Math.round(clock.now() + remainingMs) };
+  }
+
+  #report({ addon, healthy: { revision }, unready, rows, timer }: Upgrade): UpgradeReport {
+    const excuse = timer.crash === undefined ? this.facts.excuseOf(addon, rows) : undefined;
+    const suspended = this.#suspensionOf(addon, rows) ?? (excuse?.isPassing === false ? excuse.reason : undefined);
+    const reason = timer.crash ?? unready?.reason;
     return {
       addon,
       revision,
-      rollbackAfter: formatDuration(this.#limitOf(addon)),
-      ...(unready && { reason: unready.reason.slice(0, MAX_CAUSE) }),
+      rollbackAfter: formatDuration(this.facts.limitOf(addon)),
+      ...(reason && { reason: reason.slice(0, MAX_CAUSE) }),
       ...(suspended && { suspended }),
     };
   }
 
   /** Why the time of an upgrade is not running. */
   #suspensionOf(addon: string, rows: readonly DesiredRow[]): string | undefined {
-    const {
-      engine,
-      pipeline: { current },
-      records,
-      enforced,
-      refusal,
-      isAnswering,
-    } = this.#ports;
+    const { engine, enforced, isAnswering } = this.#ports;
     const { stage } = enforced()?.decisions.of(addon) ?? {};
     if (stage === "lagging") return "this node does not have the upgrade's files";
     if (stage === "control-error") return "a control entry has an error";
-    const rejected = records.control.rejected?.get(addon)?.rejected;
-    const digests = current && rejected && digestsOf(addon, current);
-    if (digests && rejectedBy(digests, this.#ports.healthy.get(addon)).some((each) => rejected?.includes(each)))
-      return "this version was rolled back once already";
+    const refusal = this.facts.retryOf(addon) ?? this.#ports.refusal;
     if (refusal !== undefined) return refusal;
     if (rows.some(({ pausedUntil }) => pausedUntil !== undefined)) return "it is paused";
     if (delayedAddons(engine.desired).has(addon)) return "it waits for a dependency";
@@ -274,7 +345,7 @@ export class AutomaticRollback {
         reason !== undefined && (suspended === undefined || suspended === this.#checked?.outage),
     );
     if (this.#reports.length === 0) this.#checked = undefined;
-    const everyMs = Math.min(CHECK_MS, ...running.map(({ addon }) => this.#limitOf(addon) * CHECK_SHARE));
+    const everyMs = Math.min(CHECK_MS, ...running.map(({ addon }) => this.facts.limitOf(addon) * CHECK_SHARE));
     if (running.length > 0 && clock.monotonic() >= (this.#checked?.at ?? Number.NEGATIVE_INFINITY) + everyMs)
       await this.#check(term);
   }
@@ -285,31 +356,43 @@ export class AutomaticRollback {
     if (outage !== undefined && this.#checked?.outage === undefined)
       this.#ports.log.warn("Automatic rollback is suspended: {reason}", { reason: outage });
     // The outage may have lasted until now.
+    if (outage !== undefined) this.#crashes.noteOutage();
     if (this.#checked?.outage !== undefined) for (const timer of this.#timers.values()) timer.restart(at);
     this.#checked = { outage, at };
   }
 
   async #rollBackIfDue({ addon, timer, healthy, unready, rows }: Upgrade, term: Term): Promise<void> {
     const { revision } = healthy;
-    const { engine, pipeline, clock, names, onRollback } = this.#ports;
-    const limit = this.#limitOf(addon);
+    const { engine, pipeline, clock, names, pods, onReject, onRollback } = this.#ports;
+    const limit = this.facts.limitOf(addon);
     const isDue = (): boolean => {
-      if (this.#suspensionOf(addon, rows) !== undefined) timer.restart(clock.monotonic());
-      return timer.isExpired(limit, clock.monotonic());
+      const isSuspended = this.#suspensionOf(addon, rows) !== undefined;
+      if (isSuspended) timer.restart(clock.monotonic());
+      // A successor that still finds the crashed version stored as healthy would end the pin.
+      return !isSuspended && !this.#isUnstored(addon) && timer.isExpired(limit, clock.monotonic());
     };
-    if (!isDue() || unready === undefined) return;
-    const [detail] = await Promise.all([podError(term, unready.ref), this.#check(term)]);
+    if (!isDue()) return;
+    const [detail] = await Promise.all([
+      timer.crash === undefined ? podError(term, unready?.ref) : undefined,
+      this.#check(term),
+      pods.read(this.facts.suspectsIn(addon, rows), 0),
+    ]);
     // The files or the cluster may have changed during these requests.
     const isSame =
       this.#observe().some((each) => each.timer === timer) &&
       engine.desired.snapshot === pipeline.current?.snapshot.sequence;
     const digests = pipeline.current && digestsOf(addon, pipeline.current);
     if (!isSame || !isDue() || digests === undefined) return;
-    const cause = [unready.reason, detail === undefined ? [] : secretsMaskOf(engine.desired)(detail)]
+    const cause = [
+      timer.crash ?? unready?.reason ?? [],
+      detail === undefined ? [] : secretsMaskOf(engine.desired)(detail),
+    ]
       .flat()
       .join("; ")
       .slice(0, MAX_CAUSE);
-    const reason = `the upgrade was not healthy after ${formatDuration(limit)}: ${cause}`;
+    const what = timer.crash === undefined ? "was not healthy after" : "crashed within";
+    const reason = `the upgrade ${what} ${formatDuration(limit)}: ${cause}`;
+    onReject(rows.filter((row) => this.#crashes.isChanged(row, healthy.templates)));
     if (
       await writeAutomaticPin(term, names, {
         addon,
@@ -322,58 +405,11 @@ export class AutomaticRollback {
       })
     )
       onRollback(addon, `rolled back to revision ${revision}: ${reason}`);
-    timer.restart(clock.monotonic());
-  }
-
-  /** The key of the input that runs. A revision has that of the `same` healthy version, if any. */
-  #keyOf(addon: string, same?: HealthyVersion): Pick<HealthyVersion, "key"> {
-    const { directory, decisions } = this.#ports.enforced() ?? {};
-    const isSource = decisions?.of(addon).version.kind === "source";
-    const key = isSource ? directory?.packages.find(({ name }) => name === addon)?.keys?.rendered : same?.key;
-    return key === undefined ? {} : { key };
-  }
-
-  /** What an add-on whose objects are ready still has to do. */
-  #unfinishedIn(addon: string): Unready | undefined {
-    const { engine, enforced } = this.#ports;
-    const { stage, message } = enforced()?.directory.packages.find(({ name }) => name === addon) ?? {};
-    if (stage?.startsWith("post-") && message !== undefined) return { reason: message, isTemporary: true };
-    return delayedAddons(engine.desired).has(addon)
-      ? { reason: "a part of it is not applied yet", isTemporary: true }
-      : undefined;
-  }
-
-  #isUpgraded(addon: string): boolean {
-    const healthy = this.#ports.healthy.get(addon);
-    if (healthy === undefined || this.#limitOf(addon) === 0 || this.#isPinned(addon)) return false;
-    return (this.#versionOf(addon) ?? healthy.version) !== healthy.version;
+    this.#timers.set(addon, new HealthTimer(timer.version, clock.monotonic()));
   }
 
   #isUnstored(addon: string): boolean {
     const [stored, healthy] = [this.#stored.get(addon), this.#ports.healthy.get(addon)];
     return stored !== undefined && healthy !== undefined && stored.version !== healthy.version;
-  }
-
-  #isPinned(addon: string): boolean {
-    const { stage, version } = this.#ports.enforced()?.decisions.of(addon) ?? {};
-    return version !== undefined && version.kind !== "source" && stage !== "lagging";
-  }
-
-  #limitOf(addon: string): number {
-    const {
-      pipeline: { current },
-      healthy,
-      defaultMs,
-    } = this.#ports;
-    const written = current?.rules.rollbackAfter.get(addon);
-    // An invalid file may be the one with the annotation.
-    const isUnknown = written === undefined && current !== undefined && hasInvalidFiles(addon, current);
-    return (isUnknown ? healthy.get(addon)?.limitMs : written) ?? defaultMs;
-  }
-
-  #versionOf(addon: string): Digest | undefined {
-    const { desired } = this.#ports.engine;
-    if (this.#versions?.of !== desired) this.#versions = { of: desired, byAddon: versionsOf(desired.objects.values()) };
-    return this.#versions.byAddon.get(addon);
   }
 }

@@ -1,4 +1,4 @@
-import type { DesiredSet, Engine, ObjectRow } from "../../../converge/index.ts";
+import type { DesiredSet, ObjectRow } from "../../../converge/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import type { Digest, ObjectRef } from "../../../object/index.ts";
 import { AFTER_ANNOTATION, equalJson } from "../../../object/index.ts";
@@ -12,10 +12,12 @@ import { delayedAddons, isSettled, partlyHiddenAddons, rowsByAddon, unreadyIn } 
 import type { DependencyMemory } from "./dependency-memory.ts";
 import type { ObjectGatePorts } from "./object-gate.ts";
 import { ObjectGate } from "./object-gate.ts";
+import { mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 
 /** What {@link Dependencies} work with. */
 export interface DependenciesPorts extends SetView, ObjectGatePorts {
   readonly memory: DependencyMemory;
+  readonly pods: PodReader;
   readonly log: Logger;
   /** A wait began, ended or has another reason. */
   readonly onChange: () => void;
@@ -45,6 +47,9 @@ interface Waiter {
 }
 
 type Wait = Waiter & { readonly why: Unready };
+
+/** A node may be lost, or return, without a change in the status of the workloads that run on it. */
+const NODES_EVERY_MS = 15_000;
 
 const UNSETTLED: Unready = { reason: "the directory has only just changed", isTemporary: true };
 
@@ -120,15 +125,17 @@ export class Dependencies {
 
   /** Releases what need not wait any longer. Resolves to whether anything was released. */
   async update(): Promise<boolean> {
-    const { engine, pipeline, memory } = this.#ports;
+    const { engine, pipeline, memory, pods } = this.#ports;
+    if (!this.isUsed || !engine.health.isSynced) return false;
+    await this.#readAwaitedPods();
     const directory = pipeline.current;
-    if (directory === undefined || !this.isUsed || !engine.health.isSynced) return false;
+    if (directory === undefined) return false;
     const isQuiet = isSettled(this.#ports);
     if (isQuiet) memory.take(directory, engine.desired, this.#remaining());
     const waiters = this.#waiters(directory);
     const decisions = this.#ports.enforced()?.decisions;
     const unreadyAddon =
-      waiters.length > 0 && decisions ? readinessOfAddons(engine, directory, decisions) : () => undefined;
+      waiters.length > 0 && decisions ? readinessOfAddons({ engine, pods }, directory, decisions) : () => undefined;
     const judged = waiters.map((waiter) => {
       const { error, after } = waiter.dependency;
       const why = error === undefined ? after.map(unreadyAddon).find(Boolean) : { reason: error, isTemporary: false };
@@ -145,6 +152,14 @@ export class Dependencies {
     await pipeline.update();
     this.#ports.onChange();
     return free.length > 0;
+  }
+
+  async #readAwaitedPods(): Promise<void> {
+    const { engine, pipeline, pods } = this.#ports;
+    const waiters = pipeline.current === undefined ? [] : this.#waiters(pipeline.current);
+    if (waiters.length === 0) return;
+    const [rows, awaited] = [rowsByAddon(engine), new Set(waiters.flatMap(({ dependency }) => dependency.after))];
+    await pods.read([...awaited].flatMap((addon) => rows.get(addon) ?? []).filter(mayOnlyLackNodes), NODES_EVERY_MS);
   }
 
   #restore(state: DependenciesState | undefined): void {
@@ -207,7 +222,7 @@ function describeError(view: AddonSnapshot["packages"][number] | undefined): str
 
 /** Looks up why an add-on is not in sync and ready. Its prunes do not count: they may wait for the dependent. */
 function readinessOfAddons(
-  engine: Engine,
+  { engine, pods }: Pick<DependenciesPorts, "engine" | "pods">,
   directory: AddonSnapshot,
   decisions: Decisions,
 ): (addon: string) => Unready | undefined {
@@ -224,7 +239,8 @@ function readinessOfAddons(
     if (isUnderWay({ stage })) return because(`is ${reason ?? "being rendered"}`, true);
     if (version.kind !== "source") return because("is rolled back");
     if (view === undefined && own.length === 0) return because("declares no object");
-    return unreadyIn(own) ?? (own.some(hasDrifted) ? because("has drifted", true) : undefined);
+    const unready = unreadyIn(own, (row) => pods.ignoredNodes(row).length > 0);
+    return unready ?? (own.some(hasDrifted) ? because("has drifted", true) : undefined);
   };
 }
 

@@ -5,22 +5,34 @@ import type { DesiredRow } from "./addon-rows.ts";
 const STABLE_SHARE = 0.2;
 const STABLE_MS = 10_000;
 
+/** For how long a version must be ready to be healthy, given its rollback time. */
+export function stableMsOf(limitMs: number): number {
+  return Math.min(STABLE_MS, limitMs * STABLE_SHARE);
+}
+
 /** Measures for how long one version of an add-on has been healthy, or has made no progress. Times are monotonic milliseconds. */
 export class HealthTimer {
   readonly version: Digest;
+  /** The crash loop that has ended the health of this version. It is never healthy again, and its time is over. */
+  readonly crash: string | undefined;
   /** The furthest that each object has come. A Pod that crashes and restarts comes no further. */
   readonly #furthest: Map<string, number> = new Map();
   #progressAt: number;
+  #appliedAt: number;
   #healthySince: number | undefined;
 
-  constructor(version: Digest, now: number) {
+  constructor(version: Digest, now: number, crash?: string) {
     this.version = version;
+    this.crash = crash;
+    this.#appliedAt = now;
     this.#progressAt = now;
   }
 
   /** Takes the current state of the add-on's objects. */
   observe(rows: readonly DesiredRow[], isHealthy: boolean, now: number): void {
-    this.#healthySince = isHealthy ? (this.#healthySince ?? now) : undefined;
+    this.#healthySince = isHealthy && this.crash === undefined ? (this.#healthySince ?? now) : undefined;
+    if (rows.some(({ desired, live, decision }) => live?.applied !== desired.digest && decision.kind !== "converged"))
+      this.#appliedAt = now;
     for (const { key, desired, live } of rows) {
       if (live?.applied !== desired.digest) continue;
       const reached =
@@ -36,15 +48,20 @@ export class HealthTimer {
     this.#progressAt = now;
   }
 
+  /** When the last of its objects was applied. */
+  get appliedAt(): number {
+    return this.#appliedAt;
+  }
+
   get isHealthy(): boolean {
     return this.#healthySince !== undefined;
   }
 
   isStable(limitMs: number, now: number): boolean {
-    return this.#healthySince !== undefined && now - this.#healthySince >= Math.min(STABLE_MS, limitMs * STABLE_SHARE);
+    return this.#healthySince !== undefined && now - this.#healthySince >= stableMsOf(limitMs);
   }
 
   isExpired(limitMs: number, now: number): boolean {
-    return this.#healthySince === undefined && now - this.#progressAt >= limitMs;
+    return this.#healthySince === undefined && (this.crash !== undefined || now - this.#progressAt >= limitMs);
   }
 }

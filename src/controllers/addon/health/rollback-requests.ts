@@ -3,12 +3,11 @@
 import { throwIfAborted, withTimeout } from "../../../async/index.ts";
 import type { Term } from "../../../controller/index.ts";
 import { isKeelsonError, messageOf } from "../../../errors/index.ts";
-import { defineResource } from "../../../kube/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
 import { conditionOf } from "../../../readiness/index.ts";
 import { readUnreadyCause } from "./unready-cause.ts";
+import { NODES } from "./workload-pods.ts";
 
-const NODES = defineResource("v1", "Node", "nodes", { namespaced: false });
 /** The first page has a ready node, as a rule. */
 const NODES_PER_PAGE = 10;
 const WITHIN_MS = 10_000;

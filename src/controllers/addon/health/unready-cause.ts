@@ -20,11 +20,11 @@ export async function readUnreadyCause(
   const pods = await ifAllowed(podsOf(client, workload, signal));
   const next = readsEventsAndLogs ? nextEvidence({ workload, pods }) : undefined;
   const more = next === undefined ? {} : await ifAllowed(readEvidence(client, next, signal));
-  return whyUnready({ workload, pods, ...more });
+  return whyUnready({ workload, pods, ...more, hidesOutput: !readsEventsAndLogs });
 }
 
 /** A request that is forbidden or fails only makes the explanation shorter. */
-async function ifAllowed<T>(answer: Promise<T>): Promise<T | undefined> {
+export async function ifAllowed<T>(answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;
   } catch (error) {

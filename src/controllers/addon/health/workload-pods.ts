@@ -8,7 +8,10 @@ import {
 import { withoutCredentials } from "../../../log/index.ts";
 import { fieldOf, type GroupKind, groupKindKey, type KubeObject } from "../../../object/index.ts";
 
-const PODS = defineResource("v1", "Pod", "pods");
+/** Every API server has these resources, so they need no discovery. */
+export const PODS: ApiResource = defineResource("v1", "Pod", "pods");
+export const NODES: ApiResource = defineResource("v1", "Node", "nodes", { namespaced: false });
+export const CONTROLLER_REVISIONS: ApiResource = defineResource("apps/v1", "ControllerRevision", "controllerrevisions");
 const EVENTS = defineResource("v1", "Event", "events");
 const REPLICA_SETS = defineResource("apps/v1", "ReplicaSet", "replicasets");
 
@@ -39,6 +42,29 @@ export async function podsOf(
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
   return workload.kind === "Pod" ? [workload] : selected(client, PODS, { workload, signal });
+}
+
+/** All objects of a kind that a workload controls, each reduced by `project`. */
+export async function allControlledBy<T>(
+  client: KubeClient,
+  {
+    resource,
+    workload,
+    signal,
+  }: { readonly resource: ApiResource; readonly workload: KubeObject; readonly signal: AbortSignal },
+  project: (object: KubeObject) => T,
+): Promise<readonly T[]> {
+  const labelSelector = selectorText(fieldOf(workload.spec, "selector"));
+  if (labelSelector === "") return [];
+  const found: T[] = [];
+  for await (const { objects } of client.list(resource, {
+    namespace: workload.metadata.namespace,
+    labelSelector,
+    signal,
+    once: true,
+  }))
+    found.push(...objects.filter((object) => isControlledBy(object, workload)).map(project));
+  return found;
 }
 
 /** The ReplicaSets of a Deployment, which make its Pods. */

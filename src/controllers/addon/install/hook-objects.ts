@@ -13,6 +13,7 @@ import {
   MODE_LABEL,
   stringifyJson,
 } from "../../../object/index.ts";
+import type { ExitWatch } from "../health/failure-keeper.ts";
 import { type HookOutcome, hasSucceeded, type Place, untilOutcome } from "./hook-progress.ts";
 
 /** Names the attempt that created a hook object, so that a new leader recognises it. */
@@ -42,6 +43,9 @@ export interface HookContext extends HookWriter {
   readonly isSuperseded: () => boolean;
 }
 
+/** Starts to keep the exits of a Job's or Pod's containers. */
+export type WatchExits = (object: KubeObject) => ExitWatch;
+
 interface Found extends Place {
   readonly live: KubeObject | undefined;
 }
@@ -54,7 +58,7 @@ interface Found extends Place {
 export async function runHook(
   hook: ManifestObject,
   earlier: readonly ManifestObject[],
-  context: HookContext,
+  context: HookContext & { readonly watchExits: WatchExits },
 ): Promise<HookOutcome> {
   const { run, isSuperseded } = context;
   const found = await find(hook, context).catch((error: unknown) => {
@@ -67,14 +71,29 @@ export async function runHook(
   if (existing === undefined && run.failures > 0) await restore(earlier, context);
   const live = existing ?? (await start(hook, found, context));
   if (!isAwaited(hook)) return { kind: "succeeded" };
-  const outcome = await untilOutcome(found, live, { ...context, pod: run.pod });
+  const exits = context.watchExits(live);
+  const outcome = await untilOutcome(found, live, { ...context, pod: run.pod }).catch(async (error: unknown) => {
+    await exits.end(false);
+    throw error;
+  });
+  const exit = await exits.end(outcome.kind === "failed");
   if (outcome.kind === "superseded") await remove(await find(hook, context), context);
   if (outcome.kind === "succeeded") note({ ...found, live }, { action: "hook", result: "succeeded" }, context);
   if (outcome.kind !== "failed") return outcome;
   const error = { code: "Refused", message: outcome.why };
   note({ ...found, live }, { action: "hook", result: "failed", error }, context);
+  const why = exit === undefined ? outcome.why : `${outcome.why} (${exit.message})`;
+  if (exit?.log !== undefined) return { ...outcome, why, isKept: true };
   const logs = `kubectl logs -n ${found.target.namespace} ${hook.kind.toLowerCase()}/${hook.name}`;
-  return policiesOf(hook).includes("hook-failed") ? outcome : { ...outcome, why: `${outcome.why}; see ${logs}` };
+  return { ...outcome, why: keepsPod(hook) ? `${why}; see ${logs}` : why };
+}
+
+/** Whether a failed hook's Pod stays. The Job controller deletes those that still run. */
+function keepsPod(hook: ManifestObject): boolean {
+  const { spec } = treeOf(hook);
+  const restarts = fieldOf(fieldOf(fieldOf(spec, "template"), "spec"), "restartPolicy") === "OnFailure";
+  const isStopped = hook.kind === "Job" && (restarts || fieldOf(spec, "activeDeadlineSeconds") !== undefined);
+  return !isStopped && !expires(hook) && !policiesOf(hook).includes("hook-failed");
 }
 
 /** Deletes the objects that this run created for hooks with the given delete policy, last first. */

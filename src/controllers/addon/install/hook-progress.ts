@@ -14,7 +14,7 @@ const PODS_MS = { first: 2_000, last: 30_000 } as const;
 /** How a hook ended, or what has become of its Pod. */
 export type HookOutcome =
   | { readonly kind: "succeeded" | "superseded" }
-  | { readonly kind: "failed"; readonly why: string }
+  | { readonly kind: "failed"; readonly why: string; readonly isKept?: boolean }
   | { readonly kind: "pod"; readonly pod: HookRun["pod"] };
 
 /** The object of a hook. */

@@ -7,7 +7,8 @@ import type { HookRef, HookRun, PackageRecord, Render } from "../../../history/i
 import type { Logger } from "../../../log/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { groupVersionKindOf, holdsData } from "../../../object/index.ts";
-import { deleteHooks, type HookWriter, leaveHooks, releaseHooks, runHook } from "./hook-objects.ts";
+import type { FailureKeeper } from "../health/failure-keeper.ts";
+import { deleteHooks, type HookWriter, leaveHooks, releaseHooks, runHook, type WatchExits } from "./hook-objects.ts";
 import { withInterrupted } from "./kept-versions.ts";
 import type { LiveObjects } from "./live-objects.ts";
 import { isSuperseded, keepsRender, type Situation } from "./next-step.ts";
@@ -40,6 +41,7 @@ export interface HookPorts {
   readonly manager: string;
   /** Appends to the journal. */
   readonly note: HookWriter["note"];
+  readonly failures: Pick<FailureKeeper, "watchHook">;
   readonly situation: () => Situation;
   /** Whether another package has a hook of this name too. */
   readonly isSharedHook: (ref: HookRef) => boolean;
@@ -65,14 +67,16 @@ export async function advanceHooks(record: PackageRecord, run: HookRun, step: Ho
   // Drift repair has to yield first.
   if (hook !== undefined && run.startedAt === undefined && !context.isSuperseded())
     return save(withStart(record, run, clock.now()));
-  const outcome = hook === undefined ? undefined : await runHook(hook, earlier, context);
+  const attempt = { addon: record.name, hook: describeHook(record, run), id: `${run.id} ${run.done} ${run.failures}` };
+  const watchExits: WatchExits = (object) => step.failures.watchHook({ ...attempt, object }, step);
+  const outcome = hook === undefined ? undefined : await runHook(hook, earlier, { ...context, watchExits });
   if (outcome?.kind === "pod") return save({ ...record, run: { ...run, pod: outcome.pod } });
   if (outcome?.kind === "succeeded") {
     log.info("Package {package}: {event}", { package: record.name, event: `${describeHook(record, run)} succeeded` });
     return save({ ...record, run: { ...newRun(run.id, run.event), done: run.done + 1, startedAt: clock.now() } });
   }
   if (outcome?.kind === "failed") {
-    const message = `${describeHook(record, run)} failed: ${outcome.why}`;
+    const message = `${describeHook(record, run)} failed: ${outcome.why}${outcome.isKept ? `; for its log, see keelson status ${record.name}` : ""}`;
     if (isRemoval(run)) log.error("Package {package}: {event}", { package: record.name, event: message });
     await save({ ...record, run: afterFailure(run, { message, retry: situation().requests.retry }, clock.now()) });
     await deleteHooks(hooks.slice(run.done, run.done + 1), "hook-failed", context);

@@ -40,6 +40,7 @@ export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "sign
   readonly log: Logger;
   readonly live: LiveObjects;
   readonly note: HookPorts["note"];
+  readonly failures: HookPorts["failures"];
   readonly render: RenderSettings;
   readonly overridden: InstallerPorts["overridden"];
   readonly intervalMs: number | undefined;

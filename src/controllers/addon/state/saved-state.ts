@@ -17,6 +17,7 @@ export interface SavedState extends EngineState {
   readonly source?: SourceState;
   readonly healthy?: readonly (readonly [addon: string, HealthyVersion])[] | undefined;
   readonly dependencies?: DependenciesState | undefined;
+  readonly statefulSets?: readonly StatefulSetState[] | undefined;
 }
 
 /** Stands in for the name of a source in state that was stored before sources had names. */
@@ -65,6 +66,22 @@ export interface HealthyVersion {
   readonly formerNames?: readonly string[] | undefined;
   /** Its rollback time. */
   readonly limitMs: number;
+  /** The digests of its Pod templates. Earlier releases stored none. */
+  readonly templates?: readonly string[] | undefined;
+  /** When an upgrade replaced it, in milliseconds since the epoch. */
+  readonly leftAt?: number | undefined;
+  /** The version before it, to which a crash loop rolls back until the time `until`. */
+  readonly previous?:
+    | (Pick<HealthyVersion, "version" | "revision" | "key" | "templates" | "leftAt"> & { readonly until: number })
+    | undefined;
+}
+
+/** Which revisions of a StatefulSet were healthy, and which were rejected or never healthy. Oldest first. */
+export interface StatefulSetState {
+  readonly key: string;
+  readonly uid: string;
+  readonly healthy: readonly string[];
+  readonly failed: readonly string[];
 }
 
 /**
@@ -109,6 +126,17 @@ export function decodeState(text: string | undefined): SavedState | undefined {
 const TEXTS = v.array(v.string());
 const INTEGER = v.pipe(v.number(), v.integer());
 const FLAG = v.exactOptional(v.boolean());
+const VERSION = {
+  version: v.string(),
+  revision: INTEGER,
+  templates: v.optional(TEXTS),
+  leftAt: v.optional(v.number()),
+};
+const HEALTHY = v.object({
+  ...VERSION,
+  limitMs: v.number(),
+  previous: v.optional(v.object({ ...VERSION, until: v.number() })),
+});
 
 /** Only checks: fields that it does not know are kept. */
 const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
@@ -118,9 +146,8 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
   passedOver: v.exactOptional(TEXTS),
   verified: v.exactOptional(TEXTS),
   isSearched: FLAG,
-  healthy: v.optional(
-    v.array(v.tuple([v.string(), v.object({ version: v.string(), revision: INTEGER, limitMs: v.number() })])),
-  ),
+  healthy: v.optional(v.array(v.tuple([v.string(), HEALTHY]))),
+  statefulSets: v.optional(v.array(v.object({ key: v.string(), uid: v.string(), healthy: TEXTS, failed: TEXTS }))),
   dependencies: v.optional(
     v.object({
       order: v.array(v.object({ addon: v.string(), after: TEXTS, keys: TEXTS })),

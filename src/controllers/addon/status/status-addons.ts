@@ -27,6 +27,8 @@ export interface AddonsInput {
   readonly delayed?: ReadonlySet<string>;
   readonly dependencies?: readonly DependencyReport[];
   readonly upgrades?: readonly UpgradeReport[];
+  /** In addition to those of packages. */
+  readonly warnings?: readonly (readonly [addon: string, message: string])[] | undefined;
 }
 
 type Part = Pick<FileStatus, "state" | "objects" | "converged" | "ready"> & {
@@ -58,6 +60,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
   for (const [name, part] of [...unmanagedParts(input), ...emptyParts(input)]) add(name, part);
   for (const [name, own] of parts) if (decisions.of(name).stage === "control-error") own.push(outOfSync("failed"));
   const rows = rowsByAddon(known);
+  const warned = warningsByAddon(input);
   return [...parts]
     .sort(([a], [b]) => compareText(a, b))
     .map(([name, own]): AddonStatus => {
@@ -67,7 +70,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
       const state = byUrgency(own)[0]?.state ?? "ready";
       const asDeclared =
         engine.isSynced && converged === objects && state !== "broken" && !own.some(({ isOutOfSync }) => isOutOfSync);
-      const { warnings = [] } = packages.find((each) => each.name === name) ?? {};
+      const warnings = warned.get(name) ?? [];
       const held = own.filter((part) => part.isHeld).length;
       const declaring = [...(input.moves ?? [])].flatMap(([{ manifest }, move]) =>
         move.addon === name ? addonOf(manifest) : [],
@@ -91,6 +94,12 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         ...(warnings.length === 0 ? {} : { warnings }),
       };
     });
+}
+
+function warningsByAddon({ packages, warnings = [] }: AddonsInput): ReadonlyMap<string, readonly string[]> {
+  const all = new Map(packages.map(({ name, warnings: own = [] }) => [name, own]));
+  for (const [name, message] of warnings) all.set(name, [...(all.get(name) ?? []), message]);
+  return all;
 }
 
 /** Which version of an add-on is active, and why. */

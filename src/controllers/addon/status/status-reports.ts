@@ -1,3 +1,4 @@
+import type { PodFailure } from "../../../history/index.ts";
 import type { Artifact } from "../../../manifest/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
@@ -261,6 +262,8 @@ export interface AddonStatus extends Addon {
   readonly pending?: true;
   /** The hook that it waits for. */
   readonly hook?: ObjectRef;
+  /** How the Pods of its failed hook, or of the version that was rolled back, have ended. Never stored: the reader looks them up. */
+  readonly failedPods?: readonly PodFailure[];
   /** The folders or files that declare it now. While it is pinned, it keeps the name that it has in the revision. */
   readonly renamedTo?: readonly string[];
   /** The revision that its active version comes from, if that is not the source. */
@@ -273,7 +276,7 @@ export interface AddonStatus extends Addon {
   readonly chart?: ChartVersion;
   /** The source's chart, if it is not the active one: it waits, has failed, or was rolled back. */
   readonly nextChart?: ChartVersion;
-  /** A patch that matches nothing, a certificate that expires soon, or a chart that needs `keelson refresh`. */
+  /** A patch that matches nothing, a certificate that expires soon, a chart that needs `keelson refresh`, a stuck Pod, or an unprotected upgrade. */
   readonly warnings?: readonly string[];
 }
 
@@ -326,6 +329,8 @@ export interface StatusReport {
   readonly leader?: LeaderReport;
   /** The prune settings of the daemon. Absent after `apply`, and in the status of an earlier release. */
   readonly prune?: PruneSettingsReport;
+  /** The `--rollback-after` of the daemon, if it has one. */
+  readonly rollbackAfterMs?: number;
   /**
    * One word for both facts below: `starting`; `progressing` and `degraded`: not as declared; `paused`: as declared but for
    * what is paused; `unhealthy`: as declared, and not healthy; `converged`: as declared and healthy.

@@ -27,7 +27,7 @@ import { groupedAddons } from "./addon-groups.ts";
 import type { ChangeMemory } from "./change-memory.ts";
 import { heldReport } from "./held.ts";
 import { within } from "./held-listing.ts";
-import { addonStatuses } from "./status-addons.ts";
+import { type AddonsInput, addonStatuses } from "./status-addons.ts";
 import { byUrgency, fileStatuses, type KnownObjects } from "./status-files.ts";
 import type {
   HeldChangeReport,
@@ -83,6 +83,7 @@ export interface StatusInput {
   readonly delayed?: ReadonlySet<string>;
   readonly dependencies?: readonly DependencyReport[];
   readonly upgrades?: readonly UpgradeReport[];
+  readonly warnings?: AddonsInput["warnings"];
   /** For what is said of each file. */
   readonly overview?: StatusOverview;
   /** Only what {@link urgentContent} tells: costs what there is to say, where the rest walks over all objects. Default false. */

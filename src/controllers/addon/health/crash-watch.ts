@@ -1,0 +1,113 @@
+import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
+import { describeRef, digestOf, fieldOf } from "../../../object/index.ts";
+import type { HealthyVersion } from "../state/saved-state.ts";
+import { type DesiredRow, type SetView, unreadyIn } from "./addon-rows.ts";
+import { stableMsOf } from "./health-timer.ts";
+import { hasUnreadyPods, mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
+import { crashingPod } from "./pod-rules.ts";
+
+/** What a {@link CrashWatch} works with. */
+export interface CrashWatchPorts extends Pick<SetView, "pipeline" | "clock"> {
+  readonly pods: PodReader;
+  readonly healthy: ReadonlyMap<string, HealthyVersion>;
+  /** An outage may pass between two updates, while only watches fail. */
+  readonly health?: { readonly unansweredAt?: number | undefined } | undefined;
+}
+
+/** A change of a Pod's state does not always show in its workload. So unready ones are read at this share of the limit, or this often. */
+const READ = { share: 0.1, maxMs: 5_000 } as const;
+const KINDS = ["Deployment", "DaemonSet", "StatefulSet"];
+
+/** Finds the crash loops of upgrades that have become healthy less than their rollback time after they were applied. */
+export class CrashWatch {
+  readonly #ports: CrashWatchPorts;
+  /** By add-on: the last time at which the API server or a dependency was away, and whether it still is. */
+  readonly #outages: Map<string, { readonly at: number; readonly isOver: boolean }> = new Map();
+  readonly #templates: WeakMap<ManifestObject, string> = new WeakMap();
+  #isDue = false;
+
+  constructor(ports: CrashWatchPorts) {
+    this.#ports = ports;
+  }
+
+  /** Whether {@link crashes} has to be called again even if nothing else happens. */
+  get isDue(): boolean {
+    return this.#isDue;
+  }
+
+  /** The digests of an add-on's Pod templates. */
+  templatesOf(rows: readonly DesiredRow[]): readonly string[] {
+    return rows.flatMap((row) => this.#templateOf(row) ?? []).sort();
+  }
+
+  /** Whether an object has a Pod template that is not among these. False if they are not known. */
+  isChanged(row: DesiredRow, templates: readonly string[] | undefined): boolean {
+    const template = this.#templateOf(row);
+    return template !== undefined && templates?.includes(template) === false;
+  }
+
+  /** The API server is away, or nobody has watched until now. */
+  noteOutage(): void {
+    for (const [addon] of this.#watched) this.#outages.set(addon, { at: this.#ports.clock.now(), isOver: false });
+  }
+
+  /** The cause, for each add-on whose changed Pods crash by their own fault. Reads nothing while all workloads are ready. */
+  async crashes(rows: ReadonlyMap<string, readonly DesiredRow[]>): Promise<ReadonlyMap<string, string>> {
+    const { pods } = this.#ports;
+    const [watched, found] = [this.#watched, new Map<string, string>()];
+    for (const addon of this.#outages.keys()) if (!watched.has(addon)) this.#outages.delete(addon);
+    this.#isDue = false;
+    for (const [addon, { previous, limitMs }] of watched) {
+      const maxAgeMs = Math.min(READ.maxMs, limitMs * READ.share);
+      const needed = [...this.#dependenciesOf(addon)].flatMap((name) => rows.get(name) ?? []);
+      await pods.read(needed.filter(mayOnlyLackNodes));
+      const isOut = unreadyIn(needed, (row) => pods.ignoredNodes(row).length > 0) !== undefined;
+      const outageAt = this.#lastOutage(addon, isOut, (previous?.until ?? 0) - limitMs);
+      const suspects = (rows.get(addon) ?? []).filter(
+        (row) => hasUnreadyPods(row) && this.isChanged(row, previous?.templates),
+      );
+      this.#isDue ||= isOut || suspects.length > 0;
+      if (isOut) continue;
+      await pods.read(suspects, maxAgeMs);
+      for (const row of suspects) {
+        const facts = pods.last(row);
+        // A Service needs a moment to reach the Pods that have returned.
+        const pod = facts && crashingPod(facts, outageAt && outageAt + stableMsOf(limitMs));
+        if (pod === undefined) continue;
+        found.set(addon, `${describeRef(row.desired.ref)}: Pod ${pod.name}: CrashLoopBackOff: ${pod.crash?.message}`);
+      }
+    }
+    return found;
+  }
+
+  get #watched(): ReadonlyMap<string, HealthyVersion> {
+    const { healthy, clock } = this.#ports;
+    return new Map([...healthy].filter(([, { previous }]) => previous !== undefined && clock.now() < previous.until));
+  }
+
+  /** The end of the last outage since an upgrade. An outage has lasted until it is seen to be over. */
+  #lastOutage(addon: string, isOut: boolean, upgradedAt: number): number | undefined {
+    if (isOut || this.#outages.get(addon)?.isOver === false)
+      this.#outages.set(addon, { at: this.#ports.clock.now(), isOver: !isOut });
+    const last = Math.max(this.#outages.get(addon)?.at ?? 0, this.#ports.health?.unansweredAt ?? 0);
+    return last > upgradedAt ? last : undefined;
+  }
+
+  /** Direct and indirect ones. */
+  #dependenciesOf(addon: string): ReadonlySet<string> {
+    const all = this.#ports.pipeline.current?.rules.dependencies ?? [];
+    const found = new Set([addon]);
+    for (const name of found)
+      for (const each of all) if (each.addon === name) for (const next of each.after) found.add(next);
+    found.delete(addon);
+    return found;
+  }
+
+  #templateOf({ key, desired: { manifest, ref, mode } }: DesiredRow): string | undefined {
+    if (ref.group !== "apps" || !KINDS.includes(ref.kind) || mode !== "Reconcile") return undefined;
+    const digest =
+      this.#templates.get(manifest) ?? digestOf([key, fieldOf(treeOf(manifest).spec, "template") ?? null]).slice(-16);
+    this.#templates.set(manifest, digest);
+    return digest;
+  }
+}

@@ -1,0 +1,197 @@
+import { type Clock, linkedController, withTimeout } from "../../../async/index.ts";
+import type { Term } from "../../../controller/index.ts";
+import { type Engine, secretsMaskOf } from "../../../converge/index.ts";
+import { isKeelsonError, messageOf } from "../../../errors/index.ts";
+import type { Failure, FailureStore, PodFailure } from "../../../history/index.ts";
+import { type KubeClient, Reflector, type Selection } from "../../../kube/index.ts";
+import type { Logger } from "../../../log/index.ts";
+import { type KubeObject, maskedValuesOf, maskText } from "../../../object/index.ts";
+import { type PodTrouble, podTrouble } from "../../../readiness/index.ts";
+import type { Decided } from "../versions/desired.ts";
+import type { AddonRecords } from "../versions/records.ts";
+import { type DesiredRow, rowsByAddon } from "./addon-rows.ts";
+import { ifAllowed } from "./unready-cause.ts";
+import { PODS, podsOf, readLogEnd, workloadResource } from "./workload-pods.ts";
+
+/** What a {@link FailureKeeper} works with. */
+export interface FailureKeeperPorts {
+  readonly store: Pick<FailureStore, "save">;
+  readonly engine: Pick<Engine, "desired" | "objects">;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** One attempt of a hook that runs Pods. */
+export interface HookAttempt extends Pick<Failure, "addon" | "id"> {
+  readonly hook: string;
+  /** The Job or Pod. */
+  readonly object: KubeObject;
+}
+
+/** Keeps the exits of a hook's Pods while it runs. */
+export interface ExitWatch {
+  /** Ends the watch. After a failure it reads the Pods once more, and resolves to the last exit that it has kept. */
+  end(hasFailed: boolean): Promise<PodFailure | undefined>;
+}
+
+interface Troubled {
+  readonly pod: KubeObject;
+  readonly trouble: PodTrouble;
+}
+
+const LIMIT = { workloads: 10, pods: 3, lines: 20, characters: 4_000 } as const;
+/** A rollback waits for this at most. */
+const WITHIN_MS = 3_000;
+/** The kubelet responds with this text, and status 200, if the container was removed. */
+const NO_LOG = /^unable to retrieve container logs for \S+\s*$/;
+
+/** Stores the last exit and log lines of Pods that are about to disappear. Nothing fails if it cannot. */
+export class FailureKeeper {
+  readonly #ports: FailureKeeperPorts;
+
+  constructor(ports: FailureKeeperPorts) {
+    this.#ports = ports;
+  }
+
+  /** Before a desired set is applied: keeps the failures of the add-ons that it rolls back. */
+  async beforeRollbacks(
+    term: Term,
+    { before, after, pins }: { readonly before: Decided; readonly after: Decided; readonly pins: AddonRecords["pins"] },
+  ): Promise<void> {
+    if (pins.size === 0) return;
+    const soon = { ...term, signal: withTimeout(term.signal, WITHIN_MS) };
+    const keep = async ([addon, rows]: readonly [string, readonly DesiredRow[]]): Promise<void> => {
+      const { pin } = pins.get(addon) ?? pins.get("") ?? {};
+      const isNew =
+        before.decisions.of(addon).version.kind === "source" && after.decisions.of(addon).version.kind === "revision";
+      if (pin === undefined || !isNew) return;
+      const workloads = rows.filter(({ desired }) => workloadResource(desired.ref) !== undefined);
+      const unready = workloads.filter(({ live }) => live !== undefined && live.readiness !== "Current");
+      // A Pod in a crash loop is ready from time to time.
+      const suspects = unready.length === 0 && pin.rejected !== undefined ? workloads : unready;
+      const found = await Promise.all(suspects.slice(0, LIMIT.workloads).map((row) => troubledOf(row, soon)));
+      const troubled = found.flatMap((each) => each.slice(0, 1));
+      if (troubled.length > 0) await this.#keep({ addon, id: new Date(pin.at).toISOString() }, troubled, term);
+    };
+    await Promise.all([...rowsByAddon(this.#ports.engine)].map(keep));
+  }
+
+  /** The Job controller deletes a Pod that restarts on failure as soon as the Job has failed, so its exits are kept as they occur. */
+  watchHook({ object, ...attempt }: HookAttempt, term: Term): ExitWatch {
+    const { namespace, name, uid } = object.metadata;
+    const selection: Selection =
+      object.kind === "Pod"
+        ? { namespace, fieldSelector: `metadata.name=${name}` }
+        : { namespace, labelSelector: `controller-uid=${uid}` };
+    const { controller, unlink } = linkedController(term.signal);
+    let [last, seen]: [Promise<PodFailure | undefined>, string] = [Promise.resolve(undefined), ""];
+    const keep = (pods: readonly KubeObject[]): void => {
+      // A container that runs has not failed, unless it has ended before.
+      const troubled = troubledAmong(pods).filter(
+        ({ trouble }) => trouble.message !== "" && trouble.container?.hasEnded !== false,
+      );
+      const state = JSON.stringify(
+        troubled.map(({ pod, trouble }) => [pod.metadata.uid, trouble.container ?? trouble.reason]),
+      );
+      if (troubled.length === 0 || state === seen) return;
+      seen = state;
+      last = last.then(async (known) => (await this.#keep(attempt, troubled, term))[0] ?? known);
+    };
+    new Reflector<KubeObject>({
+      client: term.client,
+      clock: this.#ports.clock,
+      resource: PODS,
+      ...selection,
+      project: (pod) => pod,
+      onEvent: (event) => (event.kind === "upsert" ? keep([event.record]) : undefined),
+    })
+      .run(controller.signal)
+      .catch(() => {});
+    return {
+      end: async (hasFailed) => {
+        controller.abort();
+        unlink();
+        if (!hasFailed) return last;
+        seen = "";
+        keep((await ifAllowed(listPods(term, selection))) ?? []);
+        // An earlier attempt's failure is not this one's.
+        return (await last) ?? (await this.#keep(attempt, [], term))[0];
+      },
+    };
+  }
+
+  /** Resolves to what is stored, or else to the exits without their logs. Never rejects. */
+  async #keep(
+    failure: Pick<Failure, "addon" | "id" | "hook">,
+    troubled: readonly Troubled[],
+    term: Term,
+  ): Promise<readonly PodFailure[]> {
+    const { store, engine, clock, log } = this.#ports;
+    const [signal, maskSecrets] = [withTimeout(term.signal, WITHIN_MS), secretsMaskOf(engine.desired)];
+    const describe = async ({ pod, trouble }: Troubled): Promise<PodFailure> => {
+      const mask = (text: string): string => maskSecrets(maskText(text, maskedValuesOf(pod)));
+      const lines = mask(await outputOf({ pod, trouble }, term.client, signal)).slice(-LIMIT.characters);
+      const message = mask([trouble.reason, trouble.message].filter(Boolean).join(": ")).slice(0, LIMIT.characters);
+      return { pod: `${pod.metadata.namespace}/${pod.metadata.name}`, message, ...(lines !== "" && { log: lines }) };
+    };
+    let pods: readonly PodFailure[] = [];
+    try {
+      pods = await Promise.all(troubled.slice(0, LIMIT.pods).map(describe));
+      return await store.save(
+        { ...failure, at: new Date(clock.now()).toISOString(), pods },
+        withTimeout(term.signal, WITHIN_MS),
+      );
+    } catch (error) {
+      const advice = isKeelsonError(error, "Forbidden") ? "; keelson rbac --rollback-after 5m grants that" : "";
+      if (!term.signal.aborted && pods.length > 0)
+        log.warn("cannot keep the last log lines of {addon}: {error}", {
+          addon: failure.addon,
+          error: messageOf(error) + advice,
+        });
+    }
+    return pods.map(({ pod, message }) => ({ pod, message }));
+  }
+}
+
+async function troubledOf({ desired: { ref } }: DesiredRow, { client, signal }: Term): Promise<readonly Troubled[]> {
+  const resource = workloadResource(ref);
+  const workload = resource && (await ifAllowed(client.get(resource, ref, { signal, once: true })));
+  return troubledAmong((workload && (await ifAllowed(podsOf(client, workload, signal)))) ?? []);
+}
+
+async function listPods({ client, signal }: Term, selection: Selection): Promise<readonly KubeObject[]> {
+  for await (const { objects } of client.list(PODS, {
+    ...selection,
+    signal: withTimeout(signal, WITHIN_MS),
+    once: true,
+  }))
+    return objects;
+  return [];
+}
+
+/** Newest first, since an older Pod may be another version's. The exit of a Pod that is being deleted counts too. */
+function troubledAmong(pods: readonly KubeObject[]): readonly Troubled[] {
+  const createdAt = ({ metadata }: KubeObject): number => Date.parse(metadata.creationTimestamp ?? "") || 0;
+  return pods
+    .toSorted((a, b) => createdAt(b) - createdAt(a))
+    .flatMap((pod) => {
+      const trouble = podTrouble(pod, { isAfterwards: true });
+      return trouble === undefined ? [] : [{ pod, trouble }];
+    });
+}
+
+async function outputOf(
+  { pod, trouble: { container } }: Troubled,
+  client: KubeClient,
+  signal: AbortSignal,
+): Promise<string> {
+  if (container === undefined) return "";
+  // The container may have been restarted, or have ended again, since its status was written.
+  for (const isPrevious of container.hasEnded ? [container.isPrevious, !container.isPrevious] : [false]) {
+    const text = await ifAllowed(
+      readLogEnd(client, { pod, container: container.name, isPrevious, lines: LIMIT.lines, signal }),
+    );
+    if (text?.trim() && !NO_LOG.test(text)) return text.trimEnd();
+  }
+  return container.lastWords;
+}

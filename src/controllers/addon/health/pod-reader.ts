@@ -1,0 +1,161 @@
+import { type Clock, Limiter, throwIfAborted, withTimeout } from "../../../async/index.ts";
+import { type Engine, readinessIn } from "../../../converge/index.ts";
+import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
+import type { KubeClient } from "../../../kube/index.ts";
+import { fieldOf, type KubeObject, READY_WHEN_ANNOTATION } from "../../../object/index.ts";
+import { lostSince, type PodFacts, podFacts, workloadFacts } from "../../../readiness/index.ts";
+import type { DesiredRow } from "./addon-rows.ts";
+import { ignoredNodes, type WorkloadPods } from "./pod-rules.ts";
+import { allControlledBy, CONTROLLER_REVISIONS, NODES, PODS, workloadResource } from "./workload-pods.ts";
+
+/** What a {@link PodReader} works with. */
+export interface PodReaderPorts {
+  readonly client: KubeClient;
+  readonly clock: Clock;
+  readonly engine: Pick<Engine, "object">;
+  readonly signal: AbortSignal;
+}
+
+interface Reading {
+  /** Of the workload, when the read began. */
+  readonly resourceVersion: string | undefined;
+  /** Monotonic. */
+  readonly at: number;
+  readonly notBefore: number;
+  readonly pods?: WorkloadPods | undefined;
+  readonly error?: KeelsonError;
+}
+
+const WITHIN_MS = 10_000;
+const PARALLEL_READS = 4;
+/** The pause after a read is at least this long, and this many times as long as the read. */
+const PAUSE = { minMs: 500, factor: 10, maxMs: 15_000 } as const;
+const AFTER_ERROR_MS = { forbidden: 60_000, other: 5_000 } as const;
+/** For more nodes than these, one list is cheaper. */
+const NODES_BY_NAME = 10;
+
+/** Reads the Pods of unready workloads, and their nodes. It watches nothing, and reads only for a caller that has to decide. */
+export class PodReader {
+  readonly #ports: PodReaderPorts;
+  readonly #readings: Map<string, Reading> = new Map();
+  readonly #reads: Limiter = new Limiter(PARALLEL_READS);
+
+  constructor(ports: PodReaderPorts) {
+    this.#ports = ports;
+  }
+
+  /** Reads the workloads that have changed since their last read, or whose read is older than `maxAgeMs`; with 0, all of them. */
+  async read(rows: readonly DesiredRow[], maxAgeMs: number = Number.POSITIVE_INFINITY): Promise<void> {
+    const { engine, clock, signal } = this.#ports;
+    for (const key of this.#readings.keys()) {
+      const row = engine.object(key);
+      if (row?.desired === undefined || readinessIn(row) === "Current") this.#readings.delete(key);
+    }
+    const now = clock.monotonic();
+    const due = rows.filter((row) => {
+      const last = this.#readings.get(row.key);
+      if (last === undefined || maxAgeMs === 0) return true;
+      return now >= last.notBefore && (this.current(row) === undefined || now >= last.at + maxAgeMs);
+    });
+    if (due.length === 0) return;
+    const soon = withTimeout(signal, WITHIN_MS);
+    await Promise.all(due.map((row) => this.#reads.run(() => this.#readOne(row, soon))));
+  }
+
+  /** The result of the last read, which may be outdated. */
+  last({ key }: DesiredRow): WorkloadPods | undefined {
+    return this.#readings.get(key)?.pods;
+  }
+
+  /** The result of the last read, unless the workload has changed since. */
+  current({ key, live }: DesiredRow): WorkloadPods | undefined {
+    const reading = this.#readings.get(key);
+    return reading?.resourceVersion === live?.resourceVersion ? reading?.pods : undefined;
+  }
+
+  /** Why the last read failed. */
+  errorOf({ key }: DesiredRow): KeelsonError | undefined {
+    return this.#readings.get(key)?.error;
+  }
+
+  /** The lost nodes without which a workload is ready; see {@link ignoredNodes}. */
+  ignoredNodes(row: DesiredRow, lostBy: number = Number.POSITIVE_INFINITY): readonly string[] {
+    const pods = mayOnlyLackNodes(row) ? this.current(row) : undefined;
+    return pods === undefined ? [] : ignoredNodes(pods, lostBy);
+  }
+
+  async #readOne(row: DesiredRow, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#ports;
+    const [at, resourceVersion] = [clock.monotonic(), row.live?.resourceVersion];
+    try {
+      const pods = await this.#request(row, signal);
+      const pauseMs = Math.min(PAUSE.maxMs, Math.max(PAUSE.minMs, PAUSE.factor * (clock.monotonic() - at)));
+      this.#readings.set(row.key, { resourceVersion, at, notBefore: clock.monotonic() + pauseMs, pods });
+    } catch (error) {
+      throwIfAborted(this.#ports.signal);
+      if (!(error instanceof KeelsonError)) throw error;
+      const notBefore = clock.monotonic() + AFTER_ERROR_MS[isKeelsonError(error, "Forbidden") ? "forbidden" : "other"];
+      this.#readings.set(row.key, { resourceVersion, at, notBefore, error });
+    }
+  }
+
+  async #request(row: DesiredRow, signal: AbortSignal): Promise<WorkloadPods | undefined> {
+    const { client } = this.#ports;
+    const { ref } = row.desired;
+    const resource = workloadResource(ref);
+    if (resource === undefined) return undefined;
+    const workload = await client.get(resource, ref, { signal, once: true });
+    const [pods, revisions] = await Promise.all([
+      allControlledBy(client, { resource: PODS, workload, signal }, podFacts),
+      ref.kind === "DaemonSet"
+        ? allControlledBy(client, { resource: CONTROLLER_REVISIONS, workload, signal }, (each) => each)
+        : [],
+    ]);
+    const facts = workloadFacts(workload, pods, revisions);
+    if (facts === undefined) return undefined;
+    const [lost, cordoned, before] = [new Map<string, number>(), new Set<string>(), this.last(row)?.lost];
+    for await (const node of this.#nodesOf(pods, signal)) {
+      const [name, since] = [node.metadata.name ?? "", lostSince(node)];
+      if (since !== undefined) lost.set(name, Math.min(since, before?.get(name) ?? since));
+      if (fieldOf(node.spec, "unschedulable") === true) cordoned.add(name);
+    }
+    return { ...facts, lost, cordoned };
+  }
+
+  /** At least the nodes of the Pods that are unready or terminating. Without the permission, no node counts as lost. */
+  async *#nodesOf(pods: readonly PodFacts[], signal: AbortSignal): AsyncIterable<KubeObject> {
+    const suspects = pods.filter(
+      ({ isReady, deletedAt, node }) => node !== "" && (!isReady || deletedAt !== undefined),
+    );
+    const names = [...new Set(suspects.map(({ node }) => node))];
+    const selections =
+      names.length > NODES_BY_NAME ? [{}] : names.map((name) => ({ fieldSelector: `metadata.name=${name}` }));
+    try {
+      for (const selection of selections)
+        for await (const { objects } of this.#ports.client.list(NODES, { ...selection, signal, once: true }))
+          yield* objects;
+    } catch (error) {
+      if (!isKeelsonError(error, "Forbidden")) throw error;
+    }
+  }
+}
+
+/** Whether a workload is applied, and its controller reports that it is not ready. */
+export function hasUnreadyPods({ live, desired }: DesiredRow): boolean {
+  return (
+    live?.pods !== undefined && live.applied === desired.digest && live.readiness !== "Current" && !live.terminating
+  );
+}
+
+/** Whether lost nodes may be all that keeps a workload from being ready. */
+export function mayOnlyLackNodes(row: DesiredRow): boolean {
+  const { ready = 0, outdated = 0 } = row.live?.pods ?? {};
+  const { ref, manifest } = row.desired;
+  if (!hasUnreadyPods(row) || manifest.annotations[READY_WHEN_ANNOTATION] !== undefined) return false;
+  return ready > 0 && (ref.kind !== "Deployment" || outdated === 0);
+}
+
+/** Whether an unready DaemonSet or StatefulSet has Pods of an earlier template. */
+export function isRollingOut(row: DesiredRow): boolean {
+  return hasUnreadyPods(row) && row.desired.ref.kind !== "Deployment" && (row.live?.pods?.outdated ?? 0) > 0;
+}

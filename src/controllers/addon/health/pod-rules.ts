@@ -1,0 +1,125 @@
+// What the Pods of an unready workload say about the version that it runs. Pure.
+import type { PodFacts, WorkloadFacts } from "../../../readiness/index.ts";
+
+/** A workload, and the nodes of its unready Pods. */
+export interface WorkloadPods extends WorkloadFacts {
+  /** The nodes whose `Ready` is `Unknown`, and since when, in milliseconds since the epoch. */
+  readonly lost: ReadonlyMap<string, number>;
+  readonly cordoned: ReadonlySet<string>;
+}
+
+/** What keeps a rollout from finishing, and is not the fault of its version. */
+export type Hindrance =
+  /** Unready Pods of another revision. `isPassing`: they are terminating, and not overdue. */
+  | { readonly kind: "other-revision"; readonly pod: PodFacts; readonly isPassing: boolean }
+  /** Pods on lost nodes count as unavailable, so the controller replaces no further Pod. */
+  | { readonly kind: "lost-nodes"; readonly nodes: readonly string[] };
+
+/** What is known about the revisions of a StatefulSet. A revision is in one list at most. */
+export interface RevisionHealth {
+  readonly healthy: readonly string[];
+  /** Rejected, or watched from their start and not healthy yet. */
+  readonly failed: readonly string[];
+}
+
+/** The time that a kubelet gets to remove a Pod after its grace period. */
+const OVERDUE_MS = 30_000;
+/** A Pod that was created this soon after its StatefulSet is one of the first. */
+const FIRST_POD_MS = 30_000;
+
+/** The lost nodes without which the workload is ready; empty if it is not. Only those that were lost by `lostBy` are ignored. */
+export function ignoredNodes(workload: WorkloadPods, lostBy: number): readonly string[] {
+  const { living, nodes } = withoutLost(workload, lostBy);
+  const isRolledOut =
+    workload.kind === "Deployment" ? workload.outdated === 0 : !living.some((pod) => isOutdated(workload, pod));
+  const isComplete = workload.scheduled >= workload.wanted && workload.available >= living.length;
+  return living.length > 0 && living.every(isServing) && isRolledOut && isComplete ? nodes : [];
+}
+
+/** Undefined if a Pod of the workload's own revision is unready, or if nothing explains why it is not ready. */
+export function hindranceOf(workload: WorkloadPods, lostBy: number, now: number): Hindrance | undefined {
+  // A Deployment starts its new Pods whatever becomes of the old ones.
+  if (workload.kind === "Deployment") return undefined;
+  const { living, nodes } = withoutLost(workload, lostBy);
+  const unready = living.filter((pod) => !isServing(pod));
+  if (unready.some(({ revision }) => revision === workload.updateRevision)) return undefined;
+  const staying = unready.find(({ deletedAt }) => deletedAt === undefined || deletedAt + OVERDUE_MS < now);
+  const pod = staying ?? unready[0];
+  if (pod !== undefined) return { kind: "other-revision", pod, isPassing: staying === undefined };
+  const isStalled = living.length === 0 || living.some((each) => isOutdated(workload, each));
+  return nodes.length > 0 && isStalled ? { kind: "lost-nodes", nodes } : undefined;
+}
+
+/**
+ * A Pod of the workload's template that is in a crash loop by its own fault.
+ *
+ * @param outageAt the last time at which something that it needs was away. Only a run that began later counts.
+ */
+export function crashingPod(workload: WorkloadPods, outageAt: number | undefined): PodFacts | undefined {
+  return workload.pods.find(
+    ({ crash, revision, node, deletedAt }) =>
+      crash !== undefined &&
+      deletedAt === undefined &&
+      revision === workload.updateRevision &&
+      !workload.lost.has(node) &&
+      !workload.cordoned.has(node) &&
+      (outageAt === undefined || (crash.startedAt ?? 0) > outageAt),
+  );
+}
+
+/**
+ * The Pod that keeps a StatefulSet from rolling out its template, and that Kubernetes never replaces: the first unready one, if it has
+ * another revision. Undefined while an earlier replacement is under way or is not ready.
+ */
+export function stuckPod(workload: WorkloadFacts): PodFacts | undefined {
+  if (workload.kind !== "StatefulSet" || workload.updateRevision === "") return undefined;
+  const isReplacing = workload.pods.some(
+    ({ deletedAt, isReady, revision }) => deletedAt !== undefined || (!isReady && revision === workload.updateRevision),
+  );
+  if (isReplacing) return undefined;
+  // The controller creates a Pod only once all lower ones are ready, so the lowest goes first.
+  const byIndex = new Map(workload.pods.map((pod) => [indexOf(workload, pod), pod]));
+  for (let index = 0; index < workload.wanted; index += 1) {
+    const pod = byIndex.get(index);
+    if (!pod?.isReady) return pod !== undefined && isOutdated(workload, pod) ? pod : undefined;
+  }
+  return undefined;
+}
+
+/** Whether the revision of a StatefulSet's Pod was rejected or never healthy. */
+export function hasFailedRevision(workload: WorkloadFacts, pod: PodFacts, known: RevisionHealth | undefined): boolean {
+  if (known?.healthy.includes(pod.revision)) return false;
+  if (known?.failed.includes(pod.revision)) return true;
+  // The first revision is the current one from the start. Any other becomes it when all of its Pods are ready.
+  const isFirst = pod.wasNeverReady && pod.createdAt - workload.createdAt <= FIRST_POD_MS;
+  return pod.revision !== workload.currentRevision || isFirst;
+}
+
+/** The Pods that count, and the lost nodes of those that do not. */
+function withoutLost(
+  { kind, pods, lost }: WorkloadPods,
+  lostBy: number,
+): { readonly living: readonly PodFacts[]; readonly nodes: readonly string[] } {
+  // A Deployment has replaced its terminating Pods already.
+  const counted = kind === "Deployment" ? pods.filter(({ deletedAt }) => deletedAt === undefined) : pods;
+  const isLost = ({ node }: PodFacts): boolean => (lost.get(node) ?? Number.NaN) <= lostBy;
+  return {
+    living: counted.filter((pod) => !isLost(pod)),
+    nodes: [...new Set(counted.filter(isLost).map(({ node }) => node))].sort(),
+  };
+}
+
+function isServing({ isReady, deletedAt }: PodFacts): boolean {
+  return isReady && deletedAt === undefined;
+}
+
+/** Whether a rolling update has yet to replace the Pod. */
+function isOutdated(workload: WorkloadFacts, pod: PodFacts): boolean {
+  if (workload.isOnDelete || pod.revision === "" || pod.revision === workload.updateRevision) return false;
+  return workload.kind !== "StatefulSet" || indexOf(workload, pod) >= workload.partition;
+}
+
+/** `partition` counts from the first ordinal. */
+function indexOf({ firstOrdinal }: WorkloadFacts, { name }: PodFacts): number {
+  return Number(name.slice(name.lastIndexOf("-") + 1)) - firstOrdinal;
+}

@@ -1,0 +1,71 @@
+// What the Pods of an add-on say about its upgrade, in words. Nothing here costs a request.
+import { describeRef } from "../../../object/index.ts";
+import type { DesiredRow } from "./addon-rows.ts";
+import { hasUnreadyPods, type PodReader } from "./pod-reader.ts";
+import { type Hindrance, hindranceOf } from "./pod-rules.ts";
+
+/** Why an unhealthy version is not to blame. `isPassing`: it is a part of every rollout, and not worth a report. */
+export interface Excuse {
+  readonly reason: string;
+  readonly isPassing: boolean;
+}
+
+const SHOWN_NODES = 3;
+
+/**
+ * A workload that waits for another version's Pod may be why the others are unready, so it excuses the whole add-on. One that waits for
+ * lost nodes still serves, and excuses only itself.
+ *
+ * @param isOnlyUnready whether the add-on is healthy apart from these rows
+ */
+export function excuseOf(
+  rows: readonly DesiredRow[],
+  {
+    pods,
+    lostBy,
+    now,
+    isOnlyUnready,
+  }: {
+    readonly pods: Pick<PodReader, "last">;
+    readonly lostBy: number;
+    readonly now: number;
+    readonly isOnlyUnready: (rows: readonly DesiredRow[]) => boolean;
+  },
+): Excuse | undefined {
+  const hindered = rows.filter(hasUnreadyPods).flatMap((row) => {
+    const facts = pods.last(row);
+    // The last read may be that of the template before.
+    const isOwn = facts !== undefined && facts.generation === row.live?.pods?.generation;
+    const hindrance = isOwn ? hindranceOf(facts, lostBy, now) : undefined;
+    return hindrance === undefined ? [] : [{ row, hindrance }];
+  });
+  const isPassing = (each: Hindrance): boolean => each.kind === "other-revision" && each.isPassing;
+  const lasting = hindered.find(({ hindrance }) => hindrance.kind === "other-revision" && !hindrance.isPassing);
+  const found = lasting ?? (isOnlyUnready(hindered.map(({ row }) => row)) ? hindered[0] : undefined);
+  if (found === undefined) return undefined;
+  const { row, hindrance } = found;
+  const awaited =
+    hindrance.kind === "lost-nodes"
+      ? `the lost ${describeNodes(hindrance.nodes)}`
+      : `Pod ${hindrance.pod.name} of another version`;
+  return {
+    reason: `the rollout of ${describeRef(row.desired.ref)} waits for ${awaited}`,
+    isPassing: isPassing(hindrance),
+  };
+}
+
+/** A warning for each workload that is ready only without its lost nodes, or whose Pods may not be read. */
+export function podWarnings(rows: readonly DesiredRow[], pods: PodReader, lostBy: number): readonly string[] {
+  return rows.flatMap((row) => {
+    if (hasUnreadyPods(row) && pods.errorOf(row)?.code === "Forbidden")
+      return `automatic rollback sees neither lost nodes nor crashes of ${describeRef(row.desired.ref)}: apply the output of keelson rbac --rollback-after 5m`;
+    const nodes = pods.ignoredNodes(row, lostBy);
+    if (nodes.length === 0) return [];
+    return `${describeRef(row.desired.ref)} counts as healthy without the lost ${describeNodes(nodes)}; a rolling update may wait for lost nodes, and is then not rolled back`;
+  });
+}
+
+function describeNodes(nodes: readonly string[]): string {
+  const more = nodes.length > SHOWN_NODES ? ` and ${nodes.length - SHOWN_NODES} more` : "";
+  return `${nodes.length === 1 ? "node" : "nodes"} ${nodes.slice(0, SHOWN_NODES).join(", ")}${more}`;
+}

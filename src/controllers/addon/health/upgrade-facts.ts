@@ -1,0 +1,137 @@
+import type { DesiredSet } from "../../../converge/index.ts";
+import type { Digest } from "../../../object/index.ts";
+import { hasInvalidFiles } from "../candidates/pipeline.ts";
+import type { HealthyVersion } from "../state/saved-state.ts";
+import { digestsOf, rejectedBy, versionsOf } from "../versions/digests.ts";
+import type { AddonRecords } from "../versions/records.ts";
+import type { DesiredRow, SetView, Unready } from "./addon-rows.ts";
+import { delayedAddons, unreadyIn } from "./addon-rows.ts";
+import { stableMsOf } from "./health-timer.ts";
+import { isRollingOut, mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
+import { type Excuse, excuseOf, podWarnings } from "./rollout-notes.ts";
+
+/** What {@link UpgradeFacts} work with. */
+export interface UpgradeFactsPorts extends SetView {
+  readonly pods: PodReader;
+  readonly records: Pick<AddonRecords, "control">;
+  readonly healthy: ReadonlyMap<string, HealthyVersion>;
+  /** `--rollback-after`; 0 if only annotations switch it on. */
+  readonly defaultMs: number;
+}
+
+const NEVER_HEALTHY = "no version of it is known to be healthy";
+
+/** Answers the questions of automatic rollback about one add-on. It changes nothing. */
+export class UpgradeFacts {
+  readonly #ports: UpgradeFactsPorts;
+  #versions: { readonly of: DesiredSet; readonly byAddon: ReadonlyMap<string, Digest> } | undefined;
+
+  constructor(ports: UpgradeFactsPorts) {
+    this.#ports = ports;
+  }
+
+  /** Its rollback time in milliseconds; 0 if it is not rolled back. */
+  limitOf(addon: string): number {
+    const {
+      pipeline: { current },
+      healthy,
+      defaultMs,
+    } = this.#ports;
+    const written = current?.rules.rollbackAfter.get(addon);
+    // An invalid file may be the one with the annotation.
+    const isUnknown = written === undefined && current !== undefined && hasInvalidFiles(addon, current);
+    return (isUnknown ? healthy.get(addon)?.limitMs : written) ?? defaultMs;
+  }
+
+  versionOf(addon: string): Digest | undefined {
+    const { desired } = this.#ports.engine;
+    if (this.#versions?.of !== desired) this.#versions = { of: desired, byAddon: versionsOf(desired.objects.values()) };
+    return this.#versions.byAddon.get(addon);
+  }
+
+  isPinned(addon: string): boolean {
+    const { stage, version } = this.#ports.enforced()?.decisions.of(addon) ?? {};
+    return version !== undefined && version.kind !== "source" && stage !== "lagging";
+  }
+
+  /** Whether its desired version is not the healthy one, and would be rolled back. */
+  isUpgraded(addon: string): boolean {
+    const healthy = this.#ports.healthy.get(addon);
+    if (healthy === undefined || this.limitOf(addon) === 0 || this.isPinned(addon)) return false;
+    return (this.versionOf(addon) ?? healthy.version) !== healthy.version;
+  }
+
+  /** The key of the input that runs. A revision has that of the `same` healthy version, if any. */
+  keyOf(addon: string, same?: HealthyVersion): Pick<HealthyVersion, "key"> {
+    const { directory, decisions } = this.#ports.enforced() ?? {};
+    const isSource = decisions?.of(addon).version.kind === "source";
+    const key = isSource ? directory?.packages.find(({ name }) => name === addon)?.keys?.rendered : same?.key;
+    return key === undefined ? {} : { key };
+  }
+
+  /** What an add-on whose objects are ready still has to do. */
+  unfinishedIn(addon: string): Unready | undefined {
+    const { engine, enforced } = this.#ports;
+    const { stage, message } = enforced()?.directory.packages.find(({ name }) => name === addon) ?? {};
+    if (stage?.startsWith("post-") && message !== undefined) return { reason: message, isTemporary: true };
+    return delayedAddons(engine.desired).has(addon)
+      ? { reason: "a part of it is not applied yet", isTemporary: true }
+      : undefined;
+  }
+
+  /** A user who asks for a rejected version gets it. */
+  retryOf(addon: string): string | undefined {
+    const { pipeline, records, healthy } = this.#ports;
+    const rejected = records.control.rejected?.get(addon)?.rejected;
+    const digests = pipeline.current && rejected && digestsOf(addon, pipeline.current);
+    return digests && rejectedBy(digests, healthy.get(addon)).some((each) => rejected?.includes(each))
+      ? "this version was rolled back once already"
+      : undefined;
+  }
+
+  /** Only nodes that were lost before an upgrade are ignored: a broken network plugin takes nodes down. */
+  lostBy(addon: string): number {
+    const { healthy, clock } = this.#ports;
+    return this.isUpgraded(addon) ? (healthy.get(addon)?.leftAt ?? clock.now()) : Number.POSITIVE_INFINITY;
+  }
+
+  /** Why it is not healthy, apart from lost nodes and the workloads in `except`. */
+  unreadyIn(addon: string, rows: readonly DesiredRow[], except: readonly DesiredRow[] = []): Unready | undefined {
+    const lostBy = this.lostBy(addon);
+    return unreadyIn(rows, (row) => except.includes(row) || this.#ports.pods.ignoredNodes(row, lostBy).length > 0);
+  }
+
+  excuseOf(addon: string, rows: readonly DesiredRow[]): Excuse | undefined {
+    const { pods, clock } = this.#ports;
+    const isOnlyUnready = (some: readonly DesiredRow[]): boolean => this.unreadyIn(addon, rows, some) === undefined;
+    return excuseOf(rows, { pods, lostBy: this.lostBy(addon), now: clock.now(), isOnlyUnready });
+  }
+
+  /** The workloads whose Pods may explain why they are not ready. */
+  suspectsIn(addon: string, rows: readonly DesiredRow[]): readonly DesiredRow[] {
+    const isJudged = this.#ports.healthy.has(addon);
+    return rows.filter((row) => mayOnlyLackNodes(row) || (isJudged && isRollingOut(row)));
+  }
+
+  warningsOf(addon: string, rows: readonly DesiredRow[]): readonly string[] {
+    const { healthy, pods } = this.#ports;
+    if (healthy.has(addon) || this.unreadyIn(addon, rows) === undefined)
+      return podWarnings(rows, pods, this.lostBy(addon));
+    return [`it is not rolled back automatically: ${NEVER_HEALTHY}`];
+  }
+
+  /** For a plan: why the upgrade to the desired version of an add-on is not protected, or only in part. */
+  async preview(addon: string, rows: readonly DesiredRow[]): Promise<readonly string[]> {
+    const { healthy, pods } = this.#ports;
+    if (this.limitOf(addon) === 0 || this.isPinned(addon)) return [];
+    const why = healthy.has(addon) ? this.isUpgraded(addon) && this.retryOf(addon) : NEVER_HEALTHY;
+    if (why) return [`automatic rollback does not protect this upgrade: ${why}`];
+    await pods.read(rows.filter(mayOnlyLackNodes));
+    return podWarnings(rows, pods, this.lostBy(addon));
+  }
+
+  /** For how long a version of an add-on must be ready to be healthy; undefined if it is not rolled back. */
+  stableMsOf(addon: string): number | undefined {
+    return stableMsOf(this.limitOf(addon)) || undefined;
+  }
+}

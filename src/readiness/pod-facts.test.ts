@@ -1,0 +1,93 @@
+import { describe, expect, it } from "vitest";
+import type { KubeObject } from "../object/index.ts";
+import { lostSince, podCounts, podFacts, workloadFacts } from "./pod-facts.ts";
+
+const at = (seconds: number): string => new Date(seconds * 1_000).toISOString();
+const pod = (status: object, spec: object = {}): KubeObject =>
+  ({ apiVersion: "v1", kind: "Pod", metadata: { name: "p", creationTimestamp: at(100) }, spec, status }) as KubeObject;
+const ready = (status: string, seconds: number) => ({
+  conditions: [{ type: "Ready", status, lastTransitionTime: at(seconds) }],
+});
+const ended = (exitCode: number, seconds: number) => ({
+  terminated: { exitCode, startedAt: at(seconds), finishedAt: at(seconds + 5) },
+});
+const LOOPING = { waiting: { reason: "CrashLoopBackOff" } };
+
+describe("the facts of a Pod", () => {
+  const affinity = (operator: string, ...values: string[]) => ({
+    nodeAffinity: {
+      requiredDuringSchedulingIgnoredDuringExecution: {
+        nodeSelectorTerms: [{ matchFields: [{ key: "metadata.name", operator, values }] }],
+      },
+    },
+  });
+
+  it.each([
+    ["a bound Pod", { nodeName: "n1", affinity: affinity("In", "n2") }, "n1"],
+    ["an unbound Pod of a DaemonSet", { affinity: affinity("In", "n2") }, "n2"],
+    ["a Pod that avoids a node", { affinity: affinity("NotIn", "n2") }, ""],
+    ["a Pod with a choice", { affinity: affinity("In", "n1", "n2") }, ""],
+    ["a Pod without affinity", {}, ""],
+  ])("name the node of %s", (_, spec, node) => {
+    expect(podFacts(pod({}, spec)).node).toBe(node);
+  });
+
+  it.each([
+    ["CrashLoopBackOff", LOOPING, ended(1, 200), { startedAt: 200_000 }],
+    ["CrashLoopBackOff without a last state", LOOPING, {}, { startedAt: undefined }],
+    ["a container that cannot be started", LOOPING, ended(128, 0), { startedAt: 5_000 }],
+    ["a second exit in a row", ended(1, 230), ended(1, 200), { startedAt: 230_000 }],
+    ["a first exit", ended(1, 200), {}, undefined],
+    ["a container that was restarted once", { running: {} }, ended(1, 200), undefined],
+    ["an init container that has succeeded at last", ended(0, 230), ended(1, 200), undefined],
+    ["a missing image", { waiting: { reason: "ImagePullBackOff" } }, {}, undefined],
+  ])("tell whether %s is a crash loop", (_, state, lastState, expected) => {
+    for (const list of ["containerStatuses", "initContainerStatuses"]) {
+      const { crash } = podFacts(pod({ [list]: [{ name: "c", state, lastState }] }));
+
+      expect(crash && { startedAt: crash.startedAt }).toEqual(expected);
+    }
+  });
+
+  it.each([
+    ["has no status", {}, true],
+    ["has been unready since its late start", { startTime: at(160), ...ready("False", 160) }, true],
+    ["has become unready", { startTime: at(100), ...ready("False", 104) }, false],
+    ["was ready at once", { startTime: at(100), ...ready("True", 100) }, false],
+  ])("tell whether a Pod that %s was never ready", (_, status, expected) => {
+    expect(podFacts(pod(status)).wasNeverReady).toBe(expected);
+  });
+});
+
+describe("the facts of a workload", () => {
+  const daemonSet = (observedGeneration: number): KubeObject =>
+    ({
+      apiVersion: "apps/v1",
+      kind: "DaemonSet",
+      metadata: { generation: 2 },
+      status: { observedGeneration, currentNumberScheduled: 3, updatedNumberScheduled: 1, numberReady: 2 },
+    }) as KubeObject;
+
+  it("are unknown until the controller has seen its generation", () => {
+    expect([podCounts(daemonSet(1)), podCounts(daemonSet(2))]).toMatchObject([undefined, { ready: 2, outdated: 2 }]);
+  });
+
+  it("take a DaemonSet's revision from its newest ControllerRevision", () => {
+    const revisions = [9, 10, 2].map((revision) => ({
+      apiVersion: "apps/v1",
+      kind: "ControllerRevision",
+      metadata: { labels: { "controller-revision-hash": `h${revision}` } },
+      revision,
+    }));
+
+    expect(workloadFacts(daemonSet(2), [], revisions)?.updateRevision).toBe("h10");
+  });
+});
+
+it.each([
+  ["Unknown", 7_000],
+  ["False", undefined],
+  ["True", undefined],
+])("a node whose Ready is %s is lost since %s", (status, since) => {
+  expect(lostSince({ apiVersion: "v1", kind: "Node", metadata: {}, status: ready(status, 7) })).toBe(since);
+});

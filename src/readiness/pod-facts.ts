@@ -1,0 +1,167 @@
+// Reduces a workload and its Pods to what rollbacks and dependencies decide by. Pure.
+import { isJsonObject, type KubeObject } from "../object/index.ts";
+import { conditionOf, numberOf, pathOf, section, textOf } from "./fields.ts";
+
+/** What the status of a Deployment, DaemonSet or StatefulSet says about its Pods. */
+export interface PodCounts {
+  readonly generation: number;
+  /** Milliseconds since the epoch. */
+  readonly createdAt: number;
+  readonly ready: number;
+  /** Pods of an earlier template. */
+  readonly outdated: number;
+  /** Only a StatefulSet has these: the revision of its template, and the last one that was rolled out completely. */
+  readonly updateRevision: string;
+  readonly currentRevision: string;
+}
+
+/** One Pod. Times are milliseconds since the epoch, by the cluster's clocks. */
+export interface PodFacts {
+  readonly name: string;
+  readonly uid: string;
+  readonly resourceVersion: string;
+  /** Its `controller-revision-hash`; "" for a Deployment's. */
+  readonly revision: string;
+  /** The node that it is bound to, or that a DaemonSet means it for; else "". */
+  readonly node: string;
+  readonly isReady: boolean;
+  readonly createdAt: number;
+  /** Its status shows that it has been unready since it was started. */
+  readonly wasNeverReady: boolean;
+  /** If it is terminating: the end of its grace period. */
+  readonly deletedAt?: number;
+  /** A container of it is in a crash loop. `startedAt` is the start of its last run, if the status has it. */
+  readonly crash?: { readonly message: string; readonly startedAt: number | undefined };
+}
+
+/** A Deployment, DaemonSet or StatefulSet with its Pods. */
+export interface WorkloadFacts extends PodCounts {
+  readonly kind: string;
+  readonly wanted: number;
+  /** The Pods that its status counts, and those of them that have been ready for `minReadySeconds`. */
+  readonly scheduled: number;
+  readonly available: number;
+  readonly isOnDelete: boolean;
+  readonly firstOrdinal: number;
+  readonly partition: number;
+  readonly pods: readonly PodFacts[];
+}
+
+const KINDS = ["Deployment", "DaemonSet", "StatefulSet"];
+const REVISION_LABEL = "controller-revision-hash";
+/** The kubelet sets a Pod's start time and its first conditions together, in whole seconds. */
+const SAME_MOMENT_MS = 1_000;
+
+/** Undefined for other kinds, and while the status is that of an older generation. */
+export function podCounts(object: KubeObject): PodCounts | undefined {
+  if (object.apiVersion !== "apps/v1" || !KINDS.includes(object.kind)) return undefined;
+  const status = section(object, "status");
+  if (status.observedGeneration !== object.metadata.generation) return undefined;
+  const count = (...names: readonly string[]): number => Math.max(...names.map((name) => numberOf(status, name)));
+  return {
+    generation: numberOf(status, "observedGeneration"),
+    createdAt: timeOf(object.metadata.creationTimestamp) ?? 0,
+    ready: count("readyReplicas", "numberReady"),
+    outdated: count("replicas", "currentNumberScheduled") - count("updatedReplicas", "updatedNumberScheduled"),
+    updateRevision: textOf(status, "updateRevision"),
+    currentRevision: textOf(status, "currentRevision"),
+  };
+}
+
+/**
+ * Undefined if {@link podCounts} is.
+ *
+ * @param revisions the ControllerRevisions of a DaemonSet, whose status does not name its newest
+ */
+export function workloadFacts(
+  workload: KubeObject,
+  pods: readonly PodFacts[],
+  revisions: readonly KubeObject[] = [],
+): WorkloadFacts | undefined {
+  const counts = podCounts(workload);
+  if (counts === undefined) return undefined;
+  const [spec, status] = [section(workload, "spec"), section(workload, "status")];
+  const isDaemonSet = workload.kind === "DaemonSet";
+  const [newest] = revisions.toSorted((a, b) => Number(b.revision) - Number(a.revision));
+  return {
+    ...counts,
+    ...(newest && { updateRevision: newest.metadata.labels?.[REVISION_LABEL] ?? "" }),
+    kind: workload.kind,
+    wanted: isDaemonSet ? numberOf(status, "desiredNumberScheduled") : numberOf(spec, "replicas", 1),
+    scheduled: numberOf(status, isDaemonSet ? "currentNumberScheduled" : "replicas"),
+    available: numberOf(status, isDaemonSet ? "numberAvailable" : "availableReplicas"),
+    isOnDelete: textOf(spec, "updateStrategy", "type") === "OnDelete",
+    firstOrdinal: Number(pathOf(spec, "ordinals", "start") ?? 0),
+    partition: Number(pathOf(spec, "updateStrategy", "rollingUpdate", "partition") ?? 0),
+    pods,
+  };
+}
+
+/** The facts of one Pod. */
+export function podFacts(pod: KubeObject): PodFacts {
+  const { name = "", uid = "", resourceVersion = "", labels, creationTimestamp, deletionTimestamp } = pod.metadata;
+  const isReady = conditionOf(pod, "Ready").status === "True";
+  const createdAt = timeOf(creationTimestamp) ?? 0;
+  const startedAt = timeOf(pathOf(pod, "status", "startTime")) ?? createdAt;
+  const deletedAt = timeOf(deletionTimestamp);
+  const crash = ["initContainerStatuses", "containerStatuses"]
+    .flatMap((list) => listOf(pathOf(pod, "status", list)))
+    .map(crashOf)
+    .find(Boolean);
+  return {
+    name,
+    uid,
+    resourceVersion,
+    revision: labels?.[REVISION_LABEL] ?? "",
+    node: textOf(pod, "spec", "nodeName") || intendedNode(pod),
+    isReady,
+    createdAt,
+    wasNeverReady: !isReady && (readyChangedAt(pod) ?? startedAt) <= startedAt + SAME_MOMENT_MS,
+    ...(deletedAt !== undefined && { deletedAt }),
+    ...(crash && { crash }),
+  };
+}
+
+/** Since when a Node's `Ready` is `Unknown`, or 0 if its status does not say when. Undefined if its kubelet reports. */
+export function lostSince(node: KubeObject): number | undefined {
+  return conditionOf(node, "Ready").status === "Unknown" ? (readyChangedAt(node) ?? 0) : undefined;
+}
+
+/** The DaemonSet controller leaves binding to the scheduler, and names the node in the Pod's affinity. */
+function intendedNode(pod: KubeObject): string {
+  const required = pathOf(pod, "spec", "affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution");
+  const names = listOf(pathOf(required, "nodeSelectorTerms"))
+    .flatMap((term) => listOf(pathOf(term, "matchFields")))
+    .filter((field) => textOf(field, "key") === "metadata.name" && textOf(field, "operator") === "In")
+    .flatMap((field) => listOf(pathOf(field, "values")));
+  return new Set(names).size === 1 ? String(names[0]) : "";
+}
+
+/** During much of a back-off the kubelet reports the second exit in a row, and not `CrashLoopBackOff`. */
+function crashOf(container: unknown): PodFacts["crash"] {
+  const [now, before] = [pathOf(container, "state", "terminated"), pathOf(container, "lastState", "terminated")];
+  const hasFailed = (end: unknown): boolean => isJsonObject(end) && numberOf(end, "exitCode") !== 0;
+  const isWaiting = textOf(container, "state", "waiting", "reason") === "CrashLoopBackOff";
+  if (!isWaiting && !(hasFailed(now) && hasFailed(before))) return undefined;
+  const end = now ?? before;
+  const exit = isJsonObject(end) ? ` ended with exit code ${numberOf(end, "exitCode")}` : "";
+  return {
+    message: `container ${textOf(container, "name")}${exit}`,
+    // A container that cannot be started has the epoch as its start.
+    startedAt: timeOf(pathOf(end, "startedAt")) || timeOf(pathOf(end, "finishedAt")),
+  };
+}
+
+function readyChangedAt(object: KubeObject): number | undefined {
+  const ready = listOf(pathOf(object, "status", "conditions")).find((each) => textOf(each, "type") === "Ready");
+  return timeOf(pathOf(ready, "lastTransitionTime"));
+}
+
+function listOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
+}
+
+function timeOf(text: unknown): number | undefined {
+  const time = typeof text === "string" ? Date.parse(text) : Number.NaN;
+  return Number.isNaN(time) ? undefined : time;
+}

@@ -1,0 +1,92 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type { KubeObject } from "../../../src/object/index.ts";
+import type { Admin, Live } from "./admin.ts";
+import { deployment } from "./manifests.ts";
+
+const [PODS, NODES] = ["/api/v1/namespaces/default/pods", "/api/v1/nodes"];
+const HEARTBEAT_MS = 5_000;
+
+/** A workload whose Pods {@link ScriptedPods} run. */
+export function workloadOf(kind: string, name: string, tag: string, spec: object = {}): KubeObject {
+  const pod = { tolerations: [{ operator: "Exists" }] };
+  const { spec: common, ...rest } = deployment(name, { image: `${name}:${tag}` }, { pod });
+  const { replicas: _, ...own } = common as Record<string, unknown>;
+  return { ...rest, kind, spec: { ...own, ...spec } } as KubeObject;
+}
+
+/**
+ * Reports two Nodes and the status of all Pods as kubelets do, for the real controllers. A tag that begins with `bad` cannot be pulled.
+ * Pods stay unbound, so a deletion takes no time.
+ */
+export class ScriptedPods {
+  /** The images whose containers are in a crash loop, and when their last run began. */
+  readonly crashing: Map<string, Date> = new Map();
+  /** The nodes that do not report, and since when. */
+  readonly lost: Map<string, Date> = new Map();
+  readonly #admin: Admin;
+  readonly #reported: Map<string, string> = new Map();
+  readonly #ended: Promise<void>;
+  #isStopped = false;
+
+  constructor(admin: Admin) {
+    this.#admin = admin;
+    this.#ended = this.#run();
+  }
+
+  stop(): Promise<void> {
+    this.#isStopped = true;
+    return this.#ended;
+  }
+
+  /** The tags of a workload's Pods, by name. */
+  async tags(name: string): Promise<string> {
+    const pods = await this.#admin.list(`${PODS}?labelSelector=app=${name}`);
+    return pods.map(({ spec }) => spec.containers[0].image.split(":")[1]).join();
+  }
+
+  async #run(): Promise<void> {
+    for (const name of ["n1", "n2"]) await this.#admin.create(NODES, { metadata: { name } });
+    while (!this.#isStopped) {
+      for (const name of ["n1", "n2"]) {
+        const since = this.lost.get(name);
+        const lastHeartbeatTime = new Date(Date.now() - (Date.now() % HEARTBEAT_MS));
+        const ready = {
+          type: "Ready",
+          status: since ? "Unknown" : "True",
+          lastHeartbeatTime,
+          lastTransitionTime: since,
+        };
+        await this.#report(`${NODES}/${name}`, name, { conditions: [ready] });
+      }
+      // A Pod may be deleted at any moment.
+      const pods = await this.#admin.list(PODS);
+      await Promise.allSettled(
+        pods.map((pod) =>
+          this.#report(`${PODS}/${pod.metadata.name}`, pod.metadata.uid, this.#statusOf(pod), pod.metadata.uid),
+        ),
+      );
+      await pause(200);
+    }
+  }
+
+  #statusOf({ spec }: Live): object {
+    const [{ image }] = spec.containers;
+    const startedAt = this.crashing.get(image);
+    const reason = image.includes(":bad") ? "ImagePullBackOff" : startedAt && "CrashLoopBackOff";
+    const ready =
+      !reason && ![...this.lost.keys()].some((node) => JSON.stringify(spec.affinity ?? {}).includes(`"${node}"`));
+    const container = {
+      ...{ name: "c", image, imageID: "", ready, restartCount: startedAt ? 2 : 0 },
+      state: reason ? { waiting: { reason } } : { running: {} },
+      ...(startedAt && { lastState: { terminated: { exitCode: 3, startedAt, message: "the container's own words" } } }),
+    };
+    const conditions = [{ type: "Ready", status: ready ? "True" : "False" }];
+    return { phase: reason === "ImagePullBackOff" ? "Pending" : "Running", conditions, containerStatuses: [container] };
+  }
+
+  async #report(path: string, id: string, status: object, uid?: string): Promise<void> {
+    if (this.#reported.get(id) === JSON.stringify(status)) return;
+    await this.#admin.patch(`${path}/status`, { metadata: { uid }, status });
+    this.#reported.set(id, JSON.stringify(status));
+  }
+}
