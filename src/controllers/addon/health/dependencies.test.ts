@@ -14,6 +14,8 @@ interface Row {
   readonly decision?: Partial<Decision>;
   readonly files?: Record<string, string>;
   readonly isChanging?: true;
+  /** The nodes without which the object is ready. */
+  readonly lostNodes?: readonly string[];
   readonly after?: string;
   readonly error?: string;
   /** Undefined if the dependent may be rendered. */
@@ -27,6 +29,11 @@ const REVISION = { kind: "revision" } as Decision["version"];
 
 const ROWS: readonly Row[] = [
   { name: "nothing if its dependency is in sync and ready" },
+  {
+    name: "nothing if only the Pods of lost nodes are not ready",
+    row: { live: applied({ readiness: "InProgress", unready: "1 of 2" }) },
+    lostNodes: ["n2"],
+  },
   {
     name: "a rollout",
     row: { live: applied({ readiness: "InProgress", unready: "0 of 1" }) },
@@ -82,6 +89,7 @@ it.each(ROWS)("a package waits for $name", async ({ row, decision, files = {}, a
     enforced: () => ({ decisions }),
     evidence: { restlessUntil: () => (expected.isChanging ? 2 : 0) },
     clock: { monotonic: () => 1, now: () => 1 },
+    pods: { read: async () => {}, ignoredNodes: () => expected.lostNodes ?? [] },
     log: silentLogger,
     onChange: () => {},
   };
