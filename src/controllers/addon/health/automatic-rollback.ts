@@ -13,11 +13,15 @@ import type { DesiredRow, Unready } from "./addon-rows.ts";
 import { delayedAddons, isSettled, partlyHiddenAddons, rowsByAddon } from "./addon-rows.ts";
 import { CrashWatch, type CrashWatchPorts } from "./crash-watch.ts";
 import { HealthTimer } from "./health-timer.ts";
+import { Renames, type RenamesPorts } from "./renames.ts";
 import { clusterOutage, podError } from "./rollback-requests.ts";
 import { UpgradeFacts, type UpgradeFactsPorts } from "./upgrade-facts.ts";
 
 /** What {@link AutomaticRollback} works with. */
-export interface AutomaticRollbackPorts extends UpgradeFactsPorts, Pick<CrashWatchPorts, "health"> {
+export interface AutomaticRollbackPorts
+  extends UpgradeFactsPorts,
+    Pick<RenamesPorts, "store">,
+    Pick<CrashWatchPorts, "health"> {
   readonly names: SetNames;
   readonly log: Logger;
   /** The revision that has a desired set, once it is stored. */
@@ -61,7 +65,6 @@ interface Upgrade {
 const CHECK_SHARE = 0.2;
 const CHECK_MS = 15_000;
 const MAX_CAUSE = 600;
-const MAX_FORMER_NAMES = 5;
 
 /**
  * Pins an add-on to its last healthy revision if an upgrade stays unhealthy, or soon crashes in a loop. Only the healthy versions are
@@ -72,6 +75,7 @@ export class AutomaticRollback {
   readonly #ports: AutomaticRollbackPorts;
   readonly #timers: Map<string, HealthTimer> = new Map();
   readonly #crashes: CrashWatch;
+  readonly #renames: Renames;
   #reports: readonly UpgradeReport[] = [];
   #warnings: readonly (readonly [addon: string, message: string])[] = [];
   #checked: { readonly at: number; readonly outage: string | undefined } | undefined;
@@ -82,6 +86,7 @@ export class AutomaticRollback {
     this.#ports = ports;
     this.facts = new UpgradeFacts(ports);
     this.#stored = new Map(ports.healthy);
+    this.#renames = new Renames(ports, (addon) => this.facts.versionOf(addon));
     this.#crashes = new CrashWatch(ports);
     this.#crashes.noteOutage();
   }
@@ -146,7 +151,9 @@ export class AutomaticRollback {
   waitOf(of: string | undefined): RemovalWait | undefined {
     const { pipeline, healthy } = this.#ports;
     const isPlain = (addon: string): boolean => pipeline.current?.packages.some(({ name }) => name === addon) !== true;
-    const suspects = of === undefined ? [...healthy.keys()].filter(isPlain) : [of];
+    const suspects = [...healthy].flatMap(([name, { storedAs }]) =>
+      (of === undefined ? isPlain(name) : [name, storedAs].includes(of)) ? name : [],
+    );
     const addon = suspects.find((name) => this.facts.isUpgraded(name) || this.#isUnstored(name));
     if (addon === undefined) return undefined;
     const report = this.#reports.find((each) => each.addon === addon);
@@ -165,6 +172,7 @@ export class AutomaticRollback {
     const isAway = !engine.health.isSynced || !engine.health.isReachable || !this.#ports.isAnswering();
     if (isAway) this.#crashes.noteOutage();
     if (!engine.health.isSynced) return this.#timers.clear();
+    await this.#renames.followUpgraded(term.signal);
     await this.#checkCluster(term);
     if (!isAway) await this.#readPods(term);
     const upgrades = this.#observe();
@@ -207,7 +215,7 @@ export class AutomaticRollback {
       healthy,
     } = this.#ports;
     const rows = rowsByAddon(engine);
-    this.#followRenames(rows);
+    this.#renames.followUnchanged(rows);
     const isRecorded = this.#ports.revisionOf(engine.desired) !== undefined;
     const hidden = current && partlyHiddenAddons(engine, current);
     for (const addon of this.#timers.keys())
@@ -228,25 +236,6 @@ export class AutomaticRollback {
       this.facts.warningsOf(addon, own).map((text) => [addon, text] as const),
     );
     return upgrades;
-  }
-
-  /** A version stays healthy under another name, once a revision has it under that name. */
-  #followRenames(rows: ReadonlyMap<string, unknown>): void {
-    const { engine, healthy, revisionOf } = this.#ports;
-    const [revision, ended] = [revisionOf(engine.desired), [...healthy].filter(([addon]) => !rows.has(addon))];
-    if (revision === undefined || ended.length === 0) return;
-    for (const addon of rows.keys()) {
-      const former = healthy.has(addon)
-        ? undefined
-        : ended.find(([, { version }]) => version === this.facts.versionOf(addon));
-      if (former !== undefined)
-        healthy.set(addon, {
-          ...former[1],
-          revision,
-          previous: undefined,
-          formerNames: [former[0], ...(former[1].formerNames ?? [])].slice(0, MAX_FORMER_NAMES),
-        });
-    }
   }
 
   #observeAddon(addon: string, rows: readonly DesiredRow[], isComplete: boolean): Upgrade | undefined {
@@ -271,6 +260,7 @@ export class AutomaticRollback {
       all.set(addon, {
         ...common(),
         revision: revision ?? healthy.revision,
+        storedAs: revision === undefined ? healthy.storedAs : undefined,
         previous: healthy.previous,
         ...this.facts.keyOf(addon, healthy),
       });
@@ -307,9 +297,9 @@ export class AutomaticRollback {
     const { healthy, clock } = this.#ports;
     const [before, remainingMs] = [healthy.get(addon), timer.appliedAt + this.facts.limitOf(addon) - clock.monotonic()];
     if (before === undefined || !this.facts.isUpgraded(addon) || remainingMs <= 0) return undefined;
-    const { version, revision, key, templates, leftAt } = before;
+    const { version, revision, storedAs, key, templates, leftAt } = before;
     if (!rows.some((row) => this.#crashes.isChanged(row, templates))) return undefined;
-    return { version, revision, key, templates, leftAt, until: Math.round(clock.now() + remainingMs) };
+    return { version, revision, storedAs, key, templates, leftAt, until: Math.round(clock.now() + remainingMs) };
   }
 
   #report({ addon, healthy: { revision }, unready, rows, timer }: Upgrade): UpgradeReport {
@@ -395,7 +385,7 @@ export class AutomaticRollback {
     onReject(rows.filter((row) => this.#crashes.isChanged(row, healthy.templates)));
     if (
       await writeAutomaticPin(term, names, {
-        addon,
+        addon: healthy.storedAs ?? addon,
         revision,
         reason,
         inputs: rejectedBy(digests, healthy),

@@ -60,6 +60,8 @@ export interface DependenciesState {
 export interface HealthyVersion {
   readonly version: Digest;
   readonly revision: number;
+  /** The add-on's name in that revision, if it was renamed together with an upgrade. */
+  readonly storedAs?: string | undefined;
   /** The key of its package's input, if that is known. */
   readonly key?: Digest | undefined;
   /** The names that the add-on had before. Their rejected versions stay rejected. */
@@ -72,7 +74,9 @@ export interface HealthyVersion {
   readonly leftAt?: number | undefined;
   /** The version before it, to which a crash loop rolls back until the time `until`. */
   readonly previous?:
-    | (Pick<HealthyVersion, "version" | "revision" | "key" | "templates" | "leftAt"> & { readonly until: number })
+    | (Pick<HealthyVersion, "version" | "revision" | "storedAs" | "key" | "templates" | "leftAt"> & {
+        readonly until: number;
+      })
     | undefined;
 }
 
@@ -129,6 +133,7 @@ const FLAG = v.exactOptional(v.boolean());
 const VERSION = {
   version: v.string(),
   revision: INTEGER,
+  storedAs: v.optional(v.string()),
   templates: v.optional(TEXTS),
   leftAt: v.optional(v.number()),
 };

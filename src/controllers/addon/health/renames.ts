@@ -1,0 +1,79 @@
+// An add-on of plain files is named by its path. Its healthy version follows a rename, also one that comes with an upgrade.
+import type { DesiredSet, Engine } from "../../../converge/index.ts";
+import { isKeelsonError } from "../../../errors/index.ts";
+import { addonOfEntry, type Members, type RevisionStore } from "../../../history/index.ts";
+import type { Digest } from "../../../object/index.ts";
+import type { HealthyVersion } from "../state/saved-state.ts";
+import { type DesiredRow, rowsByAddon } from "./addon-rows.ts";
+
+/** The dependencies of {@link Renames}. */
+export interface RenamesPorts {
+  readonly engine: Pick<Engine, "objects" | "desired">;
+  readonly store: Pick<RevisionStore, "members">;
+  readonly healthy: Map<string, HealthyVersion>;
+  /** The revision that has a desired set, once it is stored. */
+  readonly revisionOf: (desired: DesiredSet) => number | undefined;
+}
+
+const MAX_FORMER_NAMES = 5;
+
+/** Gives a new add-on the healthy version of the one that it replaces. */
+export class Renames {
+  readonly #ports: RenamesPorts;
+  readonly #versionOf: (addon: string) => Digest | undefined;
+  /** The desired set for which the revisions were read. */
+  #read: DesiredSet | undefined;
+
+  constructor(ports: RenamesPorts, versionOf: (addon: string) => Digest | undefined) {
+    this.#ports = ports;
+    this.#versionOf = versionOf;
+  }
+
+  /** A version stays healthy under another name, once a revision has it under that name. */
+  followUnchanged(rows: ReadonlyMap<string, unknown>): void {
+    const { engine, healthy, revisionOf } = this.#ports;
+    const [revision, ended] = [revisionOf(engine.desired), [...healthy].filter(([addon]) => !rows.has(addon))];
+    if (revision === undefined || ended.length === 0) return;
+    for (const addon of [...rows.keys()].filter((name) => !healthy.has(name))) {
+      const former = ended.find(([, { version }]) => version === this.#versionOf(addon));
+      if (former !== undefined) healthy.set(addon, { ...renamed(...former), revision, storedAs: undefined });
+    }
+  }
+
+  /** A new add-on that has most objects of one which is gone is its upgrade. Reads a revision only if there are both. */
+  async followUpgraded(signal: AbortSignal): Promise<void> {
+    const { engine, store, healthy } = this.#ports;
+    const { desired } = engine;
+    if (this.#read === desired) return;
+    const rows = rowsByAddon(engine);
+    const added = [...rows].filter(([addon, own]) => !healthy.has(addon) && own.every(isPlain));
+    for (const [name, version] of added.length === 0 ? [] : [...healthy].filter(([addon]) => !rows.has(addon))) {
+      const members = await store.members(version.revision, signal).catch(ifMissing);
+      const storedAs = version.storedAs ?? name;
+      const [addon] = added.find(([each, own]) => !healthy.has(each) && succeeds(each, own, members, storedAs)) ?? [];
+      if (addon !== undefined) healthy.set(addon, { ...renamed(name, version), storedAs });
+    }
+    this.#read = desired;
+  }
+}
+
+function renamed(name: string, version: HealthyVersion): HealthyVersion {
+  const formerNames = [name, ...(version.formerNames ?? [])].slice(0, MAX_FORMER_NAMES);
+  return { ...version, previous: undefined, formerNames };
+}
+
+/** Whether an add-on is not in a revision, and has more than half of the objects that `former` has there. */
+function succeeds(addon: string, rows: readonly DesiredRow[], members: Members, former: string): boolean {
+  const owners = [...members.values()].map(addonOfEntry);
+  const taken = rows.flatMap(({ key }) => members.get(key) ?? []).filter((entry) => addonOfEntry(entry) === former);
+  return !owners.includes(addon) && 2 * taken.length > owners.filter((each) => each === former).length;
+}
+
+function isPlain({ desired }: DesiredRow): boolean {
+  return desired.manifest.package === undefined;
+}
+
+function ifMissing(error: unknown): Members {
+  if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
+  return new Map();
+}
