@@ -114,8 +114,17 @@ describe("keelson prune with separate confirmations", () => {
     expect(called).toEqual([]);
   });
 
-  it("confirms only the first list with --yes, and never a CRD change", async () => {
+  it("confirms only the first list with --yes, and no CRD change of the whole set", async () => {
     expect((await run(all, "--yes")).called).toEqual(["confirm d1"]);
     expect(await run({ objects: [], changes }, "--yes")).toMatchObject({ called: [], code: EXIT.changes });
+  });
+
+  it("confirms all held changes of a named add-on with --yes, unless that could also mean its data", async () => {
+    const both = ["d3", "d4"].map((digest) => ({ object, digest, reason: "drops spec.x", addonDigest: "d5" }));
+    const withData: HeldReport = { ...held, changes, addons: [{ addon: "db", digest: "d1", data: true }] };
+
+    expect((await run({ objects: [], changes: both }, "db", "--yes")).called).toEqual(["confirm d5"]);
+    expect((await run({ ...held, changes }, "db", "--yes")).called).toEqual(["confirm d1"]);
+    expect(await run(withData, "db", "--yes")).toMatchObject({ called: [], code: EXIT.user });
   });
 });

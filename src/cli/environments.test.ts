@@ -35,6 +35,27 @@ describe("layers", () => {
     expect((await run("status")).out).toMatch(/Cluster: +http.*\nEnvironment: +production,eu\n/);
   });
 
+  it.each([
+    { name: "an add-on", head: "apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: app" },
+    { name: "an object", head: "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: app" },
+  ])("disable and enable $name, and the later one wins", async ({ head }) => {
+    const switched = (to: string) => `${head}, annotations: {keelson.dev/override: ${to}}}\n`;
+    const { run } = checkout({
+      ...FILES,
+      "z.yaml": base({}).replace("name: app", "name: z"),
+      "_environments/off/app.yaml": switched("disabled"),
+      "_environments/on/app.yaml": switched("enabled"),
+    });
+    const planned = async (names: string) => await run(`plan DIR --offline --fields --environment ${names}`);
+
+    for (const names of ["off", "on,off", "off,eu"]) expect((await planned(names)).out).not.toContain("default/app");
+    for (const names of ["eu,off,on", "on,eu"]) {
+      expect(await planned(names)).toMatchObject({ err: "", out: expect.stringMatching(/default\/app.*eu/s) });
+      expect((await planned(names)).out).not.toContain("keelson.dev/override");
+    }
+    expect((await run("lint DIR")).code).toBe(0);
+  });
+
   it("all stay if one of two --overrides is forgotten, until that is confirmed", async () => {
     const { run, data } = await cluster(BASE);
     const [one, two] = [folderOf({ "o.yaml": map({ a: "one" }) }), folderOf({ "o.yaml": map({ b: "two" }) })];

@@ -3,6 +3,7 @@ import {
   describeItem,
   type Explanation,
   explainRemovals,
+  fullDigestOf,
   type HeldChangeReport,
   type HeldReport,
   isData,
@@ -24,7 +25,8 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
   const { objects, more = [], digest, foreignDigest, leftOut = 0, moreWaiting = 0, addons = [], changes = [] } = held;
   const command = (purpose: string, words: string): string =>
     line(1, `${purpose}: keelson prune ${words}${set === "" ? "" : ` --set ${set}`}`);
-  const confirm: Suggest = (purpose, of) => (of === undefined ? "" : command(purpose, `--confirm ${of}`));
+  const confirm: Suggest = (purpose, of) =>
+    of === undefined ? "" : command(purpose, `--confirm ${fullDigestOf(held, of)}`);
   const part = (isForeign: boolean): HeldReport => ({
     ...held,
     objects: objects.filter(({ foreign }) => (foreign === true) === isForeign),

@@ -72,7 +72,8 @@ function printDaemon({ daemon }: PlanReport, paint: Paint): string {
   if (daemon === undefined) return "";
   const settings = daemon.unknownSettings ? "; its prune settings are not known, so this command's are used" : "";
   const text = `this is what ${daemon.instance} does once ${daemon.path} has these files${settings}`;
-  return `${paint.strong("Daemon:")} ${escapeControls(text)}\n`;
+  const assumed = "This assumes that it still runs, or is restarted. keelson apply uses its own settings instead.";
+  return `${paint.strong("Daemon:")} ${escapeControls(text)}\n  ${assumed}\n`;
 }
 
 /** The steps of one add-on. Objects that are adopted without a change are only counted. */

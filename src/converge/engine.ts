@@ -177,9 +177,12 @@ export class Engine {
     if (this.#input !== undefined) await (this.#queued ?? this.declare(this.#input));
   }
 
-  /** Confirms the prune of objects by uid, or a {@link HeldChange} by digest, so that holds no longer apply to them. */
-  confirm(uids: Iterable<string>): void {
-    this.#judge.confirm(uids);
+  /**
+   * Confirms the prune of objects by uid, or a {@link HeldChange} by digest. `shown` has, by uid, the ids of the findings that the
+   * user saw: any other still holds the object. Default: all that it has now.
+   */
+  confirm(uids: Iterable<string>, shown?: ReadonlyMap<string, readonly string[]>): void {
+    this.#judge.confirm(uids, shown);
     this.#objects.retry((error) => error instanceof HeldChange && this.#judge.isConfirmed(error.digest));
     void this.pass().catch(() => {});
   }
@@ -330,8 +333,7 @@ export class Engine {
   /** The state that must survive a restart. */
   state(): EngineState {
     const isUnavailable = (key: string): boolean => this.#watches.unavailable.has(groupKindKey(parseRefKey(key)));
-    const jobs = new Set(this.#jobs.state.map(({ key }) => key));
-    const { missing, ...judged } = this.#judge.state(this.#isSynced, isUnavailable, (key) => jobs.has(key));
+    const { missing, ...judged } = this.#judge.state(this.#isSynced, isUnavailable);
     if (this.#isDeclared)
       this.#jobs.retain(
         (key) => this.desired.objects.has(key) || this.desired.delayed?.has(key) || !this.#judge.hasLeft(key),
@@ -432,6 +434,8 @@ export class Engine {
       const at = lookAgainAt(removal);
       if (removal.kind === "step" || at !== undefined) this.#ask(key, at);
     }
+    const { unexplained } = this.#judge;
+    if (unexplained !== undefined) this.#ask(unexplained);
   }
 
   get #isSynced(): boolean {

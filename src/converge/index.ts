@@ -53,7 +53,7 @@ export { meteredListener } from "./metered-listener.ts";
 export type { ObjectRow } from "./objects.ts";
 export type { Plan } from "./plan.ts";
 export type { PausedUntil, PruneLimit, RemovalOrder } from "./prune/facts.ts";
-export type { Finding } from "./prune/finding.ts";
+export { type Finding, reasonIdOf } from "./prune/finding.ts";
 export { Inventory, type Origin, packageRef } from "./prune/inventory.ts";
 export type { LastingDoubt, RemovalEvidence, RemovalSource } from "./prune/removal-source.ts";
 export { isMounted, ROLLOUT_KINDS } from "./prune/rollouts.ts";

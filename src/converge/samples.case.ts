@@ -141,7 +141,7 @@ export type PruneContext = PruneFacts & { readonly confirmed: ReadonlySet<string
 
 /** What becomes of some removed objects. */
 export function judgeIn(candidates: readonly LiveRecord[], context: PruneContext): ReadonlyMap<string, Removal> {
-  return judgeRemovals(candidates, context, new Confirmations([...context.confirmed]));
+  return judgeRemovals(candidates, context, new Confirmations(new Inventory(), [...context.confirmed]));
 }
 
 /** A context that allows every delete, an hour after startup. */

@@ -46,10 +46,16 @@ export function overrideFile({ root, name, environment, variant }: OverridePlace
       (before, [path, value]) => (isEmptyOver(before, [path, value]) ? before : withPath(before, path, value)),
       text,
     );
-  for (const { origin } of own.toReversed()) {
+  for (const { origin, patch } of own.toReversed()) {
     const text = readFileSync(join(root, origin.file), "utf8");
     const documents = [...readDocuments(text)].flatMap((each) => (each.kind === "value" ? [each] : []));
-    if (documents.some(({ value }) => isEncrypted(value))) continue;
+    if (documents.some(({ value }) => isEncrypted(value))) {
+      const [path] = fields.find(([keys]) => keys.reduce(fieldOf, patch) !== undefined) ?? [];
+      if (path === undefined) continue;
+      throw rejected(
+        `${join(root, origin.file)} is encrypted and sets ${path.join(".")}: change it there with sops edit`,
+      );
+    }
     const found = documents.findLast(
       ({ value }) => fieldOf(value, "kind") === "Addon" && fieldOf(fieldOf(value, "metadata"), "name") === name,
     );

@@ -5,6 +5,7 @@ import {
   isData,
   type StatusReport,
   sizeOf,
+  withFullDigest,
 } from "../controllers/addon/index.ts";
 import { addonOfFile } from "../manifest/index.ts";
 import { refKey } from "../object/index.ts";
@@ -38,11 +39,11 @@ export function heldOfAddon(held: HeldReport, addon: string): HeldReport {
     ...(findings !== undefined && [...objects, ...more, ...waiting].some(isOwn) && { findings }),
   };
   const listed = addons?.find(isOwn);
-  if (listed !== undefined) return { ...own, digest: listed.digest, addons: [listed] };
+  if (listed !== undefined) return withFullDigest({ ...own, digest: listed.digest, addons: [listed] });
   // Earlier releases stored only the digest of the whole list, and a plan may not know the add-on of a removed file.
   const covered = objects.filter(({ confirmable, foreign }) => confirmable && foreign !== true);
   const isSame = covered.length > 0 && covered.every((each) => isOwn(each) && !isData(each));
-  return { ...own, ...(digest !== undefined && leftOut === undefined && isSame && { digest }) };
+  return withFullDigest({ ...own, ...(digest !== undefined && leftOut === undefined && isSame && { digest }) });
 }
 
 /** A status as if the set had only this add-on. Throws `NotFound` if it has no such add-on. Pure. */
@@ -53,10 +54,9 @@ export function statusOfAddon(report: StatusReport, text: string): StatusReport 
   const files = (report.files ?? []).filter(isOwn);
   const objects = report.objects.filter(isOwn);
   const keys = new Set(objects.map(({ object }) => refKey(object)));
-  // A digest for several changes covers all of them, also those whose objects the status has no room for.
-  const named = report.held.changes?.filter(({ object }) => keys.has(refKey(object)));
-  const changes = report.held.changes?.filter((each) =>
-    named?.some((own) => own === each || (own.addonDigest !== undefined && own.addonDigest === each.addonDigest)),
+  // Earlier releases did not name the add-on of a change.
+  const changes = report.held.changes?.filter(({ addon, object }) =>
+    addon === undefined ? keys.has(refKey(object)) : addon === name,
   );
   const held = heldOfAddon(report.held, name);
   const listed = sizeOf([...held.objects, ...(held.more ?? [])]);

@@ -38,7 +38,7 @@ export { override } from "./override.ts";
 export { adoptRelease, refresh } from "./package-requests.ts";
 export { pause } from "./pause.ts";
 export { plan, planOffline } from "./plan.ts";
-export { type Confirmation, confirmationOf, confirmationsOf, confirmPrune } from "./prune.ts";
+export { type Confirmation, confirmationsOf, confirmPrune, unaskedDigest } from "./prune.ts";
 export { rbac } from "./rbac.ts";
 export type { RbacNames } from "./rbac-objects.ts";
 export { findRejectedRevisions } from "./rejected-revisions.ts";

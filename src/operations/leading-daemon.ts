@@ -32,7 +32,10 @@ const LED = v.pipe(
   }),
 );
 
-/** The daemon that has claimed the set and written its status, if any. A daemon gives up its claim when it stops. */
+/**
+ * The daemon that has claimed the set and written its status, if any. A daemon gives up its claim when it stops. One that was killed
+ * still counts: its Pod is restarted with the same settings, and a plan as for `apply` would show holds for what it then deletes.
+ */
 export function leadingDaemon<Options extends SetOptions>(
   stored: OwnConfigMap | undefined,
   own: Options,

@@ -1,11 +1,14 @@
 import type { Settings } from "../config/index.ts";
-import type { HeldChangeReport, HeldGroup, HeldObject, HeldReport, StatusReport } from "../controllers/addon/index.ts";
+import type { Control, Covered, HeldReport, StatusReport } from "../controllers/addon/index.ts";
 import {
+  confirmationOf,
   confirmedDigest,
-  isData,
+  fullDigestOf,
   namesOf,
   parseControl,
   readOwn,
+  shortDigestOf,
+  shownIn,
   staleConfirmation,
   writeConfirmation,
 } from "../controllers/addon/index.ts";
@@ -20,14 +23,7 @@ import { readStatus } from "./status.ts";
 import { rejectOlderDaemon } from "./stored-status.ts";
 
 /** A confirmation with all that it deletes. */
-export interface Confirmation extends ConfirmReport {
-  /** The objects beyond `released`, counted by add-on and kind. */
-  readonly more?: readonly HeldGroup[];
-  /** As in the status. */
-  readonly findings?: NonNullable<HeldReport["findings"]>;
-  /** All changes, if the digest covers several. `change` is the first. */
-  readonly changes?: readonly HeldChangeReport[];
-}
+export type Confirmation = ConfirmReport & Covered;
 
 /** Confirms what `digest` covers: one list of deletions, or held changes. With `addon`, it must be a digest of that add-on. */
 export async function confirmPrune(
@@ -42,16 +38,29 @@ export async function confirmPrune(
     const status = await readStatus(client, settings, io);
     const { held } = addon === undefined ? status : statusOfAddon(status, addon);
     const covered = confirmationOf(held, digest);
-    if (covered === undefined) throw staleConfirmation(digest, held.digest);
+    if (covered === undefined)
+      throw isListed(held, digest) ? otherReasons(digest) : staleConfirmation(digest, held.digest);
     if (covered.change === undefined) rejectUnlisted(status);
     const { by, now } = await requestOf(client, io);
-    const earlier = await storedDigests(client, { set: settings.set, now, signal });
+    const earlier = await storedConfirmation(client, { set: settings.set, now, signal });
     // The control ConfigMap has one entry, and without a daemon an earlier confirmation waits there for the next apply.
-    const pending = earlier.filter((each) => status.held.addons && confirmationOf(status.held, each) !== undefined);
-    const digests = [...new Set([...pending, digest])].join(" ");
-    await writeConfirmation(client, namesOf(settings.set), { digest: digests, at: isoOf(now), by, signal });
+    const pending = (earlier?.digest.split(" ") ?? []).filter(
+      (each) => status.held.addons && each !== covered.digest && isListed(status.held, each),
+    );
+    const reasons = [...pending.map((each) => [each, earlier?.shown?.[each]]), [covered.digest, shownIn(covered)]];
+    const confirmed = { digest: [...pending, covered.digest].join(" "), shown: Object.fromEntries(reasons) };
+    await writeConfirmation(client, namesOf(settings.set), { ...confirmed, at: isoOf(now), by, signal });
     return covered;
   });
+}
+
+function isListed(held: HeldReport, digest: string): boolean {
+  return confirmationOf(held, shortDigestOf(digest)) !== undefined;
+}
+
+function otherReasons(digest: string): KeelsonError {
+  const message = `prune --confirm ${digest}: the same objects are held, but their reasons have changed; nothing was deleted: review the list with keelson prune`;
+  return new KeelsonError("Refused", message);
 }
 
 /** Earlier releases shortened a long list, but not what its digest covers. */
@@ -61,36 +70,37 @@ function rejectUnlisted({ instance, held, leftOut }: StatusReport): void {
   throw new KeelsonError("Refused", message);
 }
 
-async function storedDigests(
+async function storedConfirmation(
   client: KubeClient,
   { set, now, signal }: { readonly set: string; readonly now: number; readonly signal: AbortSignal },
-): Promise<readonly string[]> {
+): Promise<Control["confirmation"]> {
   const own = await readOwn(client, namesOf(set).controlConfigMap, signal).catch((error: unknown): undefined => {
     // Permission to write it is enough for a confirmation.
     if (!isKeelsonError(error, "Forbidden")) throw error;
   });
-  return (own && confirmedDigest(parseControl(own), now))?.split(" ") ?? [];
+  const control = parseControl(own);
+  return confirmedDigest(control, now) === undefined ? undefined : control.confirmation;
 }
 
-/** What a digest confirms, as the report shows it; undefined if the report does not offer it. Pure. */
-export function confirmationOf(held: HeldReport, digest: string): Confirmation | undefined {
-  const change = held.changes?.find((each) => each.digest === digest);
-  if (change !== undefined) return { digest, released: [], change };
-  const changes = held.changes?.filter(({ addonDigest }) => addonDigest === digest) ?? [];
-  if (changes[0] !== undefined) return { digest, released: [], change: changes[0], changes };
-  const of = held.addons?.find((each) => each.digest === digest);
-  if (of === undefined && digest !== held.digest && digest !== held.foreignDigest) return undefined;
-  const covers = ({ addon, foreign }: HeldObject | HeldGroup, isOfData: boolean): boolean =>
-    (foreign === true) === (digest === held.foreignDigest) &&
-    (of === undefined || (addon === of.addon && isOfData === (of.data === true)));
-  const released = held.objects.filter((each) => each.confirmable && covers(each, isData(each)));
-  const more = held.more?.filter((each) => covers(each, false)) ?? [];
-  return { digest, released, ...(more.length > 0 && { more }), ...(held.findings && { findings: held.findings }) };
-}
-
-/** The confirmations that `keelson prune` asks for in turn: the set's own objects, others' objects, each add-on's changes. Pure. */
+/** The confirmations that `keelson prune` asks for in turn: the set's own objects, others' objects, each add-on's changes. They have full digests. Pure. */
 export function confirmationsOf(held: HeldReport): readonly Confirmation[] {
   const changes = (held.changes ?? []).map(({ digest, addonDigest = digest }) => addonDigest);
   const digests = new Set([held.digest, held.foreignDigest, ...changes]);
-  return [...digests].flatMap((digest) => (digest === undefined ? [] : (confirmationOf(held, digest) ?? [])));
+  const offered = [...digests].flatMap((digest) => (digest === undefined ? [] : (confirmationOf(held, digest) ?? [])));
+  return offered.map((each) => ({ ...each, digest: fullDigestOf(held, each.digest) }));
+}
+
+/**
+ * The digest that `--yes` confirms: the listed deletions, or else all held changes of the named add-on. Pure.
+ *
+ * @throws KeelsonError `Refused` if it could mean either of two losses of data
+ */
+export function unaskedDigest(held: HeldReport, addon: string | undefined): string | undefined {
+  const { digest, addons, changes: [change] = [] } = held;
+  if (change !== undefined && addon !== undefined && addons?.[0]?.data === true) {
+    const message = `--yes could mean the held changes of ${addon}, or the deletion of its CRDs, Namespaces and volumes; nothing was confirmed: run one of the listed commands`;
+    throw new KeelsonError("Refused", message);
+  }
+  if (digest !== undefined) return fullDigestOf(held, digest);
+  return addon === undefined ? undefined : (change?.addonDigest ?? change?.digest);
 }

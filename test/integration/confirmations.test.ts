@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { ManualClock } from "../../src/async/index.ts";
 import { printHeld } from "../../src/cli/print-held.ts";
 import type { Paint } from "../../src/cli/print-report.ts";
-import { type HeldReport, heldReport } from "../../src/controllers/addon/index.ts";
+import { confirmationOf, type HeldReport, heldReport } from "../../src/controllers/addon/index.ts";
 import { confirmedBy } from "../../src/controllers/addon/status/held.ts";
 import type { EngineState, LiveRecord } from "../../src/converge/index.ts";
 import { FinishedJobs } from "../../src/converge/live/finished-jobs.ts";
@@ -12,7 +12,6 @@ import { RemovalJudge } from "../../src/converge/prune/removal-judge.ts";
 import { desired, desiredSet, live } from "../../src/converge/samples.case.ts";
 import { describeRef, holdsData } from "../../src/object/index.ts";
 import { heldOfAddon } from "../../src/operations/addon-status.ts";
-import { confirmationOf } from "../../src/operations/prune.ts";
 import { Random } from "../random.ts";
 
 const PLAIN = { warned: String } as unknown as Paint;

@@ -1,4 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import * as operations from "../../src/cli/operations.ts";
+import { runCli } from "../../src/cli/test-host.case.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import {
@@ -244,6 +246,23 @@ describeWithControlPlane("the precedence rules of prune", (plane) => {
       await daemon.holding("both-a", /declares nothing.*; the Pod template of Deployment default\/both names it$/);
     });
 
+    it("names a workload that is added while an object is held, also after a restart", async () => {
+      const mistyped = annotated(configMap("added-config"), { "keelson.dev/prune": "disable" });
+      const first = await installed("added", { "a.yaml": addon(mistyped) });
+      first.remove("a.yaml");
+      await first.holding("added-config", /mistyped/);
+      const volumes = [{ name: "v", configMap: { name: "added-config" } }];
+
+      first.write("web.yaml", addon(workload("added-web", { volumes })));
+      await first.holding("added-config", /mistyped.*Pod template/);
+      await first.stop();
+      const second = await startDaemon(plane(), { set: "added", directory: first.path });
+      second.write("z.yaml", addon(configMap("added-z"), configMap("added-z2")));
+
+      const { held } = await second.statusWhere("it has written", ({ summary }) => summary.converged === 3);
+      expect(held.objects[0]?.reason).toMatch(/Pod template/);
+    });
+
     it("holds an operator while a user's custom resource has a finalizer", async () => {
       const daemon = await installed("fin", { "a.yaml": addon(gadgets("fin.example.test"), workload("fin")) });
       await createGadget("fin.example.test", { metadata: { name: "theirs", finalizers: ["example.test/cleanup"] } });
@@ -301,6 +320,28 @@ describeWithControlPlane("the precedence rules of prune", (plane) => {
     await daemon.confirm(held.changes?.[0]?.digest);
 
     await eventually("the field is gone", async () => (await stored()).retention === undefined);
+  });
+
+  it("applies all held CRD changes of an add-on, and none of another, after prune ADDON --yes", async () => {
+    const groups = ["a", "b", "c"].map((name) => `${name}.all.example.test`);
+    const filesWith = (...fields: string[]) => {
+      const crds = groups.map((group) => gadgets(group, ...fields));
+      return { "two.yaml": addon(...crds.slice(0, 2)), "other.yaml": addon(...crds.slice(2)) };
+    };
+    const daemon = await installed("all", filesWith("n", "retention"));
+    for (const group of groups) await createGadget(group, { metadata: { name: "g" }, spec: { n: 1, retention: 30 } });
+    for (const [name, text] of Object.entries(filesWith("n"))) daemon.write(name, text);
+    await daemon.statusWhere("the changes are held", ({ held }) => held.changes?.length === 3);
+
+    const environment = { KUBECONFIG: plane().kubeconfigFor("keelson") };
+    const ran = await runCli(["prune", "two.yaml", "--yes", "--set", "all"], { operations, environment });
+
+    expect(ran).toMatchObject({ code: 0, err: "" });
+    await daemon.statusWhere("one is left", ({ held }) => held.changes?.length === 1);
+    const stored = await Promise.all(
+      groups.map((group) => admin.find(`/apis/${group}/v1/namespaces/default/gadgets/g`)),
+    );
+    expect(stored.map(({ spec }) => spec.retention)).toEqual([undefined, undefined, 30]);
   });
 
   // Last, because every set sees the provider's object.

@@ -15,7 +15,7 @@ export const pruneCommand: Command = {
   group: "act",
   summary: "delete held and leftover objects",
   description:
-    "Lists the objects that were removed from the directory but not pruned, and deletes them after you confirm. A script passes the list's digest, which is rejected if the list has changed. Objects that Keelson never applied, and each add-on's changes that would lose stored values, are confirmed separately. With ADDON, its CRDs, Namespaces and volumes are confirmed only when nothing else of it remains.",
+    "Lists the objects that were removed from the directory but not pruned, and deletes them after you confirm. A script passes the list's digest, which is rejected if the objects or their reasons have changed. Objects that Keelson never applied, and each add-on's changes that would lose stored values, are confirmed separately. With ADDON, its CRDs, Namespaces and volumes are confirmed only when nothing else of it remains, and --yes confirms all of its held changes if it has nothing to delete.",
   operands: [ADDON_OPERAND],
   options: [
     ADDON_OPTION,
@@ -30,7 +30,7 @@ export const pruneCommand: Command = {
   examples: [
     { args: "prune", does: "list the objects and ask before deleting them" },
     { args: "prune metallb", does: "do so for one add-on" },
-    { args: "prune --confirm v1:73f5580705a7ff1a504fc418dc175a60", does: "delete a reviewed list in a script" },
+    { args: "prune --confirm v1:73f5580705a7ff1a504fc418dc175a6093ce41b7", does: "delete a reviewed list in a script" },
   ],
   exitCodes: [
     { code: EXIT.ok, meaning: "confirmed, or nothing is held" },
@@ -67,8 +67,9 @@ async function agreedDigest(invocation: BackedInvocation): Promise<string | numb
     printHeld(report, paint, settings.set) || "Nothing is held or left over.\n";
   printReport(host, options, { report: held, print });
   if ([held.objects, held.more ?? [], held.changes ?? []].flat().length + (held.leftOut ?? 0) === 0) return EXIT.ok;
-  if (!isInteractive(invocation)) return (options.has("yes") ? held.digest : undefined) ?? EXIT.changes;
-  const { confirmationsOf } = await import("../../operations/index.ts");
+  const { confirmationsOf, unaskedDigest } = await import("../../operations/index.ts");
+  if (!isInteractive(invocation))
+    return (options.has("yes") ? unaskedDigest(held, options.get("addon")) : undefined) ?? EXIT.changes;
   const questionOf = ({ change, changes, ...deleted }: Confirmation): string =>
     change === undefined
       ? `Delete ${describeDeletions(deleted)}${deleted.released[0]?.foreign ? " that Keelson never applied" : ""}?`

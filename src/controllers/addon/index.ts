@@ -55,6 +55,7 @@ export {
 } from "./state/applyset.ts";
 export { ApplySetKeeper } from "./state/applyset-keeper.ts";
 export {
+  type Confirmed,
   type Control,
   confirmedDigest,
   isAbout,
@@ -98,6 +99,14 @@ export type { AddonDetails } from "./status/addon-details.ts";
 export { withGroupedAddons } from "./status/addon-groups.ts";
 export { pauseReport, pinReport } from "./status/control-reports.ts";
 export { heldDigest, heldReport } from "./status/held.ts";
+export {
+  type Covered,
+  confirmationOf,
+  fullDigestOf,
+  shortDigestOf,
+  shownIn,
+  withFullDigest,
+} from "./status/held-confirmation.ts";
 export {
   canConfirm,
   DATA_WARNINGS,

@@ -158,7 +158,7 @@ export class SetParts {
   readonly nodes: NodeSets | undefined;
   readonly #failures: FailureKeeper;
   readonly #digests: SetDigests = new SetDigests();
-  readonly #order: DependencyMemory = new DependencyMemory();
+  readonly #order: DependencyMemory;
 
   constructor(ports: SetPorts, options: SetOptions, context: PartsContext) {
     const { client, clock } = ports;
@@ -177,6 +177,7 @@ export class SetParts {
     this.identity = addonIdentity(names, this.applySet);
     this.healthy = new Map(state?.healthy);
     this.evidence = this.#buildEvidence();
+    this.#order = new DependencyMemory(this.evidence.inventory);
     this.engine = this.#buildEngine();
     const failures = new FailureStore({ client, set, namespace: SYSTEM_NAMESPACE });
     this.#failures = new FailureKeeper({ ...ports, engine: this.engine, store: failures });

@@ -44,6 +44,33 @@ describe("a confirmation", () => {
     expect(leader([shared], { state }).outcomes()).toEqual(["kept-by-another"]);
   });
 
+  it("covers no finding that appeared after the list was shown", () => {
+    const { judge, outcomes } = leader([shared]);
+
+    judge.confirm([shared.uid], new Map([[shared.uid, ["confirm mistyped-protection"]]]));
+
+    expect(outcomes()).toEqual(["kept-by-another"]);
+  });
+
+  it("of one tool's claim does not cover another tool's", () => {
+    const first = leader([shared]);
+    first.judge.confirm([shared.uid]);
+    const other = { ...shared, keeper: { manager: "argocd", isOtherSet: false } };
+
+    expect(leader([other], { state: first.state() }).outcomes()).toEqual(["kept-by-another"]);
+  });
+
+  it("is still needed after the previous release has led, which stores only uids", () => {
+    const [a, b] = [live({ name: "a" }), live({ name: "b" })];
+    const first = leader([a, b], { limit: 1 });
+    first.judge.confirm([a.uid]);
+    const state = { ...first.state(), missing: { broken: [], wasEmpty: false, missing: [] } };
+
+    expect(state).toMatchObject({ passedOver: [b.uid] });
+    expect(leader([b], { limit: 1, state }).outcomes()).toEqual(["not-confirmed"]);
+    expect(leader([b], { limit: 1, state }).state()).toMatchObject({ passedOver: [b.uid] });
+  });
+
   it("of an earlier release covers every finding", () => {
     const state = { ...leader([shared]).state(), confirmed: [shared.uid] };
 

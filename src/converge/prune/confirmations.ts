@@ -1,5 +1,10 @@
-import { type Finding, idOf, isBrief, isOverridable } from "./finding.ts";
+import { goingObject, isData, type Kept, type Removal } from "../step.ts";
+import { type Finding, idOf, reasonIdOf } from "./finding.ts";
+import type { Inventory } from "./inventory.ts";
 import type { Confirmed } from "./removals.ts";
+
+/** By uid: the ids of the findings that a user was shown. */
+export type ShownReasons = ReadonlyMap<string, readonly string[]>;
 
 /** The findings that were confirmed for each uid, grouped by those findings. JSON. */
 export type ConfirmedFindings = readonly (readonly [findings: readonly string[], uids: readonly string[]])[];
@@ -7,12 +12,15 @@ export type ConfirmedFindings = readonly (readonly [findings: readonly string[],
 /** Stands for the findings of a confirmation that an earlier release stored: all but those that must match exactly. */
 const ANY = "*";
 
-/** The confirmations that are not carried out yet. Each covers only the findings that its object had at the time. */
+/** The confirmations that are not carried out yet. Each covers only the findings that were shown for its object. */
 export class Confirmations implements Confirmed {
   /** By uid, or by the digest of a held change. Undefined: an earlier release stored it, without its findings. */
   readonly #findings: Map<string, ReadonlySet<string> | undefined> = new Map();
 
-  constructor(uids: readonly string[] = [], findings: ConfirmedFindings = []) {
+  readonly #inventory: Inventory;
+
+  constructor(inventory: Inventory, uids: readonly string[] = [], findings: ConfirmedFindings = []) {
+    this.#inventory = inventory;
     const known = new Map(findings.flatMap(([ids, of]) => of.map((uid) => [uid, new Set(ids)] as const)));
     for (const uid of uids) this.#findings.set(uid, known.get(uid));
   }
@@ -31,11 +39,25 @@ export class Confirmations implements Confirmed {
     return ids?.has(idOf(finding)) === true || (ids?.has(ANY) !== false && finding.isExact !== true);
   }
 
-  /** Adds to what was confirmed for an object before. */
-  add(uid: string, shown: readonly Finding[]): void {
-    const ids = shown.filter((each) => isOverridable(each) && !isBrief(each)).map(idOf);
-    const before = this.#findings.get(uid) ?? (this.has(uid) ? [ANY] : []);
-    this.#findings.set(uid, new Set([...before, ...ids]));
+  /**
+   * Confirms objects by uid, and held changes by digest. Every other held object stays held. Without `shown`, as from an earlier
+   * release, an object's current findings count as shown. `judge` runs the rules.
+   */
+  confirm(given: Iterable<string>, shown: ShownReasons, judge: () => ReadonlyMap<string, Removal>): void {
+    const uids = new Set(given);
+    const held = [...judge().values()].filter((each) => each.kind === "kept");
+    const listed = held.filter(({ live }) => uids.has(live.uid));
+    const keys = new Set(listed.map(({ live }) => live.key));
+    for (const uid of uids) this.#add(uid, []);
+    for (const each of listed) this.#add(each.live.uid, shown.get(each.live.uid) ?? reasonsOf(each, keys));
+    const others = held.filter(({ live }) => !this.has(live.uid));
+    const packages = new Set(listed.flatMap(({ live }) => live.package ?? []));
+    // The user has answered the doubts about the package's removal, so its data is a leftover and delays no delete hook.
+    for (const { live } of others.filter(isData))
+      if (packages.has(live.package ?? "")) this.#inventory.note(live.key, { isRemoved: true });
+    const after = judge();
+    for (const { live } of others)
+      if (goingObject(after.get(live.key)) !== undefined) this.#inventory.note(live.key, { needsConfirmation: true });
   }
 
   delete(uid: string): void {
@@ -56,4 +78,15 @@ export class Confirmations implements Confirmed {
     }
     return { confirmed, ...(groups.size > 0 && { confirmedFindings: [...groups.values()] }) };
   }
+
+  /** Adds to what was confirmed for an object before. */
+  #add(uid: string, ids: readonly string[]): void {
+    const before = this.#findings.get(uid) ?? (this.has(uid) ? [ANY] : []);
+    this.#findings.set(uid, new Set([...before, ...ids]));
+  }
+}
+
+/** A finding about another object of the same list is not shown, since both are deleted. */
+function reasonsOf({ findings = [] }: Kept, listed: ReadonlySet<string>): readonly string[] {
+  return findings.flatMap((each) => (listed.has(each.about ?? "") ? [] : (reasonIdOf(each) ?? [])));
 }

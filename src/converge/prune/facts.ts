@@ -41,7 +41,7 @@ export interface RemovalOrder {
 /** Everything that a rule may know beside the object. It does not include confirmations. */
 export interface PruneFacts {
   readonly desired: DesiredSet;
-  readonly inventory: Pick<Inventory, "of" | "holdersOf">;
+  readonly inventory: Pick<Inventory, "of" | "addonOf" | "holdersOf">;
   /** What the source says beyond its snapshots. Default: nothing. */
   readonly source?: RemovalEvidence | undefined;
   /** Default: every add-on has the empty policy. */
@@ -60,7 +60,7 @@ export interface PruneFacts {
 
   /** What `ClusterReads` has found, by uid. */
   readonly obstacles?: ReadonlyMap<string, Obstacle & { readonly untilMs: number }>;
-  /** Only those of objects that still exist. */
+  /** Only those of objects that exist, or are about to be created. */
   readonly needs?: readonly Need[];
   /** Monotonic milliseconds at which the needs are read again. */
   readonly needsUntil?: number;
@@ -138,6 +138,6 @@ export interface BatchRule extends RuleRow {
 export function removedOf(live: LiveRecord, facts: Pick<PruneFacts, "inventory" | "source" | "policies">): Removed {
   const entry = facts.inventory.of(live.key);
   const file = entry.files[0] ?? facts.source?.fileOf?.(live.ref);
-  const addon = live.package ?? (file === undefined ? undefined : addonOfFile(file));
+  const addon = live.package ?? (file === undefined ? facts.inventory.addonOf(live.key) : addonOfFile(file));
   return { live, entry, file, addon, policy: facts.policies?.of(addon) ?? {} };
 }

@@ -21,6 +21,8 @@ export interface Finding {
   readonly isWarning?: boolean | undefined;
   /** The key of the object that causes it. The finding ends if that one is deleted too. */
   readonly about?: string | undefined;
+  /** Tells this reason from another one of the same rule, such as the other tool or the workload that needs the object. */
+  readonly subject?: string | undefined;
   /** A wait that may never end. It is reported as held, and a user can confirm the deletion. */
   readonly isStuck?: boolean | undefined;
   /** No confirmation overrides it. */
@@ -51,13 +53,22 @@ export interface Outcome {
 }
 
 /** How a confirmation names a finding. It is stored. */
-export function idOf({ rule, effect, message, isExact }: Finding): string {
-  return isExact === true ? `${effect} ${rule} ${message}` : `${effect} ${rule}`;
+export function idOf({ rule, effect, message, isExact, subject = isExact ? message : undefined }: Finding): string {
+  return subject === undefined ? `${effect} ${rule}` : `${effect} ${rule} ${subject}`;
 }
 
 /** Whether a confirmation can override a finding. */
 export function isOverridable({ effect, isFirm }: Finding): boolean {
   return (effect === "confirm" || effect === "wait") && isFirm !== true;
+}
+
+/**
+ * The id by which a confirmation has to name a finding to override it. A wait that ends by itself has none: it runs to its end.
+ * Nor have the two rules that only ask for a confirmation, and find nothing once there is one.
+ */
+export function reasonIdOf(finding: Finding): string | undefined {
+  const isReason = isOverridable(finding) && isHolding(finding);
+  return isReason && finding.rule !== "prune-limit" && finding.rule !== "not-confirmed" ? idOf(finding) : undefined;
 }
 
 /** Whether a finding keeps an object for longer than a wait that ends by itself. */

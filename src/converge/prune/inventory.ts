@@ -1,10 +1,14 @@
+import { addonOfFile } from "../../manifest/index.ts";
 import { type ObjectRef, refKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
+import type { LiveRecord } from "../live/record.ts";
 
 /** Everything that is remembered of an object that the source no longer declares. */
 export interface InventoryEntry {
   /** The files that declared it last, all at the same time. Empty if that is not known. */
   readonly files: readonly string[];
+  /** Its add-on, if only that is known and not its file. */
+  readonly addon?: string | undefined;
   /** The source's number for the last desired set that had it. Undefined if that is not known. */
   readonly set?: number | undefined;
   /** Monotonic milliseconds of the snapshot that first lacked it. */
@@ -19,7 +23,7 @@ export interface InventoryEntry {
   readonly isLeftOver: boolean;
   /** A quiet source without errors has lacked it. An error that appears later does not make it declared again. */
   readonly isRemoved?: boolean;
-  /** It was reported as needing a confirmation. */
+  /** It was reported as needing a confirmation, or the confirmation of other objects would have ended its hold. */
   readonly needsConfirmation?: boolean;
 }
 
@@ -65,6 +69,8 @@ const NO_PROBLEMS: ReadonlySet<string> = new Set();
  */
 export class Inventory {
   readonly #entries: Map<string, Partial<InventoryEntry>> = new Map();
+  /** Stored uids that need a confirmation, until their objects are seen and have an entry. */
+  readonly #unseen: Set<string> = new Set();
   #broken: ReadonlySet<string> = NO_PROBLEMS;
   /** What was broken before this process. It applies to objects that have no entry. */
   #initialBroken: ReadonlySet<string> = NO_PROBLEMS;
@@ -160,6 +166,33 @@ export class Inventory {
     this.#entries.set(key, { ...this.of(key), ...change });
   }
 
+  /** The add-on that declared a plain object last, if that is known. */
+  addonOf(key: string): string | undefined {
+    const { files: [file] = [], addon } = this.#entries.get(key) ?? {};
+    return file === undefined ? addon : addonOfFile(file);
+  }
+
+  /** Notes the add-on of objects that may have been removed while no process was running. */
+  setAddon(keys: readonly string[], addon: string): void {
+    for (const key of keys) if (this.#desired?.objects.has(key) !== true) this.#update(key, { addon });
+  }
+
+  /** Takes `EngineState.passedOver`, which names objects by uid. */
+  requireConfirmation(uids: readonly string[] = []): void {
+    for (const uid of uids) this.#unseen.add(uid);
+  }
+
+  /** These removed objects are in the cluster. */
+  see(live: readonly LiveRecord[]): void {
+    for (const { key, uid } of this.#unseen.size > 0 ? live : [])
+      if (this.#unseen.delete(uid)) this.note(key, { needsConfirmation: true });
+  }
+
+  /** The uids of {@link requireConfirmation} whose objects were not seen yet. */
+  get unseen(): readonly string[] {
+    return [...this.#unseen];
+  }
+
   /** Notes where an object was declared last. It need not be in the cluster. */
   setOrigin(key: string, origin: Origin): void {
     this.#update(key, origin);
@@ -177,15 +210,13 @@ export class Inventory {
     for (const [key, origin] of origins) this.#update(key, origin);
   }
 
-  /**
-   * Forgets the objects that are not `live`, except for their origin if it is known or they are `mentioned` elsewhere in the
-   * state: a restore of etcd can bring them back.
-   */
-  retain(live: ReadonlySet<string>, isMentioned: (key: string) => boolean = () => false): void {
+  /** Forgets the objects that are not `live`, except for an origin that the source has noted: a restore of etcd can bring them back. */
+  retain(live: ReadonlySet<string>): void {
+    this.#unseen.clear();
     for (const [key, { files = [], set }] of this.#entries) {
       if (live.has(key) || key.startsWith(PACKAGES) || this.#desired?.objects.has(key) === true) continue;
-      if (set !== undefined || isMentioned(key)) this.#entries.set(key, { files, set });
-      else this.#entries.delete(key);
+      if (set === undefined) this.#entries.delete(key);
+      else this.#entries.set(key, { files, set });
     }
   }
 

@@ -18,9 +18,9 @@ export type Need =
   /** These custom resources have finalizers. `by` is their CRD, or the resource itself. */
   | { readonly kind: "finalizers"; readonly by: string; readonly resources: readonly string[] };
 
-/** A live object of the set. */
+/** An object of the set that exists, or is about to be created. */
 export interface SetObject {
-  readonly live: LiveRecord;
+  readonly live: Pick<LiveRecord, "key" | "ref"> & Partial<Pick<LiveRecord, "readiness">>;
   readonly isDesired: boolean;
   /** Its manifest, if the live object equals it or is about to: then no request is needed. */
   readonly body: string | undefined;

@@ -59,9 +59,12 @@ export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: b
   };
 }
 
-/** The live objects that the set declares or has applied. */
+/** The live objects that the set declares or has applied, and those that it is about to create. */
 function setObjects({ all }: Objects): readonly SetObject[] {
-  return [...all].flatMap(({ live, desired, decision, failure }) => {
+  return [...all].flatMap(({ live, desired, decision, failure }): readonly SetObject[] => {
+    // A finished Job that is gone counts as in sync.
+    if (live === undefined && desired !== undefined && decision.kind !== "converged")
+      return [{ live: desired, isDesired: true, body: desired.manifest.body }];
     if (live === undefined || live.terminating !== undefined || (desired === undefined && !live.hasApplyEntry))
       return [];
     const isAsDeclared = desired?.mode === "Reconcile" && failure === undefined && decision.kind !== "paused";
@@ -89,9 +92,15 @@ export class ClusterReads {
     return { obstacles: this.#obstacles, needs: this.#needs, needsUntil: this.#until };
   }
 
-  /** The set has changed. */
-  invalidate(): void {
+  /** Another set is desired, or a step of it was executed. A step changes nothing that a held object was shown with. */
+  invalidate(by: "set" | "step"): void {
     this.#until = Number.NEGATIVE_INFINITY;
+    if (by === "set") this.#covered = new Set();
+  }
+
+  /** Whether the needs of an object were read for the current set. */
+  covers(key: string): boolean {
+    return this.#covered.has(key);
   }
 
   /** Reads all that has to be known before a deletion. A read that fails proves nothing, and holds the object. */

@@ -1,30 +1,22 @@
-import { type Clock, Singleflight } from "../../async/index.ts";
-import { type GroupKind, parseRefKey } from "../../object/index.ts";
-import { policiesFrom } from "../deprecated-policies.ts";
+import { Singleflight } from "../../async/index.ts";
+import { parseRefKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
-import type { EngineState, PrunePolicy } from "../engine-types.ts";
+import type { EngineState } from "../engine-types.ts";
 import type { LiveRecord } from "../live/record.ts";
-import type { Objects } from "../objects.ts";
-import type { RemovalPolicies, RemovalPolicy } from "../removal-policy.ts";
-import { goingObject, isConfirmable, isData, type Kept, lookAgainAt, type Removal, type Step } from "../step.ts";
+import { goingObject, isConfirmable, type Kept, lookAgainAt, type Removal, type Step } from "../step.ts";
 import { Changes } from "./changes.ts";
-import { Confirmations } from "./confirmations.ts";
-import { type PausedUntil, type PruneFacts, type Removed, removedOf } from "./facts.ts";
-import type { Finding } from "./finding.ts";
+import type { ShownReasons } from "./confirmations.ts";
+import { type PausedUntil, type PruneFacts, removedOf } from "./facts.ts";
 import { Inventory } from "./inventory.ts";
+import { PruneMemory, type PruneState } from "./memory.ts";
 import { ClusterReads, type Requests } from "./reads.ts";
-import type { RemovalSource } from "./removal-source.ts";
 import { judgeRemovals } from "./removals.ts";
 import { NEED_RULE_NAMES } from "./rules-needs.ts";
-import { sameChangeAs, type Unapplied, unappliedOf } from "./unapplied.ts";
+import { factsOf, type Situation } from "./situation.ts";
 
 /** What a {@link RemovalJudge} works with. */
-export interface RemovalJudgePorts {
-  readonly clock: Clock;
+export interface RemovalJudgePorts extends Omit<Situation, "inventory" | "changes"> {
   readonly requests: Requests;
-  readonly prune: PrunePolicy;
-  readonly objects: Objects;
-  readonly source?: RemovalSource | undefined;
   /** Shared with the source. Default: one of its own. */
   readonly inventory?: Inventory | undefined;
   /** See `InventoryOptions.isFirstLook`. */
@@ -57,19 +49,13 @@ interface Judgement {
   needsNoRecall?: boolean;
 }
 
-/** Collects the facts for the prune rules, and keeps their result for as long as no fact has changed. */
+/** Decides when the prune rules run, and keeps their result for as long as no fact has changed. */
 export class RemovalJudge {
-  readonly #ports: RemovalJudgePorts;
-  readonly #inventory: Inventory;
-  readonly #changes: Changes;
-  readonly #confirmed: Confirmations;
+  readonly #ports: RemovalJudgePorts & Situation;
+  readonly #memory: PruneMemory;
   readonly #reads: ClusterReads;
   /** At the source. */
   readonly #looks: Singleflight<void>;
-  /** uids that need a confirmation, from a stored state. They move into the inventory once their objects are seen. */
-  readonly #passedOver: Set<string>;
-  /** See `RemovalEvidence.changeBegan`; undefined before the first set. */
-  #changeBegan: number | undefined;
   #recalled: Promise<void> | undefined;
   #isOn = true;
   /** Something is held that another object's step may release. */
@@ -80,14 +66,9 @@ export class RemovalJudge {
 
   constructor(ports: RemovalJudgePorts, state?: EngineState) {
     const { clock, requests, inventory = new Inventory(), isFirstLook = false } = ports;
-    const isPruned = (key: string): boolean => this.#isPrunable(parseRefKey(key));
-    this.#ports = ports;
+    this.#ports = { ...ports, inventory, changes: new Changes(inventory) };
+    this.#memory = new PruneMemory(this.#ports, state, isFirstLook);
     this.#looks = new Singleflight(clock, ONE_LOOK_MS);
-    this.#inventory = inventory.open(state?.missing, { isPruned, isFirstLook });
-    this.#changes = new Changes(inventory);
-    this.#changes.begin(state?.changes);
-    this.#confirmed = new Confirmations(state?.confirmed, state?.confirmedFindings);
-    this.#passedOver = new Set(state?.passedOver);
     this.#reads = new ClusterReads({
       clock,
       requests,
@@ -106,19 +87,15 @@ export class RemovalJudge {
 
   /** What becomes of each candidate, by key. */
   judge(): ReadonlyMap<string, Removal> {
-    const { clock, objects, source, isExecuting } = this.#ports;
+    const { clock, objects, source, inventory, isExecuting } = this.#ports;
     const { generation } = objects;
     const live = this.#candidates();
-    for (const { key, uid } of this.#passedOver.size > 0 ? live : [])
-      if (this.#passedOver.has(uid)) this.#inventory.note(key, { needsConfirmation: true });
-    const removals = live.length === 0 ? new Map() : judgeRemovals(live, this.#facts(), this.#confirmed);
+    inventory.see(live);
+    const removals = live.length === 0 ? new Map() : judgeRemovals(live, this.#facts(), this.#memory.confirmations);
     let until = source === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + SOURCE_MS;
     for (const removal of removals.values()) until = Math.min(until, lookAgainAt(removal) ?? until);
     const kept: readonly Kept[] = [...removals.values()].filter((removal) => removal.kind === "kept");
-    for (const { live, findings = [] } of kept.filter(({ isHidden }) => isHidden !== true)) {
-      const isPromised = isExecuting?.() === true && findings.some(promisesConfirmation);
-      this.#inventory.note(live.key, { isRemoved: true, ...(isPromised && { needsConfirmation: true }) });
-    }
+    this.#memory.noteKept(kept, isExecuting?.() === true);
     this.#awaitsSteps = kept.some(({ findings = [] }) => findings.some(({ rule }) => AWAITS_STEPS.has(rule)));
     this.#judgement = { removals, generation, until };
     return removals;
@@ -126,9 +103,7 @@ export class RemovalJudge {
 
   /** What becomes of one candidate: judged with all others, once for as long as nothing speaks against it. */
   removalOf(key: string): Removal | undefined {
-    const known = this.#judgement;
-    const isValid = known?.generation === this.#ports.objects.generation && this.#ports.clock.monotonic() < known.until;
-    return (isValid ? known.removals : this.judge()).get(key);
+    return this.#current().get(key);
   }
 
   /**
@@ -169,6 +144,12 @@ export class RemovalJudge {
     return this.#reads.beforeConfirming(key, signal);
   }
 
+  /** A held object for which {@link explainHold} is due. One call reads for all of them. */
+  get unexplained(): string | undefined {
+    const isDue = (each: Removal): each is Kept => isConfirmable(each) && !this.#reads.covers(each.live.key);
+    return [...this.#current().values()].find(isDue)?.live.key;
+  }
+
   /** Asks the source, once, for the files of the objects that were removed before this process began. */
   async recall(signal: AbortSignal): Promise<void> {
     const { source, onChange } = this.#ports;
@@ -190,25 +171,14 @@ export class RemovalJudge {
 
   /** Another set is about to be desired. */
   take(desired: DesiredSet): void {
-    const { source, clock, objects } = this.#ports;
-    // An object that is desired again loses its confirmation: a later removal is evaluated again.
-    for (const uids of [this.#confirmed, this.#passedOver].filter(({ size }) => size > 0))
-      for (const row of objects.all) if (row.desired !== undefined && row.live !== undefined) uids.delete(row.live.uid);
-    if (this.#changeBegan !== undefined && this.#changeBegan !== source?.changeBegan) {
-      const removed = [...objects.candidates].map(({ key }) => key);
-      this.#changes.begin(this.#changes.state(removed, this.#unapplied()));
-    }
-    this.#changeBegan = source?.changeBegan;
-    // A source that can be asked knows better what its faults hide, and remembers it in less room.
-    const said = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
-    this.#inventory.advance(said, clock.monotonic(), (of) => this.#changes.ofRemoval(of));
-    this.#reads.invalidate();
+    this.#memory.take(desired);
+    this.#reads.invalidate("set");
     this.#forget();
   }
 
   /** A step has failed or succeeded: removals that wait for it are judged again, once for a burst of steps. */
   onExecuted(step: Step): void {
-    if ("desired" in step) this.#reads.invalidate();
+    if ("desired" in step) this.#reads.invalidate("step");
     if (this.#isDue || !this.#awaitsSteps) return;
     this.#isDue = true;
     this.#ports.clock.after(TOGETHER_MS, () => {
@@ -219,12 +189,12 @@ export class RemovalJudge {
 
   /** A confirmed change was applied: the same loss at another time needs another confirmation. */
   spend(digest: string): void {
-    this.#confirmed.delete(digest);
+    this.#memory.confirmations.delete(digest);
   }
 
   /** The add-on that declared an object last, if that is known. */
   lastAddonOf(live: LiveRecord): string | undefined {
-    return removedOf(live, { inventory: this.#inventory, source: this.#ports.source }).addon;
+    return removedOf(live, this.#ports).addon;
   }
 
   /** Whether an add-on is paused as a whole. */
@@ -235,40 +205,23 @@ export class RemovalJudge {
 
   /** Whether a user has confirmed this uid or digest. */
   isConfirmed(id: string): boolean {
-    return this.#confirmed.has(id);
+    return this.#memory.confirmations.has(id);
   }
 
   /** Whether nobody has looked at the whole cluster yet. */
   get isFirstLook(): boolean {
-    return this.#inventory.isFirstLook;
+    return this.#ports.inventory.isFirstLook;
   }
 
   /** The whole cluster was looked at; `found` are there, beside what is known already, and not desired. */
   endFirstLook(found: readonly string[]): void {
-    this.#inventory.endFirstLook([...found, ...[...this.#ports.objects.candidates].map(({ key }) => key)]);
+    this.#ports.inventory.endFirstLook([...found, ...[...this.#ports.objects.candidates].map(({ key }) => key)]);
     this.#forget();
   }
 
-  /** Overrides the findings that these objects have now, until they are desired again. Every other held object stays held. */
-  confirm(given: Iterable<string>): void {
-    const uids = new Set(given);
-    const held = [...this.judge().values()].filter((each) => each.kind === "kept");
-    const listed = held.filter(({ live }) => uids.has(live.uid));
-    const keys = new Set(listed.map(({ live }) => live.key));
-    for (const uid of uids) this.#confirmed.add(uid, []);
-    // A finding about another object of the same list is not shown, since both are deleted.
-    for (const { live, findings = [] } of listed)
-      this.#confirmed.add(
-        live.uid,
-        findings.filter(({ about = "" }) => !keys.has(about)),
-      );
-    const others = held.filter(({ live }) => !this.#confirmed.has(live.uid));
-    const packages = new Set(listed.flatMap(({ live }) => live.package ?? []));
-    // The user has answered the doubts about the package's removal, so its data is a leftover and delays no delete hook.
-    for (const { live } of others.filter(isData))
-      if (packages.has(live.package ?? "")) this.#inventory.note(live.key, { isRemoved: true });
-    const after = this.judge();
-    for (const { live } of others) if (goingObject(after.get(live.key)) !== undefined) this.#passedOver.add(live.uid);
+  /** See `Confirmations.confirm`. A confirmation lasts until its object is desired again. */
+  confirm(uids: Iterable<string>, shown: ShownReasons = new Map()): void {
+    this.#memory.confirmations.confirm(uids, shown, () => this.judge());
     this.#forget();
   }
 
@@ -284,50 +237,14 @@ export class RemovalJudge {
   }
 
   /** Takes in what another leader has remembered meanwhile: its holds stay. */
-  remember({ missing, changes, passedOver = [] }: EngineState): void {
-    for (const uid of passedOver) this.#passedOver.add(uid);
-    this.#changes.begin(changes);
-    this.#inventory.merge(missing);
+  remember(state: EngineState): void {
+    this.#memory.remember(state);
     this.#forget();
   }
 
-  /**
-   * What has to survive a restart. `isComplete`: everything live is known; `isUnavailable`: not of this object; `isMentioned`: the
-   * rest of the state names it.
-   */
-  state(
-    isComplete: boolean,
-    isUnavailable: (key: string) => boolean,
-    isMentioned: (key: string) => boolean = () => false,
-  ): Pick<EngineState, "missing" | "confirmed" | "confirmedFindings" | "passedOver" | "changes"> {
-    const { objects, source, clock } = this.#ports;
-    const ours = [...objects.candidates].filter(
-      ({ live }) => live?.isProven || live?.hasLastApplied || live?.isRestored,
-    );
-    const keys = [
-      ...[...ours, ...this.#leaving()].map(({ key }) => key),
-      ...this.#inventory.keys().filter(isUnavailable),
-    ];
-    const unapplied = this.#unapplied();
-    if (isComplete) this.#inventory.retain(new Set(keys), (key) => isMentioned(key) || this.#changes.earlier.has(key));
-    const uids = new Set(ours.map(({ live }) => live?.uid));
-    const remains = (uid: string): boolean => !isComplete || uids.has(uid);
-    const passedOver = [...this.#passedOver].filter(remains).sort();
-    const missing = this.#inventory.state(keys, isComplete);
-    const removed = missing.missing.map(({ key }) => key);
-    const isOpen = removed
-      .slice(0, 1)
-      .some((key) => (source?.restlessUntil(parseRefKey(key)) ?? 0) > clock.monotonic());
-    // What is applied in a moment is worth a write only if a removal waits for it.
-    const isAwaited = [...(this.#judgement?.removals.values() ?? [])].some(({ kind }) => kind === "waiting");
-    const stored = unapplied.filter(({ state }) => isAwaited || state !== "soon");
-    const changes = source && this.#changes.state(removed, stored, isOpen);
-    return {
-      missing,
-      ...this.#confirmed.state(remains),
-      ...(passedOver.length > 0 && { passedOver }),
-      ...(changes && { changes }),
-    };
+  /** What has to survive a restart. For the arguments see `Knowledge`. */
+  state(isComplete: boolean, isUnavailable: (key: string) => boolean): PruneState {
+    return this.#memory.state({ isComplete, isUnavailable }, [...this.#current().values()]);
   }
 
   /** While the source is changing, even objects that are never pruned wait. */
@@ -341,42 +258,10 @@ export class RemovalJudge {
     return prune.isPartial === true ? [] : [...objects.candidates].flatMap(({ live }) => live ?? []);
   }
 
-  /** Only a source that can be asked has changes: other sets are computed as a whole. */
-  #unapplied(): readonly Unapplied[] {
-    const { objects, source } = this.#ports;
-    return source === undefined
-      ? []
-      : unappliedOf(objects.open, { ...objects.desired, policies: this.#policies }, { changes: this.#changes, source });
-  }
-
-  get #policies(): RemovalPolicies {
-    const { objects, prune } = this.#ports;
-    return objects.desired.policies ?? policiesFrom(objects.desired, prune);
-  }
-
-  /** Computed once for each add-on and change. A plan assumes that its applies succeed. */
-  #unappliedWith(isExecuting: boolean): (object: Removed) => readonly Unapplied[] {
-    const all = this.#unapplied().filter(({ state, file }) => isExecuting || state === "failed" || file === undefined);
-    const known = new Map<string, readonly Unapplied[]>();
-    return ({ live: { key }, addon, entry }) => {
-      if (all.length === 0) return all;
-      const id = `${addon} ${entry.changes}`;
-      const found = known.get(id) ?? all.filter(sameChangeAs({ key, addon }, this.#changes));
-      known.set(id, found);
-      return found;
-    };
-  }
-
-  #leaving(): readonly LiveRecord[] {
-    return [...this.#ports.objects.open].flatMap(({ desired, live }) => (desired === undefined && live ? [live] : []));
-  }
-
-  #isListed(ref: GroupKind): boolean {
-    return this.#ports.prune.kinds.some(({ kind, group }) => kind === ref.kind && group === ref.group);
-  }
-
-  #isPrunable(ref: GroupKind): boolean {
-    return this.#ports.prune.allKinds || this.#isListed(ref);
+  #current(): ReadonlyMap<string, Removal> {
+    const known = this.#judgement;
+    const isValid = known?.generation === this.#ports.objects.generation && this.#ports.clock.monotonic() < known.until;
+    return isValid ? known.removals : this.judge();
   }
 
   #forget(): void {
@@ -384,65 +269,13 @@ export class RemovalJudge {
   }
 
   #facts(): PruneFacts {
-    const { clock, objects, prune, source } = this.#ports;
-    const uids = new Set<string>();
-    for (const { desired, live } of objects.all) if (desired !== undefined && live !== undefined) uids.add(live.uid);
-    const isExecuting = this.#ports.isExecuting?.() ?? false;
-    const read = this.#reads.facts;
-    return {
-      ...read,
-      needs: read.needs.filter(({ by }) => objects.get(by)?.live !== undefined),
-      desired: objects.desired,
-      inventory: this.#inventory,
-      source,
-      isDesiredUid: (uid) => uids.has(uid),
-      isPrunable: (ref) => this.#isPrunable(ref),
-      isUnlisted: (ref) => !this.#isListed(ref),
-      legacyPrune: prune.ignoresLegacy === true ? "ignore" : prune.legacy,
-      isListExplicit: prune.isListExplicit,
-      policies: cached(this.#policies),
-      order: prune.order,
-      isExecuting,
-      unappliedWith: this.#unappliedWith(isExecuting),
-      changeOf: (key) => this.#changes.thatRemoved(key)[0],
-      errorOf: (key) => {
-        const failure = objects.get(key)?.failure;
-        return failure?.isQuick === false ? failure.error.message : undefined;
-      },
-      isOff: prune.isOff || !this.#isOn,
-      now: clock.monotonic(),
-      pruneSettleMs: prune.settleMs,
-      pausedUntil: this.#pausedUntil,
-      pruneLimit: prune.limit,
-      leaving: this.#leaving(),
-      countOurs: () => [...objects.all].filter(({ live }) => live?.isProven).length,
-    };
+    const { prune, isExecuting } = this.#ports;
+    const switches = { isExecuting: isExecuting?.() ?? false, isOff: prune.isOff || !this.#isOn };
+    return factsOf(this.#ports, { ...this.#reads.facts, ...switches, pausedUntil: this.#pausedUntil });
   }
 }
 
 /** Whether an object is held for a need, which has to be read again before the hold can end. */
 export function isNeeded(removal: Removal | undefined): removal is Kept & { readonly untilMs: number } {
   return removal?.kind === "kept" && NEED_RULE_NAMES.has(removal.filter);
-}
-
-/** The other leftovers last until a user changes a prune setting, which is a decision about them. */
-function promisesConfirmation(finding: Finding): boolean {
-  const { effect, rule, isLeftOver } = finding;
-  return (
-    effect === "confirm" &&
-    rule !== "unproven" &&
-    (isLeftOver !== true || finding.isData === true || rule === "rollback-data")
-  );
-}
-
-/** Asks once for each add-on. */
-function cached(policies: RemovalPolicies): Pick<RemovalPolicies, "of"> {
-  const known = new Map<string | undefined, RemovalPolicy>();
-  return {
-    of(addon) {
-      const policy = known.get(addon) ?? policies.of(addon);
-      known.set(addon, policy);
-      return policy;
-    },
-  };
 }

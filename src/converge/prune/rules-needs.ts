@@ -77,7 +77,7 @@ export const NEED_RULES: readonly Rule[] = [
   },
 ];
 
-function needed(found: Pick<Found, "message" | "until" | "about">, { now, needsUntil = now }: PruneFacts): Found {
+function needed(found: Omit<Found, "effect">, { now, needsUntil = now }: PruneFacts): Found {
   return { effect: "wait", isStuck: true, untilMs: Math.max(needsUntil, now + LOOK_AGAIN_MS), ...found };
 }
 
@@ -111,7 +111,8 @@ function* backends(batch: Batch, facts: PruneFacts): Findings {
     const name = describeRef(parseRefKey(caller));
     const why = error ?? batch.outcomeOf(caller)?.open.find((each) => !isBrief(each))?.message;
     const message = `${name} needs it, and stays${why ? `: ${why}` : ""}`;
-    const found = needed({ message, until: `${name} is gone`, about: error === undefined ? caller : undefined }, facts);
+    const about = error === undefined ? caller : undefined;
+    const found = needed({ message, until: `${name} is gone`, about, subject: caller }, facts);
     for (const { live } of objects) yield [live.key, found];
   }
 }
@@ -124,7 +125,7 @@ function* configuration(batch: Batch, facts: PruneFacts): Findings {
     if (need.kind !== "template") continue;
     const message = `the Pod template of ${describeRef(parseRefKey(need.by))} names it`;
     for (const key of need.named)
-      yield [key, needed({ message, until: "no Pod template names it", about: need.by }, facts)];
+      yield [key, needed({ message, until: "no Pod template names it", about: need.by, subject: need.by }, facts)];
   }
 }
 
@@ -170,7 +171,8 @@ function* dependencies(batch: Batch, { order, desired }: PruneFacts): Findings {
     if (holder === undefined) return undefined;
     const message = `add-on ${holder} depends on ${addon} (keelson.dev/after) and is still installed`;
     const about = declared === undefined ? held.get(holder) : undefined;
-    return { effect: "wait", isStuck: true, message, until: `${holder} is gone or no longer depends on it`, about };
+    const until = `${holder} is gone or no longer depends on it`;
+    return { effect: "wait", isStuck: true, message, until, about, subject: holder };
   };
   for (const { live } of batch.objects) {
     const addon = order.addonOf(live);

@@ -64,7 +64,8 @@ export const OWNERSHIP_RULES: readonly Rule[] = [
     find: ({ live: { keeper, hasApplyEntry } }) => {
       if (keeper?.isOtherSet === true) return { effect: "orphan", message: `${keeper.manager} manages it` };
       if (keeper === undefined || !hasApplyEntry) return undefined;
-      return { effect: "confirm", message: `${keeper.manager} also applies it and may own it now` };
+      const { manager: subject } = keeper;
+      return { effect: "confirm", message: `${subject} also applies it and may own it now`, subject };
     },
   },
   {

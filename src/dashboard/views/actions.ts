@@ -21,6 +21,7 @@ import type { Actor, DashboardActions } from "../api/ports.ts";
 import { controlOf } from "./control.ts";
 import type { DashboardHistory } from "./history.ts";
 import {
+  confirmedNow,
   type Preview,
   previewPause,
   previewPrune,
@@ -109,7 +110,7 @@ export class DashboardControls implements DashboardActions {
         this.#journal("unpause", `the pause of ${wordsOf(request.target)} was ended by ${by}`, now);
         return `${wordsOf(request.target)} is no longer paused.`;
       case "confirm-prune":
-        await writeConfirmation(client, names, { digest: request.digest, ...told });
+        await writeConfirmation(client, names, { ...confirmedNow(this.#view(), request.digest), ...told });
         return "Confirmed.";
       default:
         return assertNever(request);

@@ -1,8 +1,7 @@
 // Why an add-on is not in sync and ready, and what to do. The state itself is that of the status. Pure.
 import type { AddonDetails, AddonStatus, StatusReport } from "../../controllers/addon/index.ts";
-import { describeItems, explainRemovals, sizeOf } from "../../controllers/addon/index.ts";
+import { confirmationOf, describeItems, explainRemovals, sizeOf } from "../../controllers/addon/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
-import { confirmationOf } from "../../operations/index.ts";
 import type { Cause } from "../api/addon-types.ts";
 import { shortText } from "./texts.ts";
 

@@ -1,14 +1,17 @@
 import {
   type AddonView,
+  type Confirmed,
+  confirmationOf,
   DATA_WARNINGS,
   describeItem,
   explainRemovals,
   heldDigest,
   heldReport,
   type PinReport,
+  shortDigestOf,
+  shownIn,
 } from "../../controllers/addon/index.ts";
 import { describeRef, type ObjectRef } from "../../object/index.ts";
-import { confirmationOf } from "../../operations/index.ts";
 import type { ActionPreview, ActionRequest, PlannedStep } from "../api/action-types.ts";
 import type { PauseTargetView } from "../api/control-types.ts";
 import type { RevisionDiff } from "../api/history-types.ts";
@@ -67,6 +70,13 @@ export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: stri
   ];
   const summary = `${counted(deleted, "object is", "objects are")} deleted from the cluster.`;
   return { summary, steps, more: unnamed, warnings, reasons: reasonViews(explanation) };
+}
+
+/** What to store for a digest whose preview a user has just accepted. Pure. */
+export function confirmedNow({ engine }: Pick<AddonView, "engine">, given: string): Confirmed {
+  const { kept, failures, waiting } = engine.status();
+  const [digest, covered] = [shortDigestOf(given), confirmationOf(heldReport(kept, failures, waiting), given)];
+  return { digest, shown: { [digest]: (covered && shownIn(covered)) ?? [] } };
 }
 
 /** What is otherwise in a revision than in the newest one. Pure. */

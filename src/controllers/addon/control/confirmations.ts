@@ -2,7 +2,7 @@ import type { Clock } from "../../../async/index.ts";
 import type { Engine } from "../../../converge/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { type Authored, type Control, confirmedDigest } from "../state/control.ts";
-import { confirmedBy, digestsIn } from "../status/held.ts";
+import { confirmedBy, digestsIn, reasonsShownBy } from "../status/held.ts";
 
 /** What {@link Confirmations} work on. */
 export interface ConfirmationsPorts {
@@ -38,7 +38,7 @@ export class Confirmations {
     this.follow();
   }
 
-  /** A confirmation counts for the very list that it names. */
+  /** A confirmation counts for the very list that it names, and for the reasons that it was stored with. */
   follow(): void {
     const { engine, clock, log, changeLog, onConfirmed } = this.#ports;
     const control = this.#control;
@@ -80,6 +80,6 @@ export class Confirmations {
     const confirmed = new Set(uids);
     for (const { live } of status.kept)
       if (live.package !== undefined && confirmed.has(live.uid)) this.#ports.onPackage?.(live.package);
-    engine.confirm(uids);
+    engine.confirm(uids, reasonsShownBy(confirmation, status.kept));
   }
 }

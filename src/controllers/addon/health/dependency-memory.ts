@@ -1,4 +1,4 @@
-import type { DesiredSet, LiveRecord, RemovalOrder } from "../../../converge/index.ts";
+import type { DesiredSet, Inventory, LiveRecord, RemovalOrder } from "../../../converge/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { hasInvalidFiles } from "../candidates/pipeline.ts";
@@ -6,14 +6,21 @@ import { addonsOfSnapshot, chainBetween, edgesOf } from "../candidates/rules.ts"
 import { matchingAddons } from "../state/addon.ts";
 import type { OrderedAddon } from "../state/saved-state.ts";
 
-/** Remembers dependencies after their files are removed, so that add-ons are pruned in reverse order. */
+/**
+ * Remembers dependencies after their files are removed, so that add-ons are pruned in reverse order. The inventory knows
+ * the add-on of each removed object.
+ */
 export class DependencyMemory implements RemovalOrder {
+  readonly #inventory: Pick<Inventory, "addonOf" | "setAddon">;
   #addons: ReadonlyMap<string, OrderedAddon> = new Map();
-  #owners: ReadonlyMap<string, string> = new Map();
   /** The add-ons of the directory. */
   #present: ReadonlySet<string> = new Set();
   /** The dependencies that the directory declares, or may declare in a file that is invalid. */
   #declared: ReadonlyMap<string, readonly string[]> = new Map();
+
+  constructor(inventory: Pick<Inventory, "addonOf" | "setAddon">) {
+    this.#inventory = inventory;
+  }
 
   get state(): readonly OrderedAddon[] {
     return [...this.#addons.values()];
@@ -25,7 +32,7 @@ export class DependencyMemory implements RemovalOrder {
 
   restore(state: readonly OrderedAddon[]): void {
     this.#addons = new Map(state.map((each) => [each.addon, each]));
-    this.#owners = new Map(state.flatMap(({ addon, keys }) => keys.map((key) => [key, addon] as const)));
+    for (const { addon, keys } of state) this.#inventory.setAddon(keys, addon);
   }
 
   /**
@@ -44,7 +51,10 @@ export class DependencyMemory implements RemovalOrder {
     for (const { addon, after } of this.#addons.values())
       if (after.length > 0 && (unfinished?.has(addon) ?? true))
         edges.set(addon, [...after, ...(edges.get(addon) ?? [])]);
-    const owners = new Map([...this.#owners].filter(([key]) => remaining?.has(key) ?? true));
+    // The keys are only stored: the next process cannot tell the add-on of an object that is removed while none runs.
+    const owners = new Map<string, string>();
+    for (const { addon, keys } of this.#addons.values())
+      for (const key of keys) if (remaining?.has(key) ?? true) owners.set(key, addon);
     for (const { key, manifest } of desired.objects.values())
       if (manifest.package === undefined) owners.set(key, addonOf(manifest));
     const keys = new Map(
@@ -54,13 +64,16 @@ export class DependencyMemory implements RemovalOrder {
         .map((addon): [string, string[]] => [addon, []]),
     );
     for (const [key, addon] of owners) keys.get(addon)?.push(key);
-    this.restore(
-      [...keys].map(([addon, own]) => ({ addon, after: [...new Set(edges.get(addon))].sort(), keys: own.sort() })),
+    this.#addons = new Map(
+      [...keys].map(([addon, own]) => [
+        addon,
+        { addon, after: [...new Set(edges.get(addon))].sort(), keys: own.sort() },
+      ]),
     );
   }
 
   addonOf({ key, package: of }: LiveRecord): string | undefined {
-    return of ?? this.#owners.get(key);
+    return of ?? this.#inventory.addonOf(key);
   }
 
   neededBy(addon: string): string | undefined {

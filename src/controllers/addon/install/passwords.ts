@@ -12,7 +12,7 @@ function secretKey(secret: ManifestObject, { namespace }: Render): string {
   return refKey({ group: "", kind: "Secret", namespace: namespaceOf(secret) ?? namespace, name: secret.name });
 }
 
-function secretsOf(render: Render): readonly ManifestObject[] {
+function secretsOf(render: Pick<Render, "objects" | "hooks">): readonly ManifestObject[] {
   return [...render.objects, ...render.hooks].filter(isSecret);
 }
 
@@ -31,7 +31,7 @@ export function mayHavePasswords(render: Render): boolean {
 }
 
 /** The keys of the Secrets in which a second render of the same input differs. */
-export function generatedSecrets(render: Render, twin: Render): readonly string[] {
+export function generatedSecrets(render: Render, twin: Pick<Render, "objects" | "hooks">): readonly string[] {
   const bodies = new Set(secretsOf(twin).map(({ body }) => body));
   return secretsOf(render).flatMap((secret) => (bodies.has(secret.body) ? [] : secretKey(secret, render)));
 }

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import type { Term } from "../../../controller/index.ts";
+import { isKeelsonError } from "../../../errors/index.ts";
 import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { MASKED_ANNOTATION } from "../../../object/index.ts";
@@ -152,14 +153,17 @@ export class ProgramRenders {
     const firsts = new Map<boolean, Promise<Render>>();
     const renderFirst = async (isUpgrade: boolean): Promise<Render> => {
       const { render, looksUp } = await this.#render(found, isUpgrade, options);
-      // With `lookup`, a generated value is the same in each render, so every Secret counts as generated.
-      const findsPasswords = !looksUp && mayHavePasswords(render);
-      if (!findsPasswords && (!options.isPlan || render.chart === undefined)) return render;
-      const twin = (await this.#render(found, isUpgrade, { ...options, previous: render.objects })).render;
+      const hasPasswords = mayHavePasswords(render);
+      const needsTwin = options.isPlan ? render.chart !== undefined : hasPasswords && !looksUp;
+      const twin = needsTwin
+        ? (await this.#render(found, isUpgrade, { ...options, previous: render.objects })).render
+        : undefined;
+      // With `lookup`, each render repeats a value that was generated earlier.
+      const fresh = hasPasswords ? (looksUp ? await this.#withoutCluster(found, options) : twin) : undefined;
       return {
         ...render,
-        ...(findsPasswords && { generatedSecrets: generatedSecrets(render, twin) }),
-        ...(options.isPlan && { objects: withGenerated(render.objects, twin.objects) }),
+        ...(fresh && { generatedSecrets: generatedSecrets(render, fresh) }),
+        ...(options.isPlan && twin && { objects: withGenerated(render.objects, twin.objects) }),
       };
     };
     const first = (isUpgrade: boolean): Promise<Render> => {
@@ -168,6 +172,13 @@ export class ProgramRenders {
       return render;
     };
     return { renderer: this.#renderer, first, again: (isUpgrade) => this.#again(found, isUpgrade, options) };
+  }
+
+  /** An installation for which `lookup` finds nothing. Undefined if the chart fails then. */
+  #withoutCluster(found: ValidPackage, { signal }: Term): Promise<Pick<Render, "objects" | "hooks"> | undefined> {
+    return this.#renderer.render(found, {}, signal).catch((error: unknown): undefined => {
+      if (!isKeelsonError(error) || error.code === "Aborted") throw error;
+    });
   }
 
   async #again(found: ValidPackage, isUpgrade: boolean, term: RenderContext): Promise<Render> {

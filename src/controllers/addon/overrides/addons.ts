@@ -10,7 +10,7 @@ import {
 } from "../../../source/index.ts";
 import { addonAt, matchingAddons } from "../state/addon.ts";
 import { culpritOf, mergeAll, valueAt } from "./merge-all.ts";
-import { isForAddon, type Override, problemIn } from "./override.ts";
+import { isForAddon, mergedOf, type Override, problemIn } from "./override.ts";
 
 /** The add-on directory after the overrides of kind `Addon`. */
 export interface OverriddenAddons {
@@ -48,13 +48,16 @@ export function overrideAddons(
     ...packages.map(({ name }) => name),
     ...pathsOf(snapshot).map((file) => addonAt(file, packages)),
   ]);
-  for (const { name: written, origin, isDisabling } of overrides) {
+  for (const { name: written, origin, isDisabling, patch } of overrides) {
     const matches = matchingAddons(written, names);
     const name = matches.length === 1 ? matches[0] : matches.find((each) => each === `${written}/`);
     if (name === undefined) {
       if (!isPartial) warnings.push({ ...origin, message: describeUnknown(written, packages) });
-    } else if (isDisabling) disabled.add(name);
-    else if (!packages.some((each) => each.name === name))
+      continue;
+    }
+    if (isDisabling === true) disabled.add(name);
+    if (isDisabling === false) disabled.delete(name);
+    if (isDisabling !== true && Object.keys(patch).length > 0 && !packages.some((each) => each.name === name))
       warnings.push({
         ...origin,
         message: `Addon ${name} is not a package, so the override has no effect: override its objects instead`,
@@ -71,7 +74,7 @@ export function overrideAddons(
   const hidden = snapshot.objects.filter(({ origin }) => !isEnabled(origin.file));
   return {
     files,
-    found: found.filter(({ folder }) => isEnabled(folder)).map((each) => withOrigins(each, overrides)),
+    found: found.filter(({ folder }) => isEnabled(folder)).map((each) => withOrigins(each, mergedOf(overrides))),
     hidden,
     disabled,
   };
@@ -116,7 +119,7 @@ function describeUnknown(
 
 function descriptorEditor(overrides: readonly Override[], warnings: FileWarning[]): DescriptorEditor {
   return (descriptor, bytes) => {
-    const own = overrides.filter(({ name, isDisabling }) => name === descriptor.metadata.name && !isDisabling);
+    const own = mergedOf(overrides.filter(({ name }) => name === descriptor.metadata.name));
     const last = own.at(-1);
     if (last === undefined) return descriptor;
     const merged = mergeAll(readValues(bytes, last.name) as JsonObject, own);

@@ -1,7 +1,7 @@
 import type { FileWarning, ManifestObject, ManifestSnapshot, Problem } from "../../../manifest/index.ts";
 import { addonOf, buildProblem, namespaceOf } from "../../../manifest/index.ts";
 import { type MergedObject, mergeObject } from "./merge-object.ts";
-import { describeTarget, isForAddon, type Override, problemAt, targetKey } from "./override.ts";
+import { describeTarget, isDisabledBy, isForAddon, mergedOf, type Override, problemAt, targetKey } from "./override.ts";
 
 /** Earlier merges. The engine recognises an unchanged object by identity. */
 export type MergeCache = WeakMap<
@@ -31,9 +31,11 @@ export function overrideObjects(
   const { byTarget, ambiguous, warnings } = findTargets(snapshot.objects, overrides, context);
   const problems = [...snapshot.problems];
   const objects = snapshot.objects.flatMap((target) => {
-    const own = byTarget.get(target);
-    if (own === undefined) return target;
-    if (!ambiguous.has(target) && own.some(({ isDisabling }) => isDisabling)) return [];
+    const given = byTarget.get(target);
+    if (given === undefined) return target;
+    const own = mergedOf(given);
+    if (!ambiguous.has(target) && isDisabledBy(given)) return [];
+    if (!ambiguous.has(target) && own.length === 0) return target;
     const result = ambiguous.get(target) ?? cachedMerge(target, own, context.cache);
     if ("message" in result) {
       const { apiVersion, kind, name } = target;

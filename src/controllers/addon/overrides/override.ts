@@ -12,7 +12,8 @@ export interface Override extends ManifestIdentity {
   readonly layer: string;
   /** The document without the fields that identify its target. */
   readonly patch: JsonObject;
-  readonly isDisabling: boolean;
+  /** True if it disables its target, false if it enables it again. Of several for one target, the last one counts. */
+  readonly isDisabling: boolean | undefined;
   /** The line of a field, or of its nearest parent. */
   lineOf(path: FieldPath): number;
 }
@@ -20,6 +21,16 @@ export interface Override extends ManifestIdentity {
 /** Whether the target is a whole add-on. */
 export function isForAddon({ apiVersion }: ManifestIdentity): boolean {
   return apiVersion === DESCRIPTOR_API_VERSION;
+}
+
+/** Whether the overrides of one target, in the order of merging, leave it disabled. */
+export function isDisabledBy(overrides: readonly Override[]): boolean {
+  return overrides.findLast(({ isDisabling }) => isDisabling !== undefined)?.isDisabling === true;
+}
+
+/** The overrides that are merged into a target that is enabled. */
+export function mergedOf(overrides: readonly Override[]): readonly Override[] {
+  return overrides.filter(({ isDisabling, patch }) => isDisabling !== true && Object.keys(patch).length > 0);
 }
 
 /** Group, kind and name. The version is left out, so that an override survives the add-on's move to a new one. */

@@ -1,7 +1,14 @@
 import * as v from "valibot";
 import type { Document, Problem } from "../../../manifest/index.ts";
 import { DocumentLines, flatten, lineAt, MAX_FILE_BYTES, readDocuments } from "../../../manifest/index.ts";
-import { editDistance, type FieldPath, fieldOf, formatPath, isJsonObject } from "../../../object/index.ts";
+import {
+  editDistance,
+  type FieldPath,
+  fieldOf,
+  formatPath,
+  isJsonObject,
+  type JsonObject,
+} from "../../../object/index.ts";
 import { DESCRIPTOR_API_VERSION } from "../../../source/index.ts";
 import { fieldsOf, isForAddon, type Override, overrideProblem, problemAt } from "./override.ts";
 
@@ -74,13 +81,22 @@ function overrideOf(value: unknown, place: Pick<Override, "origin" | "layer" | "
       `an override of an add-on needs apiVersion ${DESCRIPTOR_API_VERSION} and kind Addon`,
     );
   // A package is identified by its name alone. Its namespace is a setting.
-  const metadata = isForAddon(identity) && written ? { ...rest, namespace: written } : rest;
+  const isEnabling = fieldOf(rest.annotations, DISABLING) === "enabled" && fields.$patch !== "delete";
+  const own = isEnabling ? withoutSwitch(rest) : rest;
+  const metadata = isForAddon(identity) && written ? { ...own, namespace: written } : own;
+  const isDisabling = fieldOf(rest.annotations, DISABLING) === "disabled" || fields.$patch === "delete";
   return {
     ...identity,
     ...place,
     patch: Object.keys(metadata).length === 0 ? fields : { metadata, ...fields },
-    isDisabling: fieldOf(rest.annotations, DISABLING) === "disabled" || fields.$patch === "delete",
+    isDisabling: isDisabling || isEnabling ? isDisabling : undefined,
   };
+}
+
+/** The annotation that enables a target is not merged into it. */
+function withoutSwitch({ annotations, ...rest }: JsonObject): JsonObject {
+  const others = Object.entries(annotations ?? {}).filter(([key]) => key !== DISABLING);
+  return others.length === 0 ? rest : { ...rest, annotations: Object.fromEntries(others) };
 }
 
 /** YAML reads a file that was cut off after `spec:` as `spec: null`, which would remove the whole spec. */
@@ -108,7 +124,7 @@ function mistypedSwitch(override: Override): Problem | undefined {
     return problemAt(
       override,
       path,
-      `${formatPath(path)} has no effect: did you mean the annotation ${DISABLING}: disabled?`,
+      `${formatPath(path)} has no effect: did you mean the annotation ${DISABLING}: disabled, or enabled?`,
     );
   }
   return undefined;
@@ -116,7 +132,7 @@ function mistypedSwitch(override: Override): Problem | undefined {
 
 function incomplete(override: Override): Problem | undefined {
   const { patch } = override;
-  if (Object.keys(patch).length === 0)
+  if (Object.keys(patch).length === 0 && override.isDisabling === undefined)
     return problemAt(override, [], "the override changes no field: complete or remove it");
   const field = ["labels", "annotations"].find((name) => !isJsonObject(fieldOf(patch.metadata, name) ?? {}));
   return field === undefined

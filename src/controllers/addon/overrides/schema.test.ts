@@ -23,6 +23,7 @@ const VALID = [
   addon({ spec: { values: { a: null, b: { $patch: "delete" } } } }),
   addon({ spec: { chart: "chart", hooks: null, mode: "EnsureExists" } }),
   addon({ metadata: { name: "dns/", annotations: { "keelson.dev/override": "disabled" } } }),
+  addon({ metadata: { name: "p", annotations: { "keelson.dev/override": "enabled" } } }),
   addon({ $patch: "delete" }),
 ];
 const INVALID = [

@@ -5,6 +5,7 @@ import type { Digest } from "../../../object/index.ts";
 import {
   addonKey,
   CONTROL_KEYS,
+  type Confirmed,
   type Control,
   type EntrySubject,
   isAbout,
@@ -41,9 +42,9 @@ const MAX_COVERED = 1_000;
 export function writeConfirmation(
   client: KubeClient,
   names: SetNames,
-  { digest, at, by, signal }: Statement & { readonly digest: string },
+  { digest, shown, at, by, signal }: Statement & Confirmed,
 ): Promise<void> {
-  return request({ client, signal }, names, { [CONTROL_KEYS.confirmation]: { digest, at, by } });
+  return request({ client, signal }, names, { [CONTROL_KEYS.confirmation]: { digest, at, by, shown } });
 }
 
 /** A user's rollback. Without an add-on it is one of the whole set. */

@@ -20,10 +20,21 @@ export const CONTROL_KEYS = {
   retry: "retry.",
 } as const;
 
+/** Ids of findings, with the objects that they were shown for: uids, or the kind and add-on of counted objects. */
+export type ShownList = readonly (readonly [ids: readonly string[], items: readonly string[]])[];
+
+/** What a user has confirmed. */
+export interface Confirmed {
+  /** One or more digests, separated by spaces. */
+  readonly digest: string;
+  /** By digest: the reasons that the user saw. Earlier releases neither write nor read it. */
+  readonly shown?: Readonly<Record<string, ShownList>>;
+}
+
 /** What users, and automatic rollback, ask of the leader. Times are milliseconds since the epoch. */
 export interface Control {
   /** The digest of the held list that a user has confirmed. */
-  readonly confirmation: (Authored & { readonly digest: string }) | undefined;
+  readonly confirmation: (Authored & Confirmed) | undefined;
   /** The pin of the whole set. */
   readonly setPin: Pin | undefined;
   /** The pins of single add-ons. They take precedence over `setPin`. */
@@ -229,7 +240,11 @@ const TIME = v.pipe(v.string(), v.transform(Date.parse), v.number());
 /** A remark that is malformed does not invalidate its entry. */
 const REMARK = v.fallback(v.undefinedable(v.pipe(v.string(), v.nonEmpty())), () => undefined);
 const AUTHOR = v.object({ by: REMARK, at: v.fallback(TIME, 0) });
-const CONFIRMATION = v.object({ digest: v.string(), at: TIME });
+const CONFIRMATION = v.object({
+  digest: v.string(),
+  at: TIME,
+  shown: v.exactOptional(v.record(v.string(), v.array(v.tuple([TEXTS, TEXTS])))),
+});
 const SET_PIN = v.object({ revision: v.pipe(v.number(), v.integer(), v.minValue(1)), reason: REMARK });
 const ADDON_PIN = v.object({
   ...SET_PIN.entries,

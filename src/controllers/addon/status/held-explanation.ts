@@ -1,5 +1,5 @@
 // Turns the findings of the prune rules into outcome, cause and remedy. Plans, the status, Events and the dashboard all use it. Pure.
-import type { Finding } from "../../../converge/index.ts";
+import { type Finding, reasonIdOf } from "../../../converge/index.ts";
 import { describeRef, groupKindKey, holdsData, refKey } from "../../../object/index.ts";
 import type { HeldFinding, HeldGroup, HeldObject, HeldReport } from "./status-reports.ts";
 
@@ -49,6 +49,7 @@ const ORDER: readonly RemovalOutcome[] = ["confirm", "delete", "stays"];
 /** A finding as the status stores it. */
 export function heldFinding(finding: Finding): HeldFinding {
   const { rule, effect, message, until, remedy, isWarning, isLeftOver, doubt, about } = finding;
+  const id = reasonIdOf(finding);
   return {
     rule,
     effect: effect === "ignore" ? "keep" : effect,
@@ -59,6 +60,7 @@ export function heldFinding(finding: Finding): HeldFinding {
     ...(isLeftOver === true && { leftOver: true }),
     ...(doubt === "first" && { hidden: true }),
     ...(about !== undefined && { about }),
+    ...(id !== undefined && { id }),
   };
 }
 

@@ -1,6 +1,8 @@
 import type { EngineStatus } from "../../../converge/index.ts";
 import { HeldChange, isData, type Kept } from "../../../converge/index.ts";
 import { type Digest, digestOf, parseRefKey } from "../../../object/index.ts";
+import type { Control } from "../state/control.ts";
+import { shownFor, withFullDigest } from "./held-confirmation.ts";
 import { heldListing, within } from "./held-listing.ts";
 import type { HeldAddon, HeldChangeReport, HeldReport } from "./status-reports.ts";
 
@@ -59,14 +61,32 @@ export function confirmedBy(
 ): readonly string[] {
   const digests = digestsIn(confirmation);
   if (digests.length === 0) return [];
-  const { listed } = heldListing(kept);
-  const uids = [...wholeLists(listed), ...addonLists(listed)].flatMap((list) =>
-    list !== undefined && digests.includes(list.digest) ? list.objects.map(({ live }) => live.uid) : [],
-  );
+  const uids = listsWith(digests, kept).flatMap(({ objects }) => objects.map(({ live }) => live.uid));
   const changes = heldChanges(failures).filter(
     ({ digest, addonDigest = digest }) => digests.includes(digest) || digests.includes(addonDigest),
   );
   return [...changes.map(({ digest }) => digest), ...new Set(uids)];
+}
+
+/** The reasons that the user saw for each confirmed object, by uid. An earlier release stored none. */
+export function reasonsShownBy(
+  { digest, shown = {} }: Pick<NonNullable<Control["confirmation"]>, "digest" | "shown">,
+  kept: readonly Kept[],
+): ReadonlyMap<string, readonly string[]> {
+  const reasons = new Map<string, readonly string[]>();
+  for (const list of listsWith(digestsIn(digest), kept)) {
+    const stored = shown[list.digest];
+    for (const [uid, ids] of stored === undefined ? [] : shownFor(stored, list.objects))
+      reasons.set(uid, [...(reasons.get(uid) ?? []), ...ids]);
+  }
+  return reasons;
+}
+
+function listsWith(digests: readonly string[], kept: readonly Kept[]): readonly HeldList[] {
+  const { listed } = heldListing(kept);
+  return [...wholeLists(listed), ...addonLists(listed)].flatMap((list) =>
+    list !== undefined && digests.includes(list.digest) ? list : [],
+  );
 }
 
 function heldChanges(failures: EngineStatus["failures"] = new Map()): readonly HeldChangeReport[] {
@@ -78,6 +98,7 @@ function heldChanges(failures: EngineStatus["failures"] = new Map()): readonly H
       object: parseRefKey(key),
       digest,
       reason: loss,
+      addon,
       ...(isShared && { addonDigest: digestOf(digests.sort()) }),
     };
   });
@@ -102,7 +123,7 @@ export function heldReport(
     .filter(({ addon, data }) => !(data && uninstalling.has(addon)))
     .map(({ objects: _, ...addon }) => addon);
   const changes = heldChanges(failures);
-  return {
+  return withFullDigest({
     ...(first && { digest: first.digest }),
     ...(foreign && { foreignDigest: foreign.digest }),
     objects,
@@ -113,5 +134,5 @@ export function heldReport(
     ...(findings.length > 0 && { findings }),
     ...(addons.length > 0 && { addons: within(addons, ADDONS_BYTES) }),
     ...(changes.length > 0 && { changes }),
-  };
+  });
 }

@@ -47,6 +47,8 @@ export interface HeldFinding {
   readonly hidden?: true;
   /** The key of the object that causes it. It ends if that one is deleted too. */
   readonly about?: string;
+  /** How a confirmation names it. Absent if none needs to, or none can override it. */
+  readonly id?: string;
 }
 
 /** A removed object that still exists. */
@@ -93,6 +95,8 @@ export interface HeldChangeReport {
   readonly digest: string;
   /** What would be lost. */
   readonly reason: string;
+  /** The add-on that declares the object. */
+  readonly addon?: string;
   /** Confirms all held changes of its add-on, if that has several. */
   readonly addonDigest?: string;
 }
@@ -101,6 +105,8 @@ export interface HeldChangeReport {
 export interface HeldReport {
   /** Confirms the deletion of the set's own objects; if there are none, it equals `foreignDigest`. Absent if nothing is confirmable. */
   readonly digest?: string;
+  /** `digest`, continued by a digest of the reasons. It is also rejected if those have changed. */
+  readonly fullDigest?: string;
   /** Confirms the deletion of the objects that Keelson never applied. */
   readonly foreignDigest?: string;
   /** CRDs, Namespaces and volumes first. */

@@ -1,0 +1,109 @@
+import { parseRefKey } from "../../object/index.ts";
+import type { DesiredSet } from "../desired.ts";
+import type { EngineState } from "../engine-types.ts";
+import type { Kept, Removal } from "../step.ts";
+import { Confirmations } from "./confirmations.ts";
+import type { Finding } from "./finding.ts";
+import { isPrunable, leavingIn, type Situation, unappliedIn } from "./situation.ts";
+
+/** The part of the engine's state that is about removed objects. */
+export type PruneState = Pick<EngineState, "missing" | "confirmed" | "confirmedFindings" | "passedOver" | "changes">;
+
+/** How much of the cluster is known when the state is stored. */
+export interface Knowledge {
+  /** All watches are synced. */
+  readonly isComplete: boolean;
+  /** Whether the kind of this object cannot be listed. */
+  readonly isUnavailable: (key: string) => boolean;
+}
+
+/** Keeps the inventory, the changes and the confirmations up to date, and stores and restores them together. */
+export class PruneMemory {
+  readonly confirmations: Confirmations;
+  readonly #situation: Situation;
+  /** See `RemovalEvidence.changeBegan`; undefined before the first set. */
+  #changeBegan: number | undefined;
+
+  constructor(situation: Situation, state: EngineState | undefined, isFirstLook: boolean) {
+    const { inventory, changes, prune } = situation;
+    this.#situation = situation;
+    inventory.open(state?.missing, { isPruned: (key) => isPrunable(prune, parseRefKey(key)), isFirstLook });
+    inventory.requireConfirmation(state?.passedOver);
+    changes.begin(state?.changes);
+    this.confirmations = new Confirmations(inventory, state?.confirmed, state?.confirmedFindings);
+  }
+
+  /** Another set is about to be desired. */
+  take(desired: DesiredSet): void {
+    const { source, clock, objects, inventory, changes } = this.#situation;
+    // An object that is desired again loses its confirmation: a later removal is evaluated again.
+    for (const row of this.confirmations.size > 0 ? objects.all : [])
+      if (row.desired !== undefined && row.live !== undefined) this.confirmations.delete(row.live.uid);
+    if (this.#changeBegan !== undefined && this.#changeBegan !== source?.changeBegan) {
+      const removed = [...objects.candidates].map(({ key }) => key);
+      changes.begin(changes.state(removed, unappliedIn(this.#situation)));
+    }
+    this.#changeBegan = source?.changeBegan;
+    // A source knows better what its errors hide, and stores it in less room.
+    const said = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
+    inventory.advance(said, clock.monotonic(), (of) => changes.ofRemoval(of));
+  }
+
+  /** Notes what a judgement has established. Only the leader's findings are a promise to the user. */
+  noteKept(kept: readonly Kept[], isExecuting: boolean): void {
+    for (const { live, findings = [] } of kept.filter(({ isHidden }) => isHidden !== true)) {
+      const isPromised = isExecuting && findings.some(promisesConfirmation);
+      this.#situation.inventory.note(live.key, { isRemoved: true, ...(isPromised && { needsConfirmation: true }) });
+    }
+  }
+
+  /** Takes what another leader has stored meanwhile: its holds stay. */
+  remember({ missing, changes, passedOver }: EngineState): void {
+    this.#situation.changes.begin(changes);
+    this.#situation.inventory.merge(missing);
+    this.#situation.inventory.requireConfirmation(passedOver);
+  }
+
+  /** What has to survive a restart. `removals` is the current judgement. */
+  state({ isComplete, isUnavailable }: Knowledge, removals: readonly Removal[]): PruneState {
+    const { objects, source, clock, inventory } = this.#situation;
+    const candidates = [...objects.candidates].flatMap(({ live }) => live ?? []);
+    inventory.see(candidates);
+    const ours = candidates.filter((live) => live.isProven || live.hasLastApplied || live.isRestored);
+    const keys = [...[...ours, ...leavingIn(objects)].map(({ key }) => key), ...inventory.keys().filter(isUnavailable)];
+    const unapplied = unappliedIn(this.#situation);
+    if (isComplete) inventory.retain(new Set(keys));
+    const missing = inventory.state(keys, isComplete);
+    const removed = missing.missing.map(({ key }) => key);
+    const isOpen =
+      removed[0] !== undefined && (source?.restlessUntil(parseRefKey(removed[0])) ?? 0) > clock.monotonic();
+    // What is applied in a moment is worth a write only if a removal waits for it.
+    const isAwaited = removals.some(({ kind }) => kind === "waiting");
+    const stored = unapplied.filter(({ state }) => isAwaited || state !== "soon");
+    const changes = source && this.#situation.changes.state(removed, stored, isOpen);
+    const passedOver = [...inventory.unseen, ...removals.flatMap(passedOverUid)].sort();
+    const uids = new Set(ours.map(({ uid }) => uid));
+    return {
+      missing,
+      ...this.confirmations.state((uid) => !isComplete || uids.has(uid)),
+      ...(passedOver.length > 0 && { passedOver }),
+      ...(changes && { changes }),
+    };
+  }
+}
+
+/** The previous release does not read `needsConfirmation`, and would delete an object that nothing else holds. */
+function passedOverUid(removal: Removal): readonly string[] {
+  if (removal.kind !== "kept") return [];
+  return removal.findings?.some(({ rule }) => rule === "not-confirmed") ? [removal.live.uid] : [];
+}
+
+/** The other leftovers last until a user changes a prune setting, which is a decision about them. */
+function promisesConfirmation(finding: Finding): boolean {
+  const { effect, rule, isLeftOver } = finding;
+  return (
+    effect === "confirm" &&
+    rule !== "unproven" &&
+    (isLeftOver !== true || finding.isData === true || rule === "rollback-data")
+  );
+}

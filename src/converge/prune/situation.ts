@@ -1,0 +1,114 @@
+import type { Clock } from "../../async/index.ts";
+import type { GroupKind } from "../../object/index.ts";
+import { policiesFrom } from "../deprecated-policies.ts";
+import type { PrunePolicy } from "../engine-types.ts";
+import type { LiveRecord } from "../live/record.ts";
+import type { ObjectRow, Objects } from "../objects.ts";
+import type { RemovalPolicies, RemovalPolicy } from "../removal-policy.ts";
+import type { Changes } from "./changes.ts";
+import type { PruneFacts, Removed } from "./facts.ts";
+import type { Inventory } from "./inventory.ts";
+import type { RemovalSource } from "./removal-source.ts";
+import { sameChangeAs, type Unapplied, unappliedOf } from "./unapplied.ts";
+
+/** What the facts of the prune rules are collected from. */
+export interface Situation {
+  readonly clock: Clock;
+  readonly prune: PrunePolicy;
+  readonly objects: Objects;
+  readonly source?: RemovalSource | undefined;
+  readonly inventory: Inventory;
+  readonly changes: Changes;
+}
+
+/** The facts that only the judge knows. */
+type GivenFacts = Required<Pick<PruneFacts, "obstacles" | "needs" | "needsUntil" | "isExecuting" | "isOff">> &
+  Pick<PruneFacts, "pausedUntil">;
+
+/** Collects the facts for one run of the prune rules. */
+export function factsOf(situation: Situation, given: GivenFacts): PruneFacts {
+  const { clock, objects, prune, source, inventory, changes } = situation;
+  const uids = new Set<string>();
+  for (const { desired, live } of objects.all) if (desired !== undefined && live !== undefined) uids.add(live.uid);
+  return {
+    ...given,
+    needs: given.needs.filter(({ by }) => exists(objects.get(by))),
+    desired: objects.desired,
+    inventory,
+    source,
+    isDesiredUid: (uid) => uids.has(uid),
+    isPrunable: (ref) => isPrunable(prune, ref),
+    isUnlisted: (ref) => !isListed(prune, ref),
+    legacyPrune: prune.ignoresLegacy === true ? "ignore" : prune.legacy,
+    isListExplicit: prune.isListExplicit,
+    policies: cached(policiesOf(situation)),
+    order: prune.order,
+    unappliedWith: unappliedWith(situation, given.isExecuting),
+    changeOf: (key) => changes.thatRemoved(key)[0],
+    errorOf: (key) => {
+      const failure = objects.get(key)?.failure;
+      return failure?.isQuick === false ? failure.error.message : undefined;
+    },
+    now: clock.monotonic(),
+    pruneSettleMs: prune.settleMs,
+    pruneLimit: prune.limit,
+    leaving: leavingIn(objects),
+    countOurs: () => [...objects.all].filter(({ live }) => live?.isProven).length,
+  };
+}
+
+/** Whether objects of a kind are pruned. */
+export function isPrunable(prune: PrunePolicy, ref: GroupKind): boolean {
+  return prune.allKinds || isListed(prune, ref);
+}
+
+/** The removed objects that are terminating. */
+export function leavingIn({ open }: Objects): readonly LiveRecord[] {
+  return [...open].flatMap(({ desired, live }) => (desired === undefined && live ? [live] : []));
+}
+
+/** What is not applied yet. Only a set with a source has changes: other sets are computed as a whole. */
+export function unappliedIn(situation: Situation): readonly Unapplied[] {
+  const { objects, source, changes } = situation;
+  if (source === undefined) return [];
+  return unappliedOf(objects.open, { ...objects.desired, policies: policiesOf(situation) }, { changes, source });
+}
+
+function exists(row: ObjectRow | undefined): boolean {
+  return row?.live !== undefined || (row?.desired !== undefined && row.decision.kind !== "converged");
+}
+
+function isListed({ kinds }: PrunePolicy, ref: GroupKind): boolean {
+  return kinds.some(({ kind, group }) => kind === ref.kind && group === ref.group);
+}
+
+function policiesOf({ objects, prune }: Situation): RemovalPolicies {
+  return objects.desired.policies ?? policiesFrom(objects.desired, prune);
+}
+
+/** Computed once for each add-on and change. A plan assumes that its applies succeed. */
+function unappliedWith(situation: Situation, isExecuting: boolean): (object: Removed) => readonly Unapplied[] {
+  const all = unappliedIn(situation).filter(
+    ({ state, file }) => isExecuting || state === "failed" || file === undefined,
+  );
+  const known = new Map<string, readonly Unapplied[]>();
+  return ({ live: { key }, addon, entry }) => {
+    if (all.length === 0) return all;
+    const id = `${addon} ${entry.changes}`;
+    const found = known.get(id) ?? all.filter(sameChangeAs({ key, addon }, situation.changes));
+    known.set(id, found);
+    return found;
+  };
+}
+
+/** Asks once for each add-on. */
+function cached(policies: RemovalPolicies): Pick<RemovalPolicies, "of"> {
+  const known = new Map<string | undefined, RemovalPolicy>();
+  return {
+    of(addon) {
+      const policy = known.get(addon) ?? policies.of(addon);
+      known.set(addon, policy);
+      return policy;
+    },
+  };
+}
