@@ -86,7 +86,8 @@ const ENGINE = [
   ["worker"],
   ["live/lookups", "live/unserved-kinds", "live/self-check", "status", "standing", "figures"],
   ["live/watches", "prune/removal-judge"],
-  ["prune/reads"],
+  ["prune/reads", "prune/memory", "prune/recall"],
+  ["prune/situation"],
   ["objects"],
 ];
 

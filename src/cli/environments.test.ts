@@ -32,6 +32,7 @@ describe("layers", () => {
 
     expect([ran.code, warnings]).toEqual([0, []]);
     expect(await data("app")).toEqual({ a: "production", b: "eu", c: "one", d: "two" });
+    expect(ran.out).toMatch(/^Cluster: +http.*\nEnvironment: +production,eu\n/);
     expect((await run("status")).out).toMatch(/Cluster: +http.*\nEnvironment: +production,eu\n/);
   });
 

@@ -1,11 +1,12 @@
 import { escapeControls } from "../log/index.ts";
 import { describeRef, refKey } from "../object/index.ts";
 import type { ApplyReport, Outcome, OutcomeReport } from "../operations/index.ts";
+import { clusterRows } from "./print-cluster.ts";
 import { printHeld, printProblems } from "./print-held.ts";
 import { printPausedObjects, printPins } from "./print-hold.ts";
 import { printOmitted } from "./print-omitted.ts";
 import type { Paint } from "./print-report.ts";
-import { formatPlace, formatSummary } from "./table.ts";
+import { formatPlace, formatSummary, formatTable } from "./table.ts";
 
 const ORDER: readonly Outcome[] = ["created", "configured", "deleted", "released", "unchanged", "skipped", "failed"];
 
@@ -37,7 +38,9 @@ export function printApply(
   ];
   const sum = `${paint.strong("Done:")} ${formatSummary(report.summary, ORDER)}\n`;
   const hold = printPins(report, paint);
-  return [hold, lines.join(""), ...tails, sum].filter((part) => part !== "").join("\n");
+  // With environments, the same files go to several clusters.
+  const cluster = report.environment === undefined ? "" : formatTable(clusterRows(report));
+  return [cluster, hold, lines.join(""), ...tails, sum].filter((part) => part !== "").join("\n");
 }
 
 function printOutcome({ outcome, object, message, ...place }: OutcomeReport, paint: Paint): string {

@@ -1,5 +1,6 @@
+import { DATA_WARNINGS } from "../controllers/addon/index.ts";
 import { escapeControls } from "../log/index.ts";
-import { describeRef, type ObjectRef } from "../object/index.ts";
+import { describeRef, holdsData, type ObjectRef } from "../object/index.ts";
 import type { PlanReport, StepReport } from "../operations/index.ts";
 import { append, type PlanGroup } from "./plan-groups.ts";
 import type { Paint } from "./print-report.ts";
@@ -43,6 +44,7 @@ function printGroup(group: PlanGroup, paint: Paint, isComplete: boolean): string
   const awaited = new Set(steps.flatMap(({ after }) => after?.join(", ") ?? []));
   const lines = (texts: readonly string[], colour: (text: string) => string = String): readonly string[] =>
     texts.map((text) => `    ${colour(escapeControls(text))}\n`);
+  const replaced = chart?.replaced ?? [];
   const restarting = steps.filter(({ restarts }) => restarts);
   const recreated = steps.filter(({ recreates }) => recreates);
   const deleted = steps.filter(({ action }) => action === "delete");
@@ -52,9 +54,14 @@ function printGroup(group: PlanGroup, paint: Paint, isComplete: boolean): string
     ...lines(some(chart?.values?.map(({ change, path }) => `${VALUE_VERBS[change]} the value ${path}`) ?? [])),
     ...lines(chart?.hooks.map((hook) => `runs the hook ${hook}`) ?? []),
     ...lines(objects("restarts", restarting), paint.warned),
-    ...lines(chart?.generated.map((field) => `generates ${field}`) ?? []),
+    ...lines(chart?.generated.flatMap((field) => (replaced.includes(field) ? [] : `generates ${field}`)) ?? []),
+    ...lines(
+      replaced.map((field) => `generates ${field}, which replaces the current value`),
+      paint.warned,
+    ),
     ...lines(objects("deletes and recreates", recreated), paint.removed),
     ...lines(objects("deletes", deleted), paint.removed),
+    ...lines(dataWarnings(deleted), paint.warned),
     ...lines(isComplete ? steps.flatMap(describeTakes) : [], paint.removed),
     ...lines(
       isComplete
@@ -81,6 +88,11 @@ function listed(objects: readonly ObjectRef[], prefix: string, isComplete: boole
       return prefix + part.map((object, at) => (at === 0 ? describeRef(object) : object.name)).join(", ");
     }),
   );
+}
+
+function dataWarnings(deleted: readonly StepReport[]): readonly string[] {
+  const kinds = new Set(deleted.flatMap(({ object }) => (holdsData(object) ? object.kind : [])));
+  return [...DATA_WARNINGS].flatMap(([kind, warning]) => (kinds.has(kind) ? `Warning: ${warning}` : []));
 }
 
 function describeTakes({ object, action, takes = [] }: StepReport): readonly string[] {
@@ -121,11 +133,13 @@ function firstOf(lines: readonly string[]): readonly string[] {
 }
 
 /** `3 apply, 120 unchanged; 1 workload restarts`. */
-export function describeTotals({ steps, summary }: PlanReport): string {
+export function describeTotals({ steps, summary, packages = [] }: PlanReport): string {
   const restarts = steps.filter((step) => step.restarts === true).length;
   const changes = steps.some(({ action }) => action === "apply");
   const restarted = `; ${countOf(restarts, "workload")} restart${restarts === 1 ? "s" : ""}`;
-  return `${formatSummary(summary, ACTIONS)}${restarts > 0 ? restarted : changes ? "; nothing restarts" : ""}`;
+  const values = packages.flatMap(({ replaced = [] }) => replaced).length;
+  const rotated = values === 0 ? "" : `; ${countOf(values, "generated value")} ${values === 1 ? "is" : "are"} replaced`;
+  return `${formatSummary(summary, ACTIONS)}${restarts > 0 ? restarted : changes ? "; nothing restarts" : ""}${rotated}`;
 }
 
 /** The warnings of the dry runs, such as deprecated APIs and fields: each once, with its objects. */

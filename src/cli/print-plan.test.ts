@@ -149,6 +149,7 @@ describe("printPlan", () => {
         "    Stays:",
         "      ConfigMap a/c",
         "  To delete the 1 object that you can confirm: keelson prune --confirm d1",
+        "A confirmation works only after the daemon or keelson apply has read these files.",
         "",
         "Plan: nothing",
         "",

@@ -57,7 +57,7 @@ export function printPlanNotes(report: PlanReport, paint: Paint, isComplete = fa
     printPausedObjects(report, paint),
     // A problem is often the reason for a held prune, and must be read before the command that confirms it.
     printProblems(report.problems, paint),
-    printHeld(report.held, paint, report.set),
+    printHeld(report.held, paint, report.set) + describeWhen(report),
     printOmitted(report.omitted, paint),
   ]);
 }
@@ -66,6 +66,12 @@ function printWarnings({ warnings = [] }: PlanReport, paint: Paint): string {
   return warnings
     .map(({ addon, message }) => `${paint.warned("Warning:")} ${escapeControls(`${addon}: ${message}`)}\n`)
     .join("");
+}
+
+/** A digest is compared with the status, which knows nothing of files that are only planned. */
+function describeWhen({ held: { digest, changes } }: PlanReport): string {
+  if (digest === undefined && changes === undefined) return "";
+  return "A confirmation works only after the daemon or keelson apply has read these files.\n";
 }
 
 function printDaemon({ daemon }: PlanReport, paint: Paint): string {

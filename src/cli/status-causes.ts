@@ -119,7 +119,8 @@ export function nextSteps(addon: AddonStatus, own: StatusReport, directory: stri
     [
       problems.length > 0 || isRejected,
       "To check a fix",
-      `keelson plan ${shellQuote(directory)} ${name}${overrides.join("")}`,
+      // A fix is made in a checkout: the artifact has the error.
+      `keelson plan ${directory.startsWith("oci://") ? "DIR" : shellQuote(directory)} ${name}${overrides.join("")}`,
     ],
     [addon.stage === "failed" && addon.chart !== undefined, "To retry as it is", `keelson retry ${name}`],
     [pins.length > 0, "To see its versions", `keelson history ${name}`],

@@ -165,6 +165,8 @@ export interface Waiting {
   readonly untilMs: number;
   /** What it waits for, in words; undefined: only for the source to settle. */
   readonly reason?: string | undefined;
+  /** It has no `reason`, and is listed anyway, because it was removed a while ago. */
+  readonly isOverdue?: true;
   /** The add-on whose change has to be applied first. */
   readonly after?: string | undefined;
   /** The rule that it waits for first. */

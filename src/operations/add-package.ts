@@ -54,6 +54,10 @@ export interface AddReport {
   /** The environment that was changed, and the file of its override. */
   readonly environment?: string;
   readonly override?: string;
+  /** Present if that environment did not exist: the others. */
+  readonly newBeside?: readonly string[];
+  /** The origin that the package had, if its new chart is from a file. */
+  readonly lostOrigin?: string;
   /** The environments that have their own chart, and so do not get this one. */
   readonly pinned?: readonly { readonly environment: string; readonly chart: string }[];
   /** The chart's version, or the one that the labels or images of the manifests show. Absent if there is none. */
@@ -120,7 +124,9 @@ export function writePackage(
   const version = versionOfPackage(folder, text);
   const outcome = before === undefined ? "created" : changed.length === 0 ? "unchanged" : "upgraded";
   const { valuesFiles } = spec;
+  const lostOrigin = before && originIn(descriptorTree(text)) === undefined && originIn(descriptorTree(before));
   return {
+    ...(lostOrigin && { lostOrigin }),
     name: options.name,
     namespace: metadata.namespace,
     folder,
@@ -185,6 +191,7 @@ export function writeForEnvironment(
     folder,
     environment,
     override: join(root, override.path),
+    ...(variant === undefined && { newBeside: variants.flatMap((each) => each.environment ?? []) }),
     outcome: archives.length + overrides.length === 0 ? "unchanged" : "upgraded",
     files: inputs.map(({ path }) => path),
     ...removeUnused(folder, isReplaced ? [before] : [], {

@@ -18,7 +18,7 @@ export function addonOfItem({ addon, file }: { readonly addon?: string; readonly
 
 /** The names of the add-ons in a status. */
 export function addonsIn({ addons = [], files = [], objects, held, pins = [] }: StatusReport): readonly string[] {
-  const items = [...files, ...objects, ...held.objects, ...(held.more ?? []), ...pins];
+  const items = [...files, ...objects, ...held.objects, ...(held.more ?? []), ...(held.waiting ?? []), ...pins];
   return [...addons.map(({ name }) => name), ...items.flatMap((item) => addonOfItem(item) ?? [])];
 }
 

@@ -53,10 +53,12 @@ export function reportApply(
     .map(({ key }) => key);
   const held = withHeldChanges(heldReport(status.kept, status.failures, status.waiting), heldChangesOf(parts));
   const { root } = directory.snapshot;
+  const environment = directory.snapshot.environments?.selected.map(({ name }) => name) ?? [];
   const omitted = omittedReport(directory.addons);
   return {
     ...applyReport({ planned: { ...planned, steps }, inSync, changes, status, problems, held, omitted, root }),
     ...pinsOf(parts),
+    ...(environment.length > 0 && { environment }),
   };
 }
 

@@ -47,7 +47,7 @@ function withPass(
   { io, waitMs, deletable, onProgress, maySkipElection = false }: ApplyOptions & { readonly io: OperationIo },
   work: (ports: PassPorts, options: ApplyPassOptions) => Promise<ApplyReport>,
 ): Promise<ApplyReport> {
-  return withClient(settings, io, async (client) => {
+  return withClient(settings, io, async (client, clusterName) => {
     const isWorkstation =
       maySkipElection && !settings.forceLeader && !(await isControlPlaneNode(client, settings.hostname, io.signal));
     // Without an election the pass still challenges a running daemon, but an older release does not respond to that.
@@ -56,7 +56,8 @@ function withPass(
     const options = { ...passOptions(used, io), waitMs, deletable, onProgress };
     const journal = openJournal(used, io.log, options.instance);
     try {
-      return await work({ ...passPorts(used, io, client), journal }, options);
+      const report = await work({ ...passPorts(used, io, client), journal }, options);
+      return report.environment === undefined ? report : { ...report, clusterName };
     } finally {
       journal.close();
     }

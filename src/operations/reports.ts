@@ -217,7 +217,7 @@ export interface OutcomeReport extends Place {
 }
 
 /** What a pass did. */
-export interface ApplyReport {
+export interface ApplyReport extends Pick<PlanReport, "clusterName" | "environment"> {
   /** The plan that was executed: the same steps, reasons and order that `keelson plan` prints. */
   readonly steps: readonly StepReport[];
   readonly objects: readonly OutcomeReport[];

@@ -120,6 +120,17 @@ function printAdded(report: AddReport): string {
       ? []
       : [["Files:", files.length > MAX_FILES ? countOf(files.length, "file") : files.join(", ")]]),
     ...(report.override === undefined ? [] : [["Override:", report.override]]),
+    ...(report.newBeside?.length
+      ? [["Note:", `${report.environment} is a new environment; the others are ${report.newBeside.join(", ")}`]]
+      : []),
+    ...(report.lostOrigin === undefined
+      ? []
+      : [
+          [
+            "Note:",
+            `its origin ${report.lostOrigin} is no longer recorded: use --chart to keep it in keelson outdated`,
+          ],
+        ]),
     ...(valuesFiles.length < 2 ? [] : [["Values:", `${valuesFiles.join(", ")} (later files win)`]]),
     ...(removed.length === 0 ? [] : [["Removed:", removed.join(", ")]]),
     ...(report.kept ?? []).map(({ file, reason }) => ["Kept:", `${file} (${reason})`]),

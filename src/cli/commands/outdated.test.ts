@@ -3,7 +3,15 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, it } from "vitest";
-import { chartOf, configMap, descriptor, folderOf, LACKS_PROGRAMS, PROGRAMS } from "../../render/packages.case.ts";
+import {
+  archiveOf,
+  chartOf,
+  configMap,
+  descriptor,
+  folderOf,
+  LACKS_PROGRAMS,
+  PROGRAMS,
+} from "../../render/packages.case.ts";
 import { addonOverride, type Checkout, chartRepository, checkout } from "../environments.case.ts";
 
 const archives = ({ root }: Checkout) => readdirSync(join(root, "app")).filter((name) => name.endsWith(".tgz"));
@@ -53,6 +61,9 @@ describe.skipIf(LACKS_PROGRAMS)("chart updates", { timeout: 60_000 }, () => {
     expect((await work.run("add app --version 1.10.0")).out).toContain("_environments/eu/app.yaml cannot be read");
     expect(archives(work)).toHaveLength(2);
     expect((await work.run("add local --version latest")).err).toContain("pass --chart once");
+    expect((await work.run(`add app -f ${values} --environment stagin`)).out).toContain(
+      "stagin is a new environment; the others are eu, production, staging",
+    );
     close();
     expect(await work.run("outdated DIR")).toMatchObject({ code: 1, out: expect.stringContaining("unreachable") });
   });
@@ -67,5 +78,7 @@ describe.skipIf(LACKS_PROGRAMS)("chart updates", { timeout: 60_000 }, () => {
 
     expect(work.read("app/keelson.yaml")).toContain(`source.keelson.dev/chart: ${url}/tiny\n`);
     expect(await listed(work)).toEqual(["app - 1.0.0 1.1.0 outdated"]);
+    const archive = join(folderOf({ "c.tgz": archiveOf(chartOf(configMap("a"), "1.2.0")) }), "c.tgz");
+    expect((await work.run(`add app ${archive}`)).out).toContain(`its origin ${url}/tiny is no longer recorded`);
   });
 });

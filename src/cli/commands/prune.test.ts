@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { CONFIG_MAPS, namesOf } from "../../controllers/addon/index.ts";
 import { fieldOf } from "../../object/index.ts";
-import { chartOf, descriptor, LACKS_PROGRAMS } from "../../render/packages.case.ts";
+import { chartOf, configMap, descriptor, LACKS_PROGRAMS } from "../../render/packages.case.ts";
 import { type Cluster, cluster } from "../environments.case.ts";
 
 const labels = { "addonmanager.kubernetes.io/mode": "Reconcile" };
@@ -83,6 +83,21 @@ describe("a confirmation", () => {
     expect([await made.data("a"), await made.data("b")]).toEqual([{ v: "1" }, undefined]);
   });
 
+  it("of a Namespace and a leftover that would go with it deletes both", async () => {
+    const object = (kind: string, metadata: object) =>
+      JSON.stringify({ apiVersion: "v1", kind, metadata: { labels, ...metadata } });
+    const made = await removed({
+      "n/n.yaml": object("Namespace", { name: "n" }),
+      "n/a.yaml": object("ServiceAccount", { name: "a", namespace: "n" }),
+      "n/c.yaml": object("ConfigMap", { name: "c", namespace: "n", annotations: MISTYPED }),
+    });
+    expect((await made.run("prune --yes")).out).toMatch(/when Namespace n is deleted.*all 3 objects/s);
+
+    await made.run("apply DIR");
+
+    expect((await heldIn(made)).objects).toEqual([]);
+  });
+
   it("is stored with the digest that earlier releases compute", async () => {
     const made = await removed({ "a.yaml": map("a", MISTYPED) });
 
@@ -95,6 +110,20 @@ describe("a confirmation", () => {
     const { digest } = JSON.parse(String(fieldOf(fieldOf(control, "data"), "prune-confirm.json")));
     expect([digest, digest]).toEqual([(await heldIn(made)).digest, expect.stringMatching(/^v1:[0-9a-f]{32}$/)]);
   });
+});
+
+it("deletes a removed package although an unrelated file has become empty, as a daemon that saw it does", async () => {
+  const release = { "p/keelson.yaml": descriptor({ manifests: ["r.yaml"] }, "p", "default"), "p/r.yaml": map("p") };
+  const made = await cluster({ ...release, "a.yaml": map("a"), "z.yaml": map("z") });
+  await made.run("apply DIR");
+  rmSync(join(made.root, "p"), { recursive: true });
+  made.write({ "a.yaml": "" });
+
+  const { out } = await made.run("plan DIR");
+  await made.run("apply DIR");
+
+  expect(out).toMatch(/deletes ConfigMap default.p\n.*works only after the daemon.*1 delete, 1 hold/s);
+  expect([await made.data("p"), await made.data("a")]).toEqual([undefined, { v: "1" }]);
 });
 
 it("plans no deletion of an object that a new workload of the same change needs", async () => {
@@ -136,6 +165,37 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
 
     const { objects } = await heldIn(made);
     expect(objects.map(({ object }: { object: { name: string } }) => object.name).sort()).toEqual(["data", "password"]);
+  },
+  60_000,
+);
+
+it.skipIf(LACKS_PROGRAMS)(
+  "plans the replacement of a generated value, and the loss of a claim, as such",
+  async () => {
+    const template = `${configMap("a", "{{ randAlphaNum 9 }}")}  {{ .Values.v }}: {{ randAlpha 9 }}\n`;
+    const valued = (v: string) => ({
+      "db/keelson.yaml": descriptor({ chart: "chart", values: { v } }, "db", "default"),
+    });
+    const chart = Object.entries(chartOf(template)).map(([path, text]) => [`db/${path}`, text]);
+    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+    const claim = JSON.stringify({
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: "c", labels },
+      spec,
+    });
+    const made = await cluster({ ...valued("one"), ...Object.fromEntries(chart), "c.yaml": claim });
+    await made.run("apply DIR");
+    made.write(valued("two"));
+    rmSync(join(made.root, "c.yaml"));
+
+    const { out } = await made.run("plan DIR -o markdown");
+
+    expect(out).toMatch(/^..Plan: .*; 1 generated value is replaced/);
+    expect(out).toContain(
+      "generates ConfigMap a: data.two\n    generates ConfigMap a: data.v, which replaces the current",
+    );
+    expect(out).toMatch(/deletes PersistentVolumeClaim default.c\n +Warning: .* may delete its volume/);
   },
   60_000,
 );

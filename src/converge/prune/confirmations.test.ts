@@ -5,7 +5,7 @@ import { FinishedJobs } from "../live/finished-jobs.ts";
 import type { LiveRecord } from "../live/record.ts";
 import { Objects } from "../objects.ts";
 import type { RemovalPolicy } from "../removal-policy.ts";
-import { desired, desiredSet, live } from "../samples.case.ts";
+import { desired, desiredSet, judgeIn, live, pruneContext } from "../samples.case.ts";
 import { RemovalJudge } from "./removal-judge.ts";
 
 const KINDS = ["ConfigMap", "Secret"].map((kind) => ({ group: "", version: "v1", kind }));
@@ -33,6 +33,18 @@ function leader(
     state: (): object => JSON.parse(JSON.stringify(judge.state(true, () => false))),
   };
 }
+
+it("lists an object that was removed a while ago also during a brief wait", () => {
+  const source = { protectedBy: () => undefined, doubtOf: () => undefined, restlessUntil: () => Infinity };
+  const judged = (now: number) => judgeIn([live({})], pruneContext({ source, now })).get(live({}).key);
+
+  expect(judged(1_000)).not.toHaveProperty("isOverdue");
+  expect(judged(60_000)).toMatchObject({
+    kind: "waiting",
+    isOverdue: true,
+    findings: [{ until: "that has finished" }],
+  });
+});
 
 describe("a confirmation", () => {
   it("covers the findings that were listed and no later one, also after a restart", () => {

@@ -52,9 +52,11 @@ export interface Outcome {
   readonly lead: Finding | undefined;
 }
 
-/** How a confirmation names a finding. It is stored. */
-export function idOf({ rule, effect, message, isExact, subject = isExact ? message : undefined }: Finding): string {
-  return subject === undefined ? `${effect} ${rule}` : `${effect} ${rule} ${subject}`;
+/** How a confirmation names a finding. It is stored. A leftover has the same id while it waits to go with its Namespace. */
+export function idOf({ rule, effect, message, isLeftOver, isExact, subject }: Finding): string {
+  return [isLeftOver === true ? "confirm" : effect, rule, (isExact === true ? message : subject) ?? []]
+    .flat()
+    .join(" ");
 }
 
 /** Whether a confirmation can override a finding. */

@@ -10,9 +10,10 @@ import { type PausedUntil, type PruneFacts, removedOf } from "./facts.ts";
 import { Inventory } from "./inventory.ts";
 import { PruneMemory, type PruneState } from "./memory.ts";
 import { ClusterReads, type Requests } from "./reads.ts";
+import { Recall } from "./recall.ts";
 import { judgeRemovals } from "./removals.ts";
 import { NEED_RULE_NAMES } from "./rules-needs.ts";
-import { factsOf, type Situation } from "./situation.ts";
+import { candidatesIn, factsOf, type Situation } from "./situation.ts";
 
 /** What a {@link RemovalJudge} works with. */
 export interface RemovalJudgePorts extends Omit<Situation, "inventory" | "changes"> {
@@ -45,8 +46,6 @@ interface Judgement {
   readonly generation: number;
   /** Monotonic milliseconds until which it holds, by itself: the first of those that wait has waited long enough then. */
   readonly until: number;
-  /** The add-on of every candidate is known. */
-  needsNoRecall?: boolean;
 }
 
 /** Decides when the prune rules run, and keeps their result for as long as no fact has changed. */
@@ -56,7 +55,7 @@ export class RemovalJudge {
   readonly #reads: ClusterReads;
   /** At the source. */
   readonly #looks: Singleflight<void>;
-  #recalled: Promise<void> | undefined;
+  readonly #recall: Recall;
   #isOn = true;
   /** Something is held that another object's step may release. */
   #awaitsSteps = false;
@@ -68,6 +67,10 @@ export class RemovalJudge {
     const { clock, requests, inventory = new Inventory(), isFirstLook = false } = ports;
     this.#ports = { ...ports, inventory, changes: new Changes(inventory) };
     this.#memory = new PruneMemory(this.#ports, state, isFirstLook);
+    this.#recall = new Recall(this.#ports, () => {
+      this.#forget();
+      ports.onChange?.();
+    });
     this.#looks = new Singleflight(clock, ONE_LOOK_MS);
     this.#reads = new ClusterReads({
       clock,
@@ -89,7 +92,7 @@ export class RemovalJudge {
   judge(): ReadonlyMap<string, Removal> {
     const { clock, objects, source, inventory, isExecuting } = this.#ports;
     const { generation } = objects;
-    const live = this.#candidates();
+    const live = candidatesIn(this.#ports);
     inventory.see(live);
     const removals = live.length === 0 ? new Map() : judgeRemovals(live, this.#facts(), this.#memory.confirmations);
     let until = source === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + SOURCE_MS;
@@ -150,23 +153,9 @@ export class RemovalJudge {
     return [...this.#current().values()].find(isDue)?.live.key;
   }
 
-  /** Asks the source, once, for the files of the objects that were removed before this process began. */
-  async recall(signal: AbortSignal): Promise<void> {
-    const { source, onChange } = this.#ports;
-    if (this.#recalled !== undefined || source?.recall === undefined) return this.#recalled;
-    // Every step asks, and the answer lasts as long as the judgement.
-    const known = this.#judgement?.generation === this.#ports.objects.generation ? this.#judgement : undefined;
-    if (known?.needsNoRecall === true) return;
-    const keys = this.#candidates().flatMap((live) =>
-      live.hasApplyEntry && this.lastAddonOf(live) === undefined ? live.key : [],
-    );
-    if (known !== undefined) known.needsNoRecall = keys.length === 0;
-    if (keys.length === 0) return;
-    this.#recalled = source.recall(keys, signal).then(() => {
-      this.#forget();
-      onChange?.();
-    });
-    return this.#recalled;
+  /** See {@link Recall}. */
+  recall(signal: AbortSignal): Promise<void> {
+    return this.#recall.run(signal);
   }
 
   /** Another set is about to be desired. */
@@ -251,11 +240,6 @@ export class RemovalJudge {
   #isSettling({ ref }: LiveRecord): boolean {
     const { source, clock, objects } = this.#ports;
     return !objects.desired.isHeld && source !== undefined && source.restlessUntil(ref) > clock.monotonic();
-  }
-
-  #candidates(): readonly LiveRecord[] {
-    const { objects, prune } = this.#ports;
-    return prune.isPartial === true ? [] : [...objects.candidates].flatMap(({ live }) => live ?? []);
   }
 
   #current(): ReadonlyMap<string, Removal> {

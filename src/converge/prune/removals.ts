@@ -15,6 +15,9 @@ export interface Confirmed {
   covers(uid: string, finding: Finding): boolean;
 }
 
+/** An object that was removed so long ago has been listed, and must not vanish from the list during a brief wait. */
+const REPORTED_AFTER_MS = 10_000;
+
 const NOTHING_CONFIRMED: Confirmed = { has: () => false, covers: () => false };
 
 /** The outcome for each live object that has the set's labels and is not desired, by key. */
@@ -29,7 +32,7 @@ export function judgeRemovals(
   const taken = takenAlong(first, facts);
   const withTaken = (each: Removed): Removed => ({ ...each, takenBy: taken.get(each.live.key) });
   const judged = taken.size === 0 ? first : new Judgement(objects.map(withTaken), facts, confirmed);
-  return new Map(objects.map((object) => [object.live.key, removalOf(object, judged)]));
+  return new Map(objects.map((object) => [object.live.key, removalOf(object, judged, facts.now)]));
 }
 
 /** All objects are judged again before each group of deletes. Most have no finding, and those allocate next to nothing. */
@@ -158,7 +161,7 @@ function takenAlong(batch: Batch, { needs = [], isListExplicit }: PruneFacts): R
   return taken;
 }
 
-function removalOf({ live, addon }: Removed, batch: Batch): Removal {
+function removalOf({ live, addon, entry }: Removed, batch: Batch, now: number): Removal {
   const outcome = batch.outcomeOf(live.key);
   if (outcome === undefined) return { kind: "ignored" };
   const { lead, open } = outcome;
@@ -173,7 +176,14 @@ function removalOf({ live, addon }: Removed, batch: Batch): Removal {
   if (isHolding(lead)) return { ...keptOf(live, lead, findings, batch), addon };
   const { message, untilMs = 0, after, rule } = lead;
   const reason = isBrief(lead) ? undefined : message;
-  return { kind: "waiting", live, untilMs, reason, after, filter: rule, findings, addon };
+  const waiting = { kind: "waiting", live, untilMs, reason, after, filter: rule, findings, addon } as const;
+  if (reason !== undefined || now - entry.sinceMs < REPORTED_AFTER_MS) return waiting;
+  const brief = {
+    ...lead,
+    message: "the source is changing, or a change is being applied",
+    until: "that has finished",
+  };
+  return { ...waiting, findings: [brief, ...findings.slice(1)], isOverdue: true };
 }
 
 function keptOf(live: LiveRecord, lead: Finding, findings: readonly Finding[], batch: Batch): Kept {

@@ -109,14 +109,15 @@ export const OWNERSHIP_RULES: readonly Rule[] = [
     name: "holds-others",
     doc: [
       "It is a Namespace or CRD that contains objects of others, a PersistentVolumeClaim, or custom resources with finalizers. Objects that Keelson's own objects own or owned do not count. The rule also matches if a check of the cluster fails.",
-      "deleted when a later check finds nothing (held)",
+      "deleted when a later check finds nothing (held); it runs about every ten minutes",
     ],
     find: ({ live }, { obstacles }) => {
       const obstacle = obstacles?.get(live.uid);
       if (obstacle?.isConfirmable !== true) return undefined;
       const { reason: message, isPassing, untilMs } = obstacle;
       const held = { effect: "wait", isStuck: true, isExact: true, isWarning: true } as const;
-      return { ...held, message, until: "a later check finds nothing", untilMs: isPassing ? untilMs : undefined };
+      const until = `a later check finds nothing${isPassing ? "" : " (it runs about every ten minutes)"}`;
+      return { ...held, message, until, untilMs: isPassing ? untilMs : undefined };
     },
   },
   {
@@ -234,8 +235,10 @@ function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string,
     const move = moves.get(live.package ?? "");
     const of = move?.of ?? successorOf(live);
     if (of === undefined) continue;
-    const what = move === undefined ? "declares it in its own namespace" : "has moved to the namespace";
-    const message = `package ${of.name} ${what} ${of.namespace}: set the descriptor's namespace to ${move?.from ?? live.ref.namespace}, or confirm the move`;
+    const message =
+      move === undefined
+        ? `package ${of.name} has an object of the same kind and name in namespace ${of.namespace}: if that is meant to be this object, set the descriptor's namespace to ${live.ref.namespace}; if it is unrelated, confirm the deletion`
+        : `package ${of.name} has moved to the namespace ${of.namespace}: set the descriptor's namespace to ${move.from}, or confirm the move`;
     yield [live.key, { effect: "confirm", message }];
   }
 }

@@ -62,6 +62,11 @@ export function isPrunable(prune: PrunePolicy, ref: GroupKind): boolean {
   return prune.allKinds || isListed(prune, ref);
 }
 
+/** The objects to judge. A part of a set has none. */
+export function candidatesIn({ objects, prune }: Situation): readonly LiveRecord[] {
+  return prune.isPartial === true ? [] : [...objects.candidates].flatMap(({ live }) => live ?? []);
+}
+
 /** The removed objects that are terminating. */
 export function leavingIn({ open }: Objects): readonly LiveRecord[] {
   return [...open].flatMap(({ desired, live }) => (desired === undefined && live ? [live] : []));

@@ -67,7 +67,7 @@ function errors(input: CauseInput): readonly Cause[] {
       detail: problem.message,
       ...("file" in problem && { file: problem.file, line: problem.line }),
       remedy: `${running} Fix the error: Keelson reads the change by itself.`,
-      commands: [command(input, "To check a fix", "plan", own.path)],
+      commands: [command(input, "To check a fix", "plan", own.path.startsWith("oci://") ? "DIR" : own.path)],
     }));
 }
 

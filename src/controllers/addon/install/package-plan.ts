@@ -1,8 +1,9 @@
 import type { PackageRecord, Render } from "../../../history/index.ts";
-import type { ManifestObject } from "../../../manifest/index.ts";
+import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
+import { formatPath } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
-import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges } from "../../../source/index.ts";
-import type { PackageState } from "./package-view.ts";
+import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
+import { identityOf, type PackageState } from "./package-view.ts";
 import { hooksOf, isSkipped, latestOf, postEventOf } from "./records.ts";
 
 /** What a pass would do to a chart, in addition to writing its objects. */
@@ -20,6 +21,8 @@ export interface PackagePlan {
   readonly hooks: readonly string[];
   /** The fields that get new generated values: `Secret db: data.password`. */
   readonly generated: readonly string[];
+  /** Those of `generated` that have a value now. Absent if there are none. */
+  readonly replaced?: readonly string[];
   /** Its render or a hook has failed: the plan lacks the changes that would follow. */
   readonly failed?: true;
   /** Nothing of this happens before its pause ends. */
@@ -35,6 +38,7 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
   const before = isMigrating === true ? previewed.active : record.active;
   const action = render.isUpgrade === true ? "upgrade" : "install";
   const events = run === undefined ? [] : [run.event, ...(next === undefined ? [] : [postEventOf(run.event)])];
+  const replaced = generatedIn(render, (object, field) => hasField(before, object, field));
   return {
     name,
     action: isMigrating === true ? "migrate" : action,
@@ -47,10 +51,24 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
       .filter((event) => !isSkipped(render, event))
       .flatMap((event) => hooksOf(render, event).map((hook) => `${event} ${describe(hook)}`))
       .slice(run?.done),
-    generated: render.objects.flatMap(
-      (object) => object.generated?.fields.map((field) => `${describe(object)}: ${field}`) ?? [],
-    ),
+    generated: generatedIn(render),
+    ...(replaced.length > 0 && { replaced }),
   };
+}
+
+function generatedIn({ objects }: Render, isMeant = (_object: ManifestObject, _field: string) => true): string[] {
+  return objects.flatMap((object) =>
+    (object.generated?.fields ?? []).flatMap((field) =>
+      isMeant(object, field) ? `${describe(object)}: ${field}` : [],
+    ),
+  );
+}
+
+/** A list counts as one field. */
+function hasField(render: Render | undefined, object: ManifestObject, field: string): boolean {
+  const earlier = render?.objects.find((each) => identityOf(each) === identityOf(object));
+  const paths = earlier === undefined ? [] : valueLeaves(treeOf(earlier)).map(({ keys }) => formatPath(keys));
+  return paths.some((path) => field === path || field.startsWith(`${path}[`));
 }
 
 function changesOfValues(

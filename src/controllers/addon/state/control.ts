@@ -345,6 +345,7 @@ export async function watchControl(
 export function staleConfirmation(digest: string, current: string | undefined): KeelsonError {
   const now =
     current === undefined ? "there is no held prune to confirm" : "it does not match the list of held objects";
-  const advice = "check --set, and review the list with keelson prune; without a daemon, run keelson apply first";
+  const advice =
+    "check --set, and review the list with keelson prune; the digest of a plan works only once its change is merged; without a daemon, run keelson apply first";
   return new KeelsonError("Refused", `prune --confirm ${digest}: ${now}; ${advice}`);
 }

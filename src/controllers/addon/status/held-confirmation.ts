@@ -36,7 +36,8 @@ export function fullDigestOf(held: HeldReport, digest: string): string {
   const subjectOf = (item: HeldItem): string =>
     "object" in item ? (covered.more === undefined ? item.uid : groupKindKey(item.object)) : groupKindKey(item);
   const reasons = reasonsIn(covered).flatMap(([item, ids]) => ids.map((id) => `${subjectOf(item)} ${id}`));
-  return digest + digestOf([...new Set(reasons)].sort()).slice(-REASON_DIGITS);
+  const full = digest + digestOf([...new Set(reasons)].sort()).slice(-REASON_DIGITS);
+  return FULL_DIGEST.test(full) ? full : digest;
 }
 
 /** The report with `fullDigest`. */

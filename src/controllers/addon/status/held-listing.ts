@@ -76,7 +76,7 @@ function rankOf(kept: Kept): number {
 }
 
 function heldObject(removal: Kept | Waiting): HeldObject {
-  const { live, reason = "", addon } = removal;
+  const { live, findings, reason = findings?.[0]?.message ?? "", addon } = removal;
   const { isConfirmable = false, isLeftOver, isForeign } = removal.kind === "kept" ? removal : {};
   return {
     object: live.ref,

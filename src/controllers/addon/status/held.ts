@@ -113,7 +113,7 @@ export function heldReport(
   failures?: EngineStatus["failures"],
   waiting: EngineStatus["waiting"] = [],
 ): HeldReport {
-  const reported = waiting.filter(({ reason }) => reason !== undefined);
+  const reported = waiting.filter(({ reason, isOverdue }) => reason !== undefined || isOverdue);
   const { objects, more, listed, waiting: waits, findings } = heldListing(kept, reported);
   const unlisted = kept.filter(({ isConfirmable }) => isConfirmable).length - listed.length;
   const [own, foreign] = wholeLists(listed);

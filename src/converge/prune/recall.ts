@@ -1,0 +1,46 @@
+import type { LiveRecord } from "../live/record.ts";
+import { LASTING } from "./removal-source.ts";
+import { candidatesIn, type Situation } from "./situation.ts";
+
+/** Asks the source, once for each, for the files of the objects that were removed before this process began. */
+export class Recall {
+  readonly #situation: Situation;
+  readonly #onAnswer: () => void;
+  readonly #asked: Set<string> = new Set();
+  /** The generation of the objects that were last checked. */
+  #checked: number | undefined;
+  #answered: Promise<unknown> = Promise.resolve();
+
+  constructor(situation: Situation, onAnswer: () => void) {
+    this.#situation = situation;
+    this.#onAnswer = onAnswer;
+  }
+
+  /** Resolves when the inventory has all that the source can tell. Rejects only with `Aborted`. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { source, objects } = this.#situation;
+    if (source?.recall === undefined) return;
+    const due = this.#checked === objects.generation ? [] : candidatesIn(this.#situation).filter(this.#isDue);
+    this.#checked = objects.generation;
+    if (due.length > 0) {
+      const keys = due.map(({ key }) => key);
+      for (const key of keys) this.#asked.add(key);
+      this.#answered = Promise.all([this.#answered, source.recall(keys, signal)]).then(this.#onAnswer, this.#restart);
+    }
+    await this.#answered;
+  }
+
+  /** A package's object has its add-on in a label, so its file only matters if an error in some file could hide it. */
+  readonly #isDue = ({ key, ref, hasApplyEntry, package: of }: LiveRecord): boolean => {
+    const { source, inventory } = this.#situation;
+    if (!hasApplyEntry || this.#asked.has(key) || inventory.of(key).files.length > 0) return false;
+    return of === undefined || (source?.doubtOf(ref, LASTING) ?? source?.protectedBy(ref)) !== undefined;
+  };
+
+  /** The term has ended, and the next one asks again. */
+  readonly #restart = (error: unknown): never => {
+    this.#asked.clear();
+    [this.#checked, this.#answered] = [undefined, Promise.resolve()];
+    throw error;
+  };
+}
