@@ -1,6 +1,7 @@
 import {
   canConfirm,
   describeItems,
+  type ExplainedOutcome,
   explainRemovals,
   type HeldItem,
   type HeldReport,
@@ -74,8 +75,9 @@ export function describeHeld(held: HeldReport): readonly string[] {
     ...reasons.map(({ cause, outcomes }) => {
       const all = outcomes.flatMap(({ items }) => items);
       // The status of an earlier release has no outcome for each object.
-      const told = (held.findings?.length ? outcomes : []).map(({ label, items }) =>
-        outcomes.length > 1 ? `${label}: ${describeItems(items)}` : label,
+      const short = withOneWait(outcomes);
+      const told = (held.findings?.length ? short : []).map(({ label, items }) =>
+        short.length > 1 ? `${label}: ${describeItems(items)}` : label,
       );
       return [`The prune of ${describeItems(all)} ${all.some(isHeld) ? "is held" : "waits"}: ${cause}`, ...told].join(
         "\n",
@@ -83,6 +85,15 @@ export function describeHeld(held: HeldReport): readonly string[] {
     }),
     ...(held.changes ?? []).map(({ object, reason }) => `The change of ${describeRef(object)} is held: ${reason}`),
   ];
+}
+
+/** Conditions that differ by object would not fit into a summary. `keelson prune` lists them. */
+function withOneWait(outcomes: readonly ExplainedOutcome[]): readonly ExplainedOutcome[] {
+  const waits = outcomes.filter(({ outcome }) => outcome === "delete");
+  if (waits.length < 2) return outcomes;
+  const items = waits.flatMap((each) => each.items);
+  const merged = { outcome: "delete", label: "Will be deleted when their reasons end", items } as const;
+  return [...outcomes.filter((each) => !waits.includes(each)), merged];
 }
 
 /** Whether `keelson prune` has something to confirm that keeps the set from converging. */

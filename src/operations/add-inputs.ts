@@ -72,7 +72,9 @@ function manifestsIn(folder: string, paths: readonly string[], name: string): re
 function objectsOf(bytes: Buffer, file: string, name: string): readonly ManifestObject[] {
   const { objects, problems, isKustomization } = loadText(bytes, file);
   if (isKustomization)
-    throw rejected(`${file} is a kustomization: pipe the output of kustomize build to "keelson add ${name} -"`);
+    throw rejected(
+      `${file} is a kustomization: copy its folder to ${name}/ and name it in spec.kustomize of a keelson.yaml there, or pipe the output of kustomize build to "keelson add ${name} -"`,
+    );
   if (problems[0] !== undefined) throw rejected(`${file}:${problems[0].line ?? 1}: ${problems[0].message}`);
   return objects;
 }

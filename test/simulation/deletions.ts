@@ -107,9 +107,10 @@ export class Deletions {
     const ids = [...MOVABLES, ...this.#simulation.addons.map(({ id }) => id)];
     for (const key of new Set([...before.keys(), ...after.keys()])) {
       if (!ids.includes(key.split(/[/-]/)[1] ?? "")) continue;
-      // A plan shows the result after all waits.
+      // A plan shows the result after all waits, also after the pause of a chart that the object has moved into.
+      if (!before.has(key) && after.get(key)?.rules.includes("package-not-rendered")) continue;
       const [said, became] = [before, after].map((each) => each.get(key)?.outcome ?? "will be deleted");
-      const message = `${world.name}: the plan says that ${key} ${said}, and the status that it ${became}`;
+      const message = `${world.name}: the plan says that ${key} ${said}, and the status that it ${became} (${after.get(key)?.rules})`;
       this.#simulation.require(said === became, "Prediction/outcome", message);
     }
   }

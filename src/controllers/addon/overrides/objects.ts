@@ -28,7 +28,7 @@ export function overrideObjects(
 ): ManifestSnapshot {
   const overrides = all.filter((each) => !isForAddon(each));
   if (overrides.length === 0) return snapshot;
-  const { byTarget, ambiguous, warnings } = findTargets(snapshot.objects, overrides, context);
+  const { byTarget, ambiguous, warnings } = findTargets(snapshot, overrides, context);
   const problems = [...snapshot.problems];
   const objects = snapshot.objects.flatMap((target) => {
     const given = byTarget.get(target);
@@ -56,7 +56,7 @@ interface Targets {
 }
 
 function findTargets(
-  objects: readonly ManifestObject[],
+  { objects, problems }: ManifestSnapshot,
   overrides: readonly Override[],
   { defaultNamespace, isPartial, hidden }: ObjectsContext,
 ): Targets {
@@ -91,12 +91,14 @@ function findTargets(
         );
     }
     if (targets.length === 0 && !isPartial && !hiddenKeys.has(targetKey(override)))
-      found.warnings.push({ ...origin, message: describeMissing(override, similar[0]) });
+      found.warnings.push({ ...origin, message: describeMissing(override, similar[0], problems[0]) });
   }
   return found;
 }
 
-function describeMissing(override: Override, similar: ManifestObject | undefined): string {
+function describeMissing(override: Override, similar: ManifestObject | undefined, error: Problem | undefined): string {
+  if (error !== undefined && similar === undefined)
+    return `${describeTarget(override)} was not found, so the override has no effect: fix ${error.file} first, which may declare it`;
   const advice =
     similar === undefined ? "correct or remove it" : `did you mean ${similar.apiVersion} ${describeTarget(similar)}?`;
   return `${describeTarget(override)} is not in any add-on, so the override has no effect: ${advice}`;

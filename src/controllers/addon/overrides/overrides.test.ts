@@ -175,6 +175,12 @@ describe("overrides of descriptors", () => {
     expect(result).toMatchObject({ objects: [], messages: [] });
   });
 
+  it("does not advise removing an override whose target may be in a file with an error", async () => {
+    const { messages } = await merge({ "a.yaml": "a: [" }, { "o.yaml": map("a", "v: x") });
+
+    expect(messages).toContainEqual(expect.stringContaining("fix a.yaml first, which may declare it"));
+  });
+
   it("reads no file of a disabled package as a plain manifest", async () => {
     const result = await merge(PACKAGE, { "o.yaml": addon("coredns", `  ${OFF}`) + map("a", "v: x") });
 
