@@ -96,7 +96,7 @@ describe("one add-on", () => {
   it("shows a held prune as that, with both remedies", async () => {
     const { root, run } = await cluster();
     rmSync(join(root, "net"), { recursive: true });
-    writeFiles(root, { "late.yaml": "" });
+    writeFiles(root, { "late.yaml": "a: [" });
     await run("apply -R -f DIR");
 
     const { out } = await run("status");
