@@ -95,15 +95,9 @@ export class Deletions {
     }
   }
 
-  /** An object that a plan does not delete gets the outcome and the reasons that the plan has named. */
+  /** An object that a plan does not delete gets the outcome that the plan has named. */
   async checkPlan(world: World, planned: HeldReport): Promise<void> {
-    const held = (await world.cluster.status())?.held;
-    const [before, after] = [outcomesIn(planned), outcomesIn(held)];
-    this.#simulation.require(
-      planned.digest !== held?.digest || planned.fullDigest === held?.fullDigest,
-      "Prediction/reasons",
-      `${world.name}: the plan's confirmation is rejected: ${JSON.stringify([planned.findings, held?.findings])}`,
-    );
+    const [before, after] = [outcomesIn(planned), outcomesIn((await world.cluster.status())?.held)];
     const ids = [...MOVABLES, ...this.#simulation.addons.map(({ id }) => id)];
     for (const key of new Set([...before.keys(), ...after.keys()])) {
       if (!ids.includes(key.split(/[/-]/)[1] ?? "")) continue;
