@@ -1,15 +1,15 @@
 /**
- * # readiness: has the cluster done what an object asks for, and if not, why?
+ * # readiness: whether an object is ready, and if not, why
  *
- * The rules of kstatus (kubernetes-sigs/cli-utils), so that Keelson, kubectl plug-ins and other GitOps tools say the
- * same of the same object.
+ * Implements the rules of kstatus (kubernetes-sigs/cli-utils), so that Keelson agrees with kubectl plugins and other
+ * GitOps tools.
  *
- * Invariants: pure, no clock: the same object always has the same readiness; an unknown kind without conditions is
- * Current as soon as it exists.
+ * Invariants: it is pure and has no clock, so the same object always has the same readiness; an unknown kind without
+ * conditions is Current as soon as it exists.
  *
- * Why the Pods of a workload do not start is read from what others looked up (`why-unready.ts`).
+ * `why-unready.ts` explains why a workload's Pods do not start, from data that the caller has read.
  *
- * It does not wait, watch, or judge whether the object is the desired one.
+ * It does not wait, watch, or check whether the object is in sync.
  */
 
 export { conditionOf } from "./fields.ts";

@@ -1,4 +1,4 @@
-// Reduces a workload and its Pods to what rollbacks and dependencies decide by. Pure.
+// Reduces a workload and its Pods to the fields that automatic rollback and dependencies use. Pure.
 import { isJsonObject, type KubeObject } from "../object/index.ts";
 import { conditionOf, numberOf, pathOf, section, textOf } from "./fields.ts";
 
@@ -22,7 +22,7 @@ export interface PodFacts {
   readonly resourceVersion: string;
   /** Its `controller-revision-hash`; "" for a Deployment's. */
   readonly revision: string;
-  /** The node that it is bound to, or that a DaemonSet means it for; else "". */
+  /** The node that it is bound to, or that a DaemonSet created it for; otherwise "". */
   readonly node: string;
   readonly isReady: boolean;
   readonly createdAt: number;

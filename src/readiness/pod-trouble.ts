@@ -1,32 +1,32 @@
 import { isJsonObject, type JsonObject, type KubeObject } from "../object/index.ts";
 import { conditionOf, numberOf, pathOf, textOf } from "./fields.ts";
 
-/** A container that has run: its log may say more. */
+/** A container that has run, so its log may explain the problem. */
 export interface TroubledContainer {
   readonly name: string;
-  /** Otherwise it runs, and is not ready. */
+  /** If false, it is running but not ready. */
   readonly hasEnded: boolean;
-  /** Whether what it said stands in the log of the run before. */
+  /** Whether the relevant output is in the log of the previous run. */
   readonly isPrevious: boolean;
-  /** Its termination message; "" where it left none. */
+  /** Its termination message; "" if there is none. */
   readonly lastWords: string;
 }
 
-/** Why a Pod does not run as it should. */
+/** Why a Pod is not running normally. */
 export interface PodTrouble {
   /** One word, as `kubectl get pods` has it: `ImagePullBackOff`, `Unschedulable`, `CrashLoopBackOff`. */
   readonly reason: string;
-  /** In the words of kubelet and scheduler; "" where the status says no more, and only Events may. */
+  /** The message of the kubelet or scheduler. "" if the status has none, so that only Events can explain it. */
   readonly message: string;
   readonly container?: TroubledContainer;
 }
 
-/** Waiting for these is part of every start: what holds it up stands in the Pod's Events alone. */
+/** Normal waiting reasons during a start. If a Pod is stuck in one, only its Events show why. */
 const STARTING: ReadonlySet<string> = new Set(["ContainerCreating", "PodInitializing"]);
 
 /**
- * The first thing that stands in a Pod's way, in the order in which it starts: its node, then container by container.
- * Undefined where it is ready, done, or (unless `isAfterwards`) being deleted. Pure.
+ * The first problem that blocks a Pod, in startup order: scheduling, then each container. Undefined if it is ready, has
+ * completed, or is being deleted (unless `isAfterwards`). Pure.
  */
 export function podTrouble(
   pod: KubeObject,
@@ -37,7 +37,7 @@ export function podTrouble(
   if (isWell || (pod.metadata.deletionTimestamp !== undefined && !isAfterwards)) return undefined;
   const scheduled = conditionOf(pod, "PodScheduled");
   if (scheduled.status === "False") return { reason: scheduled.reason, message: scheduled.message };
-  // Evicted, or refused by its node: what its containers came to is no cause.
+  // If the Pod was evicted or its node rejected it, the states of its containers are not the cause.
   const reason = textOf(pod, "status", "reason");
   if (reason !== "") return { reason, message: textOf(pod, "status", "message") };
   const [init, own] = ["initContainerStatuses", "containerStatuses"].map((name) => {
@@ -51,7 +51,7 @@ export function podTrouble(
   ];
   const trouble = failures.find((each) => each !== undefined);
   if (trouble !== undefined) return trouble;
-  // A readiness gate, say. Before its containers run there is nothing that a condition adds.
+  // For example a readiness gate. Before the containers run, the condition adds no information.
   const { reason: why, message } = conditionOf(pod, "Ready");
   return phase === "Running" ? { reason: why || phase, message } : { reason: phase || "Pending", message: "" };
 }
@@ -60,13 +60,13 @@ function waitingTrouble(container: unknown): PodTrouble | undefined {
   const reason = textOf(container, "state", "waiting", "reason");
   if (reason === "" || STARTING.has(reason)) return undefined;
   const before = pathOf(container, "lastState", "terminated");
-  // "back-off 5m0s restarting failed container" says nothing of why it failed.
+  // "back-off 5m0s restarting failed container" does not say why it failed.
   if (reason === "CrashLoopBackOff" && isJsonObject(before)) return endedAs(container, before, reason);
   const message = textOf(container, "state", "waiting", "message");
   return { reason, message: `container ${textOf(container, "name")}${message === "" ? "" : `: ${message}`}` };
 }
 
-/** It has just ended, or it failed before it was started again and is not ready yet. */
+/** Reports a container that has just terminated, or that failed before its restart and is not ready yet. */
 function endTrouble(container: unknown, isWrong: (end: unknown) => end is JsonObject): PodTrouble | undefined {
   const now = pathOf(container, "state", "terminated");
   if (isWrong(now)) return endedAs(container, now);
@@ -74,7 +74,7 @@ function endTrouble(container: unknown, isWrong: (end: unknown) => end is JsonOb
   return isUnready(container) && hasFailed(before) ? endedAs(container, before) : undefined;
 }
 
-/** Where an init container ends without a fault it has done its part. */
+/** Exit code 0 is not a failure, because an init container is meant to exit. */
 function hasFailed(end: unknown): end is JsonObject {
   return isJsonObject(end) && numberOf(end, "exitCode") !== 0;
 }

@@ -3,18 +3,18 @@ import { conditionOf, pathOf, textOf } from "./fields.ts";
 import { type PodTrouble, podTrouble } from "./pod-trouble.ts";
 import { readinessOf } from "./readiness.ts";
 
-/** What was found out about a workload that is not ready. What may not be seen is left out. */
+/** The evidence about a workload that is not ready. Parts that could not be read are omitted. */
 export interface UnreadyEvidence {
   readonly workload: KubeObject;
   readonly pods?: readonly KubeObject[] | undefined;
-  /** What {@link nextEvidence} asked for, where that was to be had. */
+  /** The data that {@link nextEvidence} requested, if it was available. */
   readonly events?: readonly KubeObject[] | undefined;
   readonly log?: string | undefined;
   /** Leaves out the termination message, which may be the end of the log. */
   readonly hidesOutput?: boolean;
 }
 
-/** What else would tell why: the Events of one object, or the end of a container's log. */
+/** Further evidence that may explain the problem: one object's Events, or a container's last log lines. */
 export type NextEvidence =
   | { readonly kind: "events"; readonly about: KubeObject }
   | { readonly kind: "log"; readonly pod: KubeObject; readonly container: string; readonly isPrevious: boolean };
@@ -22,8 +22,8 @@ export type NextEvidence =
 const MAX_TEXT = 500;
 
 /**
- * Why the Pods of a workload do not start, as one line: the image, a missing ConfigMap or Secret, a crash with its last
- * words, no node, a quota or webhook that refuses them. Undefined where the evidence does not tell. Pure.
+ * Why a workload's Pods do not start, in one line: an image error, a missing ConfigMap or Secret, a crash with its last
+ * log line, no suitable node, or a rejection by a quota or webhook. Undefined if the evidence shows no cause. Pure.
  */
 export function whyUnready({
   workload,
@@ -40,7 +40,7 @@ export function whyUnready({
   if (troubled === undefined) return warning === undefined ? undefined : oneLine(warning, workload);
   const { pod, trouble } = troubled;
   const { reason, message, container } = trouble;
-  // Of a container that has ended, Events only say that it is started again.
+  // For a terminated container, Events only say that it is restarted.
   const said = container?.hasEnded ? (hidesOutput ? "" : container.lastWords) || lastLine(log) : warning;
   const words = [
     `Pod ${pod.metadata.name}${isOfOtherRevision(workload, pod) ? " (of an earlier revision)" : ""}`,
@@ -51,7 +51,7 @@ export function whyUnready({
   return oneLine(words.filter((word) => word).join(": "), workload);
 }
 
-/** What to look up before {@link whyUnready} is asked; undefined: all that can be known is known. Pure. */
+/** The evidence to read before calling {@link whyUnready}; undefined if nothing more would help. Pure. */
 export function nextEvidence({ workload, pods }: UnreadyEvidence): NextEvidence | undefined {
   if (pods === undefined || refusalOf(workload) !== undefined) return undefined;
   const troubled = mostTroubled(workload, pods);
@@ -63,7 +63,7 @@ export function nextEvidence({ workload, pods }: UnreadyEvidence): NextEvidence 
   return { kind: "log", pod, container: container.name, isPrevious: container.isPrevious };
 }
 
-/** A Deployment or ReplicaSet says itself that it may not make Pods. */
+/** A Deployment or ReplicaSet reports in a condition that it cannot create Pods. */
 function refusalOf(workload: KubeObject): string | undefined {
   const { status, reason, message } = conditionOf(workload, "ReplicaFailure");
   return status === "True" ? `${reason}: ${message}` : undefined;
@@ -75,8 +75,8 @@ function isOfOtherRevision(workload: KubeObject, { metadata }: KubeObject): bool
 }
 
 /**
- * The Pod that tells most: one whose status names a cause before one that merely starts, or runs and is not ready. Among those, one of
- * the workload's own revision, and else the newest.
+ * The most informative Pod. One whose status names a cause is preferred to one that is only starting or unready; then
+ * one of the workload's current revision; then the newest.
  */
 function mostTroubled(
   workload: KubeObject,
@@ -92,7 +92,7 @@ function mostTroubled(
   return troubled.find(({ trouble }) => isCause(trouble)) ?? troubled[0];
 }
 
-/** The newest Event, where it is a warning: what came after one has overtaken it. */
+/** The newest Event, if it is a warning. A later normal Event supersedes a warning. */
 function newestWarning(events: readonly KubeObject[]): string | undefined {
   const isWarning = (event: KubeObject): boolean => textOf(event, "type") === "Warning";
   const inOrder = [...events].sort((a, b) => timeOf(b) - timeOf(a) || Number(isWarning(b)) - Number(isWarning(a)));
@@ -101,7 +101,7 @@ function newestWarning(events: readonly KubeObject[]): string | undefined {
   return `${textOf(newest, "reason")}: ${textOf(newest, "message")}`;
 }
 
-/** Of an Event of either API, or the creation of any other object. */
+/** The time of an Event of either API version, or the creation time of any other object. */
 function timeOf(event: KubeObject): number {
   const times = [
     textOf(event, "series", "lastObservedTime"),

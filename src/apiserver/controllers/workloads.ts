@@ -55,7 +55,7 @@ const STATUS_OF: Readonly<Record<string, StatusOf>> = {
     disruptionsAllowed: 0,
     expectedPods: 0,
   }),
-  // A Pod that is not restarted runs to its end, as a hook does.
+  // A Pod whose `restartPolicy` is not `Always` completes at once, like a hook.
   pods: (object, now) => {
     const isServer = objectAt(object, "spec")?.restartPolicy === "Always";
     const ready = isServer ? { status: "True" } : { status: "False", reason: "PodCompleted" };

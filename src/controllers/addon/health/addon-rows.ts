@@ -57,7 +57,10 @@ export function delayedAddons({ delayed }: DesiredSet): ReadonlySet<string> {
   return new Set([...(delayed?.values() ?? [])].map(({ manifest }) => addonOf(manifest)));
 }
 
-/** The add-ons that have objects in the cluster which an invalid or empty file hides. The rest of such an add-on proves nothing. */
+/**
+ * The add-ons with live objects that an invalid or empty file hides. Their remaining objects cannot show that they are
+ * healthy.
+ */
 export function partlyHiddenAddons(
   engine: Pick<Engine, "plan">,
   { snapshot, packages }: AddonSnapshot,
@@ -77,7 +80,10 @@ export function partlyHiddenAddons(
   return new Set(faulty.filter((addon) => hidden.has(addon) || hidden.has(undefined)));
 }
 
-/** Whether the engine has seen the cluster and the newest files, and these have stopped changing: a release may come file by file. */
+/**
+ * Whether the engine has synced with the cluster and the newest files, and the files have stopped changing. A release
+ * may arrive file by file.
+ */
 export function isSettled({ engine, pipeline, evidence, clock }: Omit<SetView, "enforced">): boolean {
   const { isSynced, isReachable } = engine.health;
   const isNewest = engine.desired.snapshot === pipeline.current?.snapshot.sequence;
@@ -88,7 +94,7 @@ export function isSettled({ engine, pipeline, evidence, clock }: Omit<SetView, "
 export interface SetView {
   readonly engine: Engine;
   readonly pipeline: Pick<Pipeline, "current" | "update">;
-  /** What the engine's desired set was made from. */
+  /** The decisions behind the engine's desired set. */
   readonly enforced: () => Decided | undefined;
   readonly evidence: Pick<DirectoryEvidence, "restlessUntil">;
   readonly clock: Clock;

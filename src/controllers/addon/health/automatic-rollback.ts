@@ -17,7 +17,7 @@ import { Renames, type RenamesPorts } from "./renames.ts";
 import { clusterOutage, podError } from "./rollback-requests.ts";
 import { UpgradeFacts, type UpgradeFactsPorts } from "./upgrade-facts.ts";
 
-/** What {@link AutomaticRollback} works with. */
+/** The dependencies of {@link AutomaticRollback}. */
 export interface AutomaticRollbackPorts
   extends UpgradeFactsPorts,
     Pick<RenamesPorts, "store">,
@@ -26,7 +26,7 @@ export interface AutomaticRollbackPorts
   readonly log: Logger;
   /** The revision that has a desired set, once it is stored. */
   readonly revisionOf: (desired: DesiredSet) => number | undefined;
-  /** Why this process rolls nothing back. */
+  /** Set if this process must not roll anything back, with the reason. */
   readonly refusal?: string | undefined;
   /** By add-on. It is part of the saved state, and its revisions are not deleted. */
   readonly healthy: Map<string, HealthyVersion>;
@@ -42,13 +42,13 @@ export interface AutomaticRollbackPorts
 /** An upgrade that is rolled back unless it becomes healthy. */
 export interface UpgradeReport {
   readonly addon: string;
-  /** The last healthy one. */
+  /** The last healthy revision. */
   readonly revision: number;
   /** A duration: `5m`. */
   readonly rollbackAfter: string;
-  /** Why it is not healthy; absent if it has only just become so. */
+  /** Why it is not healthy; absent if it has only just become healthy. */
   readonly reason?: string;
-  /** Why its time is not running. */
+  /** Why its timer is suspended. */
   readonly suspended?: string;
 }
 
@@ -61,7 +61,7 @@ interface Upgrade {
   readonly rows: readonly DesiredRow[];
 }
 
-/** While an upgrade is unhealthy, the nodes are checked at this share of its time limit, or this often. */
+/** While an upgrade is unhealthy, nodes are checked at this fraction of its time limit, and at least this often. */
 const CHECK_SHARE = 0.2;
 const CHECK_MS = 15_000;
 const MAX_CAUSE = 600;
@@ -79,7 +79,7 @@ export class AutomaticRollback {
   #reports: readonly UpgradeReport[] = [];
   #warnings: readonly (readonly [addon: string, message: string])[] = [];
   #checked: { readonly at: number; readonly outage: string | undefined } | undefined;
-  /** The healthy versions that a successor would find. Nothing that a rollback to them needs is deleted. */
+  /** The healthy versions in the saved state, which the next leader would use. Their revisions are not deleted. */
   #stored: ReadonlyMap<string, HealthyVersion>;
 
   constructor(ports: AutomaticRollbackPorts) {
@@ -91,7 +91,7 @@ export class AutomaticRollback {
     this.#crashes.noteOutage();
   }
 
-  /** Whether it is switched on for any add-on, or was. */
+  /** Whether automatic rollback is or was enabled for any add-on. */
   get isUsed(): boolean {
     const { defaultMs, pipeline, healthy } = this.#ports;
     return defaultMs > 0 || (pipeline.current?.rules.rollbackAfter.size ?? 0) > 0 || healthy.size > 0;
@@ -129,7 +129,7 @@ export class AutomaticRollback {
     return this.#warnings;
   }
 
-  /** A term begins. */
+  /** Restores the stored healthy versions when a leadership term begins. */
   restore(stored: SavedState["healthy"] = []): void {
     const { healthy } = this.#ports;
     healthy.clear();
@@ -140,7 +140,7 @@ export class AutomaticRollback {
     this.#crashes.noteOutage();
   }
 
-  /** The saved state was written with these versions. */
+  /** Called after the saved state was written with these versions. */
   onStored(stored: SavedState["healthy"]): void {
     const wasUnstored = this.isUnstored;
     this.#stored = new Map(stored);
@@ -163,7 +163,7 @@ export class AutomaticRollback {
     };
   }
 
-  /** Records healthy versions, and rolls back upgrades whose time is over. */
+  /** Records healthy versions, and rolls back upgrades that have exceeded their time limit. */
   async update(term: Term): Promise<void> {
     const { engine, pipeline, healthy, onChange } = this.#ports;
     const directory = pipeline.current;
@@ -271,7 +271,7 @@ export class AutomaticRollback {
         previous: this.#previousOf(addon, rows, timer),
         ...this.facts.keyOf(addon),
       });
-    // A version that has become unhealthy by itself is nothing to go back to.
+    // A version that has become unhealthy without an upgrade is no longer a rollback target.
     else if (healthy?.version === version && timer.isExpired(limit, now)) all.delete(addon);
     else if (healthy !== undefined || unready === undefined) this.#timers.set(addon, timer);
     return healthy !== undefined && this.facts.isUpgraded(addon) ? { addon, timer, healthy, unready, rows } : undefined;
@@ -315,7 +315,7 @@ export class AutomaticRollback {
     };
   }
 
-  /** Why the time of an upgrade is not running. */
+  /** Why an upgrade's timer is suspended. */
   #suspensionOf(addon: string, rows: readonly DesiredRow[]): string | undefined {
     const { engine, enforced, isAnswering } = this.#ports;
     const { stage } = enforced()?.decisions.of(addon) ?? {};

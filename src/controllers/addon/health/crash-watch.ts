@@ -6,22 +6,25 @@ import { stableMsOf } from "./health-timer.ts";
 import { hasUnreadyPods, mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 import { crashingPod } from "./pod-rules.ts";
 
-/** What a {@link CrashWatch} works with. */
+/** The dependencies of a {@link CrashWatch}. */
 export interface CrashWatchPorts extends Pick<SetView, "pipeline" | "clock"> {
   readonly pods: PodReader;
   readonly healthy: ReadonlyMap<string, HealthyVersion>;
-  /** An outage may pass between two updates, while only watches fail. */
+  /** When a request last got no response. This reveals an outage that began and ended between two updates. */
   readonly health?: { readonly unansweredAt?: number | undefined } | undefined;
 }
 
-/** A change of a Pod's state does not always show in its workload. So unready ones are read at this share of the limit, or this often. */
+/**
+ * A Pod's state can change while its workload's status does not, so unready Pods are polled. The interval is `share` of
+ * the rollback time, at most `maxMs`.
+ */
 const READ = { share: 0.1, maxMs: 5_000 } as const;
 const KINDS = ["Deployment", "DaemonSet", "StatefulSet"];
 
-/** Finds the crash loops of upgrades that have become healthy less than their rollback time after they were applied. */
+/** Detects crash loops in upgrades that have become healthy, but whose rollback time has not passed yet. */
 export class CrashWatch {
   readonly #ports: CrashWatchPorts;
-  /** By add-on: the last time at which the API server or a dependency was away, and whether it still is. */
+  /** By add-on: when the API server or a dependency was last unavailable, and whether that outage is over. */
   readonly #outages: Map<string, { readonly at: number; readonly isOver: boolean }> = new Map();
   readonly #templates: WeakMap<ManifestObject, string> = new WeakMap();
   #isDue = false;
@@ -46,12 +49,15 @@ export class CrashWatch {
     return template !== undefined && templates?.includes(template) === false;
   }
 
-  /** The API server is away, or nobody has watched until now. */
+  /** Records an outage for all watched add-ons: the API server is unreachable, or watching has only just started. */
   noteOutage(): void {
     for (const [addon] of this.#watched) this.#outages.set(addon, { at: this.#ports.clock.now(), isOver: false });
   }
 
-  /** The cause, for each add-on whose changed Pods crash by their own fault. Reads nothing while all workloads are ready. */
+  /**
+   * The cause, for each add-on whose changed Pods crash and no outage explains it. Makes no request while all workloads
+   * are ready.
+   */
   async crashes(rows: ReadonlyMap<string, readonly DesiredRow[]>): Promise<ReadonlyMap<string, string>> {
     const { pods } = this.#ports;
     const [watched, found] = [this.#watched, new Map<string, string>()];
@@ -71,7 +77,7 @@ export class CrashWatch {
       await pods.read(suspects, maxAgeMs);
       for (const row of suspects) {
         const facts = pods.last(row);
-        // A Service needs a moment to reach the Pods that have returned.
+        // After an outage, a Service needs a moment to route to the recovered Pods.
         const pod = facts && crashingPod(facts, outageAt && outageAt + stableMsOf(limitMs));
         if (pod === undefined) continue;
         found.set(addon, `${describeRef(row.desired.ref)}: Pod ${pod.name}: CrashLoopBackOff: ${pod.crash?.message}`);
@@ -85,7 +91,7 @@ export class CrashWatch {
     return new Map([...healthy].filter(([, { previous }]) => previous !== undefined && clock.now() < previous.until));
   }
 
-  /** The end of the last outage since an upgrade. An outage has lasted until it is seen to be over. */
+  /** When the last outage since an upgrade ended. An outage counts until its end is observed. */
   #lastOutage(addon: string, isOut: boolean, upgradedAt: number): number | undefined {
     if (isOut || this.#outages.get(addon)?.isOver === false)
       this.#outages.set(addon, { at: this.#ports.clock.now(), isOver: !isOut });
@@ -93,7 +99,7 @@ export class CrashWatch {
     return last > upgradedAt ? last : undefined;
   }
 
-  /** Direct and indirect ones. */
+  /** An add-on's direct and indirect dependencies. */
   #dependenciesOf(addon: string): ReadonlySet<string> {
     const all = this.#ports.pipeline.current?.rules.dependencies ?? [];
     const found = new Set([addon]);

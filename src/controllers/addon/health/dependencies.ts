@@ -14,7 +14,7 @@ import type { ObjectGatePorts } from "./object-gate.ts";
 import { ObjectGate } from "./object-gate.ts";
 import { mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 
-/** What {@link Dependencies} work with. */
+/** The collaborators of {@link Dependencies}. */
 export interface DependenciesPorts extends SetView, ObjectGatePorts {
   readonly memory: DependencyMemory;
   readonly pods: PodReader;
@@ -23,7 +23,7 @@ export interface DependenciesPorts extends SetView, ObjectGatePorts {
   readonly onChange: () => void;
 }
 
-/** An installation or upgrade that waits for other add-ons. Its place is that of the `keelson.dev/after`. */
+/** An installation or upgrade that waits for other add-ons. `file` and `line` locate its `keelson.dev/after`. */
 export interface DependencyReport {
   readonly file?: string;
   readonly line?: number;
@@ -37,11 +37,11 @@ export interface DependencyReport {
   readonly since: string;
 }
 
-/** A package or object whose new version is not released yet. */
+/** A package or object whose new version is still waiting. */
 interface Waiter {
   readonly id: string;
   readonly dependency: Dependency;
-  /** Of the object, or of the package's input. */
+  /** The digest of the object, or of the package's input. */
   readonly digest: Digest;
   readonly object?: ObjectRef;
 }
@@ -85,7 +85,7 @@ export class Dependencies {
     return this.#waits.some(({ why }) => why.isTemporary);
   }
 
-  /** What waits, as of the last {@link update}. */
+  /** The waits as of the last {@link update}. */
   get reports(): readonly DependencyReport[] {
     return this.#waits.map(({ id, dependency: { addon, after, origin }, object, why }) => ({
       addon,
@@ -118,12 +118,12 @@ export class Dependencies {
     return this.isIgnored ? desired : this.#gate.filter(desired, engine.desired, signal);
   }
 
-  /** What a package has to wait for before it renders these files, as its descriptor words it. */
+  /** The dependencies that a package must wait for before it renders these files, as written in its descriptor. */
   awaitedBy({ name, input, annotations }: ValidPackage): string | undefined {
     return this.isIgnored || this.#released.get(name) === input ? undefined : annotations?.[AFTER_ANNOTATION]?.value;
   }
 
-  /** Releases what need not wait any longer. Resolves to whether anything was released. */
+  /** Lets packages and objects proceed once their dependencies are ready. Resolves to whether any did. */
   async update(): Promise<boolean> {
     const { engine, pipeline, memory, pods } = this.#ports;
     if (!this.isUsed || !engine.health.isSynced) return false;
@@ -220,7 +220,10 @@ function describeError(view: AddonSnapshot["packages"][number] | undefined): str
   return view?.state === "failed" ? `has failed: ${view.message}` : "has an error or an empty file";
 }
 
-/** Looks up why an add-on is not in sync and ready. Its prunes do not count: they may wait for the dependent. */
+/**
+ * Returns a lookup of why an add-on is not in sync and ready. Its prunes are ignored, because they may wait for the
+ * dependent.
+ */
 function readinessOfAddons(
   { engine, pods }: Pick<DependenciesPorts, "engine" | "pods">,
   directory: AddonSnapshot,

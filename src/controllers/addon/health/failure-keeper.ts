@@ -13,7 +13,7 @@ import { type DesiredRow, rowsByAddon } from "./addon-rows.ts";
 import { ifAllowed } from "./unready-cause.ts";
 import { PODS, podsOf, readLogEnd, workloadResource } from "./workload-pods.ts";
 
-/** What a {@link FailureKeeper} works with. */
+/** The dependencies of a {@link FailureKeeper}. */
 export interface FailureKeeperPorts {
   readonly store: Pick<FailureStore, "save">;
   readonly engine: Pick<Engine, "desired" | "objects">;
@@ -28,7 +28,7 @@ export interface HookAttempt extends Pick<Failure, "addon" | "id"> {
   readonly object: KubeObject;
 }
 
-/** Keeps the exits of a hook's Pods while it runs. */
+/** Records the container exits of a hook's Pods while it runs. */
 export interface ExitWatch {
   /** Ends the watch. After a failure it reads the Pods once more, and resolves to the last exit that it has kept. */
   end(hasFailed: boolean): Promise<PodFailure | undefined>;
@@ -40,12 +40,15 @@ interface Troubled {
 }
 
 const LIMIT = { workloads: 10, pods: 3, lines: 20, characters: 4_000 } as const;
-/** A rollback waits for this at most. */
+/** The longest time for which this may delay a rollback. */
 const WITHIN_MS = 3_000;
 /** The kubelet responds with this text, and status 200, if the container was removed. */
 const NO_LOG = /^unable to retrieve container logs for \S+\s*$/;
 
-/** Stores the last exit and log lines of Pods that are about to disappear. Nothing fails if it cannot. */
+/**
+ * Stores the exit reason and last log lines of Pods that are about to be deleted. Best effort: errors are not
+ * propagated.
+ */
 export class FailureKeeper {
   readonly #ports: FailureKeeperPorts;
 
@@ -53,7 +56,7 @@ export class FailureKeeper {
     this.#ports = ports;
   }
 
-  /** Before a desired set is applied: keeps the failures of the add-ons that it rolls back. */
+  /** Call before a desired set is applied. Stores the Pod failures of the add-ons that it rolls back. */
   async beforeRollbacks(
     term: Term,
     { before, after, pins }: { readonly before: Decided; readonly after: Decided; readonly pins: AddonRecords["pins"] },
@@ -86,7 +89,7 @@ export class FailureKeeper {
     const { controller, unlink } = linkedController(term.signal);
     let [last, seen]: [Promise<PodFailure | undefined>, string] = [Promise.resolve(undefined), ""];
     const keep = (pods: readonly KubeObject[]): void => {
-      // A container that runs has not failed, unless it has ended before.
+      // A running container counts as failed only if it has exited before.
       const troubled = troubledAmong(pods).filter(
         ({ trouble }) => trouble.message !== "" && trouble.container?.hasEnded !== false,
       );

@@ -1,7 +1,10 @@
 import type { Digest } from "../../../object/index.ts";
 import type { DesiredRow } from "./addon-rows.ts";
 
-/** A container without a readiness probe is ready until it crashes, so health has to last: this share of the limit, or this long. */
+/**
+ * A container without a readiness probe is ready until it crashes, so an add-on must stay healthy for a while: this
+ * fraction of the limit, up to `STABLE_MS`.
+ */
 const STABLE_SHARE = 0.2;
 const STABLE_MS = 10_000;
 
@@ -13,9 +16,12 @@ export function stableMsOf(limitMs: number): number {
 /** Measures for how long one version of an add-on has been healthy, or has made no progress. Times are monotonic milliseconds. */
 export class HealthTimer {
   readonly version: Digest;
-  /** The crash loop that has ended the health of this version. It is never healthy again, and its time is over. */
+  /**
+   * Describes the crash loop that made this version unhealthy. Once it is set, the version stays unhealthy and the
+   * timer is expired.
+   */
   readonly crash: string | undefined;
-  /** The furthest that each object has come. A Pod that crashes and restarts comes no further. */
+  /** The best progress of each object so far, so that a Pod that crashes and restarts does not count as progress. */
   readonly #furthest: Map<string, number> = new Map();
   #progressAt: number;
   #appliedAt: number;
@@ -43,7 +49,7 @@ export class HealthTimer {
     }
   }
 
-  /** Gives the add-on its whole time again: something else has kept it from becoming healthy. */
+  /** Restarts the timer, because an external cause has kept the add-on from becoming healthy. */
   restart(now: number): void {
     this.#progressAt = now;
   }

@@ -8,7 +8,7 @@ import type { DesiredRow } from "./addon-rows.ts";
 import { ignoredNodes, type WorkloadPods } from "./pod-rules.ts";
 import { allControlledBy, CONTROLLER_REVISIONS, NODES, PODS, workloadResource } from "./workload-pods.ts";
 
-/** What a {@link PodReader} works with. */
+/** The dependencies of a {@link PodReader}. */
 export interface PodReaderPorts {
   readonly client: KubeClient;
   readonly clock: Clock;
@@ -17,7 +17,7 @@ export interface PodReaderPorts {
 }
 
 interface Reading {
-  /** Of the workload, when the read began. */
+  /** The workload's resourceVersion when the read began. */
   readonly resourceVersion: string | undefined;
   /** Monotonic. */
   readonly at: number;
@@ -31,10 +31,10 @@ const PARALLEL_READS = 4;
 /** The pause after a read is at least this long, and this many times as long as the read. */
 const PAUSE = { minMs: 500, factor: 10, maxMs: 15_000 } as const;
 const AFTER_ERROR_MS = { forbidden: 60_000, other: 5_000 } as const;
-/** For more nodes than these, one list is cheaper. */
+/** Up to this many nodes are read by name. For more, one list is cheaper. */
 const NODES_BY_NAME = 10;
 
-/** Reads the Pods of unready workloads, and their nodes. It watches nothing, and reads only for a caller that has to decide. */
+/** Reads the Pods of unready workloads, and their nodes. It opens no watch, and reads only on request. */
 export class PodReader {
   readonly #ports: PodReaderPorts;
   readonly #readings: Map<string, Reading> = new Map();
@@ -78,7 +78,7 @@ export class PodReader {
     return this.#readings.get(key)?.error;
   }
 
-  /** The lost nodes without which a workload is ready; see {@link ignoredNodes}. */
+  /** The unreachable nodes that alone keep a workload from being ready; see {@link ignoredNodes}. */
   ignoredNodes(row: DesiredRow, lostBy: number = Number.POSITIVE_INFINITY): readonly string[] {
     const pods = mayOnlyLackNodes(row) ? this.current(row) : undefined;
     return pods === undefined ? [] : ignoredNodes(pods, lostBy);
@@ -147,7 +147,7 @@ export function hasUnreadyPods({ live, desired }: DesiredRow): boolean {
   );
 }
 
-/** Whether lost nodes may be all that keeps a workload from being ready. */
+/** Whether unreachable nodes may be the only reason why a workload is not ready. */
 export function mayOnlyLackNodes(row: DesiredRow): boolean {
   const { ready = 0, outdated = 0 } = row.live?.pods ?? {};
   const { ref, manifest } = row.desired;

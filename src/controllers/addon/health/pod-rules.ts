@@ -1,4 +1,4 @@
-// What the Pods of an unready workload say about the version that it runs. Pure.
+// Decides from an unready workload's Pods whether its version is at fault. Pure.
 import type { PodFacts, WorkloadFacts } from "../../../readiness/index.ts";
 
 /** A workload, and the nodes of its unready Pods. */
@@ -8,7 +8,7 @@ export interface WorkloadPods extends WorkloadFacts {
   readonly cordoned: ReadonlySet<string>;
 }
 
-/** What keeps a rollout from finishing, and is not the fault of its version. */
+/** A reason why a rollout cannot finish that is not the new version's fault. */
 export type Hindrance =
   /** Unready Pods of another revision. `isPassing`: they are terminating, and not overdue. */
   | { readonly kind: "other-revision"; readonly pod: PodFacts; readonly isPassing: boolean }
@@ -18,7 +18,7 @@ export type Hindrance =
 /** What is known about the revisions of a StatefulSet. A revision is in one list at most. */
 export interface RevisionHealth {
   readonly healthy: readonly string[];
-  /** Rejected, or watched from their start and not healthy yet. */
+  /** Revisions that were rejected, or that were watched from their start and have not become healthy. */
   readonly failed: readonly string[];
 }
 
@@ -27,7 +27,10 @@ const OVERDUE_MS = 30_000;
 /** A Pod that was created this soon after its StatefulSet is one of the first. */
 const FIRST_POD_MS = 30_000;
 
-/** The lost nodes without which the workload is ready; empty if it is not. Only those that were lost by `lostBy` are ignored. */
+/**
+ * The lost nodes that alone keep the workload from being ready; empty if there is another reason. Only nodes that were
+ * lost by the time `lostBy` count.
+ */
 export function ignoredNodes(workload: WorkloadPods, lostBy: number): readonly string[] {
   const { living, nodes } = withoutLost(workload, lostBy);
   const isRolledOut =
@@ -38,7 +41,7 @@ export function ignoredNodes(workload: WorkloadPods, lostBy: number): readonly s
 
 /** Undefined if a Pod of the workload's own revision is unready, or if nothing explains why it is not ready. */
 export function hindranceOf(workload: WorkloadPods, lostBy: number, now: number): Hindrance | undefined {
-  // A Deployment starts its new Pods whatever becomes of the old ones.
+  // A Deployment starts its new Pods regardless of the old ones.
   if (workload.kind === "Deployment") return undefined;
   const { living, nodes } = withoutLost(workload, lostBy);
   const unready = living.filter((pod) => !isServing(pod));
@@ -51,9 +54,9 @@ export function hindranceOf(workload: WorkloadPods, lostBy: number, now: number)
 }
 
 /**
- * A Pod of the workload's template that is in a crash loop by its own fault.
+ * A Pod with the workload's current template whose crash loop no outage explains.
  *
- * @param outageAt the last time at which something that it needs was away. Only a run that began later counts.
+ * @param outageAt when something that it needs was last unavailable. Only a container that started later counts.
  */
 export function crashingPod(workload: WorkloadPods, outageAt: number | undefined): PodFacts | undefined {
   return workload.pods.find(
@@ -90,7 +93,8 @@ export function stuckPod(workload: WorkloadFacts): PodFacts | undefined {
 export function hasFailedRevision(workload: WorkloadFacts, pod: PodFacts, known: RevisionHealth | undefined): boolean {
   if (known?.healthy.includes(pod.revision)) return false;
   if (known?.failed.includes(pod.revision)) return true;
-  // The first revision is the current one from the start. Any other becomes it when all of its Pods are ready.
+  // The first revision is `currentRevision` from the start. A later one becomes current only when all its Pods are
+  // ready.
   const isFirst = pod.wasNeverReady && pod.createdAt - workload.createdAt <= FIRST_POD_MS;
   return pod.revision !== workload.currentRevision || isFirst;
 }

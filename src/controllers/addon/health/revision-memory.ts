@@ -3,14 +3,14 @@ import type { StatefulSetState } from "../state/saved-state.ts";
 import type { DesiredRow } from "./addon-rows.ts";
 import type { RevisionHealth } from "./pod-rules.ts";
 
-/** Of each list, for each StatefulSet. */
+/** How many healthy and how many failed revisions are remembered for each StatefulSet. */
 const REMEMBERED = 5;
 /** A StatefulSet that is first seen this soon after its creation has been watched from its start. */
 const NEW_MS = 30_000;
 
 /**
- * Remembers which revisions of each StatefulSet were healthy, and which were not. Its status does not tell: one ready moment of a
- * crashing Pod makes a revision the current one, and the first revision is current from the start.
+ * Remembers which revisions of each StatefulSet were healthy. The StatefulSet's status does not show this: a crashing
+ * Pod that is ready for a moment makes its revision current, and the first revision is current from the start.
  */
 export class RevisionMemory {
   readonly #isWatching: boolean;
@@ -43,7 +43,7 @@ export class RevisionMemory {
     return known?.uid === live?.uid ? known : undefined;
   }
 
-  /** Takes the state of a StatefulSet. A revision is healthy once it has been ready for `stableMs`. */
+  /** Records a StatefulSet's state. A revision is healthy once it has been ready for `stableMs`. */
   observe(row: DesiredRow, stableMs: number, clock: Clock): void {
     const { key, live } = row;
     const { updateRevision: revision = "", currentRevision = "", createdAt = 0 } = live?.pods ?? {};
@@ -56,12 +56,13 @@ export class RevisionMemory {
     if (this.#isWatching && isNew && !hasFailed()) this.#mark(row, revision, "failed");
     if (live?.readiness !== "Current") return;
     const since = ready?.revision === revision ? ready.since : clock.monotonic();
-    // Nobody knows for how long a revision has been ready that nobody has watched.
+    // Only a revision that was watched from its start must prove itself: for others, the time that they have been ready
+    // is unknown.
     if (!hasFailed() || clock.monotonic() - since >= stableMs) this.#mark(row, revision, "healthy");
     else this.#ready.set(key, { revision, since });
   }
 
-  /** The revision that a StatefulSet has now is rejected, even if it was healthy for a while. */
+  /** Marks a StatefulSet's present revision as rejected, even if it was healthy for a while. */
   reject(row: DesiredRow): void {
     const revision = row.live?.pods?.updateRevision ?? "";
     if (revision !== "") this.#mark(row, revision, "failed");

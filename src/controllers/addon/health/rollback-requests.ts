@@ -1,4 +1,4 @@
-// The requests of automatic rollback. None is sent unless an upgrade is unhealthy.
+// The API requests of automatic rollback. None is sent unless an upgrade is unhealthy.
 
 import { throwIfAborted, withTimeout } from "../../../async/index.ts";
 import type { Term } from "../../../controller/index.ts";
@@ -8,7 +8,7 @@ import { conditionOf } from "../../../readiness/index.ts";
 import { readUnreadyCause } from "./unready-cause.ts";
 import { NODES } from "./workload-pods.ts";
 
-/** The first page has a ready node, as a rule. */
+/** Small, because the first page usually has a ready node. */
 const NODES_PER_PAGE = 10;
 const WITHIN_MS = 10_000;
 

@@ -1,10 +1,10 @@
-// What the Pods of an add-on say about its upgrade, in words. Nothing here costs a request.
+// Explanations and warnings about an upgrade, derived from the add-on's Pods. Makes no requests.
 import { describeRef } from "../../../object/index.ts";
 import type { DesiredRow } from "./addon-rows.ts";
 import { hasUnreadyPods, type PodReader } from "./pod-reader.ts";
 import { type Hindrance, hindranceOf } from "./pod-rules.ts";
 
-/** Why an unhealthy version is not to blame. `isPassing`: it is a part of every rollout, and not worth a report. */
+/** Why an unhealthy version is not at fault. `isPassing`: the cause occurs in every rollout, so it is not reported. */
 export interface Excuse {
   readonly reason: string;
   readonly isPassing: boolean;
@@ -34,7 +34,7 @@ export function excuseOf(
 ): Excuse | undefined {
   const hindered = rows.filter(hasUnreadyPods).flatMap((row) => {
     const facts = pods.last(row);
-    // The last read may be that of the template before.
+    // The last read may be from before the template changed.
     const isOwn = facts !== undefined && facts.generation === row.live?.pods?.generation;
     const hindrance = isOwn ? hindranceOf(facts, lostBy, now) : undefined;
     return hindrance === undefined ? [] : [{ row, hindrance }];

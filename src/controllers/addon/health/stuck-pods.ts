@@ -14,7 +14,7 @@ import { hasFailedRevision, stuckPod } from "./pod-rules.ts";
 import { RevisionMemory } from "./revision-memory.ts";
 import { PODS } from "./workload-pods.ts";
 
-/** What {@link StuckPods} work with. */
+/** The dependencies of {@link StuckPods}. */
 export interface StuckPodsPorts extends Pick<SetView, "engine" | "enforced" | "clock"> {
   readonly pods: PodReader;
   readonly log: Logger;
@@ -32,8 +32,8 @@ const WITHIN_MS = 10_000;
 const RETRY_MS = 30_000;
 
 /**
- * Deletes the unready Pods of a StatefulSet's failed revision once its template has changed. The StatefulSet controller waits for
- * them to become ready for ever: https://github.com/kubernetes/kubernetes/issues/67250
+ * Deletes the unready Pods of a StatefulSet's failed revision once its template has changed. The StatefulSet controller
+ * would wait forever for them to become ready: https://github.com/kubernetes/kubernetes/issues/67250
  */
 export class StuckPods {
   readonly #ports: StuckPodsPorts;
@@ -73,7 +73,7 @@ export class StuckPods {
     this.#memory.restore(state);
   }
 
-  /** The templates that these workloads have now are about to be rolled back. */
+  /** Marks these workloads' present templates as rejected, because they are about to be rolled back. */
   reject(rows: readonly DesiredRow[]): void {
     for (const row of rows) if (row.live?.applied === row.desired.digest) this.#memory.reject(row);
   }
@@ -136,7 +136,10 @@ export class StuckPods {
     return pausedUntil === undefined && stage !== "control-error" && stage !== "lagging";
   }
 
-  /** The Pod that may be deleted now. Drift is reverted first: the live template may be somebody else's. */
+  /**
+   * The Pod that may be deleted now. Drift must be reverted first, because another client may have written the live
+   * template.
+   */
   #deletable(row: DesiredRow): PodFacts | undefined {
     const { engine, pods, clock } = this.#ports;
     const isInSync = engine.object(row.key) === row && row.decision.kind === "converged" && isRollingOut(row);
@@ -160,7 +163,7 @@ export class StuckPods {
     const cause = `it is not ready, and ${describeRef(ref)} has left its failed revision ${pod.revision}`;
     const entry = { action: "delete", object, uid, cause };
     try {
-      // With the resourceVersion, a Pod that has just become ready stays.
+      // The resourceVersion precondition protects a Pod that has just become ready.
       await client.delete(PODS, object, { uid, resourceVersion, signal: withTimeout(signal, WITHIN_MS) });
       this.#tried.set(row.key, { uid, at: clock.monotonic() });
       note({ ...entry, at: clock.now(), result: "deleted" });

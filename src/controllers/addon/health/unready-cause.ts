@@ -7,7 +7,7 @@ import { eventsAbout, podsOf, readLogEnd, workloadResource } from "./workload-po
 
 const LOG_LINES = 5;
 
-/** Why the Pods of a workload do not start, as far as `client` may read that. Undefined for other kinds. */
+/** Why a workload's Pods do not start, as far as `client` has permission to find out. Undefined for other kinds. */
 export async function readUnreadyCause(
   client: KubeClient,
   ref: ObjectRef,

@@ -10,7 +10,7 @@ import { stableMsOf } from "./health-timer.ts";
 import { isRollingOut, mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 import { type Excuse, excuseOf, podWarnings } from "./rollout-notes.ts";
 
-/** What {@link UpgradeFacts} work with. */
+/** The dependencies of {@link UpgradeFacts}. */
 export interface UpgradeFactsPorts extends SetView {
   readonly pods: PodReader;
   readonly records: Pick<AddonRecords, "control">;
@@ -21,7 +21,7 @@ export interface UpgradeFactsPorts extends SetView {
 
 const NEVER_HEALTHY = "no version of it is known to be healthy";
 
-/** Answers the questions of automatic rollback about one add-on. It changes nothing. */
+/** Read-only queries about one add-on, for automatic rollback. */
 export class UpgradeFacts {
   readonly #ports: UpgradeFactsPorts;
   #versions: { readonly of: DesiredSet; readonly byAddon: ReadonlyMap<string, Digest> } | undefined;

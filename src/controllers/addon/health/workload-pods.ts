@@ -15,7 +15,7 @@ export const CONTROLLER_REVISIONS: ApiResource = defineResource("apps/v1", "Cont
 const EVENTS = defineResource("v1", "Event", "events");
 const REPLICA_SETS = defineResource("apps/v1", "ReplicaSet", "replicasets");
 
-/** Kinds that run Pods, known without a request. */
+/** The kinds that run Pods. They are hard-coded, so that no discovery request is needed. */
 const WORKLOADS: ReadonlyMap<string, ApiResource> = new Map(
   [
     defineResource("apps/v1", "Deployment", "deployments"),
@@ -27,10 +27,10 @@ const WORKLOADS: ReadonlyMap<string, ApiResource> = new Map(
   ].map((resource) => [groupKindKey(resource), resource]),
 );
 
-/** Of each list one page is looked at. */
+/** Only the first page of each list is read. */
 const MAX_OBJECTS = 100;
 
-/** The resource of a kind that runs Pods (a Pod does, too); undefined for all others. */
+/** The resource of a kind that runs Pods, including Pod itself; undefined for other kinds. */
 export function workloadResource(kind: GroupKind): ApiResource | undefined {
   return WORKLOADS.get(groupKindKey(kind));
 }
@@ -67,7 +67,7 @@ export async function allControlledBy<T>(
   return found;
 }
 
-/** The ReplicaSets of a Deployment, which make its Pods. */
+/** The ReplicaSets of a Deployment. */
 export function replicaSetsOf(
   client: KubeClient,
   workload: KubeObject,
@@ -76,7 +76,7 @@ export function replicaSetsOf(
   return selected(client, REPLICA_SETS, { workload, signal });
 }
 
-/** A hundred Events about an object. */
+/** Up to a hundred Events about an object. */
 export function eventsAbout(
   client: KubeClient,
   { metadata: { namespace, uid } }: KubeObject,
@@ -85,17 +85,17 @@ export function eventsAbout(
   return firstPage(client, EVENTS, { namespace, fieldSelector: `involvedObject.uid=${uid}`, signal });
 }
 
-/** The end of a container's log. */
+/** A request for a container's last log lines. */
 export interface LogEnd {
   readonly pod: KubeObject;
   readonly container: string;
-  /** Of the run before. */
+  /** Reads the log of the previous run. */
   readonly isPrevious: boolean;
   readonly lines: number;
   readonly signal: AbortSignal;
 }
 
-/** What a container said last, 16 KiB at most, credentials masked. */
+/** Reads a container's last log lines, at most 16 KiB, with credentials masked. */
 export async function readLogEnd(client: KubeClient, of: LogEnd): Promise<string> {
   const { pod, container, isPrevious, lines, signal } = of;
   const [namespace, name] = [pod.metadata.namespace ?? "", pod.metadata.name ?? ""].map(encodeURIComponent);
@@ -105,7 +105,7 @@ export async function readLogEnd(client: KubeClient, of: LogEnd): Promise<string
   return withoutCredentials((await client.raw("GET", path, { signal, once: true })).body);
 }
 
-/** Without a selector a workload selects nothing, and the server would answer all there is. */
+/** A workload without a selector selects nothing, but the API server would return every object. */
 async function selected(
   client: KubeClient,
   resource: ApiResource,
