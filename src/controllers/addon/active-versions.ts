@@ -191,7 +191,10 @@ export class ActiveVersions {
     await writeAutomaticPin(term, names, { addon, revision, reason, at, inputs, version: digests?.version });
   }
 
-  /** On a lagging node the newest revision stands in for the source, except for the add-ons that have changed since. */
+  /**
+   * The objects to apply. On a lagging node they come from the newest revision, except for add-ons that have changed
+   * since.
+   */
   #objectsOf(directory: AddonSnapshot): Objects {
     const { records, lag, defaultNamespace } = this.#ports;
     if (overrule(records.recordOf("", false), lag)?.stage === "lagging") {

@@ -12,7 +12,7 @@ import { overridesReport } from "./status/status-overrides.ts";
 import type { HeldChangeReport, LeaderReport, StatusReport } from "./status/status-reports.ts";
 import { sourceReports } from "./status/status-sources.ts";
 
-/** What a status needs beside the parts of its set. */
+/** The inputs of a status other than the set's parts. */
 export interface LoopStatusContext
   extends Pick<SetOptions, "set" | "instance" | "path" | "prune" | "rollbackAfterMs">,
     Pick<StatusInput, "engine" | "isUrgentOnly" | "isComplete"> {
@@ -92,7 +92,7 @@ export function errorsOf({ records, versions, applySet, names, pipeline }: SetPa
   return [...new Set([applySet?.problem ?? [], pipeline.stored.error ?? [], decided, others].flat())];
 }
 
-/** The changes that wait for a confirmation outside the engine. */
+/** The held changes that the engine does not know about. */
 export function heldChangesOf({ pipeline, names }: SetParts): readonly HeldChangeReport[] {
   const held = pipeline.current?.heldOverrides;
   const object = { group: "", kind: "Secret", namespace: SYSTEM_NAMESPACE, name: overridesName(names.set) };

@@ -27,7 +27,7 @@ import type { StatusInput } from "./status/status.ts";
 import type { LeaderReport, StatusReport } from "./status/status-reports.ts";
 import { StatusWriter } from "./status/status-writer.ts";
 
-/** Who logs, counts or shows what a loop does. Called synchronously; must not throw. */
+/** Observes a loop, for logs, metrics or the dashboard. Called synchronously; must not throw. */
 export interface LoopListener {
   readonly engine: EngineListener;
   onDirectory?(directory: AddonSnapshot): void;
@@ -43,7 +43,7 @@ export interface LoopListener {
 export interface LoopOptions extends SetOptions, Pick<EngineOptions, "admit"> {
   readonly mode: LoopMode;
   readonly listener: LoopListener;
-  /** It executes a saved plan, which allows no render but its own. */
+  /** The loop executes a saved plan, which allows only the plan's own renders. */
   readonly isBound?: boolean;
   /** How a daemon was elected, for the status. */
   readonly leader?: LeaderReport | undefined;
@@ -62,7 +62,10 @@ const RETRY_MS = 2_000;
 const RENDER_WITHIN_MS = 4_000;
 const STORE_WITHIN_MS = 5_000;
 
-/** The life cycle of a set's add-ons. The daemon runs it for ever, `apply` until it is idle, and `plan` only starts it. */
+/**
+ * The life cycle of a set's add-ons. The daemon runs it indefinitely, `apply` until it is idle, and `plan` only starts
+ * it.
+ */
 export class AddonLoop {
   readonly parts: SetParts;
   readonly #ports: SetPorts;
@@ -110,7 +113,7 @@ export class AddonLoop {
     this.#writer = options.prune.isPartial === true ? undefined : this.#buildWriter();
   }
 
-  /** Continues from what the cluster stores: at the start, and again when a daemon's term begins. */
+  /** Continues from the state in the cluster. Called at startup, and again when a daemon's term begins. */
   async restore(stored: OwnConfigMap | undefined, control: Control): Promise<void> {
     this.#memory.restore(stored?.data[STATUS_KEY]);
     this.parts.unrecorded.restore(unrecordedOf(stored));
@@ -152,7 +155,10 @@ export class AddonLoop {
     this.changed();
   }
 
-  /** A saved plan was compared with the result after all hooks and waits. Stores its renders, and lets it wait all the same. */
+  /**
+   * Ends the preview in which a saved plan was compared with the result after all hooks and waits. Stores its renders;
+   * dependencies apply again.
+   */
   async endPreview(term: Term): Promise<void> {
     const { dependencies, packages, pipeline, versions, records, engine } = this.parts;
     dependencies.isIgnored = false;
@@ -167,7 +173,7 @@ export class AddonLoop {
     if (dependencies.isUsed || !packages.isEmpty) await engine.sync(term.signal);
   }
 
-  /** Renders what is due, so that a single pass does not repair the versions that it is about to replace. */
+  /** Runs the due renders, so that a single pass does not revert drift to versions that it is about to replace. */
   async renderNow(term: Term): Promise<void> {
     const { packages, pipeline, engine } = this.parts;
     const verified = packages.advance(term, ["verify"]);
@@ -193,7 +199,7 @@ export class AddonLoop {
     }
   }
 
-  /** Begins a term: stores what is decided. The engine may lead afterwards. */
+  /** Begins a term by storing the decisions. The engine may write afterwards. */
   async begin(term: Term): Promise<void> {
     this.#term = term;
     await this.#store().catch((error: unknown) => this.#onFailure(error));
@@ -204,7 +210,7 @@ export class AddonLoop {
     ]);
   }
 
-  /** Takes steps until `stopping` fires, or until `isDone` says so after one. */
+  /** Runs steps until `stopping` aborts, or until `isDone` returns true after a step. */
   async run(term: Term, stopping: AbortSignal, isDone?: () => Promise<boolean>): Promise<void> {
     const { revisions, applySet, dependencies, rollback } = this.parts;
     const { clock } = this.#ports;
@@ -221,7 +227,7 @@ export class AddonLoop {
     }
   }
 
-  /** The last writes of a term: the next leader goes by the newest revision. */
+  /** The last writes of a term. The next leader relies on the newest revision. */
   async end(term: Term): Promise<void> {
     const failing =
       (what: string) =>
@@ -238,7 +244,9 @@ export class AddonLoop {
     this.parts.revisions?.begin(term);
   }
 
-  /** Something that the status shows may have changed. A set that uses no feature of the loop does not wake it. */
+  /**
+   * Call this when anything in the status may have changed. The loop wakes only if the set uses one of its features.
+   */
   changed(): void {
     const { revisions, applySet, packages, pipeline, dependencies, rollback, versions, records } = this.parts;
     this.#writer?.changed(rollback.isUnstored);
@@ -268,14 +276,14 @@ export class AddonLoop {
     this.#input = input;
   }
 
-  /** Appends to the journal, which is the leader's alone. */
+  /** Appends to the journal, but only during a leadership term. */
   note(entry: Entry): void {
     if (this.#term?.signal.aborted !== false) return;
     const artifact = activeArtifact(this.parts.versions.enforced);
     this.#ports.journal?.append(artifact === undefined ? entry : { ...entry, artifact });
   }
 
-  /** The state of the set and of each add-on. On the way it follows confirmations. */
+  /** The state of the set and of each add-on. It first carries out pending confirmations. */
   status(options?: Pick<StatusInput, "isUrgentOnly" | "isComplete">): StatusReport {
     this.parts.confirmations.follow();
     const engine = this.parts.engine.status();
@@ -290,7 +298,10 @@ export class AddonLoop {
     });
   }
 
-  /** Decides, and starts what is due. Resolves to the milliseconds after which it has to run again even if nothing changes. */
+  /**
+   * Decides, and starts the due steps. Resolves to the milliseconds after which it must run again even if nothing
+   * changes.
+   */
   async #step(term: Term): Promise<number | undefined> {
     const { versions, records, dependencies, rollback, stuckPods } = this.parts;
     const packagesMs = this.#startSteps(term, this.#options.isBound !== true);

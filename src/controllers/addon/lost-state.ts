@@ -15,7 +15,10 @@ import type { SetClaim } from "./state/set-claim.ts";
 const TOGETHER_MS = 500;
 const RETRY = { baseMs: 1_000, maxMs: 2_000 } as const;
 
-/** What pins name until their versions are stored again. No revision has this number, so a successor changes nothing. */
+/**
+ * The revision number in pins whose versions are not stored again yet. No revision has it, so a new leader changes
+ * nothing for them.
+ */
 const NO_REVISION = 0;
 
 /** What was deleted, and is not stored again yet. */

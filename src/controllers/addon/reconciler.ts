@@ -39,7 +39,7 @@ import type { LeaderReport } from "./status/status-reports.ts";
 
 import type { AddonView, Spectator } from "./status/view.ts";
 
-/** What the controller is handed. */
+/** The controller's dependencies. */
 export interface AddonPorts {
   readonly client: KubeClient;
   readonly clock: Clock;
@@ -49,21 +49,21 @@ export interface AddonPorts {
   /** The admission controls' directory. */
   readonly admission: Pick<Source, "load">;
   readonly elector: LeaderElector;
-  /** Whether the API server answered the last request; without it only failing writes tell. */
+  /** Whether the API server responded to the last request. Without this, only failing writes reveal an outage. */
   readonly health?: { readonly isAnswering: boolean; readonly unansweredAt?: number | undefined };
-  /** Counts what happens; default: nobody does. */
+  /** Records metrics, if given. */
   readonly meter?: EngineMeter | undefined;
-  /** Told that the loops go round; default: nobody is. */
+  /** Receives heartbeats from the loops, if given. */
   readonly watchdog?: Watchdog | undefined;
-  /** Without it nothing is put down. */
+  /** The audit journal. Without it, writes are not recorded. */
   readonly journal?: Pick<Journal, "append" | "flush" | "state">;
   readonly spectator?: Spectator | undefined;
 }
 
-/** How it works. */
+/** The controller's settings. */
 export interface AddonOptions extends SetOptions {
   readonly intervalMs: number;
-  /** How it comes to act, for the status. */
+  /** How this instance is elected, for the status. */
   readonly leader?: LeaderReport;
 }
 
@@ -82,9 +82,9 @@ export class AddonController {
   /** The control ConfigMap as it was last seen. */
   #control: OwnConfigMap | undefined;
 
-  /** This instance, during a term in which it may act. */
+  /** This instance's claim on the set, during a term in which it may write. */
   #claim: SetClaim | undefined;
-  /** Speaks for the set: answers those who ask. */
+  /** Whether this instance is the active leader, and so answers liveness checks. */
   #isLeading = false;
 
   constructor(ports: AddonPorts, options: AddonOptions) {
@@ -101,12 +101,15 @@ export class AddonController {
     this.#manager = new Manager(ports, { name: options.path, healthPrefix: "", waitFor }).add(this.#runnable());
   }
 
-  /** Runs until `signal` fires; resolves when everything in flight has ended. Rejects with `AnotherInstance` where one answers. */
+  /**
+   * Runs until `signal` aborts, and resolves when all work in flight has ended. Rejects with `AnotherInstance` if
+   * another instance is active.
+   */
   run(signal: AbortSignal): Promise<void> {
     return this.#manager.run(signal);
   }
 
-  /** What the manager runs of it. */
+  /** The controller's callbacks for the manager. */
   #runnable(): Runnable {
     return {
       name: "addon",
@@ -124,7 +127,7 @@ export class AddonController {
     };
   }
 
-  /** Reads what is stored, and begins to watch the cluster. */
+  /** Reads the stored state, and starts to watch the cluster. */
   async #start(signal: AbortSignal): Promise<void> {
     const { statusConfigMap, controlConfigMap, applySetConfigMap } = this.#names;
     const { fenced: client, forNodeNote: noteClient } = this.#clients;
@@ -142,7 +145,10 @@ export class AddonController {
     await loop.restore(stored, parseControl(await this.#read(controlConfigMap, signal)));
   }
 
-  /** Follows the directory and the control ConfigMap. If the source fails, the daemon ends: it must not look alive. */
+  /**
+   * Watches the directory and the control ConfigMap. If the source's watch fails, the daemon exits, so that it does not
+   * appear healthy.
+   */
   async #follow(signal: AbortSignal): Promise<void> {
     if (this.#running === undefined) return;
     const { loop, lost } = this.#running;
@@ -165,17 +171,17 @@ export class AddonController {
     await source.watch({ onSnapshot, onWarning: (message) => log.warn(message) }, signal);
   }
 
-  /** Looks at the directory again now (SIGHUP). */
+  /** Scans the directory again now (SIGHUP). */
   rescan(): void {
     this.#ports.source.rescan();
   }
 
-  /** The parts of health, for `/readyz`. */
+  /** The health checks for `/readyz`. */
   components(): readonly HealthComponent[] {
     return this.#manager.components();
   }
 
-  /** How things stand, in numbers; walks over all objects. */
+  /** The controller's metrics. Iterates over all objects. */
   figures(): ControllerFigures {
     const { elector, journal } = this.#ports;
     const parts = this.#running?.loop.parts;
@@ -248,7 +254,7 @@ export class AddonController {
       if (!term.stopping.aborted) throw writing.signal.aborted ? writing.signal.reason : error;
     } finally {
       this.#isLeading = false;
-      // Whoever has lost the set must not write over the status of the one who acts.
+      // After losing the set, do not overwrite the status that the new owner writes.
       if (isKeelsonError(writing.signal.reason, "NotLeader", "AnotherInstance")) this.#claim = undefined;
     }
   }
@@ -284,7 +290,7 @@ export class AddonController {
     return claim;
   }
 
-  /** What precedes the first write of a term. Another instance may have led since this one started. */
+  /** Prepares for the first write of a term. Another instance may have been the leader since this one started. */
   async #prepare(loop: AddonLoop, term: ManagedTerm): Promise<void> {
     const { engine, rollback, evidence, lag, versions, dependencies, read } = loop.parts;
     const signal = term.stopping;
@@ -322,7 +328,7 @@ export class AddonController {
     await (this.#options.admissionWait ? done : firstTry);
   }
 
-  /** Of ConfigMaps of our own; it is tried again by itself. */
+  /** Logs that one of Keelson's own ConfigMaps cannot be watched. The watch retries by itself. */
   #onUnwatched(name: string, error: KeelsonError): void {
     const fields = { configMap: `${SYSTEM_NAMESPACE}/${name}`, error: error.message };
     const message = "{configMap} cannot be watched: {error}";

@@ -9,8 +9,8 @@ export interface PackageView extends PackageContent {
   /** The input digest of its files. */
   readonly input: Digest;
   /**
-   * The digest by which any node knows these files. Present if `input` also covers values from the cluster, or if their render
-   * has failed, which only the leader knows.
+   * A digest of the files alone, which every node can compute. Present if `input` also covers values from the cluster,
+   * or if the render has failed, which only the leader knows.
    */
   readonly filesInput?: Digest;
   /** The other digests under which a release of Keelson may have stored these files. */
@@ -21,7 +21,7 @@ export interface PackageView extends PackageContent {
   readonly renderId?: Digest | undefined;
   /** See `RenderDetails.succeededJobs`. */
   readonly succeededJobs?: readonly string[] | undefined;
-  /** What a rejection knows the input of that render by, and that of its files. */
+  /** The keys by which a rejection identifies the input of that render, and the input of the current files. */
   readonly keys?: { readonly rendered: Digest | undefined; readonly files: Digest };
   /**
    * - `current`: the active render is that of its files.
@@ -35,7 +35,9 @@ export interface PackageView extends PackageContent {
   readonly message?: string | undefined;
   /** The version that waits has new objects, or unknown ones. They may have moved here from another add-on. */
   readonly isGrowing?: boolean;
-  /** What its files wait for. `rejected`: they were rolled back before, and are not rendered until a user resumes. */
+  /**
+   * The reason why its files are not rendered. `rejected`: they were rolled back before, and wait until a user resumes.
+   */
   readonly waitsFor?: "rejected" | "dependency" | "pause" | "orphaning" | undefined;
   /** It is a chart, and a user has paused it. */
   readonly isPaused?: boolean;
@@ -45,7 +47,7 @@ export interface PackageView extends PackageContent {
   readonly stage?: string | undefined;
   /** The object of the hook that has started. */
   readonly hook?: ObjectRef | undefined;
-  /** Until when its objects are not repaired, because a pre hook runs. Milliseconds since the epoch. */
+  /** Until when drift is not reverted, because a pre hook is running. Milliseconds since the epoch. */
   readonly yieldsUntil?: number | undefined;
   readonly chart?: ChartVersion | undefined;
   /** The chart of the render that waits for its pre hooks, or of files that are not rendered yet. */

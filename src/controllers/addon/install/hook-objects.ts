@@ -20,13 +20,13 @@ import { type HookOutcome, hasSucceeded, type Place, untilOutcome } from "./hook
 const ATTEMPT_ANNOTATION = HOOK_ATTEMPT_ANNOTATION;
 /** Keeps a Job with a TTL until its result is stored. */
 const FINALIZER = "keelson.dev/hook-result";
-/** No set applies under this name, so hook objects are neither repaired nor pruned. */
+/** No set uses this field manager, so hook objects are neither reconciled nor pruned. */
 const FIELD_MANAGER = HOOK_MANAGER;
 const NAMESPACES = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
-/** Deleting these needs a confirmation, which nobody gives for a hook. */
+/** Hook objects of these kinds are never deleted: that needs a confirmation, and there is none for hooks. */
 const DATA_KINDS = ["CustomResourceDefinition", "Namespace", "PersistentVolume", "PersistentVolumeClaim"];
 
-/** What hook objects are written with. */
+/** The dependencies for writing hook objects. */
 export interface HookWriter extends Term {
   readonly clock: Clock;
   /** For the journal: `pre-upgrade hook of package db`. */
@@ -34,7 +34,7 @@ export interface HookWriter extends Term {
   readonly note: (entry: Omit<JournalEntry, "set" | "instance">) => void;
 }
 
-/** What hooks are run with. */
+/** The context in which hooks run. */
 export interface HookContext extends HookWriter {
   /** The release namespace. */
   readonly namespace: string;
@@ -43,7 +43,7 @@ export interface HookContext extends HookWriter {
   readonly isSuperseded: () => boolean;
 }
 
-/** Starts to keep the exits of a Job's or Pod's containers. */
+/** Starts recording the exits of a Job's or Pod's containers. */
 export type WatchExits = (object: KubeObject) => ExitWatch;
 
 interface Found extends Place {
@@ -51,7 +51,7 @@ interface Found extends Place {
 }
 
 /**
- * Creates the object of the run's current hook unless this attempt already has, and waits for news of it.
+ * Creates the object of the run's current hook, unless this attempt already has, and waits until its state changes.
  *
  * @param earlier the hooks of the run that have succeeded
  */
@@ -108,12 +108,12 @@ export async function deleteHooks(
   }
 }
 
-/** Lets the Jobs of these hooks expire. */
+/** Removes the finalizer from these hooks' Jobs, so that their TTL can delete them. */
 export async function releaseHooks(hooks: readonly ManifestObject[], context: HookContext): Promise<void> {
   for (const hook of hooks.filter(expires)) await release(await find(hook, context), context);
 }
 
-/** At the end of a package: lets its hook Jobs expire, and deletes the hook objects that `isDeleted` selects. */
+/** When a package ends: lets its hook Jobs expire, and deletes the hook objects that `isDeleted` selects. */
 export async function leaveHooks(
   refs: readonly HookRef[],
   isDeleted: (ref: HookRef) => Promise<boolean>,
@@ -145,7 +145,10 @@ export async function leaveHooks(
     });
 }
 
-/** Helm applies a hook over an object that no policy deletes. A Job or Pod that this cannot run is replaced instead. */
+/**
+ * Like Helm, applies a hook over an existing object if no delete policy removes it. A Job or Pod that would not run
+ * that way is replaced.
+ */
 async function start(hook: ManifestObject, found: Found, context: HookContext): Promise<KubeObject> {
   const { live } = found;
   if (live === undefined) return create(hook, found, context);
@@ -160,7 +163,10 @@ async function start(hook: ManifestObject, found: Found, context: HookContext): 
   return create(hook, { ...found, live: undefined }, context);
 }
 
-/** After a failure, `hook-succeeded` has deleted what a retry needs, such as a ServiceAccount. No Job runs twice. */
+/**
+ * Recreates the objects that a retry needs but `hook-succeeded` has deleted, such as a ServiceAccount. Jobs are not run
+ * again.
+ */
 async function restore(earlier: readonly ManifestObject[], context: HookContext): Promise<void> {
   for (const hook of earlier.filter((each) => !isAwaited(each) && policiesOf(each).includes("hook-succeeded"))) {
     const found = await find(hook, context);

@@ -11,7 +11,7 @@ const CHECK_MS = 500;
 /** The pauses between two reads of a Job's Pods, until one has started. */
 const PODS_MS = { first: 2_000, last: 30_000 } as const;
 
-/** How a hook ended, or what has become of its Pod. */
+/** How a hook ended, or the new state of its Pod. */
 export type HookOutcome =
   | { readonly kind: "succeeded" | "superseded" }
   | { readonly kind: "failed"; readonly why: string; readonly isKept?: boolean }
@@ -27,7 +27,7 @@ type Progress = HookOutcome | { readonly kind: "pending" | "ready" };
 
 interface WaitContext extends Term {
   readonly clock: Clock;
-  /** What the record says of the Pod. */
+  /** The Pod's state in the record. */
   readonly pod: HookRun["pod"];
   readonly isSuperseded: () => boolean;
 }
@@ -76,12 +76,15 @@ export async function untilOutcome(
   }
 }
 
-/** Whether a Job or Pod has succeeded and stays. */
+/** Whether a Job or Pod has succeeded and is not being deleted. */
 export function hasSucceeded(live: KubeObject): boolean {
   return progressOf(live).kind === "succeeded" && live.metadata.deletionTimestamp === undefined;
 }
 
-/** A function that returns the state of a hook's Pod, and reads it less and less often. Without the permission it learns nothing. */
+/**
+ * Returns a function that polls the state of a hook's Pod at growing intervals. Without permission to list Pods, the
+ * state stays unknown.
+ */
 function podReader(
   { kind, metadata }: KubeObject,
   { client, clock, signal, pod }: WaitContext,
@@ -119,7 +122,7 @@ function hasEnded(progress: Progress): progress is HookOutcome {
   return progress.kind !== "pending" && progress.kind !== "ready";
 }
 
-/** Of a Job or Pod. */
+/** The progress of a Job or Pod. */
 function progressOf(object: KubeObject): Progress {
   const { metadata, status } = object;
   const [phase, failed] = [fieldOf(status, "phase"), conditionOf(status, "Failed")];

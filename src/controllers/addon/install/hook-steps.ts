@@ -27,12 +27,12 @@ import {
 } from "./records.ts";
 import { keelsonEntries, locate } from "./take-over-managers.ts";
 
-/** What stays of a package may need the Secrets and ConfigMaps of its hooks. */
+/** If objects of these kinds remain, they may need the Secrets and ConfigMaps that the package's hooks created. */
 const NEEDS_SETTINGS = ["Deployment", "StatefulSet", "DaemonSet", "CronJob", "PersistentVolumeClaim"];
 
 const SAMPLED_OBJECTS = 2;
 
-/** What the hooks of a package work with. */
+/** The dependencies of a package's hook steps. */
 export interface HookPorts {
   readonly clock: Clock;
   readonly log: Logger;
@@ -51,7 +51,7 @@ interface HookStep extends HookPorts, Term {
   readonly save: (record: PackageRecord | undefined) => Promise<void>;
 }
 
-/** Starts the current hook of a run, waits for news of it, or ends the run. */
+/** Starts the current hook of a run, waits for its state to change, or ends the run. */
 export async function advanceHooks(record: PackageRecord, run: HookRun, step: HookStep): Promise<void> {
   const { clock, log, situation, save } = step;
   const render = latestOf(record);
@@ -64,7 +64,7 @@ export async function advanceHooks(record: PackageRecord, run: HookRun, step: Ho
     namespace: render?.namespace ?? "",
     isSuperseded: () => isSuperseded(record, situation()),
   };
-  // Drift repair has to yield first.
+  // Store the start first, so that reverting drift is suspended before the hook runs.
   if (hook !== undefined && run.startedAt === undefined && !context.isSuperseded())
     return save(withStart(record, run, clock.now()));
   const attempt = { addon: record.name, hook: describeHook(record, run), id: `${run.id} ${run.done} ${run.failures}` };
@@ -112,7 +112,7 @@ export async function forget(record: PackageRecord, step: HookStep): Promise<voi
   return save({ ...record, ...ended, active: render, isUninstalled: true });
 }
 
-/** Whether the package has moved to another set, which orphans its objects here. A few of them tell. */
+/** Whether the package has moved to another set, so that its objects are orphaned here. Checks a sample of them. */
 async function runsInAnotherSet(render: Render | undefined, step: HookStep): Promise<boolean> {
   const objects = (render?.objects ?? []).filter((object) => !holdsData(groupVersionKindOf(object)));
   const rank = ({ kind }: ManifestObject): number => Number(!NEEDS_SETTINGS.includes(kind));

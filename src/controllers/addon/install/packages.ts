@@ -32,7 +32,7 @@ import { ShrunkPackages } from "./shrunk-packages.ts";
 
 const RETRY = { baseMs: 1_000, maxMs: 60_000 } as const;
 
-/** What {@link Packages} work with. */
+/** The dependencies of {@link Packages}. */
 export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "signal"> {
   readonly store: RenderStore;
   readonly names: SetNames;
@@ -48,13 +48,13 @@ export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "sign
   readonly isSinglePass: boolean;
   /** `--prune-settle` */
   readonly settleMs: number;
-  /** What the package's pins and the age of this node's files allow. */
+  /** The limits that the package's pins and a lagging directory put on its version. */
   readonly versionOf: (name: string) => Pick<Situation, "isFollowing" | "running" | "barred">;
   /** See `Situation.isRemoved`. */
   readonly isRemoved: (name: string) => boolean;
   /** See `Dependencies.awaitedBy`. */
   readonly awaitedBy: (found: ValidPackage) => string | undefined;
-  /** A step of a package has ended, or was requested. */
+  /** Called when a package's step has ended or was requested. */
   readonly onChange: () => void;
 }
 
@@ -65,7 +65,7 @@ export class Packages {
   readonly #folderWrites: Limiter = new Limiter(1);
   #unsettled: readonly string[] = [];
   #found: readonly FoundPackage[] = [];
-  /** As the status ConfigMap has them. */
+  /** The package folders in the status ConfigMap. */
   #folders: PackageFolders = new Map();
   #requests: Control["packages"];
   readonly #installers: Map<string, Installer> = new Map();
@@ -79,7 +79,7 @@ export class Packages {
   readonly #webhooks: NewWebhooks;
   readonly #values: ClusterValues;
   readonly #shrunk: ShrunkPackages;
-  /** Of the last term in which steps were started. */
+  /** The signal of the last term in which steps were started. */
   #term: AbortSignal | undefined;
 
   constructor(ports: PackagesPorts) {
@@ -91,7 +91,7 @@ export class Packages {
     this.capabilities = new CapabilityReader(ports.clock);
   }
 
-  /** At the start, and when a term begins: another leader may have stored other renders. */
+  /** Called at startup and when a term begins, because another leader may have stored other renders. */
   reset(folders: PackageFolders): void {
     this.#folders = folders;
     this.#isLoaded = false;
@@ -110,14 +110,15 @@ export class Packages {
     this.#found = packages;
     this.#shrunk.take(packages, this.#folders.keys());
     this.#values.keepOnly(packages);
-    // A follower notes the digest of its directory, so it needs the aliases that the leader has stored in the meantime.
+    // A follower records the digest of its directory, so it needs the aliases that the leader has stored in the
+    // meantime.
     const isFollower = !this.#ports.isSinglePass && this.#term?.aborted !== false;
     if (isFollower && this.#active.some(({ record }) => latestOf(record) === undefined || hasLegacyRender(record)))
       this.#isLoaded = false;
     await this.load(signal);
   }
 
-  /** Takes what `keelson refresh` and `keelson adopt` have asked for. */
+  /** Takes the requests of `keelson refresh` and `keelson adopt`. */
   onControl({ packages }: Control): void {
     const isNew = !equalJson([...(packages ?? [])], [...(this.#requests ?? [])]);
     this.#requests = packages;
@@ -172,7 +173,7 @@ export class Packages {
     return this.#endedSteps;
   }
 
-  /** What {@link preview} has found to change. */
+  /** The changes that {@link preview} has found. */
   get plans(): readonly PackagePlan[] {
     return this.#active.flatMap(({ state, previewed }) => planOf(state, previewed) ?? []);
   }
@@ -198,7 +199,7 @@ export class Packages {
     return isOrphaned(record, situation);
   }
 
-  /** What keeps the objects that a package no longer has from being pruned. */
+  /** The hold on pruning the objects that a package no longer has. */
   holdOf(name: string): RemovalHold | undefined {
     if (this.#loadError === undefined) return holdOf(this.#stateOf(name));
     return { reason: `package ${name} may have delete hooks, but ${this.#loadError}`, until: "they can be read" };
@@ -210,7 +211,7 @@ export class Packages {
     this.#isPreview = true;
   }
 
-  /** Starts the steps that are due, of the given kinds or of all. Returns the end of each such step; none rejects. */
+  /** Starts the due steps of the given kinds, or of all kinds. Returns a promise for each step; none rejects. */
   advance(term: Term, kinds?: readonly PackageStep["kind"][]): readonly Promise<void>[] {
     this.#term = term.signal;
     // Each running step listens to it.
@@ -224,7 +225,7 @@ export class Packages {
     this.#isPreview = false;
   }
 
-  /** Stores again whatever has disappeared from the cluster. */
+  /** Stores again any records and renders that were deleted from the cluster. */
   async storeAgain(term: Term, isStatusLost: boolean): Promise<void> {
     const { store, names } = this.#ports;
     if (this.#folders.size === 0) return;

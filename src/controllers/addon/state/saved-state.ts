@@ -8,12 +8,12 @@ export const STATUS_KEY = "status.json";
 /** Base64 of gzipped JSON: a set of 20,000 held objects stays far below the limit of 1 MiB. */
 export const STATE_KEY = "state";
 
-/** So much room the status leaves in its ConfigMap, in characters. */
+/** The space for the state in the status ConfigMap, in characters. */
 const MAX_STATE = 300_000;
 
-/** What has to survive a restart. */
+/** The state that must survive a restart. */
 export interface SavedState extends EngineState {
-  /** Left out by versions that did not know it. */
+  /** Absent in the state of older releases. */
   readonly source?: SourceState;
   readonly healthy?: readonly (readonly [addon: string, HealthyVersion])[] | undefined;
   readonly dependencies?: DependenciesState | undefined;
@@ -23,25 +23,25 @@ export interface SavedState extends EngineState {
 /** Stands in for the name of a source in state that was stored before sources had names. */
 export const SAME_SOURCE = "*";
 
-/** What is remembered of the source. Every number counts desired sets. */
+/** The stored state of the source. All numbers are numbers of desired sets. */
 export interface SourceState {
-  /** The source in force. */
+  /** The name of the active source. */
   readonly source: string;
   readonly set: number;
-  /** Objects that are not in `left` were declared by this set; -1: nothing is known of them. */
+  /** The last set that declared the objects that are not in `left`; -1 if that is unknown. */
   readonly known: number;
-  /** Since when each thing is so that may hide objects. */
+  /** The set in which each condition that may hide objects began. */
   readonly since: Readonly<Record<string, number>>;
-  /** Folders that were mounts of their own. */
+  /** Folders that have been mount points. */
   readonly mounts: readonly string[];
   /**
-   * Keys of objects that are in the cluster and not declared, by the file that declared them last ("": not known) and the
-   * set. A key that several files declared stands with each.
+   * The keys of objects that are in the cluster but not declared, grouped by the file ("" if unknown) and the set that
+   * last declared them. A key that several files declared is listed under each.
    */
   readonly left: readonly (readonly [file: string, set: number, keys: readonly string[]])[];
 }
 
-/** What is remembered of an add-on that has or is a dependency. JSON. */
+/** The stored state of an add-on that has or is a dependency. JSON. */
 export interface OrderedAddon {
   readonly addon: string;
   readonly after: readonly string[];
@@ -49,7 +49,7 @@ export interface OrderedAddon {
   readonly keys: readonly string[];
 }
 
-/** What is remembered of dependencies. */
+/** The stored state of dependencies. */
 export interface DependenciesState {
   readonly order: readonly OrderedAddon[];
   /** When each wait began, in milliseconds since the epoch, by object key or package name. */
@@ -66,7 +66,7 @@ export interface HealthyVersion {
   readonly key?: Digest | undefined;
   /** The names that the add-on had before. Their rejected versions stay rejected. */
   readonly formerNames?: readonly string[] | undefined;
-  /** Its rollback time. */
+  /** Its time limit for automatic rollback. */
   readonly limitMs: number;
   /** The digests of its Pod templates. Earlier releases stored none. */
   readonly templates?: readonly string[] | undefined;
@@ -89,8 +89,8 @@ export interface StatefulSetState {
 }
 
 /**
- * Encodes what has to survive a restart. Equal states have equal texts. Where there is too much to tell of objects that left,
- * only that there was: then nothing is known of them, and whatever may hide them holds them.
+ * Encodes the saved state. Equal states give equal texts. If the removed objects do not fit, they are recorded as
+ * unknown, so any condition that could hide them holds their prune.
  */
 export function encodeState(state: SavedState): string {
   const text = pack(state);
@@ -114,7 +114,10 @@ function pack(state: SavedState): string {
   return gzipSync(JSON.stringify(state), { level: 6 }).toString("base64");
 }
 
-/** Decodes it; undefined where it is missing or damaged (then nothing is known, and what is missing is held rather than pruned). */
+/**
+ * Decodes the saved state. Returns undefined if it is missing or damaged; missing objects are then held instead of
+ * pruned.
+ */
 export function decodeState(text: string | undefined): SavedState | undefined {
   if (text === undefined) return undefined;
   try {
@@ -143,7 +146,7 @@ const HEALTHY = v.object({
   previous: v.optional(v.object({ ...VERSION, until: v.number() })),
 });
 
-/** Only checks: fields that it does not know are kept. */
+/** Used only to validate, so unknown fields are kept. */
 const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
   kinds: TEXTS,
   confirmed: TEXTS,

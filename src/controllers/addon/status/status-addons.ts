@@ -14,9 +14,9 @@ import type { KnownObjects } from "./status-files.ts";
 import { byUrgency } from "./status-files.ts";
 import type { AddonStatus, FileState, FileStatus } from "./status-reports.ts";
 
-/** What the status of each add-on is computed from. */
+/** The data from which each add-on's status is computed. */
 export interface AddonsInput {
-  /** All of them, before any are left out. */
+  /** All files, before the list is truncated. */
   readonly files: readonly FileStatus[];
   readonly engine: EngineStatus;
   readonly known: KnownObjects;
@@ -112,7 +112,8 @@ function versionOf(
   const { stage, reason, version, activates } = decisions.of(name);
   const view = packages.find((each) => each.name === name);
   const [chart, newest] = [activeChart(name, { directory: input, decisions }), view?.nextChart ?? view?.chart];
-  // Single objects wait, and upgrades prove themselves, while the source's version is the active one.
+  // While the source's version is active, single objects may still wait, and an upgrade may still have to become
+  // healthy.
   const wait = stage === "current" || stage === "waiting" ? describeWait(name, input) : undefined;
   const message =
     stage === "unmanaged" ? describeUnmanaged(asDeclared) : (wait ?? describeUpgrade(name, input) ?? reason);

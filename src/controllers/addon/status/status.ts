@@ -42,8 +42,8 @@ import type {
 } from "./status-reports.ts";
 
 /**
- * Bytes of each list, as JSON: together with the state that survives restarts a status stays below the limit of a
- * ConfigMap, 1 MiB, whatever the number of objects and the length of messages. What does not fit is counted.
+ * The size limit of each list, in bytes of JSON. Together with the saved state, a status stays below a ConfigMap's 1
+ * MiB, whatever the number of objects and the length of messages. Entries that do not fit are counted.
  */
 const BUDGET = {
   objects: 130_000,
@@ -53,10 +53,10 @@ const BUDGET = {
   moreAddons: 60_000,
   waits: 12_000,
 } as const;
-/** Longest message; answers of webhooks may be as long as they like. */
+/** Messages are truncated, because a webhook's response can have any length. */
 const MAX_MESSAGE = 1_000;
 
-/** What a status is made from. */
+/** The data from which a status is built. */
 export interface StatusInput {
   readonly set: string;
   readonly instance: string;
@@ -84,28 +84,28 @@ export interface StatusInput {
   readonly dependencies?: readonly DependencyReport[];
   readonly upgrades?: readonly UpgradeReport[];
   readonly warnings?: AddonsInput["warnings"];
-  /** For what is said of each file. */
+  /** Needed for the status of each file. */
   readonly overview?: StatusOverview;
-  /** Only what {@link urgentContent} tells: costs what there is to say, where the rest walks over all objects. Default false. */
+  /** Computes only the parts in {@link urgentContent}, which avoids iterating over all objects. Default false. */
   readonly isUrgentOnly?: boolean;
   /** Lists all add-ons and files, even if they would not fit a ConfigMap. Default false. */
   readonly isComplete?: boolean;
-  /** What has kept everything from being deleted for minutes. */
+  /** The constantly changing file that has delayed all deletions for minutes. */
   readonly restless?: RestlessFile | undefined;
-  /** Why another node's set is in force. */
+  /** Why this node's directory is not applied, if it lags behind another node's. */
   readonly lag?: string | undefined;
 }
 
-/** The engine's objects, and what is known beyond them. */
+/** The engine's objects, and further data for the status of each file. */
 export interface StatusOverview {
   readonly known: KnownObjects;
   readonly memory: ChangeMemory | undefined;
   readonly leader: LeaderReport | undefined;
-  /** Milliseconds, on the clock of failures' next tries. */
+  /** The current time in milliseconds, on the clock that retry times use. */
   readonly monotonic: number;
 }
 
-/** The daemon's account of itself, as it stands in the status ConfigMap. Pure. */
+/** Builds the daemon's status, as it is stored in the status ConfigMap. Pure. */
 export function statusReport(input: StatusInput): StatusReport {
   const { engine, addons, snapshot, overview, packages = [], decisions = new Decisions() } = input;
   const objects = [...troubledObjects(input), ...omittedObjects(addons)].map(shortened);
@@ -204,7 +204,7 @@ function historyOf({
   };
 }
 
-/** Whether all is as declared, whether all is healthy, and one word for both. */
+/** Computes `asDeclared`, `healthy`, and the phase that summarises them. */
 function factsOf(
   engine: EngineStatus,
   of: { readonly hasErrors: boolean; readonly isReady: boolean; readonly isRendering: boolean },
@@ -215,7 +215,7 @@ function factsOf(
   return { phase: isHidden ? "unhealthy" : declared, asDeclared: declared === "converged", healthy };
 }
 
-/** How the set stands to its directory: `starting`, `progressing`, `degraded`, `paused` or `converged`. */
+/** The set's sync phase: `starting`, `progressing`, `degraded`, `paused` or `converged`. */
 function declaredPhase(engine: EngineStatus, hasErrors: boolean, isRendering: boolean): string {
   if (!engine.isSynced) return "starting";
   const isTroubled = engine.failures.size > 0 || engine.blocked.size > 0 || engine.fights.size > 0;
@@ -290,14 +290,14 @@ function restlessReport({ file, minutes }: RestlessFile): ProblemReport {
   return { file, line: 0, message };
 }
 
-/** Why there is no directory to read, and what to do; undefined where there is one. */
+/** Why the directory cannot be read, and what to do; undefined if it can be read. */
 export function describeAbsence({ root, state }: Pick<ManifestSnapshot, "root" | "state">): string | undefined {
   if (state.kind !== "missing") return undefined;
   const isElsewhere = state.error === "ENOENT" || state.error === "ENOTDIR";
   return `${root}: ${state.message}${isElsewhere ? ": name the directory of manifests (DIR, --addon-path, ADDON_PATH)" : ""}`;
 }
 
-/** Everything wrong with the source, and what shows only beside the cluster. */
+/** All problems in the source, including those that appear only against the cluster. */
 export function problemReports(
   snapshot: ManifestSnapshot | undefined,
   engine: Pick<EngineStatus, "remarks" | "unavailable">,
@@ -317,15 +317,15 @@ export function problemReports(
 }
 
 /**
- * The status without when it was written, by which process, and since when things are so: what decides whether it has to
- * be written. Another host that leads is worth a write.
+ * The content that decides whether a status must be written. It omits timestamps and the process id, but keeps the
+ * host, so that a failover is written.
  */
 export function statusContent(report: StatusReport): string {
   const objects = report.objects.map(({ since: _, ...object }) => object);
   return JSON.stringify({ ...report, updated: "", instance: hostOf(report.instance), leader: undefined, objects });
 }
 
-/** The part of {@link statusContent} that is worth a write at once: what else moves (readiness, last changes) may wait. */
+/** The part of {@link statusContent} whose change is written immediately. Readiness and last changes can wait. */
 export function urgentContent(report: StatusReport): string {
   const { lastChange: _, lastDrift: __, reverted: _reverted, summary, leftOut, ...rest } = report;
   const { ready: ___, ...counts } = summary;

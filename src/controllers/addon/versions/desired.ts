@@ -29,7 +29,7 @@ export interface RemovalGuards {
 const NOTHING: DesiredInput = { declared: [], mentioned: [], broken: [], isMissing: false, reduced: new Map() };
 const PROGRESS = { rendering: "soon", progressing: "waiting", failed: "failed" } as const;
 
-/** What the engine enforces. */
+/** Builds the engine's input. */
 export function desiredInput(
   { directory, decisions, moves = new Map() }: Decided,
   objects: Objects,
@@ -48,7 +48,10 @@ export function desiredInput(
   return { ...input, policies, releases, declared };
 }
 
-/** An upgrade changes the input of a chart, and `keelson refresh` its render. */
+/**
+ * Identifies each package's release by its input, which an upgrade changes, and its render, which `keelson refresh`
+ * changes.
+ */
 function releasesOf(decided: Pick<Decided, "directory" | "decisions">): DesiredInput["releases"] {
   return new Map(
     decided.directory.packages.flatMap(({ name, renderId, succeededJobs }) => {
