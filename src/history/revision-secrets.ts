@@ -6,7 +6,7 @@ import type { ChartVersion } from "../render/index.ts";
 import type { RevisionSummary } from "./revision.ts";
 import type { PackRef } from "./revision-index.ts";
 
-/** Served by every API server: no discovery needed. */
+/** Every API server serves Secrets, so no discovery is needed. */
 export const SECRETS: ApiResource = defineResource("v1", "Secret", "secrets");
 
 /**
@@ -21,30 +21,32 @@ export const CHART: v.GenericSchema<ChartVersion> = v.object({
 });
 
 const TYPE = "keelson.dev/revision";
-/** The set's name; "" for the only set. */
+/** The set's name; "" for the default set. */
 const SET_LABEL = "keelson.dev/set";
 /** The revision's number, on the Secret that is its index. */
 const REVISION_LABEL = "keelson.dev/revision";
 /**
- * The label that names a pack on each of its chunks, by what the pack contains. Releases that do not know packages select by the
- * first alone, so they never collect the others.
+ * The label with a pack's name on each of its chunks, by kind of pack. Releases without package support select only the
+ * first label, so they never garbage-collect the other kinds.
  */
 const PACK_LABELS: Readonly<Record<PackKind, string>> = {
   plain: "keelson.dev/pack",
   packaged: "keelson.dev/package-pack",
   render: "keelson.dev/render-pack",
 };
-/** The index of a revision's package objects. It is separate, so that such releases never apply them. */
+/**
+ * The index of a revision's package objects. It is separate, so that releases without package support never apply them.
+ */
 const PACKAGE_INDEX_ANNOTATION = "keelson.dev/package-index";
-/** The summary as JSON: a list of metadata is a history. */
+/** The summary as JSON, so that a metadata-only list of the Secrets returns the whole history. */
 const SUMMARY_ANNOTATION = "keelson.dev/revision";
 
-/** Names of the packs that a revision's objects are in, and its index where that has more than one piece. */
+/** The names of the packs that contain a revision's objects, and of its index if that has more than one chunk. */
 const PACKS_ANNOTATION = "keelson.dev/packs";
-/** Pieces of the index, the first of which is the Secret's own value. */
+/** The index's pack name and number of chunks. The first chunk is this Secret's own value. */
 const INDEX_ANNOTATION = "keelson.dev/index";
 
-/** On what was copied from a namespace where others may write. */
+/** Marks a Secret that was copied from a namespace that other users can write to. */
 const IMPORTED_ANNOTATION = "keelson.dev/imported";
 
 const VALUE = "gzip";
@@ -87,12 +89,12 @@ export function failuresName(set: string): string {
   return prefix("keelson-failures", set);
 }
 
-/** Name of a revision's Secret. A dot cannot be in a set's name, so that no two sets meet. */
+/** The name of a revision's Secret. A set's name cannot contain a dot, so the names of two sets never collide. */
 export function revisionName(set: string, revision: number): string {
   return `${prefix("keelson-revision", set)}.${revision}`;
 }
 
-/** Name of one piece of a pack. */
+/** The name of one chunk of a pack. */
 export function chunkName(set: string, pack: string, chunk: number): string {
   return `${prefix("keelson-objects", set)}.${pack}.${chunk}`;
 }
@@ -101,7 +103,7 @@ function prefix(name: string, set: string): string {
   return set === "" ? name : `${name}-${set}`;
 }
 
-/** What a Secret of ours is made from. */
+/** The fields that all of Keelson's Secrets have. */
 export interface SecretContent {
   readonly name: string;
   readonly namespace: string;
@@ -109,7 +111,7 @@ export interface SecretContent {
   readonly value: Buffer;
 }
 
-/** What a revision's Secret says beside its value. */
+/** The data in the annotations of a revision's Secret. */
 export interface RevisionMarks {
   readonly summary: RevisionSummary;
   readonly index: PackRef;
@@ -119,7 +121,7 @@ export interface RevisionMarks {
   readonly packs: readonly string[];
 }
 
-/** The Secret that is a revision's index. Immutable: what happened does not change. */
+/** Builds the Secret with a revision's index. It is immutable, because a revision never changes. */
 export function revisionSecret(content: SecretContent, { summary, index, packageIndex, packs }: RevisionMarks): string {
   const labels = { [REVISION_LABEL]: String(summary.revision) };
   return secret(content, labels, {
@@ -132,7 +134,7 @@ export function revisionSecret(content: SecretContent, { summary, index, package
   });
 }
 
-/** What {@link revisionSecret} wrote; undefined where somebody has damaged it. */
+/** Reads the annotations that {@link revisionSecret} wrote; undefined if they are damaged. */
 export function marksOf(object: KubeObject): RevisionMarks | undefined {
   const summary = summaryOf(object);
   const {
@@ -151,7 +153,7 @@ function parsePackRef(text = ""): PackRef | undefined {
   return name !== "" && /^[1-9]\d{0,3}$/.test(chunks) ? { name, chunks: Number(chunks) } : undefined;
 }
 
-/** The Secret that holds one piece of a pack. */
+/** Builds the Secret for one chunk of a pack. */
 export function chunkSecret(content: SecretContent, pack: string, kind: PackKind): string {
   return secret(content, { [PACK_LABELS[kind]]: pack }, {});
 }
@@ -171,7 +173,7 @@ function secret(
   });
 }
 
-/** A Secret of ours as it is copied into another namespace. */
+/** Builds the copy of one of Keelson's Secrets for another namespace. */
 export function importedSecret({ metadata, data, type }: KubeObject, namespace: string): string {
   const { name, labels, annotations } = metadata;
   const marked = { ...annotations, [IMPORTED_ANNOTATION]: metadata.namespace ?? "" };
@@ -179,7 +181,7 @@ export function importedSecret({ metadata, data, type }: KubeObject, namespace: 
   return JSON.stringify({ apiVersion: "v1", kind: "Secret", type, immutable: true, metadata: copy, data });
 }
 
-/** The value of a Secret of ours. @throws KeelsonError Unreadable */
+/** The value of one of Keelson's Secrets. @throws KeelsonError Unreadable */
 export function packedValueOf(object: KubeObject): Buffer {
   const value = isJsonObject(object.data) ? object.data[VALUE] : undefined;
   if (typeof value === "string") return Buffer.from(value, "base64");
@@ -189,7 +191,7 @@ export function packedValueOf(object: KubeObject): Buffer {
   );
 }
 
-/** The pack that a Secret is a piece of. */
+/** The name of the pack that this Secret is a chunk of. */
 export function packOf(object: KubeObject, kind: PackKind): string | undefined {
   return object.metadata.labels?.[PACK_LABELS[kind]];
 }

@@ -22,7 +22,7 @@ import { planWarnings } from "./plan-warnings.ts";
 import { removedAddons } from "./removed-addons.ts";
 import type { PlanReport } from "./reports.ts";
 
-/** What the loop would do, to the set or to one add-on. Writes nothing. */
+/** Plans the changes to the set or to one add-on. Writes nothing. */
 export async function planPass(
   ports: PassPorts,
   options: PassOptions & { readonly addon?: string | undefined },

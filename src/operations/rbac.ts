@@ -17,21 +17,21 @@ import { computeRights, declaredNamespaces, prunedKindsOf } from "./rights.ts";
 
 type Finder = Pick<Discovery, "find">;
 
-/** How rights are asked for. */
+/** The arguments of `keelson rbac`. */
 export interface RbacOptions {
   /** Name of roles and bindings; default keelson, with a set keelson-SET. */
   readonly name: string | undefined;
   /** Default: the name. */
   readonly serviceAccount: string | undefined;
-  /** Of the ServiceAccount; default keelson-system. */
+  /** The ServiceAccount's namespace; default keelson-system. */
   readonly namespace: string | undefined;
-  /** Whether the namespaces that the directory declares are printed, too, so that rights can stay within them. */
+  /** Also prints the directory's Namespaces, so that namespaced Roles can be used for them. */
   readonly hasNamespaces: boolean;
-  /** Whether the cluster is asked which kinds it serves; else those of a plain Kubernetes and of the directory's CRDs. */
+  /** Asks the cluster which kinds it serves. Otherwise only built-in kinds and the directory's CRDs are known. */
   readonly isOnline: boolean;
 }
 
-/** The least rights that a daemon with these settings needs for the directory. Writes nothing. */
+/** Computes the least-privilege RBAC that a daemon with these settings needs for the directory. Writes nothing. */
 export async function rbac(settings: Settings, options: RbacOptions, io: OperationIo): Promise<RbacReport> {
   return options.isOnline
     ? withCluster(settings, io, (discovery) => report(settings, options, { io, discovery }))
@@ -117,7 +117,7 @@ function isExposed(address: HttpAddress | undefined): boolean {
   return address !== undefined && !["127.0.0.1", "::1", "localhost"].includes(address.host);
 }
 
-/** What a plain Kubernetes serves, as the embedded API server knows it. */
+/** Provides discovery of the built-in kinds, from the embedded API server. */
 async function withBuiltIn<T>(work: (discovery: Finder) => Promise<T>): Promise<T> {
   const server = await startServer({ controllers: false });
   const client = clientOfServer(server);
@@ -142,7 +142,7 @@ async function withCluster<T>(
   }
 }
 
-/** Kinds that the directory itself defines are known before they are served. */
+/** Adds the kinds of the directory's own CRDs, which are not served yet. */
 function withDefinitions(discovery: Finder, snapshot: ManifestSnapshot): Finder {
   const defined = snapshot.objects
     .filter(({ kind }) => kind === "CustomResourceDefinition")

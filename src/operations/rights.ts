@@ -12,7 +12,7 @@ import {
   parseJson,
 } from "../object/index.ts";
 
-/** One verb on one resource. */
+/** One RBAC permission: a verb on a resource. */
 export interface Right {
   /** "" for the whole cluster. */
   readonly namespace: string;
@@ -20,11 +20,11 @@ export interface Right {
   /** The plural: `configmaps`. */
   readonly resource: string;
   readonly verb: string;
-  /** Objects that it is about; none: all. */
+  /** The resourceNames; empty for all objects. */
   readonly names: readonly string[];
 }
 
-/** What {@link computeRights} works on. */
+/** The input of {@link computeRights}. */
 export interface RightsInput {
   readonly desired: DesiredSet;
   /** Objects of the admission controls. */
@@ -35,7 +35,7 @@ export interface RightsInput {
   readonly releaseNamespaces?: readonly string[];
   /** Served kinds of the prune list. */
   readonly pruned: readonly ApiResource[];
-  /** Name of the set, "" for the only one. */
+  /** The set's name; "" for the default set. */
   readonly set: string;
   /** Whether the set is kept as an ApplySet. */
   readonly isApplySet: boolean;
@@ -50,11 +50,11 @@ export interface RightsInput {
   /** The ConfigMaps and Secrets that charts take values from. */
   readonly valuesFrom?: readonly { readonly kind: string; readonly name: string }[];
   readonly election: "follow" | "lease" | "always";
-  /** Whether HTTP is served to others than this machine: who asks is then looked up by the API server. */
+  /** Whether HTTP is served beyond loopback. Clients are then authenticated and authorized through the API server. */
   readonly isExposed: boolean;
-  /** Namespace of the revisions; undefined where none are kept. */
+  /** The namespace of the revisions; undefined if none are kept. */
   readonly revisionNamespace: string | undefined;
-  /** Namespaces that the set declares are there before it starts, so that they can hold Roles. */
+  /** The set's Namespaces exist before it starts, so they can contain Roles. */
   readonly hasNamespaces: boolean;
   readonly discovery: Pick<Discovery, "find">;
 }
@@ -66,12 +66,12 @@ const RBAC = "rbac.authorization.k8s.io";
 const EVENTS_NAMESPACE = "default";
 
 /**
- * The least rights with which a daemon keeps these objects as declared: reading and watching kinds in the whole cluster
- * (one label-selected watch a kind), writing in the namespaces of the objects alone. A namespace that the set itself
- * declares cannot hold a Role before it exists, so that what is in it is written by a right to the cluster.
+ * The least-privilege permissions that a daemon needs to reconcile these objects: cluster-wide list and watch (one
+ * label-selected watch per kind), and writes only in the objects' namespaces. A Namespace that the set itself declares
+ * cannot contain a Role before it exists, so objects in it need cluster-wide permissions.
  *
- * Sources: the verbs that the engine uses; `escalate` and `bind` of the RBAC API, by name where the request has one; the
- * check of admission policies that their author may read the parameters' kind.
+ * Derived from the verbs that the engine uses, RBAC's `escalate` and `bind` (by name if the request has one), and the
+ * rule that an admission policy's author must be able to read its parameter kind.
  */
 export async function computeRights(input: RightsInput): Promise<readonly Right[]> {
   const { desired, admission } = input;
@@ -94,10 +94,10 @@ export async function computeRights(input: RightsInput): Promise<readonly Right[
     const { resource } = object;
     if (resource === undefined) continue;
     const at = place(object.ref.namespace);
-    // Whatever is of a kind that is not pruned by itself goes once somebody asks for it.
+    // Even an object whose kind is not pruned automatically is deleted after a confirmation.
     const verbs = ["get", "create", "patch", ...(object.mode === "Reconcile" ? ["delete"] : [])];
     rights.push(...rightsTo(resource, at, verbs), ...rightsTo(resource, "", ["list", "watch"]));
-    // Whether Pods of a rollout still need it is looked up before it is deleted.
+    // Before it is deleted, Keelson checks whether the Pods of a rollout still need it.
     if (isMounted(object.ref) && object.mode === "Reconcile")
       rights.push(...ROLLOUT_KINDS.flatMap((looked) => rightsTo(looked, at, ["list"])));
     rights.push(...(await consequentRights(object, at, input.discovery)));
@@ -114,7 +114,7 @@ export async function computeRights(input: RightsInput): Promise<readonly Right[
   return withoutImplied(rights);
 }
 
-/** Dependencies and automatic rollback look for lost nodes, a rollback keeps logs, and a StatefulSet's stuck Pod is deleted. */
+/** Dependencies and automatic rollback read nodes, a rollback reads logs, and a StatefulSet's stuck Pod is deleted. */
 function podRights(
   { rollsBack, hasDependencies, desired, set, revisionNamespace }: RightsInput,
   place: (namespace: string) => string,
@@ -207,7 +207,7 @@ function eventRights(namespace: string): readonly Right[] {
   return rightsTo({ group: "events.k8s.io", resource: "events" }, namespace, ["create", "patch"]);
 }
 
-/** What Keelson needs for itself, whatever is in the directory. */
+/** The permissions that Keelson needs for itself, regardless of the directory. */
 function ownRights({ set, isApplySet, election, isExposed, revisionNamespace }: RightsInput): readonly Right[] {
   const { statusConfigMap, controlConfigMap, nodesConfigMap, applySetConfigMap } = namesOf(set);
   const configMaps = { group: "", resource: "configmaps" };
@@ -216,11 +216,11 @@ function ownRights({ set, isApplySet, election, isExposed, revisionNamespace }: 
   const ofElection = {
     follow: [
       ...rightsTo(leases, KUBE_SYSTEM, ["get", "list", "watch"], ["kube-controller-manager"]),
-      // Which node has the newest set, whether that node is still there, and whether it is the only one.
+      // To find out which node has the newest set, whether that node still exists, and whether it is the only one.
       ...rightsTo(configMaps, at, ["get", "patch"], [nodesConfigMap]),
       ...rightsTo({ group: "", resource: "nodes" }, "", ["get", "list"]),
     ],
-    // A name cannot be asked for at a create.
+    // RBAC cannot restrict `create` by resource name.
     lease: [
       ...rightsTo(leases, KUBE_SYSTEM, ["get", "patch"], [`keelson-addon${set === "" ? "" : `-${set}`}`]),
       ...rightsTo(leases, KUBE_SYSTEM, ["create"]),
@@ -238,7 +238,7 @@ function ownRights({ set, isApplySet, election, isExposed, revisionNamespace }: 
     ...(isApplySet ? rightsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [applySetConfigMap]) : []),
     ...(isApplySet ? rightsTo(configMaps, KUBE_SYSTEM, ["create"]) : []),
     ...rightsTo(configMaps, at, ["create"]),
-    // What an older release kept there is taken over once.
+    // To import an older release's state from kube-system once.
     ...rightsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [statusConfigMap]),
     ...rightsTo(configMaps, KUBE_SYSTEM, ["get"], [controlConfigMap]),
     ...rightsTo(configMaps, at, ["list", "watch"], [statusConfigMap, controlConfigMap]),
@@ -246,14 +246,14 @@ function ownRights({ set, isApplySet, election, isExposed, revisionNamespace }: 
     ...eventRights(at),
     ...rightsTo({ group: "apiextensions.k8s.io", resource: "customresourcedefinitions" }, "", ["list", "watch"]),
     ...rightsTo({ group: "apiregistration.k8s.io", resource: "apiservices" }, "", ["list", "watch"]),
-    // The dashboard's actions are written down for the daemon in the control ConfigMap, by itself.
+    // The daemon itself writes the dashboard's actions to the control ConfigMap.
     ...(isExposed ? rightsTo(configMaps, at, ["patch"], [controlConfigMap]) : []),
     ...(isExposed ? rightsTo({ group: "authentication.k8s.io", resource: "tokenreviews" }, "", ["create"]) : []),
     ...(isExposed ? rightsTo({ group: "authorization.k8s.io", resource: "subjectaccessreviews" }, "", ["create"]) : []),
   ];
 }
 
-/** Rights that the API server asks of whoever writes this very object. */
+/** Further permissions that the API server requires of any client that writes this object. */
 async function consequentRights(
   object: DesiredObject,
   namespace: string,
@@ -274,7 +274,7 @@ async function consequentRights(
   return [];
 }
 
-/** A definition can only drop a version once all of its objects were rewritten in another one. */
+/** A CRD can drop a version only after all its objects were rewritten in another one. */
 function storageRights({ group, name }: DesiredObject["ref"], tree: JsonObject): readonly Right[] {
   const spec = fieldOf(tree, "spec");
   const [of, plural] = [fieldOf(spec, "group"), fieldOf(fieldOf(spec, "names"), "plural")];
@@ -290,7 +290,7 @@ function storageRights({ group, name }: DesiredObject["ref"], tree: JsonObject):
 function rbacRights({ ref, mode, mayRecreate }: DesiredObject, tree: JsonObject, namespace: string): readonly Right[] {
   if (ref.kind === "Role" || ref.kind === "ClusterRole") {
     const resource = ref.kind === "Role" ? "roles" : "clusterroles";
-    // A create by POST has no name in its path that the check could be about.
+    // A create by POST has no name in its path, so `escalate` cannot be restricted by name.
     const names = mode === "Reconcile" && !mayRecreate ? [ref.name] : [];
     return rightsTo({ group: RBAC, resource }, namespace, ["escalate"], names);
   }
@@ -300,7 +300,7 @@ function rbacRights({ ref, mode, mayRecreate }: DesiredObject, tree: JsonObject,
   return rightsTo({ group: RBAC, resource: kind === "Role" ? "roles" : "clusterroles" }, namespace, ["bind"], [name]);
 }
 
-/** Each right once, and none in a namespace, or by name, that is there for all. */
+/** Removes duplicates, and permissions that a cluster-wide or unnamed one already implies. */
 function withoutImplied(rights: readonly Right[]): readonly Right[] {
   const id = ({ namespace, group, resource, verb, names }: Right): string =>
     [namespace, group, resource, verb, ...names].join(" ");
@@ -317,7 +317,7 @@ function withoutImplied(rights: readonly Right[]): readonly Right[] {
   return left.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, right]) => right);
 }
 
-/** The kinds of the directory that its prune list could be cut down to: what it needs no watch for is left out. */
+/** The kinds of the prune list that the directory uses. With only these, no extra watches are needed. */
 export function prunedKindsOf(desired: DesiredSet, pruned: readonly GroupKind[]): readonly string[] {
   const kinds = new Set(pruned.map(groupKindKey));
   const texts = new Set<string>();

@@ -71,7 +71,7 @@ export async function findPreviousRevision(ports: HistoryPorts, text: string): P
   );
 }
 
-/** Encrypting values marks their fields in the objects. That makes a revision, but no version. */
+/** Encrypting values marks their fields in the objects. That creates a revision, but is not a new version. */
 async function isOnlyMasked(ports: HistoryPorts, before?: AddonInRevision, after?: AddonInRevision): Promise<boolean> {
   if (before === undefined || after?.change?.added !== 0 || after.change.removed.length > 0) return false;
   const [first, second] = await Promise.all(
@@ -96,7 +96,7 @@ async function hasNewerVersion(
   addon: string,
   { newest, changedIn }: { readonly newest: number | undefined; readonly changedIn: number },
 ): Promise<boolean> {
-  // In the order in which an upgrade passes through them.
+  // Checks the stages in the order in which an upgrade passes through them, so that one in progress is not missed.
   if ((await unappliedOfAddon(ports, addon, changedIn)).pending !== undefined) return true;
   const status = await readOwn(ports.client, namesOf(ports.set).statusConfigMap, ports.signal).catch(
     (error: unknown) => {

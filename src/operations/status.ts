@@ -23,12 +23,12 @@ import type { StoredStatus } from "./stored-status.ts";
 import { findStatus, parseStatus } from "./stored-status.ts";
 import { explainUnready } from "./why-unready.ts";
 
-/** A status that was written just now needs no further proof of life. */
+/** A status that is newer than this shows that its daemon is running. */
 const FRESH_MS = 2_000;
-/** A Lease of ours is renewed every two seconds. */
+/** Keelson renews its own Lease every two seconds. */
 const RENEWED_WITHIN_MS = 5_000;
 
-/** The daemon's own record in the cluster, and whether the daemon still runs. */
+/** The status that the daemon stored in the cluster, and whether the daemon is still running. */
 export async function status(settings: Settings, io: OperationIo, addon?: string): Promise<StatusView> {
   return withClient(settings, io, async (client, clusterName) => {
     const stored = await findStatus({ client, set: settings.set, signal: io.signal });
@@ -41,7 +41,7 @@ export async function status(settings: Settings, io: OperationIo, addon?: string
   });
 }
 
-/** A record with the reasons why Pods do not start. */
+/** Adds the reasons why Pods do not start to a status. */
 export function explainStatus(settings: Settings, report: StatusReport, io: OperationIo): Promise<StatusReport> {
   return withClient(settings, io, (client) => explain(client, report, io.signal));
 }
@@ -50,7 +50,7 @@ async function explain(client: KubeClient, report: StatusReport, signal: AbortSi
   return explainUnready(client, await withKeptFailures(client, report, signal), signal);
 }
 
-/** The stored status alone. Throws `NotFound` if there is none. */
+/** Only the stored status. Throws `NotFound` if there is none. */
 export async function readStatus(
   client: KubeClient,
   { set }: Settings,
@@ -66,8 +66,8 @@ function required({ names, report }: StoredStatus): StatusReport {
 }
 
 /**
- * Calls `onStatus` with the record, now and after each change, until `isEnough` says so or `io.signal` fires. A record
- * that is not there is undefined. Answers whether it was enough.
+ * Calls `onStatus` with the status (undefined if there is none), now and after each change, until it returns true or
+ * `io.signal` aborts. Resolves to whether it returned true.
  */
 export async function watchStatus(
   settings: Settings,
@@ -78,7 +78,7 @@ export async function watchStatus(
   return withClient(settings, io, async (client) => {
     const end = new AbortController();
     const signal = AbortSignal.any([io.signal, end.signal]);
-    // This fails at once without permission or a server; a watch would retry for ever.
+    // Read first, which fails immediately without permission or a server. A watch would retry forever.
     const found = await findStatus({ client, set: settings.set, signal });
     const current = namesOf(settings.set);
     let failure: unknown;
@@ -138,7 +138,7 @@ async function daemonReport(client: KubeClient, { names, report, signal }: Asked
     : { state: "stopped", message: `no daemon responds: this is the last status from ${instance} and may be outdated` };
 }
 
-/** Times of two machines are not compared: a Lease that is renewed before our eyes is held. */
+/** Waits to see a renewal instead of comparing timestamps, because the clocks of two machines may differ. */
 async function leaseReport(
   client: KubeClient,
   of: { readonly name: string; readonly instance: string; readonly clock: Clock; readonly signal: AbortSignal },
