@@ -24,18 +24,9 @@ const WORDS = [
 
 /** Files that are not rewritten yet. */
 const NOT_YET = [
-  "src/controllers/addon/health/stuck-pods.ts",
-  "src/controllers/addon/loop.ts",
   "src/controllers/addon/parts.ts",
-  "src/controllers/addon/state/saved-state.ts",
   "src/controllers/addon/status/status-reports.ts",
-  "src/controllers/addon/status/status.ts",
-  "src/history/revision-secrets.ts",
-  "src/operations/rbac.ts",
   "src/operations/reports.ts",
-  "src/operations/rights.ts",
-  "src/operations/status.ts",
-  "src/readiness/why-unready.ts",
 ];
 
 /** Git's own files, and what .gitignore lists. */

@@ -38,7 +38,7 @@ function rowsOf({ out }: Ran): readonly string[] {
 const RBAC = "rbac.authorization.k8s.io/v1";
 const TABLE = ["-o", "table", "--prune-list", "core/v1/ConfigMap"];
 
-it("prints Kubernetes objects that kubectl takes, as YAML or as one List", async () => {
+it("prints Kubernetes objects that kubectl accepts, as YAML or as one List", async () => {
   const declared = [{ apiVersion: "v1", kind: "ConfigMap", namespace: "a" }];
 
   const yaml = await rbacOf(declared, "--name", "adder", "--service-account-namespace", "ops");
@@ -54,7 +54,7 @@ it("prints Kubernetes objects that kubectl takes, as YAML or as one List", async
   expect(items.at(-1).roleRef.name).toBe("keelson");
 });
 
-it("gives writes in the objects' namespaces only, and delete only for what may leave", async () => {
+it("grants writes only in the objects' namespaces, and delete only for prunable kinds", async () => {
   const rows = rowsOf(
     await rbacOf(
       [
@@ -99,7 +99,7 @@ it.each([
   expect(rows.filter((row) => /^\S+ (?:pods|controllerrevisions)/.test(row))).toEqual(expected);
 });
 
-it("gives escalate and bind by name, and escalate on all roles only where the request has no name", async () => {
+it("grants escalate and bind by name, and escalate on all roles only if the request has no name", async () => {
   const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" };
   const reconciled = rowsOf(
     await rbacOf(
@@ -142,7 +142,7 @@ it("lets an admission policy's author read its parameters, whose kind the direct
   expect(rows).toContain("* customresourcedefinitions/status.apiextensions.k8s.io patch one");
 });
 
-it("adds reviews of who asks where HTTP is served beyond this machine, and the Lease of its own where it holds one", async () => {
+it("adds token and access reviews if HTTP is served beyond loopback, and the Lease if it uses its own", async () => {
   const declared = [{ apiVersion: "v1", kind: "Secret", namespace: "a" }];
 
   const plain = rowsOf(await rbacOf(declared, ...TABLE));
@@ -161,7 +161,7 @@ it("adds reviews of who asks where HTTP is served beyond this machine, and the L
   expect(plain.join("\n")).not.toContain("applyset");
 });
 
-it("covers the rest, and exits 1, where a kind is unknown or a file is broken", async () => {
+it("covers the rest and exits with 1 if a kind is unknown or a file is invalid", async () => {
   const { code, err, out } = await rbacOf(
     [{ apiVersion: "v1", kind: "Secret", namespace: "a" }, { apiVersion: "example.dev/v1", kind: "Odd" }, "a: ["],
     ...TABLE,
@@ -180,7 +180,7 @@ it("says how to do without watches that only prune needs", async () => {
   expect(err).toContain('KUBECTL_PRUNE_WHITELIST_OVERRIDE="core/v1/ConfigMap"');
 });
 
-it("refuses a directory that is not there", async () => {
+it("rejects a missing directory", async () => {
   const { code, err } = await runCli(["rbac", "/no/such"], { operations: { rbac: operations.rbac } });
 
   expect(code).toBe(3);
