@@ -233,7 +233,9 @@ export class RevisionRecorder {
     if (hidden === undefined) return;
     const keys = [...hidden].sort().join(" ");
     if (keys === before && !this.#hasBeenApplied()) return;
-    const objects = await this.#withHidden(desired, hidden, signal);
+    // A lagging node applies a revision, which already has the objects that were hidden.
+    const isLagging = decided.decisions.of().stage === "lagging";
+    const objects = isLagging ? objectsOf(desired) : await this.#withHidden(desired, hidden, signal);
     if (objects !== undefined) await this.#store(desired, { objects, decided, isFirst: before === undefined }, signal);
     const revision = objects && this.newest;
     this.#settled = { desired, hidden: keys, revision };
