@@ -57,4 +57,6 @@ export interface RemovalPolicies {
   /** `undefined` stands for an object whose add-on is not known. Asked at each judgement, so a hold or wait can end by itself. */
   of(addon: string | undefined): RemovalPolicy;
   readonly pending: readonly PendingVersion[];
+  /** The source is not followed at the moment, so `pending` is empty whatever waits in it. */
+  readonly isSuspended?: boolean;
 }

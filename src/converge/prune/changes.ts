@@ -38,6 +38,8 @@ export class Changes {
   #begun: ChangesState | undefined;
   #earlier: ReadonlyMap<string, Earlier> = new Map();
   #byAddon: ReadonlyMap<string | undefined, readonly number[]> = new Map();
+  /** By key: the changes that removed an object which a rollback has brought back. They still count after the resume. */
+  #restored: Map<string, readonly number[]> = new Map();
 
   constructor(inventory: Inventory) {
     this.#inventory = inventory;
@@ -50,6 +52,7 @@ export class Changes {
     for (const [change, keys] of removed.toSorted(([a], [b]) => b - a))
       for (const key of keys) byKey.set(key, [...(byKey.get(key) ?? []), change]);
     this.#inventory.setChanges(byKey);
+    this.#restored = byKey;
     const removing = removed.map(([change]) => change);
     const [earlier, byAddon] = [new Map<string, Earlier>(), new Map<string | undefined, readonly number[]>()];
     for (const [at, [key, digest, change]] of unapplied.entries()) {
@@ -64,14 +67,29 @@ export class Changes {
   }
 
   /** The changes of an object that is removed now. A package drops objects only once its earlier changes are applied. */
-  ofRemoval(ofPackage?: string): readonly number[] {
-    return [this.#current, ...(this.#earlier.get(packageKey(ofPackage ?? ""))?.joined ?? [])];
+  ofRemoval(ofPackage?: string, key = ""): readonly number[] {
+    const earlier = this.#earlier.get(packageKey(ofPackage ?? ""))?.joined ?? [];
+    return union([this.#current, ...earlier], this.#restored.get(key) ?? []);
+  }
+
+  /** The objects that a rollback has brought back. */
+  get restored(): readonly string[] {
+    return [...this.#restored.keys()];
+  }
+
+  /** Takes a new desired set, which `advance` gives to the inventory. `isRestored`: the set has the object from a revision. */
+  follow(removed: readonly string[], isRestored: (key: string) => boolean, advance: () => void): void {
+    const restored = [...removed, ...this.restored]
+      .filter(isRestored)
+      .map((key) => [key, this.thatRemoved(key)] as const);
+    advance();
+    this.#restored = new Map(restored);
   }
 
   /** The changes that removed an object, newest first. */
   thatRemoved(key: string): readonly number[] {
     const { changes } = this.#inventory.of(key);
-    return changes.length > 0 ? changes : [this.#current];
+    return changes.length > 0 ? changes : (this.#restored.get(key) ?? [this.#current]);
   }
 
   /** The change that brought this version. */
@@ -100,7 +118,7 @@ export class Changes {
   state(removed: readonly string[], unapplied: readonly Version[], isOpen = false): ChangesState | undefined {
     if (removed.length + unapplied.length === 0) return undefined;
     const groups = new Map<number, string[]>();
-    for (const key of removed.toSorted())
+    for (const key of [...new Set([...removed, ...(unapplied.length > 0 ? this.restored : [])])].sort())
       for (const change of this.thatRemoved(key))
         if (groups.get(change)?.push(key) === undefined) groups.set(change, [key]);
     if (isOpen && groups.has(this.#current)) return this.#begun;

@@ -105,14 +105,18 @@ export class Inventory {
   }
 
   /** Takes a new snapshot. `now` is monotonic; `changesOf` gives the changes for what a package, or a plain file, drops now. */
-  advance(desired: DesiredSet, now: number, changesOf: (of?: string) => readonly number[] = () => []): void {
+  advance(
+    desired: DesiredSet,
+    now: number,
+    changesOf: (of: string | undefined, key: string) => readonly number[] = () => [],
+  ): void {
     const previous = this.#desired;
     if (previous === undefined) this.#startedMs = now;
     for (const [key, { origin, manifest }] of previous?.objects ?? []) {
       const known = this.#entries.get(key);
       if (desired.objects.has(key) || known?.sinceMs !== undefined) continue;
       const since = { sinceMs: now, sinceEmpty: false, isLeftOver: false, knownBroken: this.#broken };
-      this.#update(key, { files: [origin.file], ...known, ...since, changes: changesOf(manifest.package?.name) });
+      this.#update(key, { files: [origin.file], ...known, ...since, changes: changesOf(manifest.package?.name, key) });
     }
     for (const key of this.#entries.keys()) if (desired.objects.has(key)) this.#entries.delete(key);
     if (desired.isEmpty) {

@@ -1,3 +1,4 @@
+import { addonOf } from "../../manifest/index.ts";
 import { parseRefKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { EngineState } from "../engine-types.ts";
@@ -5,9 +6,12 @@ import type { Kept, Removal } from "../step.ts";
 import { Confirmations } from "./confirmations.ts";
 import type { Finding } from "./finding.ts";
 import { isPrunable, leavingIn, type Situation, unappliedIn } from "./situation.ts";
+import type { Unapplied } from "./unapplied.ts";
 
 /** The part of the engine's state that is about removed objects. */
 export type PruneState = Pick<EngineState, "missing" | "confirmed" | "confirmedFindings" | "passedOver" | "changes">;
+
+type Pending = Pick<Unapplied, "key" | "digest" | "addon" | "state">;
 
 /** How much of the cluster is known when the state is stored. */
 export interface Knowledge {
@@ -23,6 +27,8 @@ export class PruneMemory {
   readonly #situation: Situation;
   /** See `RemovalEvidence.changeBegan`; undefined before the first set. */
   #changeBegan: number | undefined;
+  /** What was not applied when this process stopped following the source. */
+  #suspended: readonly Pending[] = [];
 
   constructor(situation: Situation, state: EngineState | undefined, isFirstLook: boolean) {
     const { inventory, changes, prune } = situation;
@@ -39,14 +45,18 @@ export class PruneMemory {
     // An object that is desired again loses its confirmation: a later removal is evaluated again.
     for (const row of this.confirmations.size > 0 ? objects.all : [])
       if (row.desired !== undefined && row.live !== undefined) this.confirmations.delete(row.live.uid);
-    if (this.#changeBegan !== undefined && this.#changeBegan !== source?.changeBegan) {
-      const removed = [...objects.candidates].map(({ key }) => key);
-      changes.begin(changes.state(removed, unappliedIn(this.#situation)));
-    }
+    const removed = [...objects.candidates].map(({ key }) => key);
+    if (this.#changeBegan !== undefined && this.#changeBegan !== source?.changeBegan)
+      changes.begin(changes.state(removed, this.#unapplied()));
     this.#changeBegan = source?.changeBegan;
+    this.#suspended = desired.policies?.isSuspended === true ? this.#unapplied() : [];
     // A source knows better what its errors hide, and stores it in less room.
     const said = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
-    inventory.advance(said, clock.monotonic(), (of) => changes.ofRemoval(of));
+    changes.follow(
+      removed,
+      (key) => isFromRevision(desired, key),
+      () => inventory.advance(said, clock.monotonic(), (of, key) => changes.ofRemoval(of, key)),
+    );
   }
 
   /** Notes what a judgement has established. Only the leader's findings are a promise to the user. */
@@ -60,6 +70,7 @@ export class PruneMemory {
   /** Takes what another leader has stored meanwhile: its holds stay. */
   remember({ missing, changes, passedOver }: EngineState): void {
     this.#situation.changes.begin(changes);
+    this.#suspended = [];
     this.#situation.inventory.merge(missing);
     this.#situation.inventory.requireConfirmation(passedOver);
   }
@@ -71,7 +82,7 @@ export class PruneMemory {
     inventory.see(candidates);
     const ours = candidates.filter((live) => live.isProven || live.hasLastApplied || live.isRestored);
     const keys = [...[...ours, ...leavingIn(objects)].map(({ key }) => key), ...inventory.keys().filter(isUnavailable)];
-    const unapplied = unappliedIn(this.#situation);
+    const unapplied = this.#unapplied();
     if (isComplete) inventory.retain(new Set(keys));
     const missing = inventory.state(keys, isComplete);
     const removed = missing.missing.map(({ key }) => key);
@@ -90,6 +101,24 @@ export class PruneMemory {
       ...(changes && { changes }),
     };
   }
+
+  /** A leader that lags, or whose set is pinned, completes no change of the source: what was not applied before stays so. */
+  #unapplied(): readonly Pending[] {
+    const { objects, changes } = this.#situation;
+    const found = unappliedIn(this.#situation);
+    if (objects.desired.policies?.isSuspended !== true) return found;
+    const earlier = [...changes.earlier].map(
+      ([key, { digest, addon }]): Pending => ({ key, digest, addon, state: "failed" }),
+    );
+    return [...new Map([...found, ...earlier, ...this.#suspended].map((each) => [each.key, each])).values()];
+  }
+}
+
+function isFromRevision({ objects, policies }: DesiredSet, key: string): boolean {
+  const manifest = objects.get(key)?.manifest;
+  if (manifest === undefined || policies === undefined) return false;
+  const { isReviewed, keepsData } = policies.of(addonOf(manifest));
+  return policies.isSuspended === true || isReviewed === true || keepsData === true;
 }
 
 /** The previous release does not read `needsConfirmation`, and would delete an object that nothing else holds. */

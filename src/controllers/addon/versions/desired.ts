@@ -99,6 +99,7 @@ function policiesOf(packages: readonly PackageView[], decisions: Decisions, guar
   });
   return {
     of: (addon) => (addon === undefined ? ofAny() : of(addon)),
+    isSuspended: !isFollowing,
     pending: isFollowing ? packages.flatMap((view) => pendingOf(view, decisions.of(view.name))) : [],
   };
 }
