@@ -1,0 +1,20 @@
+{{- with .Values.hook }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $.Release.Name }}-hook
+  annotations:
+    helm.sh/hook: pre-upgrade
+spec:
+  backoffLimit: 1
+  template:
+    spec:
+      nodeName: node-1
+      # The Job controller deletes such a Pod when the Job fails.
+      restartPolicy: OnFailure
+      containers:
+        - name: hook
+          image: registry.example/busybox:{{ $.Values.tag }}
+          imagePullPolicy: Never
+          args: [sh, -c, {{ . | quote }}]
+{{- end }}
