@@ -52,6 +52,11 @@ export class Cluster {
     await this.sh("plane", `ip link set ${node} ${isConnected ? "up" : "down"}`);
   }
 
+  /** Kills a node, or etcd and the API server (`plane`), and resolves when it runs again with its data. */
+  async restart(machine: string): Promise<void> {
+    await promisify(execFile)(join(TOOLS, "restart"), [this.#folder, machine]);
+  }
+
   async stop(): Promise<void> {
     const ended = new Promise((resolve) => this.#process.once("exit", resolve));
     this.#process.stdin?.end();

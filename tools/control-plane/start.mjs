@@ -7,6 +7,7 @@ const help = `Usage: tools/control-plane/start [flags]
 
 Starts etcd, kube-apiserver and kube-controller-manager on free loopback ports. When they serve it prints one line,
 KUBECONFIG=<path>, to standard output, and runs until SIGINT, SIGTERM or SIGHUP; then everything is gone.
+SIGUSR2 kills etcd and kube-apiserver, starts them again with their data, and prints RESTARTED.
 
   --audit-log                 write every request to an audit log; its path is printed to standard error
   --no-controller-manager     leave kube-controller-manager out
@@ -47,6 +48,13 @@ try {
   const plane = await starting;
   process.stderr.write(`kube-apiserver serves on ${plane.serverUrl}, logs are in test-logs/${suite}; ctrl-C ends it\n`);
   if (values["audit-log"]) process.stderr.write(`requests are written to test-logs/${suite}/audit.log\n`);
+  process.on("SIGUSR2", async () => {
+    await plane.stopApiServer();
+    await plane.stopEtcd();
+    await plane.startEtcd();
+    await plane.startApiServer();
+    process.stdout.write("RESTARTED\n");
+  });
   process.stdout.write(`KUBECONFIG=${plane.kubeconfigPath}\n`);
   await stopRequested;
   await plane.stop();
