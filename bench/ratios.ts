@@ -45,16 +45,19 @@ function figureOf(ratio: Ratio): Figure {
 function verdictOf(ratio: Ratio): string {
   const { own, other, limit } = ratio;
   const isMet = ratioOf(ratio) <= limit;
+  const verdict = isMet ? "met" : "**missed**";
+  if (own.length === 1) return `${verdict} in one run`;
   const isClear = isMet
     ? Math.max(...own) <= limit * Math.min(...other)
     : Math.min(...own) > limit * Math.max(...other);
-  return `${isMet ? "met" : "**missed**"}${isClear ? "" : " by the medians only"}`;
+  return isClear ? verdict : `${verdict} by the medians only`;
 }
 
 /** Whether the ranges of the two series overlap, and are more than one value. */
 function isNoise({ own, other }: Ratio): boolean {
-  const overlap = Math.min(...own) <= Math.max(...other) && Math.min(...other) <= Math.max(...own);
-  return overlap && new Set([...own, ...other]).size > 1;
+  const gap = Math.max(Math.min(...own) - Math.max(...other), Math.min(...other) - Math.max(...own));
+  // Equal CPU times differ in their last bits.
+  return gap < 1e-6 && new Set([...own, ...other]).size > 1;
 }
 
 function ratioOf({ own, other }: Ratio): number {
