@@ -35,10 +35,11 @@ export function reportRatios(ratios: readonly Ratio[]): Pick<Section, "figures" 
 function figureOf(ratio: Ratio): Figure {
   const { name, unit, own, peer, other, limit } = ratio;
   const text = (values: readonly number[]): string => `${median(values).toFixed(digitsOf(ratio))} ${unit}`;
-  // Only the second form counts as a win or a loss.
-  const measured = isNoise(ratio)
-    ? `${text(own)} against ${text(other)}, within the noise`
-    : `${text(own)}; ${peer} ${text(other)}`;
+  const isUnsure = own.length === 1 && (unit === "s" || unit === "ms" || Math.abs(ratioOf(ratio) - 1) < 0.05);
+  const caveat = isNoise(ratio) ? "within the noise" : isUnsure ? "in one run" : undefined;
+  // Only the first form counts as a win or a loss.
+  const measured =
+    caveat === undefined ? `${text(own)}; ${peer} ${text(other)}` : `${text(own)} against ${text(other)}, ${caveat}`;
   return { name, bar: `${barOf(ratio)} times ${peer}`, measured, isMet: ratioOf(ratio) <= limit, isMinor: true };
 }
 
