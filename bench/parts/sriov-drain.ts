@@ -6,7 +6,7 @@ import { Reflector } from "../../src/kube/index.ts";
 import type { AuditedRequest } from "../../test/control-plane/audit-log.ts";
 import { type ControlPlane, startControlPlane } from "../../test/control-plane/control-plane.ts";
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
-import { Admin, clientOf } from "../../test/integration/addon-bed/admin.ts";
+import { Admin, clientOf } from "../../test/integration/addon-fixture/admin.ts";
 import { DrainedNode } from "../../test/integration/sriov-bed/drained-node.ts";
 import type { Settings } from "../options.ts";
 import { cpuSecondsOf, peakMegabytesOf } from "../process-tree.ts";

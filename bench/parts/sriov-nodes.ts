@@ -3,7 +3,7 @@
 import type { ChildProcess } from "node:child_process";
 import { type ControlPlane, startControlPlane } from "../../test/control-plane/control-plane.ts";
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
-import { Admin } from "../../test/integration/addon-bed/admin.ts";
+import { Admin } from "../../test/integration/addon-fixture/admin.ts";
 import type { Settings } from "../options.ts";
 import { cpuSecondsOf, residentMegabytesOf } from "../process-tree.ts";
 import { atMost, type Section } from "../results.ts";

@@ -8,7 +8,7 @@ import type { AuditedRequest } from "../../test/control-plane/audit-log.ts";
 import { repositoryRoot } from "../../test/control-plane/binaries.ts";
 import { startControlPlane } from "../../test/control-plane/control-plane.ts";
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
-import { Admin, type Live } from "../../test/integration/addon-bed/admin.ts";
+import { Admin, type Live } from "../../test/integration/addon-fixture/admin.ts";
 import { conditionOf, isInSync } from "../../test/integration/sriov-bed/operator.ts";
 import { collection, DEFAULT_OPERANDS, pathTo } from "../../test/integration/sriov-bed/paths.ts";
 import { BenchError } from "../errors.ts";

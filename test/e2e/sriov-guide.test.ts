@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { operands } from "../../src/controllers/sriov/config/samples.case.ts";
 import { TemplateFolder } from "../../src/source/index.ts";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { Admin, type Live } from "../integration/addon-bed/index.ts";
+import { Admin, type Live } from "../integration/addon-fixture/index.ts";
 import {
   CERTIFICATE,
   collection,

@@ -5,7 +5,7 @@ import { systemClock } from "../../src/async/index.ts";
 import { simulateNodes } from "../../src/controllers/sriov/simulation/index.ts";
 import { silentLogger } from "../../src/log/index.ts";
 import { describeWithControlPlane, eventually, repositoryRoot } from "../control-plane/index.ts";
-import { Admin, clientOf } from "../integration/addon-bed/index.ts";
+import { Admin, clientOf } from "../integration/addon-fixture/index.ts";
 import {
   BOTH_WEBHOOKS,
   collection,

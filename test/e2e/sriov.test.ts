@@ -10,7 +10,7 @@ import {
   eventually,
   repositoryRoot,
 } from "../control-plane/index.ts";
-import { Admin } from "../integration/addon-bed/index.ts";
+import { Admin } from "../integration/addon-fixture/index.ts";
 import {
   BOTH_WEBHOOKS,
   collection,

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { Admin } from "../integration/addon-bed/index.ts";
+import { Admin } from "../integration/addon-fixture/index.ts";
 import { installNodeCrds } from "../integration/sriov-nodes/cluster.ts";
 import { addon } from "./controllers/addon.ts";
 import { controllerCases } from "./controllers/cases.ts";

@@ -24,7 +24,7 @@ import {
   reconciled,
   service,
   startDaemon,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const WRITES = ["create", "update", "patch", "delete"];
 

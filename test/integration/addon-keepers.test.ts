@@ -11,7 +11,7 @@ import {
   pathOf,
   reconciled,
   startDaemon,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const CONTROLLER_MANAGER = "kube-system/kube-controller-manager";
 const OWN = "kube-system/keelson-addon";

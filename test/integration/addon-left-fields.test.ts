@@ -10,7 +10,7 @@ import {
   pathOf,
   reconciled,
   startDaemon,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 type Spec = Readonly<Record<string, unknown>>;
 

@@ -32,7 +32,7 @@ import {
   service,
   skipWhereEmbedded,
   startDaemon,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const WRITES = ["create", "update", "patch", "delete"];
 /** Older than every settle time, so that the files count as stable at once. */

@@ -22,7 +22,7 @@ import {
   skipWhereEmbedded,
   startEngine,
   type TestEngine,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 // The prune rules that need a cluster. A unit test covers their order.
 

@@ -17,7 +17,7 @@ import {
   pathOf,
   reconciled,
   startDaemon,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 type Daemon = Awaited<ReturnType<typeof startDaemon>>;
 

@@ -16,7 +16,7 @@ import {
   service,
   startEngine,
   type TestEngine,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const RECREATE = { "keelson.dev/recreate": "allowed" };
 const PROBE = { httpGet: { path: "/", port: 80 } };

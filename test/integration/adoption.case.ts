@@ -18,7 +18,7 @@ import {
   pathOf,
   reconciled,
   startEngine,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const oldRelease = (name: string): KubeObject =>
   deployment(

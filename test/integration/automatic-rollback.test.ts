@@ -2,11 +2,19 @@ import { setTimeout as pause } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
 import { folderOf, writeFiles } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import type { Daemon } from "./addon-bed/daemon.ts";
-import { configMap, crd, file, HandElector, namespace, pathOf, startDaemon } from "./addon-bed/index.ts";
-import { workloadOf } from "./addon-bed/scripted-pods.ts";
-import { workload } from "./addon-bed/simulated-node.ts";
-import { addonDescriptor, limited, PATIENT, plain, RolloutCluster, valued, waitingFor } from "./addon-bed/upgrades.ts";
+import type { Daemon } from "./addon-fixture/daemon.ts";
+import { configMap, crd, file, HandElector, namespace, pathOf, startDaemon } from "./addon-fixture/index.ts";
+import { workloadOf } from "./addon-fixture/scripted-pods.ts";
+import { workload } from "./addon-fixture/simulated-node.ts";
+import {
+  addonDescriptor,
+  limited,
+  PATIENT,
+  plain,
+  RolloutCluster,
+  valued,
+  waitingFor,
+} from "./addon-fixture/upgrades.ts";
 
 const LIMIT_MS = 3_000;
 const COMMON = { revisions: { namespace: "keelson-system", limit: 1 }, prune: { settleMs: 200, allKinds: true } };

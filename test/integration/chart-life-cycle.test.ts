@@ -3,10 +3,10 @@ import * as operations from "../../src/cli/operations.ts";
 import { runCli } from "../../src/cli/test-host.case.ts";
 import { chartOf, configMap, descriptor, folderOf, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { eventually } from "../control-plane/index.ts";
-import type { Live } from "./addon-bed/admin.ts";
-import type { Daemon } from "./addon-bed/daemon.ts";
-import { describeWithApiServer } from "./addon-bed/embedded-plane.ts";
-import { Admin, crd, file, object, reconciled, startDaemon } from "./addon-bed/index.ts";
+import type { Live } from "./addon-fixture/admin.ts";
+import type { Daemon } from "./addon-fixture/daemon.ts";
+import { describeWithApiServer } from "./addon-fixture/embedded-plane.ts";
+import { Admin, crd, file, object, reconciled, startDaemon } from "./addon-fixture/index.ts";
 
 const revisions = { namespace: "keelson-system", limit: 20 };
 const WITHOUT_HELM = { ...PROGRAMS, helm: "no-such-program" };

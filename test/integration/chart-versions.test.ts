@@ -11,7 +11,7 @@ import {
   writeFiles,
 } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { Admin, file, object, reconciled } from "./addon-bed/index.ts";
+import { Admin, file, object, reconciled } from "./addon-fixture/index.ts";
 
 const SYSTEM = "/api/v1/namespaces/keelson-system";
 const CHART = `${configMap("a", "{{ .Values.v }}")}${configMap("password", "{{ randAlphaNum 16 }}")}---

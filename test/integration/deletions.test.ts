@@ -11,7 +11,7 @@ import {
   reconciled,
   startDaemon,
   startEngine,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 // When Keelson recreates an object that another client deletes, and what it reports.
 

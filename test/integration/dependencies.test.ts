@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { chartOf, folderOf, LACKS_PROGRAMS, writeFiles } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import type { Daemon } from "./addon-bed/daemon.ts";
-import { annotated, configMap, crd, file, HandElector, object, pathOf, startDaemon } from "./addon-bed/index.ts";
-import { workload } from "./addon-bed/simulated-node.ts";
-import { addonDescriptor, plain, RolloutCluster, valued, waitingFor } from "./addon-bed/upgrades.ts";
+import type { Daemon } from "./addon-fixture/daemon.ts";
+import { annotated, configMap, crd, file, HandElector, object, pathOf, startDaemon } from "./addon-fixture/index.ts";
+import { workload } from "./addon-fixture/simulated-node.ts";
+import { addonDescriptor, plain, RolloutCluster, valued, waitingFor } from "./addon-fixture/upgrades.ts";
 
 const revisions = { namespace: "keelson-system", limit: 20 };
 const prune = { settleMs: 500 };

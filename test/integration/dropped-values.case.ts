@@ -11,7 +11,7 @@ import { loadText } from "../../src/manifest/index.ts";
 import { equalJson, type KubeObject } from "../../src/object/index.ts";
 import { createLoopbackCertificate } from "../control-plane/certificate.ts";
 import { eventually } from "../control-plane/index.ts";
-import { type Admin, clientOf, crd, file, kindOf, object, type Plane, pathOf } from "./addon-bed/index.ts";
+import { type Admin, clientOf, crd, file, kindOf, object, type Plane, pathOf } from "./addon-fixture/index.ts";
 
 const INT = { type: "integer" };
 const FREE = { type: "object", "x-kubernetes-preserve-unknown-fields": true };

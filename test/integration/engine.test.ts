@@ -18,7 +18,7 @@ import {
   restrictedUser,
   service,
   startEngine,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const WRITES = ["create", "update", "patch", "delete", "deletecollection"];
 

@@ -5,7 +5,7 @@ import * as operations from "../../src/cli/operations.ts";
 import { runCli } from "../../src/cli/test-host.case.ts";
 import { descriptor, folderOf, writeFiles } from "../../src/render/packages.case.ts";
 import { eventually } from "../control-plane/index.ts";
-import type { Daemon } from "./addon-bed/daemon.ts";
+import type { Daemon } from "./addon-fixture/daemon.ts";
 import {
   Admin,
   configMap,
@@ -15,7 +15,7 @@ import {
   HandElector,
   reconciled,
   startDaemon,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
 const SLOW = { timeoutMs: 60_000 };

@@ -11,7 +11,7 @@ import {
   pathOf,
   reconciled,
   startDaemon,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 describeWithApiServer("the state that an older release kept in kube-system", (plane) => {
   let admin: Admin;

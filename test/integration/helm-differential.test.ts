@@ -4,8 +4,8 @@ import { eventually } from "../control-plane/index.ts";
 import { IS_NIGHTLY } from "../nightly.ts";
 import { Random } from "../random.ts";
 import { TEST_SEED } from "../seed.ts";
-import { clientOf } from "./addon-bed/admin.ts";
-import { describeWithApiServer } from "./addon-bed/embedded-plane.ts";
+import { clientOf } from "./addon-fixture/admin.ts";
+import { describeWithApiServer } from "./addon-fixture/embedded-plane.ts";
 import { scenarioOf, type Values } from "./helm-differential/generate.ts";
 import { Release } from "./helm-differential/release.ts";
 

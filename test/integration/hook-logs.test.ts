@@ -4,10 +4,10 @@ import { runCli } from "../../src/cli/test-host.case.ts";
 import { type Failure, FailureStore } from "../../src/history/index.ts";
 import { chartOf, folderOf, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import { Admin, clientOf } from "./addon-bed/admin.ts";
-import { startDaemon } from "./addon-bed/index.ts";
-import { restrictedUser } from "./addon-bed/restricted-user.ts";
-import { addonDescriptor, PATIENT, runKeelson } from "./addon-bed/upgrades.ts";
+import { Admin, clientOf } from "./addon-fixture/admin.ts";
+import { startDaemon } from "./addon-fixture/index.ts";
+import { restrictedUser } from "./addon-fixture/restricted-user.ts";
+import { addonDescriptor, PATIENT, runKeelson } from "./addon-fixture/upgrades.ts";
 
 const PODS = "/api/v1/namespaces/default/pods";
 const HOOK = `apiVersion: batch/v1

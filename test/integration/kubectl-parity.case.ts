@@ -15,7 +15,7 @@ import {
   pathOf,
   reconciled,
   startEngine,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const PIECES = [
   "a",

@@ -15,7 +15,7 @@ import {
   pathOf,
   reconciled,
   startDaemon,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 // A removed object of a kind outside the prune list is reported for as long as it exists.
 

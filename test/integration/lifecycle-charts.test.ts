@@ -15,8 +15,8 @@ import {
   writeFiles,
 } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import type { Daemon } from "./addon-bed/daemon.ts";
-import { Admin, crd, file, object, reconciled, startDaemon } from "./addon-bed/index.ts";
+import type { Daemon } from "./addon-fixture/daemon.ts";
+import { Admin, crd, file, object, reconciled, startDaemon } from "./addon-fixture/index.ts";
 
 // Each test has a set, a package and a namespace of one name.
 const revisions = { namespace: "keelson-system", limit: 20 };

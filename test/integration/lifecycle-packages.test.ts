@@ -14,7 +14,7 @@ import {
   pathOf,
   reconciled,
   startDaemon,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const revisions = { namespace: "keelson-system", limit: 20 };
 /** Keeps a directory from being empty. */

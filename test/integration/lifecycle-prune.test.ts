@@ -18,7 +18,7 @@ import {
   reconciled,
   service,
   startDaemon,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const revisions = { namespace: "keelson-system", limit: 20 };
 /** Keeps a directory from being empty. */

@@ -15,7 +15,7 @@ import {
 } from "../../src/render/packages.case.ts";
 import { withOverrides } from "../../src/source/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import type { Daemon } from "./addon-bed/daemon.ts";
+import type { Daemon } from "./addon-fixture/daemon.ts";
 import {
   Admin,
   annotated,
@@ -27,7 +27,7 @@ import {
   reconciled,
   restrictedUser,
   startDaemon,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 import { releaseCases } from "./overrides-releases.case.ts";
 
 const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";

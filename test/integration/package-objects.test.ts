@@ -12,7 +12,7 @@ import {
   pathOf,
   reconciled,
   startDaemon,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const descriptor = (name: string, namespace = "default") =>
   JSON.stringify({

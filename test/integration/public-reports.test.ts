@@ -23,7 +23,7 @@ import {
   service,
   startDaemon,
   startEngine,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 // Bugs that users of other add-on managers have reported, and the correct behavior. Further reports are covered in
 // other suites: objects that moved to another API group, replacement during a delete and look-alikes (addon-prune), two

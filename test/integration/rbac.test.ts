@@ -18,7 +18,7 @@ import {
   namespace,
   object,
   reconciled,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const RBAC = "rbac.authorization.k8s.io";
 const V1 = `${RBAC}/v1`;

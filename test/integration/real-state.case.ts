@@ -18,7 +18,7 @@ import {
   reconciled,
   service,
   startEngine,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 const container = (name = "c") => ({ name, image: "registry.example/app:1" });
 const pod = (name: string, spec: object): KubeObject =>

@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { RevisionStore } from "../../src/history/index.ts";
 import { requestRollback } from "../../src/operations/rollback.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import { Admin, clientOf, configMap, file, namespace, pathOf, reconciled, startDaemon } from "./addon-bed/index.ts";
+import { Admin, clientOf, configMap, file, namespace, pathOf, reconciled, startDaemon } from "./addon-fixture/index.ts";
 
 async function restore(admin: Admin, release: string, directory: string) {
   await admin.apply(pathOf(namespace("keelson-system")), namespace("keelson-system"), "test");

@@ -19,7 +19,7 @@ import {
   reconciled,
   startDaemon,
   startEngine,
-} from "./addon-bed/index.ts";
+} from "./addon-fixture/index.ts";
 
 // The prune rules that depend on the cluster's state (docs/reference/prune.md).
 

@@ -4,12 +4,12 @@ import { decodeState } from "../../src/controllers/addon/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import { folderOf } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import { Admin } from "./addon-bed/admin.ts";
-import type { Daemon, DaemonOptions } from "./addon-bed/daemon.ts";
-import { configMap, pathOf, startDaemon } from "./addon-bed/index.ts";
-import { restrictedUser } from "./addon-bed/restricted-user.ts";
-import { ScriptedPods, workloadOf } from "./addon-bed/scripted-pods.ts";
-import { limited, PATIENT, plain, runKeelson, valued, waitingFor } from "./addon-bed/upgrades.ts";
+import { Admin } from "./addon-fixture/admin.ts";
+import type { Daemon, DaemonOptions } from "./addon-fixture/daemon.ts";
+import { configMap, pathOf, startDaemon } from "./addon-fixture/index.ts";
+import { restrictedUser } from "./addon-fixture/restricted-user.ts";
+import { ScriptedPods, workloadOf } from "./addon-fixture/scripted-pods.ts";
+import { limited, PATIENT, plain, runKeelson, valued, waitingFor } from "./addon-fixture/upgrades.ts";
 
 const COMMON = { revisions: { namespace: "keelson-system", limit: 1 }, prune: { settleMs: 200, allKinds: true } };
 const A = "a.yaml";

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { account, ServedDaemon } from "./addon-bed/index.ts";
+import { account, ServedDaemon } from "./addon-fixture/index.ts";
 
 describeWithControlPlane(
   "serving beyond loopback",

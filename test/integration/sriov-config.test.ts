@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { FOLLOWING, ToldElector } from "../../src/controller/frame-bed.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import { Admin } from "./addon-bed/index.ts";
+import { Admin } from "./addon-fixture/index.ts";
 import {
   collection,
   conditionOf,

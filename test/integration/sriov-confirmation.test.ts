@@ -18,7 +18,7 @@ import { PLUGIN_LABEL } from "../../src/controllers/sriov/policies/marks.ts";
 import { previewOffload } from "../../src/controllers/sriov/pools/index.ts";
 import type { ApiResource } from "../../src/kube/index.ts";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { clientOf, type Live } from "./addon-bed/admin.ts";
+import { clientOf, type Live } from "./addon-fixture/admin.ts";
 import { installNodeCrds, policy, SriovCluster, until } from "./sriov-nodes/cluster.ts";
 import { RESOURCE_PREFIX, startControllers } from "./sriov-nodes/replica.ts";
 

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { describeWithControlPlane, repositoryRoot } from "../control-plane/index.ts";
-import { Admin } from "./addon-bed/index.ts";
+import { Admin } from "./addon-fixture/index.ts";
 import {
   collection,
   DEFAULT_OPERANDS,

@@ -18,7 +18,7 @@ import { simulateNodes } from "../../src/controllers/sriov/simulation/index.ts";
 import { SimulatedHost } from "../../src/controllers/sriov/simulation/node.ts";
 import { silentLogger } from "../../src/log/index.ts";
 import { generator, TEST_SEED } from "../seed.ts";
-import type { Live } from "./addon-bed/index.ts";
+import type { Live } from "./addon-fixture/index.ts";
 import { policy, SriovCluster, until } from "./sriov-nodes/cluster.ts";
 import { deleteNodeStates, type Edit, Model, WORKERS } from "./sriov-nodes/model.ts";
 import { Replica } from "./sriov-nodes/replica.ts";

@@ -3,7 +3,7 @@ import { systemClock } from "../../src/async/index.ts";
 import { kubeLease, LeaseHolder } from "../../src/leader-election/index.ts";
 import { silentLogger } from "../../src/log/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import { Admin, clientOf } from "./addon-bed/index.ts";
+import { Admin, clientOf } from "./addon-fixture/index.ts";
 import {
   BOTH_WEBHOOKS,
   collection,

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { describeWithControlPlane, eventually, repositoryRoot } from "../control-plane/index.ts";
-import { Admin, type Live } from "./addon-bed/index.ts";
+import { Admin, type Live } from "./addon-fixture/index.ts";
 import {
   BOTH_WEBHOOKS,
   collection,

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { describeWithControlPlane, eventually, repositoryRoot } from "../control-plane/index.ts";
-import { Admin, type Live } from "./addon-bed/index.ts";
+import { Admin, type Live } from "./addon-fixture/index.ts";
 import {
   BOTH_WEBHOOKS,
   conditionOf,

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { coversDesired, entryOf, type KubeObject, matchesDesired } from "../../src/object/index.ts";
-import { crd, type Plane } from "./addon-bed/index.ts";
+import { crd, type Plane } from "./addon-fixture/index.ts";
 
 const probe = { exec: { command: ["true"] }, initialDelaySeconds: 0 };
 const container = {

@@ -13,7 +13,7 @@ import {
   writeFiles,
 } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { Admin } from "./addon-bed/index.ts";
+import { Admin } from "./addon-fixture/index.ts";
 
 // Each test has a set, a package and a namespace of one name.
 const VALUE = configMap("a", "{{ .Values.v }}");

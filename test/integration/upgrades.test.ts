@@ -1,6 +1,6 @@
 import { afterAll, beforeAll } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { Admin } from "./addon-bed/index.ts";
+import { Admin } from "./addon-fixture/index.ts";
 import { adoptionCases } from "./adoption.case.ts";
 import { droppedValuesCases } from "./dropped-values.case.ts";
 import { kubectlParityCases } from "./kubectl-parity.case.ts";

@@ -3,10 +3,10 @@ import { setTimeout as pause } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { folderOf, writeFiles } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import type { Daemon } from "./addon-bed/daemon.ts";
-import { configMap, crd, file, HandElector, object, pathOf, startDaemon } from "./addon-bed/index.ts";
-import { workload } from "./addon-bed/simulated-node.ts";
-import { addonDescriptor, limited, PATIENT, plain, RolloutCluster, valued } from "./addon-bed/upgrades.ts";
+import type { Daemon } from "./addon-fixture/daemon.ts";
+import { configMap, crd, file, HandElector, object, pathOf, startDaemon } from "./addon-fixture/index.ts";
+import { workload } from "./addon-fixture/simulated-node.ts";
+import { addonDescriptor, limited, PATIENT, plain, RolloutCluster, valued } from "./addon-fixture/upgrades.ts";
 
 const OPTIONS = { revisions: { namespace: "keelson-system", limit: 10 }, prune: { settleMs: 100 } };
 const OWN = "/api/v1/namespaces/keelson-system";

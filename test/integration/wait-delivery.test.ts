@@ -13,9 +13,9 @@ import {
   writeFiles,
 } from "../../src/operations/files.case.ts";
 import { nodeFileSystem, withBundles, withOverrides } from "../../src/source/index.ts";
-import { clientOf } from "./addon-bed/admin.ts";
-import { type DaemonOptions, startDaemon } from "./addon-bed/daemon.ts";
-import { describeWithApiServer, skipWhereEmbedded } from "./addon-bed/embedded-plane.ts";
+import { clientOf } from "./addon-fixture/admin.ts";
+import { type DaemonOptions, startDaemon } from "./addon-fixture/daemon.ts";
+import { describeWithApiServer, skipWhereEmbedded } from "./addon-fixture/embedded-plane.ts";
 
 const plain = (name: string, value: string): Files => ({ "dns/a.yaml": labelled(name, value) });
 const packaged = (name: string, value: string): Files => ({

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import type { StatusReport, UnreadyReport } from "../../src/controllers/addon/index.ts";
 import { explainUnready } from "../../src/operations/why-unready.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import { Admin, clientOf, deployment, file, namespace, object } from "./addon-bed/index.ts";
+import { Admin, clientOf, deployment, file, namespace, object } from "./addon-fixture/index.ts";
 
 // There is no kubelet or scheduler, so the test writes the Pod statuses that they would.
 

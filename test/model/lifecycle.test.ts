@@ -5,7 +5,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { KubeObject } from "../../src/object/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import type { Daemon } from "../integration/addon-bed/daemon.ts";
+import type { Daemon } from "../integration/addon-fixture/daemon.ts";
 import {
   Admin,
   clusterObject,
@@ -16,7 +16,7 @@ import {
   reconciled,
   service,
   startDaemon,
-} from "../integration/addon-bed/index.ts";
+} from "../integration/addon-fixture/index.ts";
 import { Random } from "../random.ts";
 import { playAll } from "./play-all.ts";
 

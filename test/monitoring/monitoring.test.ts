@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { describeWithControlPlane, eventually, repositoryRoot, TestBedError } from "../control-plane/index.ts";
-import { account, ServedDaemon } from "../integration/addon-bed/index.ts";
+import { account, ServedDaemon } from "../integration/addon-fixture/index.ts";
 import { Prometheus, whyNoPrometheus } from "./prometheus.ts";
 
 const monitoring = (file: string): string => join(repositoryRoot, "deploy/monitoring", file);

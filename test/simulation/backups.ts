@@ -1,5 +1,5 @@
 // Backups of keelson-system, as Velero makes and restores them.
-import type { Live } from "../integration/addon-bed/admin.ts";
+import type { Live } from "../integration/addon-fixture/admin.ts";
 import { pathOf, SYSTEM } from "./cluster.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { stampOf } from "./source.ts";

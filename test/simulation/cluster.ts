@@ -1,6 +1,6 @@
 import type { StatusReport } from "../../src/controllers/addon/index.ts";
 import { defineResource, type KubeClient } from "../../src/kube/index.ts";
-import type { Live } from "../integration/addon-bed/admin.ts";
+import type { Live } from "../integration/addon-fixture/admin.ts";
 import { Effects } from "./effects.ts";
 import { NAMESPACE } from "./files.ts";
 import { Kubelet } from "./kubelet.ts";

@@ -1,4 +1,4 @@
-import type { Live } from "../integration/addon-bed/admin.ts";
+import type { Live } from "../integration/addon-fixture/admin.ts";
 import { ADDON, STAMP } from "./files.ts";
 import { MOVABLES } from "./source.ts";
 

@@ -1,4 +1,4 @@
-import type { Live } from "../integration/addon-bed/admin.ts";
+import type { Live } from "../integration/addon-fixture/admin.ts";
 import { isSubject } from "./effects.ts";
 import type { Machine } from "./machine/machine.ts";
 

@@ -2,7 +2,7 @@
 import { loadAll } from "js-yaml";
 import { describe, expect, it } from "vitest";
 import { hasPrograms } from "../delivery/programs.ts";
-import type { Live } from "../integration/addon-bed/admin.ts";
+import type { Live } from "../integration/addon-fixture/admin.ts";
 import { CRDS } from "./cluster.ts";
 import { crdOf, MONITORING, NAMESPACE, TOKEN } from "./files.ts";
 import type { Machine } from "./machine/machine.ts";

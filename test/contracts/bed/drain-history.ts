@@ -1,6 +1,6 @@
 import type { TestContext } from "vitest";
 import { defineResource, type WatchEvent } from "../../../src/kube/index.ts";
-import type { Live } from "../../integration/addon-bed/admin.ts";
+import type { Live } from "../../integration/addon-fixture/admin.ts";
 import type { Cluster } from "./sriov-cluster.ts";
 import { CURRENT, KINDS, type Kind, REQUEST } from "./sriov-objects.ts";
 

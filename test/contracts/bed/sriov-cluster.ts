@@ -1,5 +1,5 @@
 import type { KubeClient } from "../../../src/kube/index.ts";
-import { Admin, type Live } from "../../integration/addon-bed/admin.ts";
+import { Admin, type Live } from "../../integration/addon-fixture/admin.ts";
 import { becomes } from "./becomes.ts";
 import {
   CURRENT,

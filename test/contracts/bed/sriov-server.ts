@@ -5,7 +5,7 @@ import { systemClock } from "../../../src/async/index.ts";
 import { createClient, type KubeClient, loadKubeconfig } from "../../../src/kube/index.ts";
 import { eventually, repositoryRoot } from "../../control-plane/index.ts";
 import { PATIENT } from "../../faults/bed/index.ts";
-import { Admin, type Live } from "../../integration/addon-bed/admin.ts";
+import { Admin, type Live } from "../../integration/addon-fixture/admin.ts";
 import { KINDS, type Kind } from "./sriov-objects.ts";
 
 const CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
 import { type ControlPlane, findBinaries, repositoryRoot } from "../../control-plane/index.ts";
-import type { Admin } from "../../integration/addon-bed/index.ts";
+import type { Admin } from "../../integration/addon-fixture/index.ts";
 
 export const NAMESPACE = "sriov-network-operator";
 export const DEPLOYMENTS: string = `/apis/apps/v1/namespaces/${NAMESPACE}/deployments`;

@@ -2,7 +2,7 @@ import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { configMap, reconciled, startDaemon } from "../../integration/addon-bed/index.ts";
+import { configMap, reconciled, startDaemon } from "../../integration/addon-fixture/index.ts";
 import type { Subject } from "./subject.ts";
 
 const INSTANCE = "keelson.dev/instance";

@@ -12,7 +12,7 @@ import {
   SRIOV_NETWORKS,
 } from "../../../src/controllers/sriov/api/index.ts";
 import { DEFINITIONS } from "../../../src/controllers/sriov/networks/definition.ts";
-import { clientOf } from "../../integration/addon-bed/admin.ts";
+import { clientOf } from "../../integration/addon-fixture/admin.ts";
 import { policy, SriovCluster } from "../../integration/sriov-nodes/cluster.ts";
 import { startControllers } from "../../integration/sriov-nodes/replica.ts";
 import type { RunningSubject, Subject } from "./subject.ts";

@@ -1,6 +1,6 @@
 import type { LeaderElector } from "../../../src/leader-election/index.ts";
 import type { ControlPlane, FaultMatch } from "../../control-plane/index.ts";
-import type { Admin } from "../../integration/addon-bed/index.ts";
+import type { Admin } from "../../integration/addon-fixture/index.ts";
 
 /** The interface through which the cases test any controller. */
 export interface Subject {

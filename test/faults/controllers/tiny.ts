@@ -3,7 +3,7 @@ import { systemClock } from "../../../src/async/index.ts";
 import { Controller, Informer, Manager, type Term, watch } from "../../../src/controller/index.ts";
 import { defineResource } from "../../../src/kube/index.ts";
 import { silentLogger } from "../../../src/log/index.ts";
-import { clientOf } from "../../integration/addon-bed/index.ts";
+import { clientOf } from "../../integration/addon-fixture/index.ts";
 import type { Subject } from "./subject.ts";
 
 const CONFIG_MAPS = defineResource("v1", "ConfigMap", "configmaps");

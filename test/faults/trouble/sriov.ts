@@ -4,7 +4,7 @@ import { systemClock } from "../../../src/async/index.ts";
 import { simulateNodes } from "../../../src/controllers/sriov/simulation/index.ts";
 import { silentLogger } from "../../../src/log/index.ts";
 import { type ControlPlane, repositoryRoot } from "../../control-plane/index.ts";
-import { clientOf } from "../../integration/addon-bed/admin.ts";
+import { clientOf } from "../../integration/addon-fixture/admin.ts";
 import {
   collection,
   conditionOf,

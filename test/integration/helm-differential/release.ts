@@ -8,10 +8,10 @@ import { runCli } from "../../../src/cli/test-host.case.ts";
 import { defineResource, type KubeClient, Reflector } from "../../../src/kube/index.ts";
 import { descriptor, folderOf, PROGRAMS } from "../../../src/render/packages.case.ts";
 import { eventually } from "../../control-plane/index.ts";
-import { Admin, type Live } from "../addon-bed/admin.ts";
-import { type Daemon, startDaemon } from "../addon-bed/daemon.ts";
-import type { Plane } from "../addon-bed/embedded-plane.ts";
-import { file, object, reconciled } from "../addon-bed/manifests.ts";
+import { Admin, type Live } from "../addon-fixture/admin.ts";
+import { type Daemon, startDaemon } from "../addon-fixture/daemon.ts";
+import type { Plane } from "../addon-fixture/embedded-plane.ts";
+import { file, object, reconciled } from "../addon-fixture/manifests.ts";
 import type { Scenario, Values } from "./generate.ts";
 
 const SLOW = { timeoutMs: 90_000 };

@@ -1,5 +1,5 @@
 import { eventually } from "../../control-plane/eventually.ts";
-import type { Live } from "../addon-bed/admin.ts";
+import type { Live } from "../addon-fixture/admin.ts";
 
 /** Requests by other clients, by path. */
 export interface Hands {

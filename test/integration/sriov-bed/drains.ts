@@ -7,7 +7,7 @@ import { createEventRecorder, type KubeClient } from "../../../src/kube/index.ts
 import { alwaysLeader, kubeLease, type LeaderElector, LeaseHolder } from "../../../src/leader-election/index.ts";
 import { createLogger, type Logger } from "../../../src/log/index.ts";
 import type { ControlPlane } from "../../control-plane/index.ts";
-import { clientOf } from "../addon-bed/admin.ts";
+import { clientOf } from "../addon-fixture/admin.ts";
 import { RESOURCE_PREFIX } from "./drained-node.ts";
 
 const CORE = { group: "", version: "v1", verbs: [], subresources: [] } as const;

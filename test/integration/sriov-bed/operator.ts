@@ -9,7 +9,7 @@ import { alwaysLeader, type LeaderElector } from "../../../src/leader-election/i
 import { createLogger } from "../../../src/log/index.ts";
 import { TemplateFolder } from "../../../src/source/index.ts";
 import { type ControlPlane, eventually, repositoryRoot } from "../../control-plane/index.ts";
-import { type Admin, clientOf, type Live } from "../addon-bed/admin.ts";
+import { type Admin, clientOf, type Live } from "../addon-fixture/admin.ts";
 import { collection, DEFAULT_OPERANDS, type Kind, pathTo } from "./paths.ts";
 
 /** The variables of an operator as it is deployed. */

@@ -1,5 +1,5 @@
 /**
- * # addon-bed: the fixture of the integration tests of the engine and the add-on controller
+ * # addon-fixture: the fixture of the integration tests of the engine and the add-on controller
  *
  * {@link Admin} acts as all other clients, {@link TestEngine} is one engine that the test feeds directly, and {@link
  * Daemon} is a whole add-on controller on its own directory. Each test uses its own set, so that a whole test file can
