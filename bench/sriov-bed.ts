@@ -6,7 +6,7 @@ import type { AuditedRequest } from "../test/control-plane/audit-log.ts";
 import { repositoryRoot } from "../test/control-plane/binaries.ts";
 import type { ControlPlane } from "../test/control-plane/control-plane.ts";
 import { eventually } from "../test/control-plane/eventually.ts";
-import { definitionOf, NETWORK_ATTACHMENT } from "../test/integration/sriov-bed/definitions.ts";
+import { definitionOf, NETWORK_ATTACHMENT } from "../test/integration/sriov-fixture/definitions.ts";
 import { keelsonProgram } from "./keelson.ts";
 
 /** The operator's. */

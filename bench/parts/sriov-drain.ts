@@ -7,7 +7,7 @@ import type { AuditedRequest } from "../../test/control-plane/audit-log.ts";
 import { type ControlPlane, startControlPlane } from "../../test/control-plane/control-plane.ts";
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
 import { Admin, clientOf } from "../../test/integration/addon-fixture/admin.ts";
-import { DrainedNode } from "../../test/integration/sriov-bed/drained-node.ts";
+import { DrainedNode } from "../../test/integration/sriov-fixture/drained-node.ts";
 import type { Settings } from "../options.ts";
 import { cpuSecondsOf, peakMegabytesOf } from "../process-tree.ts";
 import { listOf } from "../requests.ts";

@@ -14,7 +14,7 @@ import {
   isInSync,
   pathTo,
   podOf,
-} from "../integration/sriov-bed/index.ts";
+} from "../integration/sriov-fixture/index.ts";
 import { DEPLOYMENTS, NAMESPACE, Reader, SECTIONS } from "./sriov-guide/reader.ts";
 
 const CONFIG = pathTo("Config", "default", NAMESPACE);

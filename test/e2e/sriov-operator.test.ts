@@ -12,7 +12,7 @@ import {
   DrainedNode,
   ENVIRONMENT,
   installDefinitions,
-} from "../integration/sriov-bed/index.ts";
+} from "../integration/sriov-fixture/index.ts";
 
 const NAMESPACE = "sriov-network-operator";
 const USER = `system:serviceaccount:${NAMESPACE}:keelson-sriov`;

@@ -20,7 +20,7 @@ import {
   installDefinitions,
   isInSync,
   pathTo,
-} from "../integration/sriov-bed/index.ts";
+} from "../integration/sriov-fixture/index.ts";
 
 const NAMESPACE = "sriov-e2e";
 const PATIENT = { timeoutMs: 30_000 };

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { describeWithControlPlane, eventually, repositoryRoot } from "../control-plane/index.ts";
-import { pathTo } from "../integration/sriov-bed/index.ts";
+import { pathTo } from "../integration/sriov-fixture/index.ts";
 import {
   type Admin,
   adminOf,

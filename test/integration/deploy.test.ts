@@ -7,7 +7,7 @@ import { SETTINGS } from "../../src/config/index.ts";
 import { loadText, type ManifestObject } from "../../src/manifest/index.ts";
 import { parseJson } from "../../src/object/index.ts";
 import { describeWithControlPlane, eventually, repositoryRoot } from "../control-plane/index.ts";
-import { CERTIFICATE, definitionOf, ISSUER } from "./sriov-bed/index.ts";
+import { CERTIFICATE, definitionOf, ISSUER } from "./sriov-fixture/index.ts";
 
 const deploy = (path: string): string => join(repositoryRoot, "deploy", path);
 const read = (path: string): string => readFileSync(deploy(path), "utf8");

@@ -17,7 +17,7 @@ import {
   podOf,
   SERVICE_MONITOR,
   startOperator,
-} from "./sriov-bed/index.ts";
+} from "./sriov-fixture/index.ts";
 
 const WRITES = ["create", "update", "patch", "delete", "deletecollection"];
 const FINALIZER = "operatorconfig.finalizers.sriovnetwork.openshift.io";

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import { Admin } from "./addon-fixture/index.ts";
-import { conditionOf, createNamespace, DrainedNode, installDefinitions, startDrains } from "./sriov-bed/index.ts";
+import { conditionOf, createNamespace, DrainedNode, installDefinitions, startDrains } from "./sriov-fixture/index.ts";
 
 describeWithControlPlane("drains for config daemons", (plane) => {
   let admin: Admin;

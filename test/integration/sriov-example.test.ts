@@ -9,7 +9,7 @@ import {
   installDefinitions,
   METRICS_OPERANDS,
   startOperator,
-} from "./sriov-bed/index.ts";
+} from "./sriov-fixture/index.ts";
 
 const FOLDER = join(repositoryRoot, "examples/sriov");
 const NAMESPACE = "sriov-network-operator";

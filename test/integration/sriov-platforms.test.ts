@@ -19,7 +19,7 @@ import {
   PROMETHEUS_RULE,
   SERVICE_MONITOR,
   startOperator,
-} from "./sriov-bed/index.ts";
+} from "./sriov-fixture/index.ts";
 
 const OPENSHIFT = { CLUSTER_TYPE: "openshift" };
 const MACHINE = "sriov-config-service";

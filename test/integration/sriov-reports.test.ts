@@ -13,7 +13,7 @@ import {
   type Operator,
   podOf,
   startOperator,
-} from "./sriov-bed/index.ts";
+} from "./sriov-fixture/index.ts";
 
 const ca = (text: string): string => Buffer.from(text).toString("base64");
 

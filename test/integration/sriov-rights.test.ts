@@ -9,7 +9,7 @@ import {
   installDefinitions,
   METRICS_OPERANDS,
   startOperator,
-} from "./sriov-bed/index.ts";
+} from "./sriov-fixture/index.ts";
 
 const NAMESPACE = "sriov-network-operator";
 

@@ -1,4 +1,4 @@
-import { collection, conditionOf, installDefinitions, startOperator } from "../../integration/sriov-bed/index.ts";
+import { collection, conditionOf, installDefinitions, startOperator } from "../../integration/sriov-fixture/index.ts";
 import type { Subject } from "./subject.ts";
 
 /** Cluster-scoped operands have fixed names: all cases share one namespace and one config. */

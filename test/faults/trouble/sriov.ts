@@ -13,7 +13,7 @@ import {
   isInSync,
   METRICS_OPERANDS,
   pathTo,
-} from "../../integration/sriov-bed/index.ts";
+} from "../../integration/sriov-fixture/index.ts";
 import type { Admin, Live } from "../bed/index.ts";
 import { type Program, startProgram } from "./program.ts";
 import type { Declared } from "./trouble.ts";

@@ -18,7 +18,7 @@ import type { ApiResource, KubeClient, Target } from "../../../src/kube/index.ts
 import { apiVersionOf } from "../../../src/object/index.ts";
 import type { ControlPlane } from "../../control-plane/index.ts";
 import type { Live } from "../addon-fixture/index.ts";
-import { definitionOf, installDefinitions, MACHINE_CONFIG, NETWORK_ATTACHMENT } from "../sriov-bed/index.ts";
+import { definitionOf, installDefinitions, MACHINE_CONFIG, NETWORK_ATTACHMENT } from "../sriov-fixture/index.ts";
 import { RESOURCE_PREFIX } from "./replica.ts";
 
 /** Polls until `probe` no longer throws. */

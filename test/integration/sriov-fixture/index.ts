@@ -1,5 +1,5 @@
 /**
- * # sriov-bed: the fixture of the SriovOperatorConfig controller's tests
+ * # sriov-fixture: the fixture of the SriovOperatorConfig controller's tests
  *
  * {@link Operator} is one in-process controller in its own namespace. {@link installDefinitions} installs the CRDs,
  * with minimal ones for other projects' kinds. Cluster-scoped operands have fixed names, so only one operator, or its
