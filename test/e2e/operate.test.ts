@@ -1,12 +1,12 @@
 import { describe } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { applySetCases } from "./operate-bed/applyset.case.ts";
-import { useBed } from "./operate-bed/bed.ts";
-import { eventCases } from "./operate-bed/events.case.ts";
-import { fsckCases } from "./operate-bed/fsck.case.ts";
-import { planCases } from "./operate-bed/plan.case.ts";
-import { statusCases } from "./operate-bed/status.case.ts";
-import { waitingCases } from "./operate-bed/waiting.case.ts";
+import { applySetCases } from "./operate/applyset.case.ts";
+import { useBed } from "./operate/bed.ts";
+import { eventCases } from "./operate/events.case.ts";
+import { fsckCases } from "./operate/fsck.case.ts";
+import { planCases } from "./operate/plan.case.ts";
+import { statusCases } from "./operate/status.case.ts";
+import { waitingCases } from "./operate/waiting.case.ts";
 
 // Runs the built program as a user or a pipeline does. kubectl makes all other changes.
 
