@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ControlPlane } from "../test/control-plane/index.ts";
-import type { Admin } from "../test/faults/bed/index.ts";
+import type { Admin } from "../test/faults/fixture/index.ts";
 import { declareTen, type Subject } from "../test/faults/trouble/index.ts";
 import { kubectlOfThePlane, originalPass } from "./contenders.ts";
 import { BenchError } from "./errors.ts";

@@ -1,7 +1,7 @@
 // "trouble": how soon everything is in sync again after an injected fault, compared with kube-addon-manager's loop.
 import { startControlPlane } from "../../test/control-plane/control-plane.ts";
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
-import { adminOf } from "../../test/faults/bed/index.ts";
+import { adminOf } from "../../test/faults/fixture/index.ts";
 import { type Subject, startAddons, TROUBLES } from "../../test/faults/trouble/index.ts";
 import { messageOf } from "../errors.ts";
 import type { Settings } from "../options.ts";

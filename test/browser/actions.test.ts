@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { Overview, Revisions } from "../../src/dashboard/index.ts";
 import { descriptorOf } from "../../src/operations/files.case.ts";
 import { describeWithControlPlane, eventually, TestBedError } from "../control-plane/index.ts";
-import { configMap, DashboardDaemon, findChromium, OpenPages, startBrowser } from "./bed/index.ts";
+import { configMap, DashboardDaemon, findChromium, OpenPages, startBrowser } from "./fixture/index.ts";
 
 const chromium = findChromium();
 if (chromium.kind === "missing") {

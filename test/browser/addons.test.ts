@@ -17,7 +17,7 @@ import {
   OpenPages,
   seriousViolations,
   startBrowser,
-} from "./bed/index.ts";
+} from "./fixture/index.ts";
 
 const HOOK = `apiVersion: batch/v1
 kind: Job

@@ -13,7 +13,7 @@ import {
   secret,
   seriousViolations,
   startBrowser,
-} from "./bed/index.ts";
+} from "./fixture/index.ts";
 
 const HOSTILE = '<img src=x onerror="alert(1)"><script>alert(2)</script>';
 /** Has no slash, because a name must be a valid path segment. */

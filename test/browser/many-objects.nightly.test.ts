@@ -3,7 +3,7 @@ import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Overview } from "../../src/dashboard/index.ts";
 import { describeWithControlPlane, eventually, TestBedError } from "../control-plane/index.ts";
-import { configMap, DashboardDaemon, documents, findChromium, openPage, startBrowser } from "./bed/index.ts";
+import { configMap, DashboardDaemon, documents, findChromium, openPage, startBrowser } from "./fixture/index.ts";
 
 const FILES = 100;
 const EACH = 100;

@@ -2,7 +2,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { Overview } from "../../src/dashboard/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import { DashboardDaemon, deployment, findChromium, Kubelet, OpenPages, startBrowser } from "./bed/index.ts";
+import { DashboardDaemon, deployment, findChromium, Kubelet, OpenPages, startBrowser } from "./fixture/index.ts";
 
 const KEY = "Deployment.apps/default/dns";
 const PAGE = `object?key=${encodeURIComponent(KEY)}`;

@@ -6,7 +6,7 @@ import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { SriovStatus } from "../../src/dashboard/index.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";
-import { DashboardDaemon, findChromium, OpenPages, startBrowser } from "./bed/index.ts";
+import { DashboardDaemon, findChromium, OpenPages, startBrowser } from "./fixture/index.ts";
 
 const chromium = findChromium();
 const title = "the SR-IOV operator's page";

@@ -14,10 +14,10 @@ import {
   PATIENT,
   type ProcessOptions,
   reconciled,
-} from "../faults/bed/index.ts";
-import { AddonManager } from "./bed/addon-manager.ts";
-import { becomes } from "./bed/becomes.ts";
-import { unique } from "./bed/unique.ts";
+} from "../faults/fixture/index.ts";
+import { AddonManager } from "./fixture/addon-manager.ts";
+import { becomes } from "./fixture/becomes.ts";
+import { unique } from "./fixture/unique.ts";
 
 const MODE = "addonmanager.kubernetes.io/mode";
 const CLUSTER_SERVICE = { "kubernetes.io/cluster-service": "true" };

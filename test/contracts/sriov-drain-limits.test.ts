@@ -1,10 +1,10 @@
 // How many nodes are drained at once. One operator serves all cases, each with its own nodes and pools.
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from "vitest";
-import { becomes } from "./bed/becomes.ts";
-import { recordDrains } from "./bed/drain-history.ts";
-import { type Fields, WORKER } from "./bed/sriov-objects.ts";
-import { openSriov, type SriovBed } from "./bed/sriov-operator.ts";
-import { unique } from "./bed/unique.ts";
+import { becomes } from "./fixture/becomes.ts";
+import { recordDrains } from "./fixture/drain-history.ts";
+import { type Fields, WORKER } from "./fixture/sriov-objects.ts";
+import { openSriov, type SriovBed } from "./fixture/sriov-operator.ts";
+import { unique } from "./fixture/unique.ts";
 
 describe("the SR-IOV operator", () => {
   let bed: SriovBed;

@@ -1,12 +1,12 @@
 // The order of a drain's steps, which the config daemon relies on, and the Pods that it evicts.
 import { beforeAll, expect, it, type TestContext } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { becomes } from "./bed/becomes.ts";
-import { recordDrains } from "./bed/drain-history.ts";
-import { type Cluster, controlledBy } from "./bed/sriov-cluster.ts";
-import { NO_DEVICES, RESOURCE_PREFIX, requesting } from "./bed/sriov-objects.ts";
-import { sriovFor } from "./bed/sriov-operator.ts";
-import { installCrds } from "./bed/sriov-server.ts";
+import { becomes } from "./fixture/becomes.ts";
+import { recordDrains } from "./fixture/drain-history.ts";
+import { type Cluster, controlledBy } from "./fixture/sriov-cluster.ts";
+import { NO_DEVICES, RESOURCE_PREFIX, requesting } from "./fixture/sriov-objects.ts";
+import { sriovFor } from "./fixture/sriov-operator.ts";
+import { installCrds } from "./fixture/sriov-server.ts";
 
 const PLAIN = { spec: { containers: NO_DEVICES } };
 const BEGIN = ["a requests Drain_Required", "a is Draining", "a cordoned"];

@@ -2,9 +2,9 @@
 // themselves: whatever Keelson changes in it can drain or reboot a node.
 import { beforeAll, expect, it } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { becomes } from "./bed/becomes.ts";
-import { recordDrains } from "./bed/drain-history.ts";
-import { type Cluster, controlledBy } from "./bed/sriov-cluster.ts";
+import { becomes } from "./fixture/becomes.ts";
+import { recordDrains } from "./fixture/drain-history.ts";
+import { type Cluster, controlledBy } from "./fixture/sriov-cluster.ts";
 import {
   ADDRESSES,
   CURRENT,
@@ -26,9 +26,9 @@ import {
   RESOURCE_PREFIX,
   resource,
   sriovPlugin,
-} from "./bed/sriov-objects.ts";
-import { sriovFor } from "./bed/sriov-operator.ts";
-import { installCrds } from "./bed/sriov-server.ts";
+} from "./fixture/sriov-objects.ts";
+import { sriovFor } from "./fixture/sriov-operator.ts";
+import { installCrds } from "./fixture/sriov-server.ts";
 
 /** After a restore from a backup, the same objects have another field manager. */
 const PREDECESSORS = ["sriov-network-operator", "velero"];

@@ -1,7 +1,7 @@
 // From SriovNetworks, SriovIBNetworks and OVSNetworks to NetworkAttachmentDefinitions.
 import { describe, expect, it } from "vitest";
-import { becomes } from "./bed/becomes.ts";
-import type { Cluster } from "./bed/sriov-cluster.ts";
+import { becomes } from "./fixture/becomes.ts";
+import type { Cluster } from "./fixture/sriov-cluster.ts";
 import {
   cniText,
   LAST_NAMESPACE,
@@ -9,8 +9,8 @@ import {
   RESOURCE_ANNOTATION,
   RESOURCE_PREFIX,
   sriovPlugin,
-} from "./bed/sriov-objects.ts";
-import { sriovFor } from "./bed/sriov-operator.ts";
+} from "./fixture/sriov-objects.ts";
+import { sriovFor } from "./fixture/sriov-operator.ts";
 
 const NAD = "NetworkAttachmentDefinition";
 const KINDS = ["SriovNetwork", "SriovIBNetwork", "OVSNetwork"] as const;

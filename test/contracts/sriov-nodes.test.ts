@@ -1,7 +1,7 @@
 // How node states, the device plugin's ConfigMap and its node label follow changes in the cluster.
 import { describe, expect, it } from "vitest";
-import { becomes } from "./bed/becomes.ts";
-import { type Cluster, controlledBy } from "./bed/sriov-cluster.ts";
+import { becomes } from "./fixture/becomes.ts";
+import { type Cluster, controlledBy } from "./fixture/sriov-cluster.ts";
 import {
   ADDRESSES,
   CURRENT,
@@ -19,8 +19,8 @@ import {
   resource,
   WORKER,
   WORKER_LABEL,
-} from "./bed/sriov-objects.ts";
-import { sriovFor } from "./bed/sriov-operator.ts";
+} from "./fixture/sriov-objects.ts";
+import { sriovFor } from "./fixture/sriov-operator.ts";
 
 /** A node with the policy `fast`. */
 const CONFIGURED = {

@@ -1,9 +1,9 @@
 // What depends on the platform: pausing a MachineConfigPool for a drain, and the MachineConfig for hardware offload.
 import { describe, expect, it } from "vitest";
-import { becomes } from "./bed/becomes.ts";
-import { recordDrains } from "./bed/drain-history.ts";
-import { OFFLOAD, POOL_FINALIZER } from "./bed/sriov-objects.ts";
-import { sriovFor } from "./bed/sriov-operator.ts";
+import { becomes } from "./fixture/becomes.ts";
+import { recordDrains } from "./fixture/drain-history.ts";
+import { OFFLOAD, POOL_FINALIZER } from "./fixture/sriov-objects.ts";
+import { sriovFor } from "./fixture/sriov-operator.ts";
 
 describe.concurrent("a drain", () => {
   it("on OpenShift pauses the MachineConfigPool before the first cordon, until the last node is done", async (context) => {

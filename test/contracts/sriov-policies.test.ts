@@ -1,7 +1,16 @@
 // From policies to a node's spec and device plugin configuration. One operator serves all cases, each on its own node.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ADDRESSES, type Fields, group, type Nic, onPorts, pluginText, port, resource } from "./bed/sriov-objects.ts";
-import { openSriov, type SriovBed } from "./bed/sriov-operator.ts";
+import {
+  ADDRESSES,
+  type Fields,
+  group,
+  type Nic,
+  onPorts,
+  pluginText,
+  port,
+  resource,
+} from "./fixture/sriov-objects.ts";
+import { openSriov, type SriovBed } from "./fixture/sriov-operator.ts";
 
 interface Case {
   readonly name: string;

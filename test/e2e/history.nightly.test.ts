@@ -18,7 +18,7 @@ import {
   type ProcessOptions,
   secret,
   startKeelson,
-} from "../faults/bed/index.ts";
+} from "../faults/fixture/index.ts";
 
 const corpus = process.env.KEELSON_CORPUS;
 if (corpus === undefined)

@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import { configMap, RECONCILE, useBed } from "./operate/bed.ts";
+import { configMap, RECONCILE, useBed } from "./operate/fixture.ts";
 
 /**
  * What new users do, from their first command on. The migration of a real directory is in corpus.nightly.test.ts, which

@@ -1,8 +1,8 @@
 import { describe } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { applySetCases } from "./operate/applyset.case.ts";
-import { useBed } from "./operate/bed.ts";
 import { eventCases } from "./operate/events.case.ts";
+import { useBed } from "./operate/fixture.ts";
 import { fsckCases } from "./operate/fsck.case.ts";
 import { planCases } from "./operate/plan.case.ts";
 import { statusCases } from "./operate/status.case.ts";

@@ -17,7 +17,7 @@ import {
   PATIENT,
   reconciled,
   startKeelson,
-} from "../faults/bed/index.ts";
+} from "../faults/fixture/index.ts";
 import { mergeCases } from "./override/merge.case.ts";
 
 const COREDNS = readFileSync(new URL("override/coredns.yaml", import.meta.url), "utf8");

@@ -11,7 +11,7 @@ import {
   type Manifest,
   PATIENT,
   type ProcessOptions,
-} from "./bed/index.ts";
+} from "./fixture/index.ts";
 
 /** The fixture of this suite's cases. */
 export interface ProxiedBed {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { answerCases, type ProxiedBed } from "./answers.case.ts";
-import { type Admin, adminOf, startKeelson } from "./bed/index.ts";
+import { type Admin, adminOf, startKeelson } from "./fixture/index.ts";
 import { rightsCases } from "./rights.case.ts";
 import { startUpCases } from "./start-up.case.ts";
 import { watchCases } from "./watches.case.ts";

@@ -19,7 +19,7 @@ import {
   startKeelson,
   startWebhook,
   uidsOf,
-} from "./bed/index.ts";
+} from "./fixture/index.ts";
 
 const CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";

@@ -8,7 +8,7 @@ import { expect, it } from "vitest";
 import { folderOf, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { TestRegistry } from "../../src/source/artifact/registry.case.ts";
 import { describeWithControlPlane, repositoryRoot } from "../control-plane/index.ts";
-import { configMap, file, startKeelson } from "./bed/index.ts";
+import { configMap, file, startKeelson } from "./fixture/index.ts";
 
 const CHART = join(repositoryRoot, "deploy/charts/keelson");
 const textOf = (path: string): string => readFileSync(join(repositoryRoot, path), "utf8");

@@ -19,7 +19,7 @@ import {
   PATIENT,
   type ProcessOptions,
   startKeelson,
-} from "./bed/index.ts";
+} from "./fixture/index.ts";
 
 describeWithControlPlane(
   "a daemon that follows an artifact",

@@ -24,7 +24,7 @@ import {
   PATIENT,
   type ProcessOptions,
   uidsOf,
-} from "./bed/index.ts";
+} from "./fixture/index.ts";
 
 /** The fixture of this suite's cases. */
 export interface LocalBed {

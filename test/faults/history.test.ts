@@ -10,7 +10,7 @@ import {
   type FaultMatch,
   repositoryRoot,
 } from "../control-plane/index.ts";
-import { type Admin, adminOf, configMap, file, fresh, PATIENT, startKeelson } from "./bed/index.ts";
+import { type Admin, adminOf, configMap, file, fresh, PATIENT, startKeelson } from "./fixture/index.ts";
 
 /** The number of kills at each point. */
 const RUNS = Number(process.env.KEELSON_CRASH_RUNS ?? "8");

@@ -15,7 +15,7 @@ import {
   PATIENT,
   type ProcessOptions,
   startKeelson,
-} from "./bed/index.ts";
+} from "./fixture/index.ts";
 
 const COUNT = 300;
 /** Longer than the Lease duration, and than the interval at which a follower checks the Lease. */

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { type Admin, adminOf, startKeelson } from "./bed/index.ts";
 import { directoryCases, hostileCases, type LocalBed } from "./directory.case.ts";
+import { type Admin, adminOf, startKeelson } from "./fixture/index.ts";
 import { machineCases } from "./machine.case.ts";
 
 describeWithControlPlane(

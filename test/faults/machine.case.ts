@@ -3,8 +3,8 @@ import { closeSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually, findFreePorts, repositoryRoot, TestBedError } from "../control-plane/index.ts";
-import { configMap, configMapPath, file, fresh, numbered, PATIENT, type ProcessOptions } from "./bed/index.ts";
 import type { LocalBed } from "./directory.case.ts";
+import { configMap, configMapPath, file, fresh, numbered, PATIENT, type ProcessOptions } from "./fixture/index.ts";
 
 const DAY_MS = 86_400_000;
 

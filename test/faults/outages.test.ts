@@ -14,7 +14,7 @@ import {
   PATIENT,
   type ProcessOptions,
   startKeelson,
-} from "./bed/index.ts";
+} from "./fixture/index.ts";
 
 const COUNT = 300;
 

@@ -12,7 +12,7 @@ import { hasPrograms, Workstation } from "../delivery/programs.ts";
 import { startCrane } from "../delivery/registry.ts";
 import { Random } from "../random.ts";
 import { TEST_SEED } from "../seed.ts";
-import { configMap, configMapPath, file, PATIENT, startKeelson } from "./bed/index.ts";
+import { configMap, configMapPath, file, PATIENT, startKeelson } from "./fixture/index.ts";
 
 const MINUTES = Number(process.env.KEELSON_REGISTRY_MINUTES || 30);
 const [INTERVAL_MS, RELEASE_EVERY_MS, PASSWORD_MS] = [2_000, 40_000, 60_000];

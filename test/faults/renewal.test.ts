@@ -19,7 +19,7 @@ import {
   PATIENT,
   type ProcessOptions,
   startKeelson,
-} from "./bed/index.ts";
+} from "./fixture/index.ts";
 
 /** Two kubeconfigs of one administrator. The first can be revoked. */
 interface Credentials {

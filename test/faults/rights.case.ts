@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { eventually } from "../control-plane/index.ts";
 import type { ProxiedBed } from "./answers.case.ts";
-import { configMap, file, fresh, manifest, PATIENT, reconciled, secret } from "./bed/index.ts";
+import { configMap, file, fresh, manifest, PATIENT, reconciled, secret } from "./fixture/index.ts";
 
 const EVERYTHING = { apiGroups: ["*"], resources: ["*"], verbs: ["*"] };
 const BUT_SECRETS = [

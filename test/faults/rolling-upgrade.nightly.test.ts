@@ -11,7 +11,7 @@ import {
   type KeelsonProcess,
   PATIENT,
   startKeelson,
-} from "./bed/index.ts";
+} from "./fixture/index.ts";
 
 describeWithControlPlane(
   "control-plane nodes that get a release one after the other",

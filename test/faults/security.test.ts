@@ -17,7 +17,7 @@ import {
   PATIENT,
   startKeelson,
   uidsOf,
-} from "./bed/index.ts";
+} from "./fixture/index.ts";
 import { startSriov, untilRight } from "./trouble/index.ts";
 
 const RBAC = "/apis/rbac.authorization.k8s.io/v1";

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { describeWithControlPlane, eventually, repositoryRoot } from "../control-plane/index.ts";
 import { DrainedNode, installDefinitions } from "../integration/sriov-fixture/index.ts";
-import { type Admin, adminOf, PATIENT, startKeelson } from "./bed/index.ts";
+import { type Admin, adminOf, PATIENT, startKeelson } from "./fixture/index.ts";
 
 const NAMESPACE = "sriov-drains";
 const STATES = `/apis/sriovnetwork.openshift.io/v1/namespaces/${NAMESPACE}/sriovnetworknodestates`;

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { eventually, type FaultAction, type FaultMatch } from "../control-plane/index.ts";
 import type { ProxiedBed } from "./answers.case.ts";
-import { configMap, crd, custom, file, fresh, PATIENT } from "./bed/index.ts";
+import { configMap, crd, custom, file, fresh, PATIENT } from "./fixture/index.ts";
 
 const FAULTS: readonly (readonly [string, FaultAction])[] = [
   ["401", { kind: "respond", status: 401 }],

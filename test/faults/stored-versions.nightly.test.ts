@@ -12,7 +12,7 @@ import {
   PATIENT,
   reconciled,
   startKeelson,
-} from "./bed/index.ts";
+} from "./fixture/index.ts";
 
 /**
  * The API server rejects a CRD that drops a version in which objects may still be stored. If every object can be read

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { type Admin, adminOf } from "./bed/index.ts";
+import { type Admin, adminOf } from "./fixture/index.ts";
 import { type Program, startAddons, startSriov, TROUBLES, untilRight } from "./trouble/index.ts";
 
 // Both programs go through all faults without a restart.

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually, type FaultAction, repositoryRoot } from "../control-plane/index.ts";
 import type { ProxiedBed } from "./answers.case.ts";
-import { configMap, configMapPath, ensured, file, fresh, PATIENT, uidsOf } from "./bed/index.ts";
+import { configMap, configMapPath, ensured, file, fresh, PATIENT, uidsOf } from "./fixture/index.ts";
 
 const GONE = {
   type: "ERROR",

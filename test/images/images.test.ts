@@ -31,7 +31,7 @@ import {
   Registry,
   run,
   unpack,
-} from "./bed.ts";
+} from "./fixture.ts";
 import { type Published, publishedCases } from "./published.case.ts";
 import { describeRelease } from "./release.case.ts";
 

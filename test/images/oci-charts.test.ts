@@ -12,7 +12,7 @@ import {
   LACKS_PROGRAMS,
   PROGRAMS,
 } from "../../src/render/packages.case.ts";
-import { obstacle, Registry, run } from "./bed.ts";
+import { obstacle, Registry, run } from "./fixture.ts";
 
 const withRegistry = it.skipIf(LACKS_PROGRAMS || (await obstacle()) !== undefined);
 

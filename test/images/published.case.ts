@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import type { GetControlPlane } from "../control-plane/index.ts";
-import { type Finished, mustRun, run } from "./bed.ts";
+import { type Finished, mustRun, run } from "./fixture.ts";
 
 export interface Published {
   /** A folder for the cases, with the key pairs `ours` and `other`. */

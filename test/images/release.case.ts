@@ -8,7 +8,7 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../control-plane/index.ts";
-import { ARCHITECTURES, mustRun } from "./bed.ts";
+import { ARCHITECTURES, mustRun } from "./fixture.ts";
 
 export interface ReleaseUnderTest {
   readonly folder: string;

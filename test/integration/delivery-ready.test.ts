@@ -6,7 +6,7 @@ import { startApiServer } from "../../src/apiserver/index.ts";
 import { readinessOf } from "../../src/readiness/index.ts";
 import { findBinaries } from "../control-plane/index.ts";
 import { Workstation } from "../delivery/programs.ts";
-import { crd } from "../faults/bed/manifests.ts";
+import { crd } from "../faults/fixture/manifests.ts";
 
 const STATUS = {
   phase: "Ready",

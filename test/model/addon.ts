@@ -1,4 +1,4 @@
-import { type Live, type Manifest, manifest } from "../faults/bed/index.ts";
+import { type Live, type Manifest, manifest } from "../faults/fixture/index.ts";
 
 export type Mode = "Reconcile" | "EnsureExists";
 

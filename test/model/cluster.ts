@@ -1,5 +1,5 @@
 import { eventually } from "../control-plane/index.ts";
-import { type Admin, type Live, PATIENT } from "../faults/bed/index.ts";
+import { type Admin, type Live, PATIENT } from "../faults/fixture/index.ts";
 import { DEFINITION, encoded, fieldsIn, isWidget, pathOf, plain } from "./addon.ts";
 import type { Model, Seen } from "./model.ts";
 

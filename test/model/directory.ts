@@ -1,6 +1,6 @@
 import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { file } from "../faults/bed/index.ts";
+import { file } from "../faults/fixture/index.ts";
 import { type Addon, manifestOf } from "./addon.ts";
 
 /** What the files declare about one object. */

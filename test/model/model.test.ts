@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { type Admin, adminOf } from "../faults/bed/index.ts";
+import { type Admin, adminOf } from "../faults/fixture/index.ts";
 import { TEST_SEED } from "../seed.ts";
 import { run } from "./sequence.ts";
 import { stepsOf } from "./steps.ts";

@@ -1,4 +1,4 @@
-import type { Live } from "../faults/bed/index.ts";
+import type { Live } from "../faults/fixture/index.ts";
 import { DEFINITION, encoded, fieldsOf, isWidget, KEYS, type Mode } from "./addon.ts";
 import type { Directory } from "./directory.ts";
 

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { KeelsonProcess } from "../faults/bed/index.ts";
+import type { KeelsonProcess } from "../faults/fixture/index.ts";
 import type { Random } from "../random.ts";
 import { type Addon, DEFINITION, KEYS } from "./addon.ts";
 import type { Cluster } from "./cluster.ts";

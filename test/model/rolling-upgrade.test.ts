@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { afterAll, beforeAll, it } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { type Admin, adminOf, holdFollowed } from "../faults/bed/index.ts";
+import { type Admin, adminOf, holdFollowed } from "../faults/fixture/index.ts";
 import { WITHOUT_FILES } from "./operations.ts";
 import { ROUNDS_MS, sideBySide } from "./side-by-side.ts";
 import { stepsOf } from "./steps.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { eventually, TestBedError } from "../control-plane/index.ts";
-import { type Admin, KeelsonProcess, PATIENT } from "../faults/bed/index.ts";
+import { type Admin, KeelsonProcess, PATIENT } from "../faults/fixture/index.ts";
 import { Random } from "../random.ts";
 import { KEYS, keyOf } from "./addon.ts";
 import { Cluster } from "./cluster.ts";

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { residentMegabytesOf } from "../../bench/process-tree.ts";
 import { renderSection } from "../../bench/results.ts";
 import { describeWithControlPlane, eventually, pause } from "../control-plane/index.ts";
-import { type Admin, adminOf, configMapPath, expectSurvival, uidsOf } from "../faults/bed/index.ts";
+import { type Admin, adminOf, configMapPath, expectSurvival, uidsOf } from "../faults/fixture/index.ts";
 import {
   DeclaredFiles,
   type Program,

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { eventually } from "../../control-plane/index.ts";
-import { type Bed, configMap } from "./bed.ts";
+import { type Bed, configMap } from "./fixture.ts";
 
 const PART_OF = "applyset.kubernetes.io/part-of";
 const KUBECTL = { environment: { KUBECTL_APPLYSET: "true" } };

@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually } from "../../control-plane/index.ts";
-import { type Bed, configMap } from "./bed.ts";
+import { type Bed, configMap } from "./fixture.ts";
 
 interface Found {
   readonly kind: string;

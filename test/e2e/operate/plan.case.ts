@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { type Bed, configMap, RECONCILE } from "./bed.ts";
+import { type Bed, configMap, RECONCILE } from "./fixture.ts";
 
 const secret = (value: string): string => `apiVersion: v1
 kind: Secret

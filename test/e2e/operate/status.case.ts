@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually } from "../../control-plane/index.ts";
-import { type Bed, configMap, RECONCILE } from "./bed.ts";
+import { type Bed, configMap, RECONCILE } from "./fixture.ts";
 
 /** There is no kubelet: Pods never become ready. */
 const deployment = (replicas: number): string => `apiVersion: apps/v1

@@ -2,7 +2,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually, pause } from "../../control-plane/index.ts";
-import { type Bed, configMap, RECONCILE } from "./bed.ts";
+import { type Bed, configMap, RECONCILE } from "./fixture.ts";
 
 const job = (name: string) => `apiVersion: batch/v1
 kind: Job

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { createPatch, strategicMerge } from "../../../src/manifest/index.ts";
 import { isJsonObject, type JsonObject } from "../../../src/object/index.ts";
 import type { GetControlPlane } from "../../control-plane/index.ts";
-import type { Admin } from "../../faults/bed/index.ts";
+import type { Admin } from "../../faults/fixture/index.ts";
 import { Random } from "../../random.ts";
 import { TEST_SEED } from "../../seed.ts";
 import { KINDS } from "./random-patches.ts";

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from "vitest";
 import type { LeaderState } from "../../../src/leader-election/index.ts";
 import { type ControlPlane, eventually, type FaultProxy } from "../../control-plane/index.ts";
 import { type Admin, HandElector } from "../../integration/addon-fixture/index.ts";
-import { fresh, PATIENT } from "../bed/index.ts";
+import { fresh, PATIENT } from "../fixture/index.ts";
 import type { RunningSubject, Subject } from "./subject.ts";
 
 const FIRST: LeaderState = { kind: "leading", holder: "us", term: "1" };

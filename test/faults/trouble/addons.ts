@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ControlPlane } from "../../control-plane/index.ts";
-import { type Admin, configMap, configMapPath, file, fresh } from "../bed/index.ts";
+import { type Admin, configMap, configMapPath, file, fresh } from "../fixture/index.ts";
 import { type Program, type ProgramOptions, startProgram } from "./program.ts";
 import type { Declared } from "./trouble.ts";
 

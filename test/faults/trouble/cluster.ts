@@ -1,5 +1,5 @@
 import { eventually } from "../../control-plane/index.ts";
-import { PATIENT, startWebhook } from "../bed/index.ts";
+import { PATIENT, startWebhook } from "../fixture/index.ts";
 import { type Trouble, type TroubleBed, untilMet } from "./trouble.ts";
 
 const WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";

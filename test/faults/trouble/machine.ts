@@ -1,7 +1,7 @@
 import { closeSync, futimesSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { eventually } from "../../control-plane/index.ts";
-import { configMapPath, numbered, PATIENT } from "../bed/index.ts";
+import { configMapPath, numbered, PATIENT } from "../fixture/index.ts";
 import { followsChange, forEach, type Subject, type Trouble, untilFollowed } from "./trouble.ts";
 
 const DAY_MS = 86_400_000;

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ControlPlane, repositoryRoot } from "../../control-plane/index.ts";
-import { KeelsonProcess, type ProcessOptions } from "../bed/index.ts";
+import { KeelsonProcess, type ProcessOptions } from "../fixture/index.ts";
 import type { Declared, Subject } from "./trouble.ts";
 
 const PRELOAD = join(repositoryRoot, "test/faults/preload");

@@ -14,7 +14,7 @@ import {
   METRICS_OPERANDS,
   pathTo,
 } from "../../integration/sriov-fixture/index.ts";
-import type { Admin, Live } from "../bed/index.ts";
+import type { Admin, Live } from "../fixture/index.ts";
 import { type Program, startProgram } from "./program.ts";
 import type { Declared } from "./trouble.ts";
 

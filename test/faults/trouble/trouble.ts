@@ -1,5 +1,5 @@
 import { type ControlPlane, eventually, type FaultProxy } from "../../control-plane/index.ts";
-import { type Admin, PATIENT } from "../bed/index.ts";
+import { type Admin, PATIENT } from "../fixture/index.ts";
 
 export type TroubleKind =
   | "API server"
