@@ -2,7 +2,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { Overview, Revisions } from "../../src/dashboard/index.ts";
 import { descriptorOf } from "../../src/operations/files.case.ts";
-import { describeWithControlPlane, eventually, TestBedError } from "../control-plane/index.ts";
+import { describeWithControlPlane, eventually, FixtureError } from "../control-plane/index.ts";
 import { configMap, DashboardDaemon, findChromium, OpenPages, startBrowser } from "./fixture/index.ts";
 
 const chromium = findChromium();
@@ -31,7 +31,7 @@ if (chromium.kind === "missing") {
       eventually(`${name} is ${value}`, async () => {
         const now = await liveValue(name);
         if (now === value) return true;
-        throw new TestBedError(`it is ${now}; the log ends: ${daemon.log.slice(-1500)}`);
+        throw new FixtureError(`it is ${now}; the log ends: ${daemon.log.slice(-1500)}`);
       });
     const revisionIs = (revision: number): Promise<unknown> =>
       eventually(

@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { decodeState, namesOf, STATE_KEY, type StatusReport } from "../../src/controllers/addon/index.ts";
 import type { Addon, Overview, Revisions } from "../../src/dashboard/index.ts";
 import { chartOf, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
-import { describeWithControlPlane, eventually, TestBedError } from "../control-plane/index.ts";
+import { describeWithControlPlane, eventually, FixtureError } from "../control-plane/index.ts";
 import {
   configMap,
   DashboardDaemon,
@@ -100,7 +100,7 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
         async () => {
           const overview = await daemon.get<Overview>("/overview");
           if (holds(overview)) return true;
-          throw new TestBedError(`${JSON.stringify(overview.addons)}; the log ends: ${daemon.log.slice(-1500)}`);
+          throw new FixtureError(`${JSON.stringify(overview.addons)}; the log ends: ${daemon.log.slice(-1500)}`);
         },
         { timeoutMs: 40_000 },
       );

@@ -1,7 +1,7 @@
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { ObjectDetail, ObjectRowView, Overview } from "../../src/dashboard/index.ts";
-import { describeWithControlPlane, eventually, TestBedError } from "../control-plane/index.ts";
+import { describeWithControlPlane, eventually, FixtureError } from "../control-plane/index.ts";
 import {
   clusterRole,
   configMap,
@@ -57,7 +57,7 @@ if (chromium.kind === "missing") {
         async () => {
           const { counts, attention } = await daemon.get<Overview>("/overview");
           if (counts.converged === 6) return true;
-          throw new TestBedError(JSON.stringify({ counts, attention }));
+          throw new FixtureError(JSON.stringify({ counts, attention }));
         },
         { timeoutMs: 30_000 },
       );

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Overview } from "../../src/dashboard/index.ts";
-import { describeWithControlPlane, eventually, TestBedError } from "../control-plane/index.ts";
+import { describeWithControlPlane, eventually, FixtureError } from "../control-plane/index.ts";
 import { configMap, DashboardDaemon, documents, findChromium, openPage, startBrowser } from "./fixture/index.ts";
 
 const FILES = 100;
@@ -42,7 +42,7 @@ if (chromium.kind === "missing") {
           async () => {
             const { counts } = await daemon.get<Overview>("/overview");
             if (counts.converged === FILES * EACH) return true;
-            throw new TestBedError(JSON.stringify(counts));
+            throw new FixtureError(JSON.stringify(counts));
           },
           { timeoutMs: 400_000, intervalMs: 1_000 },
         );

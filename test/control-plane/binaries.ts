@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync, readFileSync, statSync } from "node:
 import { homedir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { TestBedError } from "./errors.ts";
+import { FixtureError } from "./errors.ts";
 
 /** The paths of the control plane's binaries. */
 export interface Binaries {
@@ -72,7 +72,7 @@ function requiredVersion(goMod: string, module: string): string {
       .split(/\s+/);
     if (first === module && second?.startsWith("v")) return second;
   }
-  throw new TestBedError(`${goMod}: requires no ${module}`);
+  throw new FixtureError(`${goMod}: requires no ${module}`);
 }
 
 function isGoInstalled(environment: NodeJS.ProcessEnv): boolean {

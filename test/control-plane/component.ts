@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
-import { TestBedError } from "./errors.ts";
+import { FixtureError } from "./errors.ts";
 import { pause } from "./eventually.ts";
 import type { Watchdog } from "./watchdog.ts";
 
@@ -22,7 +22,7 @@ interface Running {
 }
 
 /** The start failed because another process listens on one of the ports. */
-export class PortTakenError extends TestBedError {}
+export class PortTakenError extends FixtureError {}
 
 const readyTimeoutMs = 60_000;
 
@@ -74,7 +74,7 @@ export class Component {
     const child = spawn(program, args, { detached: true, stdio: ["ignore", log, log] });
     closeSync(log);
     child.once("error", () => undefined); // Its absence is reported below, by the missing pid.
-    if (child.pid === undefined) throw new TestBedError(`${name}: ${program} cannot be started`);
+    if (child.pid === undefined) throw new FixtureError(`${name}: ${program} cannot be started`);
     const { pid } = child;
     watchdog.watch(pid);
     const running: Running = {
@@ -96,9 +96,9 @@ export class Component {
     return existsSync(this.#options.logFile) ? readFileSync(this.#options.logFile, "utf8") : "";
   }
 
-  #startError(what: string, logStart: number): TestBedError {
+  #startError(what: string, logStart: number): FixtureError {
     const log = this.#log().slice(logStart);
     const message = `${this.#options.name} ${what}; the end of its log:\n${log.slice(-1500)}`;
-    return log.includes("address already in use") ? new PortTakenError(message) : new TestBedError(message);
+    return log.includes("address already in use") ? new PortTakenError(message) : new FixtureError(message);
   }
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type AuditedRequest, AuditLog, auditPolicy } from "./audit-log.ts";
 import { type Binaries, findBinaries, repositoryRoot } from "./binaries.ts";
 import { Component, PortTakenError } from "./component.ts";
-import { TestBedError } from "./errors.ts";
+import { FixtureError } from "./errors.ts";
 import { eventually } from "./eventually.ts";
 import { type FaultProxy, type FaultProxyOptions, startFaultProxy } from "./fault-proxy.ts";
 import { writeKubeconfig } from "./kubeconfig.ts";
@@ -83,11 +83,11 @@ interface Setting {
  * Starts etcd, kube-apiserver and, unless disabled, kube-controller-manager on free loopback ports, and waits until
  * they are ready (about 4 s on two cores). The caller must stop it; a watchdog does so if the test process dies.
  *
- * @throws TestBedError if the binaries are missing or fail to start; their logs stay in test-logs/.
+ * @throws FixtureError if the binaries are missing or fail to start; their logs stay in test-logs/.
  */
 export async function startControlPlane(options: ControlPlaneOptions = {}): Promise<ControlPlane> {
   const availability = findBinaries();
-  if (availability.kind !== "ready") throw new TestBedError(`no control plane: ${availability.why}`);
+  if (availability.kind !== "ready") throw new FixtureError(`no control plane: ${availability.why}`);
   for (let attempt = 1; ; attempt += 1) {
     const plane = new ControlPlane(await prepare(options, availability.binaries));
     try {
@@ -202,7 +202,7 @@ export class ControlPlane {
    */
   async requests(filter: { readonly user?: User | (string & {}) } = {}): Promise<readonly AuditedRequest[]> {
     const log = this.#auditLog;
-    if (!log) throw new TestBedError("requests(): the control plane was started without the option auditLog");
+    if (!log) throw new FixtureError("requests(): the control plane was started without the option auditLog");
     // The log is written in order, so once this marker request is in it, all earlier responses are too.
     const marker = `/version?marker=${randomUUID()}`;
     await this.#get(marker);

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, it } from "vitest";
 import { findBinaries } from "./binaries.ts";
 import { type ControlPlane, type ControlPlaneOptions, startControlPlane } from "./control-plane.ts";
-import { TestBedError } from "./errors.ts";
+import { FixtureError } from "./errors.ts";
 
 /** Gives the suite's plane; only within hooks and tests, not while tests are being declared. */
 export type GetControlPlane = () => ControlPlane;
@@ -27,7 +27,7 @@ export function describeWithControlPlane(
   if (availability.kind !== "ready") {
     describe(name, () => {
       it("has a control plane to run on", () => {
-        throw new TestBedError(availability.why);
+        throw new FixtureError(availability.why);
       });
     });
     return;
@@ -46,7 +46,7 @@ export function describeWithControlPlane(
 }
 
 function refuse(): never {
-  throw new TestBedError("the control plane is available only in hooks and tests");
+  throw new FixtureError("the control plane is available only in hooks and tests");
 }
 
 interface Task {

@@ -1,4 +1,4 @@
 /** A failure of the test fixture, as opposed to the code under test. */
-export class TestBedError extends Error {
-  override readonly name = "TestBedError";
+export class FixtureError extends Error {
+  override readonly name = "FixtureError";
 }

@@ -1,4 +1,4 @@
-import { TestBedError } from "./errors.ts";
+import { FixtureError } from "./errors.ts";
 
 export interface EventuallyOptions {
   /** Deadline; 20,000 ms by default. */
@@ -24,7 +24,7 @@ export function pause(ms: number): Promise<void> {
  * Polls until `probe` neither throws nor returns false, null or undefined, and returns its result. A probe with only
  * assertions must end in `return true`: undefined means "not yet", so that a lookup that finds nothing never passes.
  *
- * @throws TestBedError after the deadline, with the claim and the last result or error in its message and cause.
+ * @throws FixtureError after the deadline, with the claim and the last result or error in its message and cause.
  */
 export async function eventually<T>(
   claim: string,
@@ -38,7 +38,7 @@ export async function eventually<T>(
     const attempt = await tryOnce(probe);
     if (attempt.kind === "held") return attempt.value;
     if (performance.now() >= deadline) {
-      throw new TestBedError(`not within ${timeoutMs} ms: ${claim}: ${attempt.why}`, { cause: attempt.cause });
+      throw new FixtureError(`not within ${timeoutMs} ms: ${claim}: ${attempt.why}`, { cause: attempt.cause });
     }
     await pause(intervalMs ?? Math.min(Math.max(performance.now() - started, 25), 250));
   }

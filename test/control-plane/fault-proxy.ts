@@ -3,7 +3,7 @@ import { createServer, Agent as HttpsAgent, request as httpsRequest, type Server
 import type { AddressInfo, Socket } from "node:net";
 import { pipeline } from "node:stream";
 import { createLoopbackCertificate } from "./certificate.ts";
-import { TestBedError } from "./errors.ts";
+import { FixtureError } from "./errors.ts";
 import { Fault, type FaultAction, type FaultMatch, type ProxiedRequest } from "./fault.ts";
 import { findFreePorts } from "./ports.ts";
 
@@ -240,7 +240,7 @@ export class FaultProxy {
         this.#forward(exchange, (answer) => stall(answer, outgoing, action.bytes));
         return;
       default:
-        throw new TestBedError(`unknown fault ${JSON.stringify(action satisfies never)}`);
+        throw new FixtureError(`unknown fault ${JSON.stringify(action satisfies never)}`);
     }
   }
 

@@ -19,7 +19,7 @@ export {
   type User,
 } from "./control-plane.ts";
 export { describeWithControlPlane, type GetControlPlane } from "./describe-with-control-plane.ts";
-export { TestBedError } from "./errors.ts";
+export { FixtureError } from "./errors.ts";
 export { type EventuallyOptions, eventually, type Held, pause } from "./eventually.ts";
 export type { Fault, FaultAction, FaultMatch, ProxiedRequest } from "./fault.ts";
 export { type FaultProxy, type FaultProxyOptions, startFaultProxy } from "./fault-proxy.ts";

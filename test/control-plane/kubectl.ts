@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { TestBedError } from "./errors.ts";
+import { FixtureError } from "./errors.ts";
 
 export interface KubectlOptions {
   /** Standard input, for `-f -`. */
@@ -28,7 +28,7 @@ export interface KubectlSetting {
   readonly cacheDirectory: string;
 }
 
-/** Runs kubectl. @throws TestBedError with its standard error if it fails and `check` is not false. */
+/** Runs kubectl. @throws FixtureError with its standard error if it fails and `check` is not false. */
 export async function runKubectl(setting: KubectlSetting, given: KubectlArguments): Promise<KubectlResult> {
   const last = given.at(-1);
   const options = typeof last === "object" ? last : {};
@@ -39,7 +39,7 @@ export async function runKubectl(setting: KubectlSetting, given: KubectlArgument
     options,
   );
   if (result.exitCode !== 0 && options.check !== false) {
-    throw new TestBedError(`kubectl ${args.join(" ")}: exit ${result.exitCode}: ${result.stderr.trim()}`);
+    throw new FixtureError(`kubectl ${args.join(" ")}: exit ${result.exitCode}: ${result.stderr.trim()}`);
   }
   return result;
 }
@@ -54,7 +54,7 @@ function run(setting: KubectlSetting, args: readonly string[], options: KubectlO
     const stderr: Buffer[] = [];
     child.stdout.on("data", (chunk: Buffer) => stdout.push(chunk));
     child.stderr.on("data", (chunk: Buffer) => stderr.push(chunk));
-    child.once("error", (cause) => reject(new TestBedError(`${setting.program} cannot be run`, { cause })));
+    child.once("error", (cause) => reject(new FixtureError(`${setting.program} cannot be run`, { cause })));
     child.once("close", (code) => {
       resolve({
         stdout: Buffer.concat(stdout).toString("utf8"),

@@ -1,5 +1,5 @@
 import { createServer } from "node:net";
-import { TestBedError } from "./errors.ts";
+import { FixtureError } from "./errors.ts";
 
 // Below the ephemeral port range (from 32768 on Linux), so that a stopped server's port is still free when it restarts.
 const firstPort = 20_000;
@@ -9,7 +9,7 @@ const portCount = 12_000;
 export async function findFreePorts(count: number): Promise<readonly number[]> {
   const free = new Set<number>();
   for (let tries = 0; free.size < count; tries += 1) {
-    if (tries > 1000) throw new TestBedError(`no ${count} free loopback ports from ${firstPort}`);
+    if (tries > 1000) throw new FixtureError(`no ${count} free loopback ports from ${firstPort}`);
     const port = firstPort + Math.floor(Math.random() * portCount);
     if (await isFree(port)) free.add(port);
   }

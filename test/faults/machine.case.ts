@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { closeSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { eventually, findFreePorts, repositoryRoot, TestBedError } from "../control-plane/index.ts";
+import { eventually, FixtureError, findFreePorts, repositoryRoot } from "../control-plane/index.ts";
 import type { LocalBed } from "./directory.case.ts";
 import { configMap, configMapPath, file, fresh, numbered, PATIENT, type ProcessOptions } from "./fixture/index.ts";
 
@@ -123,7 +123,7 @@ export function machineCases({ admin, start }: LocalBed): void {
       "the probe reports that the daemon is stuck",
       async () => {
         const answer = await keelson.health("/livez");
-        if (answer.status !== 503) throw new TestBedError(`${answer.status} ${answer.body}`);
+        if (answer.status !== 503) throw new FixtureError(`${answer.status} ${answer.body}`);
         return answer.body;
       },
       PATIENT,

@@ -8,7 +8,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { eventually, repositoryRoot, TestBedError } from "../control-plane/index.ts";
+import { eventually, FixtureError, repositoryRoot } from "../control-plane/index.ts";
 
 export interface Finished {
   readonly exitCode: number;
@@ -61,7 +61,7 @@ export async function mustRun(
 ): Promise<string> {
   const finished = await run(program, args, { env });
   if (finished.exitCode === 0) return finished.stdout;
-  throw new TestBedError(`${program} ${args.join(" ")}: exit code ${finished.exitCode}: ${finished.stderr}`);
+  throw new FixtureError(`${program} ${args.join(" ")}: exit code ${finished.exitCode}: ${finished.stderr}`);
 }
 
 /** Why this machine cannot build and run the images; undefined if it can. */

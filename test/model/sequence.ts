@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { eventually, TestBedError } from "../control-plane/index.ts";
+import { eventually, FixtureError } from "../control-plane/index.ts";
 import { type Admin, KeelsonProcess, PATIENT } from "../faults/fixture/index.ts";
 import { Random } from "../random.ts";
 import { KEYS, keyOf } from "./addon.ts";
@@ -160,7 +160,7 @@ export class Sequence {
     await eventually("nothing is written any more", () => this.#isQuiet(), PATIENT);
     const differences = this.#model.differences(await this.#look());
     if (differences.length > 0)
-      throw new TestBedError(`the cluster matched the model, and no longer does: ${differences.join("; ")}`);
+      throw new FixtureError(`the cluster matched the model, and no longer does: ${differences.join("; ")}`);
   }
 
   async #isQuiet(): Promise<true> {
@@ -168,7 +168,7 @@ export class Sequence {
     await pause(QUIET_MS);
     const after = await this.#versions();
     if (after !== before)
-      throw new TestBedError(`the daemon writes although nothing changes: ${before} became ${after}`);
+      throw new FixtureError(`the daemon writes although nothing changes: ${before} became ${after}`);
     return true;
   }
 
@@ -178,7 +178,7 @@ export class Sequence {
       await work();
     } catch (error) {
       const log = this.#nodes[0]?.log().slice(-6_000);
-      throw new TestBedError(`${(error as Error).message}\n--- its log\n${log}`);
+      throw new FixtureError(`${(error as Error).message}\n--- its log\n${log}`);
     }
   }
 
@@ -190,7 +190,7 @@ export class Sequence {
         const look = await this.#look();
         const differences = this.#model.differences(look);
         if (differences.length === 0) return look;
-        throw new TestBedError(differences.join("; "));
+        throw new FixtureError(differences.join("; "));
       },
       { ...PATIENT, intervalMs: 100 },
     );
@@ -224,6 +224,6 @@ async function supervise(daemon: KeelsonProcess): Promise<void> {
   daemon.signal("SIGCONT");
   if (daemon.isRunning) return;
   const { code, signal } = await daemon.ended();
-  if (signal !== "SIGHUP") throw new TestBedError(`the daemon has exited by itself: ${signal ?? code}`);
+  if (signal !== "SIGHUP") throw new FixtureError(`the daemon has exited by itself: ${signal ?? code}`);
   daemon.start();
 }

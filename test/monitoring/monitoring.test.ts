@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { describeWithControlPlane, eventually, repositoryRoot, TestBedError } from "../control-plane/index.ts";
+import { describeWithControlPlane, eventually, FixtureError, repositoryRoot } from "../control-plane/index.ts";
 import { account, ServedDaemon } from "../integration/addon-fixture/index.ts";
 import { Prometheus, whyNoPrometheus } from "./prometheus.ts";
 
@@ -38,7 +38,7 @@ function declare(): void {
     const served = new ServedDaemon();
     let started: Prometheus | undefined;
     const prometheus = (): Prometheus => {
-      if (started === undefined) throw new TestBedError("Prometheus is available only in tests");
+      if (started === undefined) throw new FixtureError("Prometheus is available only in tests");
       return started;
     };
     let token = "";

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { eventually, TestBedError } from "../control-plane/index.ts";
+import { eventually, FixtureError } from "../control-plane/index.ts";
 
 /** Why Prometheus is unavailable on this machine; undefined if it is installed. */
 export function whyNoPrometheus(): string | undefined {
@@ -44,7 +44,7 @@ export class Prometheus {
     const prometheus = new Prometheus(folder, child, `http://${address}`);
     await eventually("Prometheus is ready", async () => {
       const { status } = await fetch(`http://${address}/-/ready`).catch(() => ({ status: 0 }));
-      if (status !== 200) throw new TestBedError(said.slice(-5).join(""));
+      if (status !== 200) throw new FixtureError(said.slice(-5).join(""));
       return true;
     });
     return prometheus;
@@ -61,7 +61,7 @@ export class Prometheus {
   async get(path: string, query: Readonly<Record<string, string>> = {}): Promise<unknown> {
     const response = await fetch(`${this.#url}/api/v1/${path}?${new URLSearchParams(query)}`);
     const answer = (await response.json()) as { status: string; error?: string; data: unknown };
-    if (answer.status !== "success") throw new TestBedError(`${path} ${JSON.stringify(query)}: ${answer.error}`);
+    if (answer.status !== "success") throw new FixtureError(`${path} ${JSON.stringify(query)}: ${answer.error}`);
     return answer.data;
   }
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { repositoryRoot } from "../control-plane/binaries.ts";
-import { TestBedError } from "../control-plane/errors.ts";
+import { FixtureError } from "../control-plane/errors.ts";
 
 const TOOLS = join(repositoryRoot, "tools/node");
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
@@ -14,7 +14,7 @@ export function buildNode(): string | undefined {
   const { status, stderr } = spawnSync(join(TOOLS, "build"), { encoding: "utf8" });
   if (status === 0) return undefined;
   if (status === 3) return stderr.trim();
-  throw new TestBedError(stderr);
+  throw new FixtureError(stderr);
 }
 
 /** A running cluster. */
@@ -78,5 +78,5 @@ export async function startCluster(nodes: number): Promise<Cluster> {
     const folder = /^CLUSTER=(.*)$/.exec(line)?.[1];
     if (folder !== undefined) return new Cluster(child, folder);
   }
-  throw new TestBedError(`no cluster: ${errors.join("")}`);
+  throw new FixtureError(`no cluster: ${errors.join("")}`);
 }

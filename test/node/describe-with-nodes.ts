@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe } from "vitest";
-import { TestBedError } from "../control-plane/index.ts";
+import { FixtureError } from "../control-plane/index.ts";
 import { buildNode, type Cluster, startCluster } from "./cluster.ts";
 
 const START_WITHIN_MS = 300_000;
@@ -23,5 +23,5 @@ export function describeWithNodes(name: string, nodes: number, declare: (cluster
 }
 
 function refuse(): never {
-  throw new TestBedError("the cluster is there within hooks and tests only");
+  throw new FixtureError("the cluster is there within hooks and tests only");
 }

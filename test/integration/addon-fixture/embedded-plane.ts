@@ -8,9 +8,9 @@ import {
   type ControlPlane,
   type ControlPlaneOptions,
   describeWithControlPlane,
+  FixtureError,
   findBinaries,
   runKubectl,
-  TestBedError,
 } from "../../control-plane/index.ts";
 import { RecordingProxy } from "./recording-proxy.ts";
 
@@ -44,7 +44,7 @@ export function describeWithApiServer(
     });
     afterAll(() => plane?.stop());
     declare(() => {
-      if (plane === undefined) throw new TestBedError("the API server is available only in hooks and tests");
+      if (plane === undefined) throw new FixtureError("the API server is available only in hooks and tests");
       return plane;
     });
   });
@@ -76,7 +76,7 @@ class EmbeddedPlane implements Plane {
   }
 
   kubeconfigFor(user: string): string {
-    if (!this.#proxies.has(user)) throw new TestBedError(`${user}: the embedded API server has no such user`);
+    if (!this.#proxies.has(user)) throw new FixtureError(`${user}: the embedded API server has no such user`);
     return join(this.#directory, user);
   }
 
@@ -86,11 +86,11 @@ class EmbeddedPlane implements Plane {
   }
 
   kubeconfigThrough(): never {
-    throw new TestBedError("the embedded API server has no fault proxy");
+    throw new FixtureError("the embedded API server has no fault proxy");
   }
 
   async startFaultProxy(): Promise<never> {
-    throw new TestBedError("the embedded API server has no fault proxy");
+    throw new FixtureError("the embedded API server has no fault proxy");
   }
 
   async requests({ user }: { readonly user?: string } = {}): ReturnType<ControlPlane["requests"]> {
