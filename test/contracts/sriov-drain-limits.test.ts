@@ -3,20 +3,20 @@ import { afterAll, beforeAll, describe, expect, it, type TestContext } from "vit
 import { becomes } from "./fixture/becomes.ts";
 import { recordDrains } from "./fixture/drain-history.ts";
 import { type Fields, WORKER } from "./fixture/sriov-objects.ts";
-import { openSriov, type SriovBed } from "./fixture/sriov-operator.ts";
+import { openSriov, type SriovFixture } from "./fixture/sriov-operator.ts";
 import { unique } from "./fixture/unique.ts";
 
 describe("the SR-IOV operator", () => {
-  let bed: SriovBed;
+  let fixture: SriovFixture;
   beforeAll(async () => {
-    bed = await openSriov();
-    bed.operator.start();
+    fixture = await openSriov();
+    fixture.operator.start();
   });
-  afterAll(() => bed?.close());
+  afterAll(() => fixture?.close());
 
   /** Four new nodes, `a` to `d`, and pools that select all of them or the one named by `only`. */
   async function arrange(context: TestContext, ...pools: readonly (Fields & { readonly only?: string })[]) {
-    const { cluster, operator } = bed;
+    const { cluster, operator } = fixture;
     const rack = unique("rack");
     const full = (node: string): string => `${rack}-${node}`;
     for (const [index, { only, ...spec }] of pools.entries()) {

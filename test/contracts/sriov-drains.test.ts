@@ -39,16 +39,16 @@ describeWithControlPlane(
     beforeAll(() => installCrds(plane().kubeconfigPath));
 
     async function start(context: TestContext, nodes: readonly string[] = ["a", "b"]) {
-      const bed = await sriovFor(context, { plane: plane() });
-      for (const node of nodes) await bed.cluster.addNode(node);
-      bed.operator.start();
-      return { ...bed, history: await recordDrains(context, bed.cluster) };
+      const fixture = await sriovFor(context, { plane: plane() });
+      for (const node of nodes) await fixture.cluster.addNode(node);
+      fixture.operator.start();
+      return { ...fixture, history: await recordDrains(context, fixture.cluster) };
     }
 
     /** A drain that has evicted one Pod, and cannot evict `database`. */
     async function startBlocked(context: TestContext) {
-      const bed = await start(context);
-      const { cluster } = bed;
+      const fixture = await start(context);
+      const { cluster } = fixture;
       for (const pod of ["web", "database"]) await cluster.addPod(pod, "a");
       await cluster.create("PodDisruptionBudget", "database", {
         spec: { minAvailable: 1, selector: { matchLabels: { app: "database" } } },
@@ -56,8 +56,8 @@ describeWithControlPlane(
       });
       await cluster.request("a", "Drain_Required");
       await cluster.reports("SriovNetworkNodeState", "a", { message: "node drain operation was not completed" });
-      await becomes(bed.history, [...BEGIN, ...deleted(1)]);
-      return bed;
+      await becomes(fixture.history, [...BEGIN, ...deleted(1)]);
+      return fixture;
     }
 
     it.for([

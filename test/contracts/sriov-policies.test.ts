@@ -10,7 +10,7 @@ import {
   port,
   resource,
 } from "./fixture/sriov-objects.ts";
-import { openSriov, type SriovBed } from "./fixture/sriov-operator.ts";
+import { openSriov, type SriovFixture } from "./fixture/sriov-operator.ts";
 
 interface Case {
   readonly name: string;
@@ -183,25 +183,29 @@ const CASES = [...SELECTION, ...SETTINGS, ...PRECEDENCE, ...MALFORMED].map((each
 }));
 
 describe("the SR-IOV operator", () => {
-  let bed: SriovBed;
+  let fixture: SriovFixture;
   beforeAll(async () => {
-    bed = await openSriov({ config: { featureGates: { manageSoftwareBridges: true } } });
+    fixture = await openSriov({ config: { featureGates: { manageSoftwareBridges: true } } });
     for (const { node, policies } of CASES) {
-      await bed.cluster.addNode(node);
+      await fixture.cluster.addNode(node);
       for (const [name, spec] of Object.entries(policies)) {
-        await bed.cluster.addPolicy(`${node}-${name}`, { resourceName: name, nodeSelector: { name: node }, ...spec });
+        await fixture.cluster.addPolicy(`${node}-${name}`, {
+          resourceName: name,
+          nodeSelector: { name: node },
+          ...spec,
+        });
       }
     }
     // It selects every node, and no case expects it: only the operator's namespace counts.
-    await bed.cluster.addPolicy("default/foreign", onPorts("ib1"));
-    bed.operator.start();
-    await bed.operator.policiesReconciled();
+    await fixture.cluster.addPolicy("default/foreign", onPorts("ib1"));
+    fixture.operator.start();
+    await fixture.operator.policiesReconciled();
   });
-  afterAll(() => bed?.close());
+  afterAll(() => fixture?.close());
 
   for (const { name, node, spec, resources } of CASES) {
     it(`configures a node from ${name}`, async () => {
-      const live = await bed.cluster.configOf(node);
+      const live = await fixture.cluster.configOf(node);
 
       expect(JSON.parse(JSON.stringify(live.spec).replaceAll(`${node}-`, ""))).toEqual(spec);
       expect(live.plugin).toBe(pluginText(...resources));

@@ -70,7 +70,7 @@ describeWithControlPlane(
     afterAll(() => admin?.close());
 
     /** A daemon on a set, with its state directory, and the command line on the same set. */
-    class Bed {
+    class Fixture {
       readonly set: string;
       readonly stateDir: string;
       readonly daemon: KeelsonProcess;
@@ -146,21 +146,21 @@ describeWithControlPlane(
       eventually(`${name} is ${value}`, async () => (await contentOf(name)) === value, PATIENT);
 
     it.concurrent("has one revision for each applied set, and none for a restart or an empty directory", async (context) => {
-      const bed = new Bed(context, "made");
-      const { daemon, set } = bed;
+      const fixture = new Fixture(context, "made");
+      const { daemon, set } = fixture;
       await daemon.says(/Leading/);
-      expect(await bed.history()).toEqual([]);
+      expect(await fixture.history()).toEqual([]);
 
       daemon.write("a.yaml", file(configMap(`${set}-a`), configMap(`${set}-b`)));
-      const [first] = await bed.revisions(1);
+      const [first] = await fixture.revisions(1);
       expect(first).toMatchObject({ revision: 1, objects: 2, added: 2, cause: "first revision", result: "applied" });
       daemon.write("a.yaml", file(configMap(`${set}-a`, "2"), configMap(`${set}-b`)));
       daemon.write("c.yaml", file(configMap(`${set}-c`)));
-      const [, second] = await bed.revisions(2);
+      const [, second] = await fixture.revisions(2);
       expect(second).toMatchObject({ revision: 2, objects: 3, added: 1, changed: 1, removed: 0 });
       expect(second?.cause).toBe("a.yaml, c.yaml changed");
       daemon.remove("c.yaml");
-      const [, , third] = await bed.revisions(3);
+      const [, , third] = await fixture.revisions(3);
       expect(third).toMatchObject({ removed: 1, cause: `ConfigMap/default/${set}-c removed from the directory` });
 
       await daemon.end("SIGKILL");
@@ -177,21 +177,21 @@ describeWithControlPlane(
       await eventually("the daemon has read the revisions", async () => (await ownSecrets()).length > before, PATIENT);
       await daemon.statusWhere(admin, "the status has the revision", (now) => "revision" in now && now.revision === 3);
       expect((await ownSecrets()).slice(before)).toEqual([expect.stringMatching(/^list /)]);
-      expect(await bed.history()).toHaveLength(3);
+      expect(await fixture.history()).toHaveLength(3);
     });
 
     it.concurrent("is stored in labelled Secrets, with one copy of unchanged objects", async (context) => {
-      const bed = new Bed(context, "stored", { env: { KEELSON_REVISIONS: "2" } });
-      const { daemon, set } = bed;
+      const fixture = new Fixture(context, "stored", { env: { KEELSON_REVISIONS: "2" } });
+      const { daemon, set } = fixture;
       for (const value of ["1", "2", "3"]) {
         daemon.write("a.yaml", file(configMap(`${set}-a`, value), configMap(`${set}-b`)));
         await eventually(
           "the revision is stored",
-          async () => (await newest(bed))?.changed === (value === "1" ? 0 : 1),
+          async () => (await newest(fixture))?.changed === (value === "1" ? 0 : 1),
           PATIENT,
         );
         await comesTo(`${set}-a`, value);
-        await eventually("stored", async () => (await newest(bed))?.revision === Number(value), PATIENT);
+        await eventually("stored", async () => (await newest(fixture))?.revision === Number(value), PATIENT);
       }
 
       const selector = `app.kubernetes.io/part-of=keelson,keelson.dev/set=${set}`;
@@ -205,24 +205,24 @@ describeWithControlPlane(
       ]);
       // One pack has the first revision's unchanged objects, and each retained change has another.
       expect(names.filter((name) => name.startsWith("keelson-objects"))).toHaveLength(3);
-      expect((await bed.history()).map(({ revision }) => revision)).toEqual([2, 3]);
+      expect((await fixture.history()).map(({ revision }) => revision)).toEqual([2, 3]);
     });
 
     it.concurrent("shows revisions and their differences without Secret values", async (context) => {
       const [old, young] = ["old-secret-value", "young-secret-value"];
-      const bed = new Bed(context, "shown");
-      const { daemon, set } = bed;
+      const fixture = new Fixture(context, "shown");
+      const { daemon, set } = fixture;
       daemon.write("a.yaml", file(configMap(`${set}-a`), secret(`${set}-s`, old)));
-      await bed.revisions(1);
+      await fixture.revisions(1);
       daemon.write("a.yaml", file(configMap(`${set}-a`, "2"), secret(`${set}-s`, young)));
-      await bed.revisions(2);
+      await fixture.revisions(2);
 
-      const shown = await bed.json<{ contents: readonly { manifest: unknown }[] }>("show", "1");
+      const shown = await fixture.json<{ contents: readonly { manifest: unknown }[] }>("show", "1");
       expect(shown.contents).toMatchObject([
         { object: { kind: "ConfigMap", name: `${set}-a` }, file: "a.yaml", line: 1, manifest: { data: { a: "1" } } },
         { object: { kind: "Secret", name: `${set}-s` }, manifest: { data: { a: "***" } } },
       ]);
-      const diff = await bed.json<{ changes: readonly unknown[] }>("diff", "1", "2");
+      const diff = await fixture.json<{ changes: readonly unknown[] }>("diff", "1", "2");
       expect(diff.changes).toMatchObject([
         { action: "changed", object: { kind: "ConfigMap" }, diff: [{ path: "data.a", before: "1", after: "2" }] },
         {
@@ -231,34 +231,36 @@ describeWithControlPlane(
           diff: [{ path: "data.a", before: "***", after: "*** (changed)" }],
         },
       ]);
-      expect((await bed.run("show", "9")).err).toContain("revision 9 does not exist: the stored revisions are 1, 2");
-      await bed.run("diff", "1", "2");
-      await bed.run("show", "2", "-o", "yaml");
-      await bed.run("audit");
+      expect((await fixture.run("show", "9")).err).toContain(
+        "revision 9 does not exist: the stored revisions are 1, 2",
+      );
+      await fixture.run("diff", "1", "2");
+      await fixture.run("show", "2", "-o", "yaml");
+      await fixture.run("audit");
       await admin.patch(`/api/v1/namespaces/default/secrets/${set}-s`, { stringData: { a: "tampered-secret-value" } });
       await eventually(
         "the drift is in the journal",
-        async () => (await bed.lines("--object", `secret/${set}-s`)).at(-1)?.cause.startsWith("drift"),
+        async () => (await fixture.lines("--object", `secret/${set}-s`)).at(-1)?.cause.startsWith("drift"),
         PATIENT,
       );
 
-      const everything = [...printed, daemon.log(), ...textsBelow(bed.stateDir), await statusText(bed)];
+      const everything = [...printed, daemon.log(), ...textsBelow(fixture.stateDir), await statusText(fixture)];
       const values = [old, young, "tampered-secret-value"].flatMap((value) => [value, btoa(value)]);
       expect(values.filter((value) => everything.some((text) => text.includes(value)))).toEqual([]);
     });
 
     it.concurrent("rolls back at once, and stays pinned across a SIGKILL until a resume", async (context) => {
-      const bed = new Bed(context, "hold");
-      const { daemon, set } = bed;
+      const fixture = new Fixture(context, "hold");
+      const { daemon, set } = fixture;
       daemon.write("a.yaml", file(configMap(`${set}-a`), configMap(`${set}-b`)));
-      await bed.revisions(1);
+      await fixture.revisions(1);
       daemon.write("a.yaml", file(configMap(`${set}-a`, "2"), configMap(`${set}-c`)));
-      await bed.revisions(2);
+      await fixture.revisions(2);
       await comesTo(`${set}-b`, undefined);
 
-      expect(await bed.json("rollback", "1", "--reason", "2 is broken")).toMatchObject({ revision: 1 });
+      expect(await fixture.json("rollback", "1", "--reason", "2 is broken")).toMatchObject({ revision: 1 });
       await Promise.all([comesTo(`${set}-a`, "1"), comesTo(`${set}-b`, "1"), comesTo(`${set}-c`, undefined)]);
-      const [, , third] = await bed.revisions(3);
+      const [, , third] = await fixture.revisions(3);
       expect(third).toMatchObject({ rollbackTo: 1, objects: 2, added: 1, changed: 1, removed: 1 });
       expect(third?.cause).toMatch(/^rollback to 1 by \S+ \(alice@\S+\), as claimed: 2 is broken$/);
 
@@ -272,30 +274,30 @@ describeWithControlPlane(
       await admin.patch(configMapPath(`${set}-a`), { data: { a: "drifted" } });
       await comesTo(`${set}-a`, "1");
       expect(await contentOf(`${set}-new`)).toBeUndefined();
-      const planned = await bed.run("plan", "-o", "json");
+      const planned = await fixture.run("plan", "-o", "json");
       expect(JSON.parse(planned.out)).toMatchObject({ steps: [], hold: { revision: 1 } });
-      expect(await bed.history()).toHaveLength(3);
+      expect(await fixture.history()).toHaveLength(3);
 
-      expect(await bed.json("resume")).toMatchObject({ was: { revision: 1, reason: "2 is broken" } });
+      expect(await fixture.json("resume")).toMatchObject({ was: { revision: 1, reason: "2 is broken" } });
       await Promise.all([comesTo(`${set}-a`, "3"), comesTo(`${set}-b`, undefined), comesTo(`${set}-new`, "1")]);
-      const [, , , fourth] = await bed.revisions(4);
+      const [, , , fourth] = await fixture.revisions(4);
       expect(fourth?.cause).toMatch(/^resume by /);
-      const causes = (await bed.lines()).map(({ action, cause }) => `${action}: ${cause}`);
+      const causes = (await fixture.lines()).map(({ action, cause }) => `${action}: ${cause}`);
       expect(causes.some((cause) => /^apply: rollback to 1 by .*alice@/.test(cause))).toBe(true);
       expect(causes.some((cause) => /^delete: rollback to 1 by /.test(cause))).toBe(true);
       expect(causes.some((cause) => /^resume: resume by .*, from revision 1$/.test(cause))).toBe(true);
     });
 
     it.concurrent("rejects a rollback to a revision whose kind is no longer served, and names the kind", async (context) => {
-      const bed = new Bed(context, "refused");
-      const { daemon, set } = bed;
+      const fixture = new Fixture(context, "refused");
+      const { daemon, set } = fixture;
       const singular = `gadget${set.replaceAll(/[^a-z]/g, "")}`;
       await admin.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", crd(singular));
       daemon.write("a.yaml", file(configMap(`${set}-a`), custom(singular, `${set}-g`)));
-      await bed.revisions(1);
+      await fixture.revisions(1);
       await daemon.converged(admin, 2);
       daemon.write("a.yaml", file(configMap(`${set}-a`)));
-      await bed.revisions(2);
+      await fixture.revisions(2);
       await admin.delete(`/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${singular}s.faults.dev`);
       await eventually(
         "the kind is no longer served",
@@ -303,37 +305,37 @@ describeWithControlPlane(
         PATIENT,
       );
 
-      const ran = await bed.run("rollback", "1");
+      const ran = await fixture.run("rollback", "1");
 
       expect(ran.code).toBe(3);
       expect(ran.err).toContain(
         `the API server no longer serves faults.dev/v1 ${singular[0]?.toUpperCase()}${singular.slice(1)}`,
       );
-      expect((await bed.json<{ hold?: unknown }>("history")).hold).toBeUndefined();
-      expect((await bed.run("rollback", "7")).err).toContain("the stored revisions are 1, 2");
+      expect((await fixture.json<{ hold?: unknown }>("history")).hold).toBeUndefined();
+      expect((await fixture.run("rollback", "7")).err).toContain("the stored revisions are 1, 2");
     });
 
     it.concurrent("writes nothing to paused objects and reports their drift, until the pause expires or is ended", async (context) => {
-      const bed = new Bed(context, "pause");
-      const { daemon, set } = bed;
+      const fixture = new Fixture(context, "pause");
+      const { daemon, set } = fixture;
       daemon.write("a.yaml", file(configMap(`${set}-a`)));
       daemon.write("f.yaml", file(configMap(`${set}-f`)));
-      await bed.revisions(1);
+      await fixture.revisions(1);
 
       for (const [nothing, why] of [
         [`cm/${set}-typo`, "not found in the cluster or the latest revision: check the name and -n"],
         ["typo.yaml", "has no such file"],
         ["boat/x", "serves no kind boat"],
       ] as const) {
-        const refused = await bed.run("pause", nothing, "--for", "1h");
+        const refused = await fixture.run("pause", nothing, "--for", "1h");
         expect([refused.code, refused.err]).toEqual([3, expect.stringContaining(why)]);
       }
-      await bed.json("pause", `cm/${set}-a`, "-n", "default", "--for", "2h", "--reason", "a test");
+      await fixture.json("pause", `cm/${set}-a`, "-n", "default", "--for", "2h", "--reason", "a test");
       await eventually("the status shows the pause without any other change", async () => {
-        const { pauses = [] } = await bed.json<{ readonly pauses?: readonly object[] }>("status");
+        const { pauses = [] } = await fixture.json<{ readonly pauses?: readonly object[] }>("status");
         return pauses.length === 1;
       });
-      await bed.json("pause", "f.yaml", "--for", "8s");
+      await fixture.json("pause", "f.yaml", "--for", "8s");
       await daemon.says(/f\.yaml is paused/);
       await plane().kubectl("patch", "configmap", `${set}-a`, "--type=merge", "-p", '{"data":{"a":"by hand"}}');
       await admin.delete(configMapPath(`${set}-f`));
@@ -346,26 +348,26 @@ describeWithControlPlane(
       ]);
       await comesTo(`${set}-f`, "1");
       expect(await contentOf(`${set}-a`)).toBe("by hand");
-      expect(JSON.parse((await bed.run("plan", "-o", "json")).out).steps).toEqual([]);
-      const applied = await bed.run("apply");
+      expect(JSON.parse((await fixture.run("plan", "-o", "json")).out).steps).toEqual([]);
+      const applied = await fixture.run("apply");
       expect(applied.err + applied.out).not.toContain("configured");
       expect(await contentOf(`${set}-a`)).toBe("by hand");
 
-      expect((await bed.run("unpause", "configmap/other")).code).toBe(3);
-      await bed.json("unpause", `configmap/default/${set}-a`);
+      expect((await fixture.run("unpause", "configmap/other")).code).toBe(3);
+      await fixture.json("unpause", `configmap/default/${set}-a`);
       await comesTo(`${set}-a`, "1");
       expect(daemon.said(/is no longer paused/)).toBe(2);
     });
 
     it.concurrent("journals each write with its cause and fields, and detects a changed or missing line", async (context) => {
-      const bed = new Bed(context, "audit");
-      const { daemon, set } = bed;
+      const fixture = new Fixture(context, "audit");
+      const { daemon, set } = fixture;
       await admin.create("/api/v1/namespaces/default/configmaps", {
         ...configMap(`${set}-old`, "0"),
         metadata: { name: `${set}-old` },
       });
       daemon.write("a.yaml", file(configMap(`${set}-a`), configMap(`${set}-old`)));
-      await bed.revisions(1);
+      await fixture.revisions(1);
       daemon.write("a.yaml", file(configMap(`${set}-a`, "2"), configMap(`${set}-old`)));
       await comesTo(`${set}-a`, "2");
       await plane().kubectl("patch", "configmap", `${set}-a`, "--type=merge", "-p", '{"data":{"a":"9"}}');
@@ -375,7 +377,7 @@ describeWithControlPlane(
       daemon.write("a.yaml", file(configMap(`${set}-old`)));
       await comesTo(`${set}-a`, undefined);
       daemon.write("bad.yaml", file({ ...configMap(`${set}-bad`), data: { "not a key!": "1" } }));
-      const about = (name: string): Promise<readonly Line[]> => bed.lines("--object", `configmap/${set}-${name}`);
+      const about = (name: string): Promise<readonly Line[]> => fixture.lines("--object", `configmap/${set}-${name}`);
       await eventually("the rejection is in the journal", async () => (await about("bad")).length > 0, PATIENT);
 
       expect((await about("a")).map(({ action, result, cause }) => `${action} ${result}: ${cause}`)).toEqual([
@@ -391,16 +393,19 @@ describeWithControlPlane(
       ]);
       expect((await about("old"))[0]?.cause).toMatch(/^takeover: /);
       expect((await about("bad"))[0]).toMatchObject({ action: "create", result: "failed", error: { code: "Invalid" } });
-      expect(await bed.lines("--since", "1h", "--limit", "2")).toHaveLength(2);
+      expect(await fixture.lines("--since", "1h", "--limit", "2")).toHaveLength(2);
 
-      expect(await bed.run("audit", "verify")).toMatchObject({ code: 0, out: expect.stringContaining("Intact") });
+      expect(await fixture.run("audit", "verify")).toMatchObject({ code: 0, out: expect.stringContaining("Intact") });
       await daemon.end();
-      const path = join(bed.stateDir, `audit-${set}.jsonl`);
+      const path = join(fixture.stateDir, `audit-${set}.jsonl`);
       const whole = readFileSync(path, "utf8");
       writeFileSync(path, whole.replace('"before":"9"', '"before":"8"'));
-      expect(await bed.run("audit", "verify")).toMatchObject({ code: 1, out: expect.stringContaining("was changed") });
+      expect(await fixture.run("audit", "verify")).toMatchObject({
+        code: 1,
+        out: expect.stringContaining("was changed"),
+      });
       writeFileSync(path, whole.split("\n").toSpliced(2, 1).join("\n"));
-      expect(await bed.run("audit", "verify")).toMatchObject({ code: 1, out: expect.stringContaining("missing") });
+      expect(await fixture.run("audit", "verify")).toMatchObject({ code: 1, out: expect.stringContaining("missing") });
     });
 
     it.concurrent("keeps reconciling if its journal is not writable, reports that, and writes the entries later", async (context) => {
@@ -409,32 +414,32 @@ describeWithControlPlane(
       const blocked = join(root, "state");
       // Simulates a full or read-only disk: no file can be created below this path.
       writeFileSync(blocked, "");
-      const bed = new Bed(context, "blocked", { env: { KEELSON_STATE_DIR: blocked } });
-      const { daemon, set } = bed;
+      const fixture = new Fixture(context, "blocked", { env: { KEELSON_STATE_DIR: blocked } });
+      const { daemon, set } = fixture;
       daemon.write("a.yaml", file(configMap(`${set}-a`), configMap(`${set}-b`)));
       await daemon.converged(admin, 2);
       await daemon.says(/^WRN: == the audit journal cannot be written: .*; its entries are kept in memory/);
-      await bed.revisions(1);
+      await fixture.revisions(1);
 
       rmSync(blocked);
       mkdirSync(blocked);
       await daemon.says(/The audit journal can be written again/);
 
-      const lines = await bed.lines();
+      const lines = await fixture.lines();
       expect(lines.map(({ action, object }) => `${action} ${object?.name}`).sort()).toEqual([
         `create ${set}-a`,
         `create ${set}-b`,
       ]);
-      expect((await bed.run("audit", "verify")).code).toBe(0);
+      expect((await fixture.run("audit", "verify")).code).toBe(0);
     });
 
     it.concurrent("numbers revisions consecutively if two leaders alternate", async (context) => {
       const set = fresh("turns");
       const env = { ADDON_MANAGER_LEADER_ELECTION: "lease" };
-      const one = new Bed(context, "turns", { set, env });
+      const one = new Fixture(context, "turns", { set, env });
       const { directory } = one.daemon;
       await one.daemon.says(/Leading/);
-      const other = new Bed(context, "turns", { set, env: { ...env, HOSTNAME: "cp-2" }, directory });
+      const other = new Fixture(context, "turns", { set, env: { ...env, HOSTNAME: "cp-2" }, directory });
       one.daemon.write("a.yaml", file(configMap(`${set}-a`)));
       await one.revisions(1);
       let leader = one.daemon;
@@ -463,12 +468,12 @@ describeWithControlPlane(
     it.runIf(corpus !== undefined)(
       "rolls real add-ons back and forward again, and restores the same objects",
       async (context) => {
-        const bed = new Bed(context, "corpus");
-        await bed.daemon.end();
-        const { directory } = bed.daemon;
+        const fixture = new Fixture(context, "corpus");
+        await fixture.daemon.end();
+        const { directory } = fixture.daemon;
         cpSync(join(corpus ?? "", "gce-addons"), directory, { recursive: true });
         const apply = async (): Promise<void> => {
-          const { code, err } = await bed.run("apply", "--prune-all-kinds");
+          const { code, err } = await fixture.run("apply", "--prune-all-kinds");
           expect([0, 1], err).toContain(code);
         };
         await apply();
@@ -488,26 +493,26 @@ describeWithControlPlane(
           );
         }
         await apply();
-        const before = await stateOf(bed, 2);
+        const before = await stateOf(fixture, 2);
 
-        await bed.json("rollback", "1");
+        await fixture.json("rollback", "1");
         await apply();
-        const back = await stateOf(bed, 3);
-        await bed.json("resume");
+        const back = await stateOf(fixture, 3);
+        await fixture.json("resume");
         await apply();
 
-        const [first, second, third, fourth] = await bed.history();
+        const [first, second, third, fourth] = await fixture.history();
         expect(second?.digest).not.toBe(first?.digest);
         expect([third?.digest, fourth?.digest]).toEqual([first?.digest, second?.digest]);
         expect(Object.keys(back).filter((key) => !Object.hasOwn(before, key))).not.toEqual([]);
-        expect(await stateOf(bed, 4)).toEqual(before);
+        expect(await stateOf(fixture, 4)).toEqual(before);
       },
       240_000,
     );
 
     /** The live objects of a revision by key, without the fields that every write changes. */
-    async function stateOf(bed: Bed, revision: number): Promise<Readonly<Record<string, unknown>>> {
-      const shown = await bed.json<{ contents: readonly { object: Ref }[]; unserved?: readonly string[] }>(
+    async function stateOf(fixture: Fixture, revision: number): Promise<Readonly<Record<string, unknown>>> {
+      const shown = await fixture.json<{ contents: readonly { object: Ref }[]; unserved?: readonly string[] }>(
         "show",
         String(revision),
       );
@@ -532,11 +537,11 @@ describeWithControlPlane(
       return Object.fromEntries(ours.toSorted(([a], [b]) => (a < b ? -1 : 1)));
     }
 
-    async function newest(bed: Bed): Promise<Summary | undefined> {
-      return (await bed.history()).at(-1);
+    async function newest(fixture: Fixture): Promise<Summary | undefined> {
+      return (await fixture.history()).at(-1);
     }
 
-    async function statusText({ set }: Bed): Promise<string> {
+    async function statusText({ set }: Fixture): Promise<string> {
       return JSON.stringify(await admin.find(`/api/v1/namespaces/keelson-system/configmaps/keelson-status-${set}`));
     }
 

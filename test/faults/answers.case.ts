@@ -14,7 +14,7 @@ import {
 } from "./fixture/index.ts";
 
 /** The fixture of this suite's cases. */
-export interface ProxiedBed {
+export interface ProxiedFixture {
   readonly admin: () => Admin;
   /** A new fault proxy in front of the plane. */
   readonly proxy: () => Promise<FaultProxy>;
@@ -85,7 +85,7 @@ function objectOf({ name, verb }: Cell): Manifest {
 const livePath = ({ name, verb }: Cell): string => configMapPath(name, verb === "create" ? name : "default");
 
 /** Every fault on every write verb, each on its own object. One daemon handles them all at once. */
-export function answerCases({ admin, proxy, start, writes }: ProxiedBed): void {
+export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): void {
   it.concurrent("recovers from each single fault of each verb, deletes nothing else and creates nothing twice", async (context) => {
     const set = fresh("once");
     const cells = cellsOf(set);

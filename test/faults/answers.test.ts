@@ -1,6 +1,6 @@
 import { afterAll, beforeAll } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { answerCases, type ProxiedBed } from "./answers.case.ts";
+import { answerCases, type ProxiedFixture } from "./answers.case.ts";
 import { type Admin, adminOf, startKeelson } from "./fixture/index.ts";
 import { rightsCases } from "./rights.case.ts";
 import { startUpCases } from "./start-up.case.ts";
@@ -14,7 +14,7 @@ describeWithControlPlane(
       admin = await adminOf(plane());
     });
     afterAll(() => admin?.close());
-    const bed: ProxiedBed = {
+    const fixture: ProxiedFixture = {
       admin: () => admin,
       proxy: () => plane().startFaultProxy(),
       start: (context, through, { user = "keelson", ...options }) =>
@@ -30,10 +30,10 @@ describeWithControlPlane(
         return answers;
       },
     };
-    answerCases(bed);
-    rightsCases(bed);
-    watchCases(bed);
-    startUpCases(bed);
+    answerCases(fixture);
+    rightsCases(fixture);
+    watchCases(fixture);
+    startUpCases(fixture);
   },
   { controllerManager: false, auditLog: true },
 );

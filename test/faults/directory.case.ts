@@ -27,7 +27,7 @@ import {
 } from "./fixture/index.ts";
 
 /** The fixture of this suite's cases. */
-export interface LocalBed {
+export interface LocalFixture {
   readonly admin: () => Admin;
   readonly start: (context: TestContext, options: Omit<ProcessOptions, "kubeconfig">) => KeelsonProcess;
   /** Names of ConfigMaps of a set that Keelson has sent a DELETE for. */
@@ -37,7 +37,7 @@ export interface LocalBed {
 const paths = (...names: readonly string[]): readonly string[] => names.map((name) => configMapPath(name));
 
 /** The directory, or its file system, disappears or moves. */
-export function directoryCases({ admin, start, deleted }: LocalBed): void {
+export function directoryCases({ admin, start, deleted }: LocalFixture): void {
   const three = (set: string): Readonly<Record<string, string>> => ({
     "a.yaml": file(configMap(`${set}-a`)),
     "b/b.yaml": file(configMap(`${set}-b`)),
@@ -275,7 +275,7 @@ function bomb(): string {
 }
 
 /** Hostile content: one daemon, a file for each. */
-export function hostileCases({ admin, start, deleted }: LocalBed): void {
+export function hostileCases({ admin, start, deleted }: LocalFixture): void {
   it.concurrent("survives hostile files: reports each, deletes none of their objects, and applies the others", async (context) => {
     const set = fresh("hostile");
     const name = (index: number): string => `${set}-${index}`;

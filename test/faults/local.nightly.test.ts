@@ -1,6 +1,6 @@
 import { afterAll, beforeAll } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { directoryCases, hostileCases, type LocalBed } from "./directory.case.ts";
+import { directoryCases, hostileCases, type LocalFixture } from "./directory.case.ts";
 import { type Admin, adminOf, startKeelson } from "./fixture/index.ts";
 import { machineCases } from "./machine.case.ts";
 
@@ -12,7 +12,7 @@ describeWithControlPlane(
       admin = await adminOf(plane());
     });
     afterAll(() => admin?.close());
-    const bed: LocalBed = {
+    const fixture: LocalFixture = {
       admin: () => admin,
       start: (context, options) => startKeelson(context, { kubeconfig: plane().kubeconfigFor("keelson"), ...options }),
       deleted: async (set) => {
@@ -22,9 +22,9 @@ describeWithControlPlane(
           .map(({ name }) => name);
       },
     };
-    directoryCases(bed);
-    hostileCases(bed);
-    machineCases(bed);
+    directoryCases(fixture);
+    hostileCases(fixture);
+    machineCases(fixture);
   },
   { controllerManager: false, auditLog: true },
 );

@@ -3,13 +3,13 @@ import { closeSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually, FixtureError, findFreePorts, repositoryRoot } from "../control-plane/index.ts";
-import type { LocalBed } from "./directory.case.ts";
+import type { LocalFixture } from "./directory.case.ts";
 import { configMap, configMapPath, file, fresh, numbered, PATIENT, type ProcessOptions } from "./fixture/index.ts";
 
 const DAY_MS = 86_400_000;
 
 /** Faults of the daemon's machine: its disk, its clock, and the reader of its output. */
-export function machineCases({ admin, start }: LocalBed): void {
+export function machineCases({ admin, start }: LocalFixture): void {
   it.concurrent.for<readonly [string, Partial<ProcessOptions>]>([
     ["a full disk under its log file", { args: ["--log-file", "/dev/full"] }],
     ["a full disk behind its stdout", { outputPath: "/dev/full" }],

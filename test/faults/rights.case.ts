@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { eventually } from "../control-plane/index.ts";
-import type { ProxiedBed } from "./answers.case.ts";
+import type { ProxiedFixture } from "./answers.case.ts";
 import { configMap, file, fresh, manifest, PATIENT, reconciled, secret } from "./fixture/index.ts";
 
 const EVERYTHING = { apiGroups: ["*"], resources: ["*"], verbs: ["*"] };
@@ -11,7 +11,7 @@ const BUT_SECRETS = [
 const ROLE = "/apis/rbac.authorization.k8s.io/v1/clusterroles/someone";
 
 /** Kinds without RBAC permission, and kinds whose requests hang. */
-export function rightsCases({ admin, proxy, start }: ProxiedBed): void {
+export function rightsCases({ admin, proxy, start }: ProxiedFixture): void {
   it.concurrent("reports a forbidden kind (403), converges the rest, and converges that kind once it is permitted", async (context) => {
     const set = fresh("rights");
     const through = await proxy();

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { eventually, type FaultAction, type FaultMatch } from "../control-plane/index.ts";
-import type { ProxiedBed } from "./answers.case.ts";
+import type { ProxiedFixture } from "./answers.case.ts";
 import { configMap, crd, custom, file, fresh, PATIENT } from "./fixture/index.ts";
 
 const FAULTS: readonly (readonly [string, FaultAction])[] = [
@@ -33,7 +33,7 @@ const REQUESTS: readonly FaultMatch[] = [
 ];
 
 /** Faults in the startup requests, which are sent only once. Nothing may be missing afterwards. */
-export function startUpCases({ admin, proxy, start }: ProxiedBed): void {
+export function startUpCases({ admin, proxy, start }: ProxiedFixture): void {
   it.concurrent.for(FAULTS)(
     "starts despite %s at every request of its startup, and misses nothing later",
     async ([, action], context) => {

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually, type FaultAction, repositoryRoot } from "../control-plane/index.ts";
-import type { ProxiedBed } from "./answers.case.ts";
+import type { ProxiedFixture } from "./answers.case.ts";
 import { configMap, configMapPath, ensured, file, fresh, PATIENT, uidsOf } from "./fixture/index.ts";
 
 const GONE = {
@@ -32,7 +32,7 @@ const OBSTACLES: Readonly<Record<string, FaultAction>> = {
 const WATCH = { path: /^\/api\/v1\/configmaps$/, query: /(^|&)watch=true(&|$)/ };
 
 /** Watches that are cut, rejected or silent. Changes in the meantime must still be detected. */
-export function watchCases({ admin, proxy, start }: ProxiedBed): void {
+export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
   it.concurrent("repairs at once after all watches were cut, and after all were ended", async (context) => {
     const set = fresh("cut");
     const through = await proxy();

@@ -30,13 +30,13 @@ describeWithControlPlane(
     it("lose no user's object or field, and end in sync", {
       timeout: COUNT * SEQUENCE_MS + SHRINKING_MS,
     }, async () => {
-      const bed = { admin, kubeconfig: plane().kubeconfigFor("keelson") };
+      const fixture = { admin, kubeconfig: plane().kubeconfigFor("keelson") };
       const seeds = Array.from({ length: COUNT }, (_, index) => TEST_SEED + index);
       const broken: unknown[] = [];
       let tries = 0;
       const property = fc.asyncProperty(stepsOf(16), (steps) => {
         tries += 1;
-        return run(bed, `model-${tries}`, steps);
+        return run(fixture, `model-${tries}`, steps);
       });
       const work = async (): Promise<void> => {
         for (let seed = seeds.shift(); seed !== undefined && broken.length < ENOUGH; seed = seeds.shift())

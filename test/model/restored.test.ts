@@ -18,8 +18,8 @@ describeWithControlPlane(
     afterAll(() => admin?.close());
 
     it("lose nothing that users had at the backup, and end in sync", { timeout: ROUNDS_MS }, async () => {
-      const bed = { admin, kubeconfig: plane().kubeconfigFor("keelson") };
-      await sideBySide(bed, { name: "restored", parts }, async (each) => {
+      const fixture = { admin, kubeconfig: plane().kubeconfigFor("keelson") };
+      await sideBySide(fixture, { name: "restored", parts }, async (each) => {
         await each((sequence, [before]) => sequence.take(before));
         plane().copyEtcd();
         const recalls: (() => void)[] = [];

@@ -34,8 +34,8 @@ describeWithControlPlane(
 
     it("leave the newest files active until every node is reverted", { timeout: ROUNDS_MS }, async () => {
       const env = { ADDON_MANAGER_LEADER_ELECTION: "true", KEELSON_SOURCE: "release" };
-      const bed = { admin, kubeconfig: plane().kubeconfigFor("keelson"), env };
-      await sideBySide(bed, { name: "release", parts }, async (each) => {
+      const fixture = { admin, kubeconfig: plane().kubeconfigFor("keelson"), env };
+      await sideBySide(fixture, { name: "release", parts }, async (each) => {
         await holdFollowed(admin, "cp-1_x");
         await each(async (sequence, { before }) => {
           await sequence.take([...before, A_RELEASE]);

@@ -20,7 +20,7 @@ export type Step = readonly [what: string, seed: number];
 /** Longer than the settle times and the interval of {@link KeelsonProcess}. */
 const QUIET_MS = 1_300;
 
-export interface Bed {
+export interface Fixture {
   readonly admin: Admin;
   readonly kubeconfig: string;
   /** Additional environment variables of the daemons. */
@@ -28,8 +28,8 @@ export interface Bed {
 }
 
 /** Runs a sequence, and throws if the cluster contradicts the model. */
-export async function run(bed: Bed, name: string, steps: readonly Step[]): Promise<void> {
-  const sequence = await Sequence.begin(bed, name);
+export async function run(fixture: Fixture, name: string, steps: readonly Step[]): Promise<void> {
+  const sequence = await Sequence.begin(fixture, name);
   try {
     await sequence.take(steps);
     await sequence.end();
@@ -48,19 +48,19 @@ export class Sequence {
   #hands: Hands;
   #takeBack: () => void = () => {};
 
-  private constructor(root: string, bed: Bed, name: string) {
-    const env = { ...environmentOf(name), ...bed.env };
-    const daemon = new KeelsonProcess(root, { kubeconfig: bed.kubeconfig, set: name, env });
+  private constructor(root: string, fixture: Fixture, name: string) {
+    const env = { ...environmentOf(name), ...fixture.env };
+    const daemon = new KeelsonProcess(root, { kubeconfig: fixture.kubeconfig, set: name, env });
     const directory = new Directory(daemon.directory, name);
     this.#root = root;
-    this.#admin = bed.admin;
+    this.#admin = fixture.admin;
     this.#model = new Model(directory);
     this.#nodes = [daemon];
-    this.#hands = { directory, daemon, cluster: new Cluster(bed.admin, name, this.#model) };
+    this.#hands = { directory, daemon, cluster: new Cluster(fixture.admin, name, this.#model) };
   }
 
-  static async begin(bed: Bed, name: string): Promise<Sequence> {
-    const sequence = new Sequence(mkdtempSync(join(tmpdir(), "keelson-model-")), bed, name);
+  static async begin(fixture: Fixture, name: string): Promise<Sequence> {
+    const sequence = new Sequence(mkdtempSync(join(tmpdir(), "keelson-model-")), fixture, name);
     await sequence.#hands.cluster.prepare();
     sequence.#hands.daemon.start();
     return sequence;

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { TEST_SEED } from "../seed.ts";
-import { type Bed, Sequence } from "./sequence.ts";
+import { type Fixture, Sequence } from "./sequence.ts";
 
 /** Runs a function on all sequences concurrently. Rejects with the first failure, after all have finished. */
 export type Each<Parts> = (run: (sequence: Sequence, parts: Parts) => Promise<void>) => Promise<void>;
@@ -18,7 +18,7 @@ export const ROUNDS_MS: number = ROUNDS * ROUND_MS + SHRINKING_MS;
 
 /** Runs a cluster-wide scenario in rounds. Each round has new sequences, each with its own random parts. */
 export async function sideBySide<Parts>(
-  bed: Bed,
+  fixture: Fixture,
   { name, parts }: { readonly name: string; readonly parts: fc.Arbitrary<Parts> },
   story: (each: Each<Parts>) => Promise<void>,
 ): Promise<void> {
@@ -27,7 +27,7 @@ export async function sideBySide<Parts>(
   const property = fc.asyncProperty(round, async (all) => {
     tries += 1;
     const lanes = await Promise.all(
-      all.map(async (own, index) => ({ own, sequence: await Sequence.begin(bed, `${name}-${tries}-${index}`) })),
+      all.map(async (own, index) => ({ own, sequence: await Sequence.begin(fixture, `${name}-${tries}-${index}`) })),
     );
     try {
       await story((run) => allOf(lanes.map(({ sequence, own }) => run(sequence, own))));

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { eventually } from "../../control-plane/index.ts";
-import { type Bed, configMap } from "./fixture.ts";
+import { configMap, type Fixture } from "./fixture.ts";
 
 const PART_OF = "applyset.kubernetes.io/part-of";
 const KUBECTL = { environment: { KUBECTL_APPLYSET: "true" } };
@@ -15,7 +15,7 @@ interface Live {
 }
 
 /** `--applyset` and `keelson adopt`, with kubectl's own ApplySets as the other party. */
-export function applySetCases({ directory, apply, inSet, daemon, kubectl }: Bed): void {
+export function applySetCases({ directory, apply, inSet, daemon, kubectl }: Fixture): void {
   const get = async (kind: string, name: string, namespace = "default"): Promise<Live> =>
     JSON.parse((await kubectl("get", kind, name, "-n", namespace, "-o", "json")).stdout);
   const parent = (): Promise<Live> => get("cm", "keelson-applyset-as", "kube-system");
@@ -38,7 +38,7 @@ export function applySetCases({ directory, apply, inSet, daemon, kubectl }: Bed)
     await kubectl(...pruning, { input: legacy, ...KUBECTL });
     const path = directory("as", { "a.yaml": configMap("as-a", "x"), "b.yaml": configMap("as-b", "x") });
     const old = (await get("cm", "as-left")).metadata.labels[PART_OF] ?? "";
-    const adopt = (...args: readonly string[]): ReturnType<Bed["inSet"]> =>
+    const adopt = (...args: readonly string[]): ReturnType<Fixture["inSet"]> =>
       inSet("as", "adopt", "secret/legacy", path, "-n", "default", ...args);
 
     const wrong = adopt();

@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually } from "../../control-plane/index.ts";
-import { type Bed, configMap, RECONCILE } from "./fixture.ts";
+import { configMap, type Fixture, RECONCILE } from "./fixture.ts";
 
 const badService = `apiVersion: v1
 kind: Service
@@ -37,7 +37,7 @@ interface Told {
 }
 
 /** Events on the objects, attribution of drift, and detection of field manager conflicts. */
-export function eventCases({ directory, daemon, keelson, kubectl }: Bed): void {
+export function eventCases({ directory, daemon, keelson, kubectl }: Fixture): void {
   const events = async (): Promise<readonly Told[]> =>
     JSON.parse((await kubectl("get", "events.events.k8s.io", "-A", "-o", "json")).stdout).items;
   const told = (name: string, reason: string): Promise<Told> =>

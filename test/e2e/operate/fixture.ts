@@ -29,7 +29,7 @@ export interface Running {
 }
 
 /** The built binary on a control plane, as users and pipelines run it, with kubectl as the other client. */
-export interface Bed {
+export interface Fixture {
   root(): string;
   keelson(...args: readonly string[]): Ran;
   /** With the set and without settle times. */
@@ -56,7 +56,7 @@ data:
 `;
 
 /** A fixture for the tests of the enclosing `describe`. */
-export function useBed(plane: GetControlPlane): Bed {
+export function useFixture(plane: GetControlPlane): Fixture {
   let root = "";
   const children: ChildProcess[] = [];
   beforeAll(() => {

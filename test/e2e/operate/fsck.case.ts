@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually } from "../../control-plane/index.ts";
-import { type Bed, configMap } from "./fixture.ts";
+import { configMap, type Fixture } from "./fixture.ts";
 
 interface Found {
   readonly kind: string;
@@ -11,7 +11,7 @@ interface Found {
 }
 
 /** `keelson plan --explain` and `keelson fsck`. */
-export function fsckCases({ directory, apply, inSet, kubectl }: Bed): void {
+export function fsckCases({ directory, apply, inSet, kubectl }: Fixture): void {
   const of = (report: string): readonly string[] =>
     (JSON.parse(report).findings as readonly Found[])
       .filter(({ object }) => object.name.startsWith("fsck-"))

@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { type Bed, configMap, RECONCILE } from "./fixture.ts";
+import { configMap, type Fixture, RECONCILE } from "./fixture.ts";
 
 const secret = (value: string): string => `apiVersion: v1
 kind: Secret
@@ -14,7 +14,7 @@ stringData:
 `;
 
 /** `keelson plan` and `keelson apply --plan`. */
-export function planCases({ root, apply, inSet, directory, kubectl }: Bed): void {
+export function planCases({ root, apply, inSet, directory, kubectl }: Fixture): void {
   function planTo(file: string, set: string, path: string, ...args: readonly string[]): string {
     const { out, code } = inSet(set, "plan", path, "-o", "json", ...args);
     if (code !== 1) throw new TypeError(`plan exited with ${code}: ${out}`);

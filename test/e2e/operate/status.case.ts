@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually } from "../../control-plane/index.ts";
-import { type Bed, configMap, RECONCILE } from "./fixture.ts";
+import { configMap, type Fixture, RECONCILE } from "./fixture.ts";
 
 /** There is no kubelet: Pods never become ready. */
 const deployment = (replicas: number): string => `apiVersion: apps/v1
@@ -20,7 +20,7 @@ spec:
 `;
 
 /** `keelson status`, `keelson status --watch` and `keelson wait`. */
-export function statusCases({ directory, daemon, keelson, start, kubectl }: Bed): void {
+export function statusCases({ directory, daemon, keelson, start, kubectl }: Fixture): void {
   const of = (...args: readonly string[]) => keelson(...args, "--set", "status");
   const report = () => JSON.parse(of("status", "-o", "json").out);
 

@@ -2,7 +2,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually, pause } from "../../control-plane/index.ts";
-import { type Bed, configMap, RECONCILE } from "./fixture.ts";
+import { configMap, type Fixture, RECONCILE } from "./fixture.ts";
 
 const job = (name: string) => `apiVersion: batch/v1
 kind: Job
@@ -17,7 +17,7 @@ const descriptor = (name: string, mode: string) =>
   `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}}\nspec: {manifests: [a.yaml], mode: ${mode}}\n`;
 
 /** `keelson wait`, `apply --wait`, and the status while nothing is written. */
-export function waitingCases({ directory, daemon, keelson, inSet, apply, start, kubectl }: Bed): void {
+export function waitingCases({ directory, daemon, keelson, inSet, apply, start, kubectl }: Fixture): void {
   const statusOf = (set: string) => JSON.parse(keelson("status", "--set", set, "-o", "json").out);
   const wait = (set: string, ...args: string[]) => keelson("wait", ...args, "--set", set, "--timeout", "60s").code;
 

@@ -9,7 +9,7 @@ const FIRST: LeaderState = { kind: "leading", holder: "us", term: "1" };
 const SECOND: LeaderState = { kind: "leading", holder: "us", term: "2" };
 const LOST: LeaderState = { kind: "following", holder: "them", reason: "they hold the Lease" };
 
-interface Bed {
+interface Fixture {
   readonly plane: () => ControlPlane;
   readonly admin: () => Admin;
 }
@@ -23,7 +23,7 @@ interface Started {
 }
 
 /** How every controller behaves when its leadership, its process, a request or the API server ends. */
-export function controllerCases(subject: Subject, { plane, admin }: Bed): void {
+export function controllerCases(subject: Subject, { plane, admin }: Fixture): void {
   async function start(name: string): Promise<Started> {
     const proxy = await plane().startFaultProxy();
     onTestFinished(() => proxy.restore());

@@ -6,10 +6,10 @@ import type { Admin } from "../../integration/addon-fixture/index.ts";
 export interface Subject {
   readonly name: string;
   /** Creates the controller's prerequisites, and starts it until the test ends. */
-  start(bed: SubjectBed): Promise<RunningSubject>;
+  start(fixture: SubjectFixture): Promise<RunningSubject>;
 }
 
-export interface SubjectBed {
+export interface SubjectFixture {
   /** Names its objects. A controller started with the same name finds the previous one's state. */
   readonly name: string;
   readonly plane: ControlPlane;

@@ -1,6 +1,6 @@
 import { eventually } from "../../control-plane/index.ts";
 import { PATIENT, startWebhook } from "../fixture/index.ts";
-import { type Trouble, type TroubleBed, untilMet } from "./trouble.ts";
+import { type Trouble, type TroubleFixture, untilMet } from "./trouble.ts";
 
 const WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
 
@@ -9,28 +9,28 @@ export const clusterTroubles: readonly Trouble[] = [
   {
     kind: "API server",
     what: "it is killed",
-    begin: async (bed) => {
-      await bed.plane.stopApiServer("SIGKILL");
-      await allMet(bed);
-      return () => bed.plane.startApiServer();
+    begin: async (fixture) => {
+      await fixture.plane.stopApiServer("SIGKILL");
+      await allMet(fixture);
+      return () => fixture.plane.startApiServer();
     },
   },
   {
     kind: "API server",
     what: "it hangs, with its connections open",
-    begin: async (bed) => {
-      bed.plane.signalApiServer("SIGSTOP");
-      await allMet(bed);
-      return async () => bed.plane.signalApiServer("SIGCONT");
+    begin: async (fixture) => {
+      fixture.plane.signalApiServer("SIGSTOP");
+      await allMet(fixture);
+      return async () => fixture.plane.signalApiServer("SIGCONT");
     },
   },
   {
     kind: "etcd",
     what: "it is killed",
-    begin: async (bed) => {
-      await bed.plane.stopEtcd("SIGKILL");
-      await allMet(bed);
-      return () => bed.plane.startEtcd();
+    begin: async (fixture) => {
+      await fixture.plane.stopEtcd("SIGKILL");
+      await allMet(fixture);
+      return () => fixture.plane.startEtcd();
     },
   },
   {
@@ -69,6 +69,6 @@ export const clusterTroubles: readonly Trouble[] = [
   },
 ];
 
-async function allMet({ subjects }: TroubleBed): Promise<void> {
+async function allMet({ subjects }: TroubleFixture): Promise<void> {
   await Promise.all(subjects.map((subject) => untilMet(subject, () => subject.proxy.requests().length)));
 }

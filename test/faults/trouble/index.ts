@@ -21,7 +21,7 @@ import type { Trouble } from "./trouble.ts";
 export { DeclaredFiles, declareTen, startAddons } from "./addons.ts";
 export type { Program } from "./program.ts";
 export { startSriov } from "./sriov.ts";
-export { type Declared, type Subject, type Trouble, type TroubleBed, untilRight } from "./trouble.ts";
+export { type Declared, type Subject, type Trouble, type TroubleFixture, untilRight } from "./trouble.ts";
 
 /** All faults, by kind. */
 export const TROUBLES: readonly Trouble[] = [...machineTroubles, ...networkTroubles, ...clusterTroubles];

@@ -41,7 +41,7 @@ export interface Subject {
   signal(signal: NodeJS.Signals): void;
 }
 
-export interface TroubleBed {
+export interface TroubleFixture {
   readonly plane: ControlPlane;
   readonly admin: Admin;
   /** All of them experience the same fault at the same time. */
@@ -57,13 +57,13 @@ export interface Trouble {
   /** As a clause: "the API server is killed". */
   readonly what: string;
   /** Starts the fault, and resolves once every program has hit it. */
-  readonly begin: (bed: TroubleBed) => Promise<End>;
+  readonly begin: (fixture: TroubleFixture) => Promise<End>;
 }
 
 /** A fault that is injected separately for each program. */
-export function forEach(begin: (subject: Subject, bed: TroubleBed) => Promise<End>): Trouble["begin"] {
-  return async (bed) => {
-    const ends = await Promise.all(bed.subjects.map((subject) => begin(subject, bed)));
+export function forEach(begin: (subject: Subject, fixture: TroubleFixture) => Promise<End>): Trouble["begin"] {
+  return async (fixture) => {
+    const ends = await Promise.all(fixture.subjects.map((subject) => begin(subject, fixture)));
     return async () => void (await Promise.all(ends.map((end) => end())));
   };
 }

@@ -44,8 +44,8 @@ export class SriovCluster {
 
   /** On an embedded API server that ends with the test. */
   static async embedded(): Promise<SriovCluster> {
-    const bed = await OperatorBed.start([DEFINITIONS, MACHINE_CONFIGS, MACHINE_CONFIG_POOLS]);
-    return new SriovCluster(bed.frame.client, "sriov").install();
+    const fixture = await OperatorBed.start([DEFINITIONS, MACHINE_CONFIGS, MACHINE_CONFIG_POOLS]);
+    return new SriovCluster(fixture.frame.client, "sriov").install();
   }
 
   async install(): Promise<this> {
