@@ -9,7 +9,10 @@ export type ShownReasons = ReadonlyMap<string, readonly string[]>;
 /** The findings that were confirmed for each uid, grouped by those findings. JSON. */
 export type ConfirmedFindings = readonly (readonly [findings: readonly string[], uids: readonly string[]])[];
 
-/** Stands for the findings of a confirmation that an earlier release stored: all but those that must match exactly. */
+/**
+ * A wildcard for a confirmation that an earlier release stored: it covers all findings except those that must match
+ * exactly.
+ */
 const ANY = "*";
 
 /** The confirmations that are not carried out yet. Each covers only the findings that were shown for its object. */
@@ -64,7 +67,7 @@ export class Confirmations implements Confirmed {
     this.#findings.delete(uid);
   }
 
-  /** What has to survive a restart. Equal confirmations have equal states. */
+  /** The state that must survive a restart. Equal confirmations give equal states. */
   state(isKept: (uid: string) => boolean): { confirmed: readonly string[]; confirmedFindings?: ConfirmedFindings } {
     const confirmed = [...this.#findings.keys()].filter(isKept).sort();
     const groups = new Map<string, readonly [string[], string[]]>();
@@ -79,7 +82,7 @@ export class Confirmations implements Confirmed {
     return { confirmed, ...(groups.size > 0 && { confirmedFindings: [...groups.values()] }) };
   }
 
-  /** Adds to what was confirmed for an object before. */
+  /** Adds to the findings that were already confirmed for an object. */
   #add(uid: string, ids: readonly string[]): void {
     const before = this.#findings.get(uid) ?? (this.has(uid) ? [ANY] : []);
     this.#findings.set(uid, new Set([...before, ...ids]));

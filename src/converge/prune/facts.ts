@@ -1,4 +1,4 @@
-// What the prune rules look at.
+// The inputs of the prune rules.
 
 import { addonOfFile } from "../../manifest/index.ts";
 import type { Digest, ObjectRef } from "../../object/index.ts";
@@ -13,8 +13,8 @@ import type { RemovalEvidence } from "./removal-source.ts";
 import type { Unapplied } from "./unapplied.ts";
 
 /**
- * Looks up until when (wall clock, milliseconds) nothing is to be written to an object; undefined: it is not paused. `file`
- * is the one that declares it, or did so last; `digest` is that of its manifest, if it has one.
+ * Returns until when (wall clock, milliseconds) writes to an object are paused; undefined if it is not paused. `file`
+ * is the file that declares it or last did, and `digest` is its manifest's digest, if it has one.
  */
 export type PausedUntil = (
   ref: ObjectRef,
@@ -22,7 +22,7 @@ export type PausedUntil = (
   of?: { readonly addon: string | undefined; readonly digest: Digest | undefined },
 ) => number | undefined;
 
-/** The largest prune that needs no confirmation: a number of objects, or percent of the objects that are ours. */
+/** The largest prune that needs no confirmation: a number of objects, or a percentage of the set's objects. */
 export type PruneLimit =
   | { readonly kind: "count"; readonly count: number }
   | { readonly kind: "percent"; readonly percent: number };
@@ -38,27 +38,27 @@ export interface RemovalOrder {
   goesBefore(dependent: string, addon: string): boolean;
 }
 
-/** Everything that a rule may know beside the object. It does not include confirmations. */
+/** Everything that a rule may use other than the object itself. It excludes confirmations. */
 export interface PruneFacts {
   readonly desired: DesiredSet;
   readonly inventory: Pick<Inventory, "of" | "addonOf" | "holdersOf">;
-  /** What the source says beyond its snapshots. Default: nothing. */
+  /** The source's evidence about missing objects. Default: none. */
   readonly source?: RemovalEvidence | undefined;
   /** Default: every add-on has the empty policy. */
   readonly policies?: Pick<RemovalPolicies, "of">;
   readonly order?: RemovalOrder | undefined;
-  /** What is not applied yet and belongs to the same change as the removal of an object. Default: nothing. */
+  /** The unapplied objects that belong to the same change as an object's removal. Default: none. */
   readonly unappliedWith?: (object: Removed) => readonly Unapplied[];
   /** The number of the change that removed an object. */
   readonly changeOf?: (key: string) => number | undefined;
-  /** Whether a desired object resolves to this uid: the same object under another group is no delete. */
+  /** Whether a desired object has this uid. An object that is now declared under another API group is not deleted. */
   readonly isDesiredUid: (uid: string) => boolean;
   /** Objects of the set that were removed and are terminating. */
   readonly leaving?: readonly LiveRecord[];
   /** The error of the last attempt to delete an object. */
   readonly errorOf?: (key: string) => string | undefined;
 
-  /** What `ClusterReads` has found, by uid. */
+  /** The obstacles that `ClusterReads` has found, by uid. */
   readonly obstacles?: ReadonlyMap<string, Obstacle & { readonly untilMs: number }>;
   /** Only those of objects that exist, or are about to be created. */
   readonly needs?: readonly Need[];
@@ -67,11 +67,11 @@ export interface PruneFacts {
 
   /** Whether the kind is in the prune list, or every kind is pruned. */
   readonly isPrunable: (ref: ObjectRef) => boolean;
-  /** Whether the prune list lacks the kind. Default: it has it. */
+  /** Whether the kind is missing from the prune list. Default: false. */
   readonly isUnlisted?: (ref: ObjectRef) => boolean;
   /** See `PrunePolicy.isListExplicit`. */
   readonly isListExplicit?: boolean | undefined;
-  /** What becomes of objects that only another addon manager has applied. */
+  /** How to treat objects that only another addon manager has applied. */
   readonly legacyPrune: "hold" | "auto" | "ignore";
   /** `--no-prune`. */
   readonly isOff: boolean;
@@ -109,7 +109,7 @@ export interface Batch {
   isDeleting(key: string): boolean;
   /** It is deleted now, or reported as waiting. */
   isGoing(key: string): boolean;
-  /** It is going or held: neither a leftover, nor kept for good. */
+  /** It is being deleted or is held: it is neither a leftover nor kept permanently. */
   mayGo(key: string): boolean;
   /** Whether a user asked for this deletion. No rule uses it to waive a reason that the user was not shown. */
   isRequested(live: LiveRecord): boolean;

@@ -1,4 +1,4 @@
-// What the prune rules say about a removed object, and what follows from it. Pure.
+// The findings of the prune rules about a removed object, and the outcome that follows. Pure.
 
 /** One reason not to delete an object now. An object without findings is deleted. */
 export interface Finding {
@@ -15,7 +15,7 @@ export interface Finding {
   readonly message: string;
   /** Completes "will be deleted when". */
   readonly until?: string | undefined;
-  /** What a user can do other than confirm. */
+  /** The user's alternative to confirming. */
   readonly remedy?: string | undefined;
   /** Confirming can destroy data beyond the object. */
   readonly isWarning?: boolean | undefined;
@@ -27,13 +27,16 @@ export interface Finding {
   readonly isStuck?: boolean | undefined;
   /** No confirmation overrides it. */
   readonly isFirm?: boolean | undefined;
-  /** A confirmation covers only this very message, which counts what would be deleted too. */
+  /** A confirmation covers only this exact message, because it counts the objects that would be deleted too. */
   readonly isExact?: boolean | undefined;
   /** See `Kept.isLeftOver`. */
   readonly isLeftOver?: boolean | undefined;
   /** The object counts as data although its kind does not: it is confirmed with its add-on's volumes. */
   readonly isData?: boolean | undefined;
-  /** A doubt whether the object was removed: `first` until a source without errors has lacked it, then `late`. */
+  /**
+   * Set if the object may not really be removed. It is `first` until a source without errors has lacked the object, and
+   * `late` afterwards.
+   */
   readonly doubt?: "first" | "late" | undefined;
   /** Monotonic milliseconds at which the rule has to run again, because no event reports its end. */
   readonly untilMs?: number | undefined;
@@ -44,11 +47,11 @@ export interface Finding {
 /** A finding as its rule returns it. */
 export type Found = Omit<Finding, "rule">;
 
-/** What becomes of an object. */
+/** The result of all rules for one object. */
 export interface Outcome {
   /** The findings that no confirmation covers, in the order of the table. */
   readonly open: readonly Finding[];
-  /** The one that names the object's state in the status and in metrics. Undefined: the object is deleted. */
+  /** The finding that names the object's state in the status and in metrics. Undefined if the object is deleted. */
   readonly lead: Finding | undefined;
 }
 

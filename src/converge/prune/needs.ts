@@ -1,4 +1,5 @@
-// Reads from the cluster what remaining objects need of those that are about to be pruned. `dependents.ts` judges it.
+// Reads from the cluster how remaining objects depend on those that are about to be pruned. `rules-needs.ts` evaluates
+// the result.
 
 import { Limiter } from "../../async/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
@@ -9,7 +10,7 @@ import type { LiveRecord } from "../live/record.ts";
 import { POD_KINDS, SERVICE_CALLERS } from "../phase.ts";
 import { mentionsIn } from "./rollouts.ts";
 
-/** What one object of the set needs. Objects are named by key. */
+/** One dependency of an object of the set. Objects are named by key. */
 export type Need =
   /** A webhook configuration or APIService calls a Service, which is served by these workloads. */
   | { readonly kind: "backend"; readonly by: string; readonly service: string; readonly workloads: readonly string[] }
@@ -34,7 +35,10 @@ export function isWorkload(kind: GroupKind): boolean {
   return POD_KINDS.has(groupKindKey(kind));
 }
 
-/** Groups of the API server itself have no dot, or end like this; so do a few defined ones, which need no operator to go. */
+/**
+ * Built-in groups have no dot or end in `.k8s.io`. A few CRDs use that suffix too, but their resources need no operator
+ * to be deleted.
+ */
 export function isCustomResource({ group }: GroupKind): boolean {
   return group.includes(".") && !group.endsWith(".k8s.io");
 }

@@ -14,24 +14,27 @@ import { isMounted, Rollouts } from "./rollouts.ts";
 
 /** The requests of {@link ClusterReads}. */
 export interface Requests {
-  /** What would suffer from the deletion of a Namespace, CRD, ConfigMap or Secret. */
+  /** Why deleting a Namespace, CRD, ConfigMap or Secret would harm other objects, if it would. */
   obstacleTo(ref: ObjectRef, isGoing: (key: string) => boolean, signal: AbortSignal): Promise<Obstacle | undefined>;
-  /** What the set's objects need of those that may be deleted. Default: nothing. */
+  /** How the set's objects depend on those that may be deleted. Default: no dependencies. */
   readonly needsOf?: ((going: readonly ObjectRef[], signal: AbortSignal) => Promise<readonly Need[]>) | undefined;
 }
 
-/** What {@link ClusterReads} work with. */
+/** The dependencies of {@link ClusterReads}. */
 export interface ReadsPorts {
   readonly clock: Clock;
   readonly requests: Requests;
   /** The objects that are deleted unless something needs them, and those that a user can confirm. */
   readonly subjects: () => { readonly due: readonly LiveRecord[]; readonly held: readonly LiveRecord[] };
   readonly isGoing: (key: string) => boolean;
-  /** The facts differ from those before. */
+  /** Called when the facts have changed. */
   readonly onChange: (what: "needs" | "obstacles") => void;
 }
 
-/** The deletions of one prune share a reading. A hold is checked this often, since no watch reports users' resources. */
+/**
+ * How long one read of the needs is reused. It is also the polling interval of a hold, because no watch reports users'
+ * resources.
+ */
 const NEEDS_MS = 20_000;
 /** An obstacle is checked again after this many milliseconds; a temporary one sooner. */
 const OBSTACLE_MS = 10 * 60_000;
@@ -72,7 +75,7 @@ function setObjects({ all }: Objects): readonly SetObject[] {
   });
 }
 
-/** Reads what speaks against deletions, and keeps the results for the rules. */
+/** Reads the reasons against deletions from the cluster, and caches them for the rules. */
 export class ClusterReads {
   readonly #ports: ReadsPorts;
   readonly #obstacles: Map<string, Obstacle & { readonly untilMs: number }> = new Map();
@@ -103,7 +106,7 @@ export class ClusterReads {
     return this.#covered.has(key);
   }
 
-  /** Reads all that has to be known before a deletion. A read that fails proves nothing, and holds the object. */
+  /** Reads everything that must be known before a deletion. A failed read proves nothing, so it holds the object. */
   async beforeDeleting({ key, ref, uid }: LiveRecord, signal: AbortSignal): Promise<void> {
     const { requests, isGoing, clock, onChange } = this.#ports;
     const read = async (): Promise<Obstacle | undefined> => {
@@ -122,7 +125,10 @@ export class ClusterReads {
     onChange("obstacles");
   }
 
-  /** Reads what needs a held object, so that a user sees it before confirming. If that fails, the read before the deletion tells. */
+  /**
+   * Reads the dependents of a held object, so that a user sees them before confirming. A failure is ignored, because
+   * they are read again before the deletion.
+   */
   async beforeConfirming(key: string, signal: AbortSignal): Promise<void> {
     await this.#cover(key, signal).catch((error: unknown) => {
       if (!isKeelsonError(error) || error.code === "Aborted") throw error;

@@ -15,7 +15,7 @@ import { judgeRemovals } from "./removals.ts";
 import { NEED_RULE_NAMES } from "./rules-needs.ts";
 import { candidatesIn, factsOf, type Situation } from "./situation.ts";
 
-/** What a {@link RemovalJudge} works with. */
+/** The dependencies of a {@link RemovalJudge}. */
 export interface RemovalJudgePorts extends Omit<Situation, "inventory" | "changes"> {
   readonly requests: Requests;
   /** Shared with the source. Default: one of its own. */
@@ -28,10 +28,10 @@ export interface RemovalJudgePorts extends Omit<Situation, "inventory" | "change
   readonly onChange?: () => void;
 }
 
-/** Deletes that are sent within so many milliseconds share one look at the source. */
+/** Deletes within this many milliseconds share one scan of the source. */
 const ONE_LOOK_MS = 50;
 
-/** What the source says is asked for again after so many milliseconds, whoever wants to know. */
+/** A cached judgement expires after this many milliseconds, because the source's evidence may have changed. */
 const SOURCE_MS = 1_000;
 
 /** Steps that end within this many milliseconds cause one new judgement. */
@@ -40,11 +40,11 @@ const TOGETHER_MS = 100;
 /** The rules whose holds the step of another object can end. */
 const AWAITS_STEPS: ReadonlySet<string> = new Set(["change-incomplete", "dependency", ...NEED_RULE_NAMES]);
 
-/** A judgement of all candidates, and what it was made of. */
+/** The cached result for all candidates. */
 interface Judgement {
   readonly removals: ReadonlyMap<string, Removal>;
   readonly generation: number;
-  /** Monotonic milliseconds until which it holds, by itself: the first of those that wait has waited long enough then. */
+  /** Monotonic milliseconds at which it expires, because the earliest wait ends. */
   readonly until: number;
 }
 
@@ -53,11 +53,11 @@ export class RemovalJudge {
   readonly #ports: RemovalJudgePorts & Situation;
   readonly #memory: PruneMemory;
   readonly #reads: ClusterReads;
-  /** At the source. */
+  /** Scans of the source. */
   readonly #looks: Singleflight<void>;
   readonly #recall: Recall;
   #isOn = true;
-  /** Something is held that another object's step may release. */
+  /** Set if another object's step may end one of the holds. */
   #awaitsSteps = false;
   #isDue = false;
   #pausedUntil: PausedUntil | undefined;
@@ -88,7 +88,7 @@ export class RemovalJudge {
     });
   }
 
-  /** What becomes of each candidate, by key. */
+  /** The outcome for each candidate, by key. */
   judge(): ReadonlyMap<string, Removal> {
     const { clock, objects, source, inventory, isExecuting } = this.#ports;
     const { generation } = objects;
@@ -104,14 +104,14 @@ export class RemovalJudge {
     return removals;
   }
 
-  /** What becomes of one candidate: judged with all others, once for as long as nothing speaks against it. */
+  /** The outcome for one candidate. All candidates are judged together, and the result is cached while it is valid. */
   removalOf(key: string): Removal | undefined {
     return this.#current().get(key);
   }
 
   /**
-   * As {@link removalOf}, after the source, and what would go with the object, were looked at once more: the last word before
-   * something is deleted.
+   * The final check before a delete: like {@link removalOf}, after rescanning the source and reading the object's
+   * contents and dependents.
    */
   async lastWordOn(key: string, signal: AbortSignal): Promise<Removal | undefined> {
     const removal = this.removalOf(key);
@@ -123,7 +123,7 @@ export class RemovalJudge {
     return this.removalOf(key);
   }
 
-  /** Whether the source really says that an object is gone, as far as that is known now. */
+  /** Whether the object was really removed from the source, as far as is known now. */
   hasLeft(key: string): boolean {
     const { source, clock } = this.#ports;
     const ref = parseRefKey(key);
@@ -132,7 +132,7 @@ export class RemovalJudge {
     return source.restlessUntil(ref) <= clock.monotonic();
   }
 
-  /** Reads all that the rules need for a plan: what a plan says is what happens then. */
+  /** Reads everything that the rules need for a plan, so that the plan matches what an apply would do. */
   async lookInside(signal: AbortSignal): Promise<void> {
     await this.recall(signal);
     const going = [...this.judge().values()].flatMap((each) => goingObject(each) ?? []);
@@ -142,7 +142,7 @@ export class RemovalJudge {
     for (const each of this.judge().values()) if (isConfirmable(each)) await this.explainHold(each.live.key, signal);
   }
 
-  /** Reads what still needs an object that a user can confirm, so that its findings name that too. */
+  /** Reads the dependents of an object that a user can confirm, so that its findings name them too. */
   explainHold(key: string, signal: AbortSignal): Promise<void> {
     return this.#reads.beforeConfirming(key, signal);
   }
@@ -158,7 +158,7 @@ export class RemovalJudge {
     return this.#recall.run(signal);
   }
 
-  /** Another set is about to be desired. */
+  /** Called before a new desired set takes effect. */
   take(desired: DesiredSet): void {
     this.#memory.take(desired);
     this.#reads.invalidate("set");
@@ -197,12 +197,12 @@ export class RemovalJudge {
     return this.#memory.confirmations.has(id);
   }
 
-  /** Whether nobody has looked at the whole cluster yet. */
+  /** Whether the whole cluster has not been scanned yet. */
   get isFirstLook(): boolean {
     return this.#ports.inventory.isFirstLook;
   }
 
-  /** The whole cluster was looked at; `found` are there, beside what is known already, and not desired. */
+  /** Called after the first full scan of the cluster. `found` are the further undesired objects that it found. */
   endFirstLook(found: readonly string[]): void {
     this.#ports.inventory.endFirstLook([...found, ...[...this.#ports.objects.candidates].map(({ key }) => key)]);
     this.#forget();
@@ -225,7 +225,7 @@ export class RemovalJudge {
     this.#forget();
   }
 
-  /** Takes in what another leader has remembered meanwhile: its holds stay. */
+  /** Merges the state that another leader has stored meanwhile. Its holds are kept. */
   remember(state: EngineState): void {
     this.#memory.remember(state);
     this.#forget();

@@ -38,7 +38,7 @@ export function judgeRemovals(
 /** All objects are judged again before each group of deletes. Most have no finding, and those allocate next to nothing. */
 interface Row {
   readonly object: Removed;
-  /** By the place of the rule in the table. Undefined if there has been none. */
+  /** By the rule's index in the table. Undefined until there is a finding. */
   findings: Map<number, Finding> | undefined;
   outcome: Outcome;
 }
@@ -49,7 +49,7 @@ const OBJECT_RULES = RULES.flatMap((rule, at) => ("find" in rule ? [{ name: rule
 class Judgement implements Batch {
   readonly objects: readonly Removed[];
   readonly #rows: Map<string, Row> = new Map();
-  /** The places of the batch rules that have had findings. */
+  /** The indexes of the batch rules that have had findings. */
   readonly #hasFound: Set<number> = new Set();
   readonly #confirmed: Confirmed;
 

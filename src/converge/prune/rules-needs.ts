@@ -10,7 +10,7 @@ import { operatorsAmong } from "./operators.ts";
 type Findings = Iterable<readonly [string, Found]>;
 
 const LOOK_AGAIN_MS = 200;
-/** Another set of files is judged at once; otherwise a rule runs again after this time. */
+/** A rule runs again after this time, or immediately if the files change. */
 export const INTERVAL_MS = 60_000;
 
 /** The rules whose findings come from a {@link Need}, and end only when the needs are read again. */

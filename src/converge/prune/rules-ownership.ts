@@ -13,7 +13,7 @@ export function leftOver(message: string): Found {
   return { effect: "confirm", message, isLeftOver: true };
 }
 
-/** These precede all questions: the set has nothing to delete. */
+/** These rules come before all questions: they match objects that are not the set's to delete. */
 export const FOREIGN_RULES: readonly ObjectRule[] = [
   {
     name: "unmanaged",
