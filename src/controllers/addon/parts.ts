@@ -55,26 +55,28 @@ const NOTE_WITHIN_MS = 2_000;
 export interface SetOptions {
   /** The directory, for messages. */
   readonly path: string;
-  /** What names the source if its path does not; default: the path. */
+  /** A name for the source, if its path is not stable; default: the path. */
   readonly source?: string | undefined;
   /** The name of the set; "" for the default one. */
   readonly set: string;
   /** `--environment`; default: the one that the cluster remembers. */
   readonly environment?: readonly string[] | undefined;
-  /** The node whose own directory the source is; omitted for a ConfigMap or a checkout. */
+  /** The node whose local directory is the source; omitted for a ConfigMap or a checkout. */
   readonly node?: string | undefined;
   /** All nodes pull the same source: none lags behind, but a node's copy is only as new as its last check. */
   readonly isRemote?: boolean;
   /** Unique to this process. */
   readonly instance: string;
   readonly prune: PrunePolicy;
-  /** For a plan of a daemon: without `--overrides`, the stored ones stand for its own and are not missing. */
+  /**
+   * When planning for a daemon: without `--overrides`, use the stored overrides instead of treating them as missing.
+   */
   readonly usesStoredOverrides?: boolean | undefined;
   /** How Helm and kustomize are run. */
   readonly render?: RenderSettings;
   /** No retry of an API request waits longer; default: a minute. */
   readonly intervalMs?: number;
-  /** There is no election: a live daemon is found by challenge. */
+  /** There is no leader election, so another running daemon is detected by a challenge. */
   readonly isUnelected: boolean;
   /** Whether the add-ons wait until every admission-control file has succeeded. */
   readonly admissionWait: boolean;
@@ -86,11 +88,11 @@ export interface SetOptions {
   readonly tooling?: string | undefined;
 }
 
-/** What a set needs from outside. */
+/** A set's external dependencies. */
 export interface SetPorts {
-  /** A daemon's is fenced: it writes only during a leadership term. */
+  /** The daemon's client is fenced: it writes only during a leadership term. */
   readonly client: KubeClient;
-  /** For the one write that followers make too: the note of what their directory contains. Default: `client`. */
+  /** For the only write that followers make too: recording their directory's digest. Default: `client`. */
   readonly noteClient?: KubeClient;
   readonly clock: Clock;
   readonly log: Logger;
@@ -102,10 +104,12 @@ export interface SetPorts {
   readonly health?: { readonly isAnswering: boolean; readonly unansweredAt?: number | undefined };
 }
 
-/** Who runs the loop: the daemon for ever, `apply` until it is idle, `plan` once without writes. */
+/**
+ * The command that runs the loop: the daemon indefinitely, `apply` until it is idle, and `plan` once without writes.
+ */
 export type LoopMode = "daemon" | "apply" | "apply --wait" | "plan";
 
-/** What the loop gives to its parts. */
+/** The callbacks and state that the loop passes to its parts. */
 export interface PartsContext {
   readonly mode: LoopMode;
   readonly state: SavedState | undefined;
@@ -114,7 +118,7 @@ export interface PartsContext {
   readonly note: (entry: Entry) => void;
   /** The running term, if this process leads. */
   readonly term: () => Term | undefined;
-  /** Stores what has to be stored before new objects are applied. Must not reject. */
+  /** Stores the state that must be saved before new objects are applied. Must not reject. */
   readonly store: () => Promise<void>;
   readonly onDirectory: (directory: AddonSnapshot) => void;
   readonly onDeclared: () => void;
@@ -231,7 +235,7 @@ export class SetParts {
     signal.addEventListener("abort", () => this.pauses.stop(), { once: true });
   }
 
-  /** What has to survive a restart. */
+  /** The state that must survive a restart. */
   get state(): SavedState {
     const state = this.engine.state();
     const unapplied = state.changes?.unapplied.map(([key]) => ({ key })) ?? [];
@@ -250,17 +254,17 @@ export class SetParts {
     };
   }
 
-  /** Whether the engine has seen the cluster and the newest files, and these have stopped changing. */
+  /** Whether the engine has synced with the cluster and the newest files, and the files have stopped changing. */
   get isSettled(): boolean {
     return isSettled({ ...this.#ports, ...this });
   }
 
-  /** Notes what this node's directory contains: the next leader may have an older one. Never rejects. */
+  /** Records this node's directory digest, because the next leader may have an older directory. Never rejects. */
   noteDirectory(signal: AbortSignal): Promise<void> {
     return this.#note(this.versions.enforced, this.engine.desired, signal);
   }
 
-  /** Stores what a successor has to know if this process ends while it applies a desired set. */
+  /** Stores the state that the next leader needs if this process ends while it applies a desired set. */
   async #announce(desired: DesiredSet, decided: Decided | undefined): Promise<void> {
     const { signal } = this.#context;
     if (this.revisions === undefined || decided === undefined) return;
@@ -315,7 +319,7 @@ export class SetParts {
     const [{ client, clock, watchdog }, { prune, intervalMs }, context] = [this.#ports, this.#options, this.#context];
     const options: EngineOptions = {
       ...context.engine,
-      // The evidence knows how long the directory has to be unchanged.
+      // The engine needs no settle time, because the evidence enforces it.
       prune: { ...prune, settleMs: 0, order: this.#order },
       source: this.evidence,
       inventory: this.evidence.inventory,
@@ -328,7 +332,7 @@ export class SetParts {
         await this.applySet?.declaring(desired);
         const before = this.versions.enforced;
         if (input !== undefined) this.versions.onEnforced(input);
-        // Repair resumes only once the engine has the new objects: it would restore the old ones.
+        // Resume reverting drift only once the engine has the new objects. Earlier, it would restore the old ones.
         this.pauses.suspend("hooks", suspendedByHooks(before, this.versions.enforced));
       },
       isSearching: true,

@@ -4,26 +4,26 @@ import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { type Authored, type Control, confirmedDigest } from "../state/control.ts";
 import { confirmedBy, digestsIn, reasonsShownBy } from "../status/held.ts";
 
-/** What {@link Confirmations} work on. */
+/** The dependencies of {@link Confirmations}. */
 export interface ConfirmationsPorts {
   readonly engine: Pick<Engine, "status" | "confirm">;
   /** The digest of the removal of all overrides, if that is held. */
   readonly heldOverrides?: () => string | undefined;
   readonly removeOverrides?: () => void;
-  /** Objects of this package were confirmed. */
+  /** Called when the deletion of a package's objects is confirmed. */
   readonly onPackage?: (name: string) => void;
   readonly clock: Clock;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
-  /** A confirmation is followed: for the journal. */
+  /** Called for each accepted confirmation, for the journal. */
   readonly onConfirmed: (confirmation: Authored, objects: number | "change") => void;
 }
 
-/** Follows confirmations of held deletes. */
+/** Carries out users' confirmations of held prunes. */
 export class Confirmations {
   readonly #ports: ConfirmationsPorts;
   #control: Control | undefined;
-  /** Each confirmation counts once: what comes back to the directory and is held again has to be confirmed again. */
+  /** Each confirmation is used once. An object that returns to the directory and is held again needs a new one. */
   #accepted: Control["confirmation"];
   readonly #since: number;
 
@@ -32,7 +32,7 @@ export class Confirmations {
     this.#since = ports.clock.now();
   }
 
-  /** Takes what people have said. */
+  /** Takes the content of the control ConfigMap. */
   onControl(control: Control): void {
     this.#control = control;
     this.follow();
@@ -51,7 +51,7 @@ export class Confirmations {
     const ofOverrides = digestsIn(digest).filter((each) => each === this.#ports.heldOverrides?.());
     const uids = [...ofOverrides, ...confirmedBy(digest, status)];
     if (uids.length === 0) {
-      // From before this start: it was followed then, or refused.
+      // It predates this process, so it was already accepted or rejected.
       if (confirmation.at < this.#since) return;
       const message = "Prune confirmation {digest} is ignored: {reason}; check `keelson status` again";
       changeLog.report({

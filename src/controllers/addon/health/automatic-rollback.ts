@@ -32,7 +32,7 @@ export interface AutomaticRollbackPorts
   readonly healthy: Map<string, HealthyVersion>;
   /** Whether the API server responded to the last request. */
   readonly isAnswering: () => boolean;
-  /** The templates of these workloads are about to be rolled back. */
+  /** Called with the workloads whose Pod templates are about to be rolled back. */
   readonly onReject: (rows: readonly DesiredRow[]) => void;
   readonly onRollback: (addon: string, note: string) => void;
   /** The reports or the healthy versions have changed. */
@@ -181,7 +181,7 @@ export class AutomaticRollback {
     for (const upgrade of upgrades) await this.#rollBackIfDue(upgrade, term);
   }
 
-  /** Reads the Pods that may explain an unready workload. A crash loop takes a version's health back. */
+  /** Reads the Pods that may explain an unready workload. After a crash loop, a version no longer counts as healthy. */
   async #readPods(term: Term): Promise<void> {
     const { engine, pods, healthy, clock } = this.#ports;
     const rows = rowsByAddon(engine);
@@ -277,7 +277,10 @@ export class AutomaticRollback {
     return healthy !== undefined && this.facts.isUpgraded(addon) ? { addon, timer, healthy, unready, rows } : undefined;
   }
 
-  /** The healthy version, after noting when an upgrade has replaced it, and without a previous version whose time is over. */
+  /**
+   * Returns the healthy version with its times updated: records when an upgrade replaced it, and drops an expired
+   * previous version.
+   */
   #dated(addon: string): HealthyVersion | undefined {
     const { healthy, clock } = this.#ports;
     const before = healthy.get(addon);
@@ -292,7 +295,7 @@ export class AutomaticRollback {
     return dated;
   }
 
-  /** What an upgrade that has just become healthy returns to if its changed Pods crash. */
+  /** The rollback target for an upgrade that has just become healthy, in case its changed Pods crash later. */
   #previousOf(addon: string, rows: readonly DesiredRow[], timer: HealthTimer): HealthyVersion["previous"] {
     const { healthy, clock } = this.#ports;
     const [before, remainingMs] = [healthy.get(addon), timer.appliedAt + this.facts.limitOf(addon) - clock.monotonic()];
@@ -358,7 +361,7 @@ export class AutomaticRollback {
     const isDue = (): boolean => {
       const isSuspended = this.#suspensionOf(addon, rows) !== undefined;
       if (isSuspended) timer.restart(clock.monotonic());
-      // A successor that still finds the crashed version stored as healthy would end the pin.
+      // Store the state first: a new leader that still found the crashed version marked healthy would remove the pin.
       return !isSuspended && !this.#isUnstored(addon) && timer.isExpired(limit, clock.monotonic());
     };
     if (!isDue()) return;

@@ -25,7 +25,7 @@ export interface PackagePlan {
   readonly replaced?: readonly string[];
   /** Its render or a hook has failed: the plan lacks the changes that would follow. */
   readonly failed?: true;
-  /** Nothing of this happens before its pause ends. */
+  /** Set if the add-on is paused: the plan runs only after the pause ends. */
   readonly paused?: true;
 }
 

@@ -1,4 +1,5 @@
-// A volume outlives the uninstall of its package, and its data is useless without the generated password. So that stays too. Pure.
+// A volume outlives its package's uninstall, and its data is useless without the generated password, so the password is
+// kept too. Pure.
 import type { PackageRecord, Render } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
 import { fieldOf, parseJson, refKey } from "../../../object/index.ts";

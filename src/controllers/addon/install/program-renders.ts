@@ -29,7 +29,7 @@ interface ChangeOptions extends Omit<TakeOverContext, "renders"> {
   readonly isPlan: boolean;
 }
 
-/** A term, and the objects of an earlier render, which save work. */
+/** A leadership term, plus the objects of an earlier render, whose unchanged CRDs need not be parsed again. */
 type RenderContext = Term & { readonly previous?: Render["objects"] | undefined };
 
 /** A render, and whether the chart has called `lookup` for it. */
@@ -38,7 +38,7 @@ interface Attempt {
   readonly looksUp: boolean;
 }
 
-/** Decides what a run of Helm or kustomize makes of a package's record. Writes nothing. */
+/** Computes a package's new record by running Helm or kustomize. Writes nothing. */
 export class ProgramRenders {
   readonly #renderer: Renderer;
   readonly #capabilities: CapabilityReader;
@@ -67,8 +67,9 @@ export class ProgramRenders {
   }
 
   /**
-   * The render of a revision that runs, if the files are its input and the record no longer has that render. A new render has the
-   * hooks, and the revision the objects with generated values. Undefined if anything else differs.
+   * Rebuilds the render of a running revision, if the files match its input and the record no longer has it. The hooks
+   * come from a new render, and the objects with their generated values from the revision. Undefined if anything else
+   * differs.
    */
   async fromRevision(revision: Revision, found: AliasedPackage, context: DryRunContext): Promise<Render | undefined> {
     if (!hasInput(revision, found)) return undefined;
@@ -144,7 +145,7 @@ export class ProgramRenders {
       objects: isSame ? active.objects : objects,
       capabilities: render.capabilities,
       needsRefresh: !isAddable || ignored.length > 0,
-      // What incomplete discovery has omitted is still missing from the active render.
+      // Objects that were omitted because of incomplete discovery are still missing from the active render.
       holdsRemovals: active.holdsRemovals === true || (!isAddable && before?.unavailable.length !== 0),
     };
   }

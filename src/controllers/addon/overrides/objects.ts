@@ -73,7 +73,8 @@ function findTargets(
         targetKey(object) === targetKey(override) &&
         (namespace === undefined || (placeOf(object) ?? namespace) === namespace),
     );
-    // Objects that name no namespace may be cluster-scoped, so only a written one proves that they differ.
+    // An object without a namespace may be cluster-scoped, so only an explicit namespace proves that the targets
+    // differ.
     const isAmbiguous =
       namespace === undefined &&
       new Set(targets.map(placeOf)).size > 1 &&

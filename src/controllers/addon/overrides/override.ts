@@ -43,7 +43,7 @@ export function describeTarget({ kind, namespace, name }: ManifestIdentity): str
   return `${kind} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
 }
 
-/** An error in the overrides directory. No object of an add-on can hide behind it, so it holds no prune. */
+/** An error in the overrides directory. It cannot hide an add-on's object, so it holds no prune. */
 export function overrideProblem(
   place: { readonly file: string; readonly line?: number | undefined },
   message: string,

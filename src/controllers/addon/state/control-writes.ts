@@ -1,4 +1,5 @@
-// Writes to the control ConfigMap. An entry is found by what it is about, so hand-written and invalid entries can be ended too.
+// Writes to the control ConfigMap. Entries are found by their target, not their key, so hand-written and invalid
+// entries can be removed too.
 import type { Term } from "../../../controller/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import type { Digest } from "../../../object/index.ts";
@@ -34,7 +35,7 @@ export interface Statement {
 type Entries = Readonly<Record<string, object | null>>;
 
 const AUTOMATIC = "Keelson";
-/** Digests that are remembered for each add-on: those of 20 rejected versions, and of their inputs. */
+/** The number of digests kept for each add-on: 20 rejected versions and their inputs. */
 const REMEMBERED = 40;
 const MAX_COVERED = 1_000;
 
@@ -95,7 +96,7 @@ export function writePackageRequest(
     readonly release?: string | undefined;
   },
 ): Promise<void> {
-  // The name of a folder is no valid key.
+  // A folder's name is not a valid ConfigMap key.
   const key = kind === "retry" ? addonKey(kind, value.addon) : `${kind}.${value.addon}.json`;
   return request({ client, signal }, names, { [key]: value });
 }
@@ -143,7 +144,7 @@ export function writeAutomaticPin(
     const rejected = withNewest(before, inputs);
     return {
       [addonKey("pin", addon)]: { ...pin, objects: ifStorable(pin.objects), by: AUTOMATIC, rejected },
-      // The pin bars this input now, so removing the pin asks for it.
+      // The pin now blocks this input, so that removing the pin allows it again.
       [addonKey("rejected", addon)]: {
         addon,
         rejected,

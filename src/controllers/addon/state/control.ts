@@ -31,7 +31,7 @@ export interface Confirmed {
   readonly shown?: Readonly<Record<string, ShownList>>;
 }
 
-/** What users, and automatic rollback, ask of the leader. Times are milliseconds since the epoch. */
+/** The requests to the leader from users and from automatic rollback. Times are milliseconds since the epoch. */
 export interface Control {
   /** The digest of the held list that a user has confirmed. */
   readonly confirmation: (Authored & Confirmed) | undefined;
@@ -57,13 +57,13 @@ export interface Control {
 export interface Rejections {
   /** Their input digests, oldest first. */
   readonly rejected: readonly string[];
-  /** Those that no user has asked for since, with `keelson resume`. */
+  /** The input digests that no user has allowed again with `keelson resume`. */
   readonly barred?: readonly string[];
   /** The digests of their objects. */
   readonly versions?: readonly string[];
 }
 
-/** What an entry is about, as far as that can be read even if it is invalid. */
+/** The target of an entry, as far as it can be read even if the entry is invalid. */
 export interface EntrySubject {
   readonly key: string;
   readonly kind: "pin" | "rejected" | "pause" | "other";
@@ -76,7 +76,7 @@ export interface InvalidEntry extends EntrySubject {
   readonly message: string;
 }
 
-/** What users have asked of one add-on. Only a package can be refreshed or adopted. */
+/** Users' requests for one add-on. Only a package can be refreshed or adopted. */
 export interface PackageRequests {
   /** The time of the last `keelson retry`. */
   readonly retry?: number;
@@ -99,7 +99,7 @@ export interface Pin extends Authored {
   readonly addon?: string;
   readonly revision: number;
   readonly reason: string | undefined;
-  /** Only an automatic rollback has it, and ends when the add-on has an input that is none of these. */
+  /** Set only for an automatic rollback, which ends when the add-on has an input that is not in this list. */
   readonly rejected?: readonly string[];
   /** The keys of the objects that the pin of an add-on covers, wherever they are declared later. Earlier releases wrote none. */
   readonly objects?: readonly string[];
@@ -112,12 +112,12 @@ export type PauseTarget =
   /** Path relative to the directory. */
   | { readonly kind: "file"; readonly file: string };
 
-/** Something that is not to be written to until `until`. */
+/** A target that must not be written to before `until`. */
 export interface Pause extends Authored {
   readonly target: PauseTarget;
   readonly until: number;
   readonly reason: string | undefined;
-  /** The keys of the objects that a folder or file had when it was paused. They find it under a new name. */
+  /** The keys of the objects that a folder or file had when it was paused. They identify it after a rename. */
   readonly objects?: readonly string[] | undefined;
 }
 
@@ -176,7 +176,7 @@ export const EMPTY_CONTROL: Control = {
   invalid: [],
 };
 
-/** What the entry with this key and text is about. Pure. */
+/** The target of the entry with this key and text. Pure. */
 export function subjectOf(key: string, text: string): EntrySubject {
   const named = v.safeParse(NAMED_TARGET, text);
   const target = named.success ? targetOf(named.output) : undefined;
@@ -221,7 +221,7 @@ export function describeRollback({ addon, revision, by, reason, rejected }: Pin)
 
 const NO_REVISION = 'has no valid "revision" (a positive number)';
 
-/** What a malformed entry lacks, by the first word of its key. */
+/** The error text for a malformed entry, by the first word of its key. */
 const WANTED: Readonly<Record<string, string>> = {
   prune: 'has no "digest", or no valid time in "at"',
   hold: NO_REVISION,
@@ -237,7 +237,7 @@ const WANTED: Readonly<Record<string, string>> = {
 const JSON_TEXT = v.pipe(v.string(), v.parseJson());
 const TEXTS = v.array(v.string());
 const TIME = v.pipe(v.string(), v.transform(Date.parse), v.number());
-/** A remark that is malformed does not invalidate its entry. */
+/** A malformed optional text, such as the reason, does not invalidate its entry. */
 const REMARK = v.fallback(v.undefinedable(v.pipe(v.string(), v.nonEmpty())), () => undefined);
 const AUTHOR = v.object({ by: REMARK, at: v.fallback(TIME, 0) });
 const CONFIRMATION = v.object({
@@ -296,14 +296,14 @@ export function targetId(target: PauseTarget): string {
   return target.kind === "file" ? target.file : target.addon;
 }
 
-/** Whoever may write the ConfigMap may write any name: every line that repeats it says so. */
+/** Marks a name as unverified, because anyone who can write the ConfigMap can write any name. */
 function claimOf(name: string): string {
   return `${name}, as claimed`;
 }
 
 /**
- * A confirmation is about the list that a person has just seen. The same objects may be held again, months later and for
- * another reason: nobody has confirmed that.
+ * A confirmation expires, because it is for the list that a user has just seen. The same objects may be held again
+ * months later for another reason.
  */
 const CONFIRMED_FOR_MS = 3_600_000;
 
@@ -320,7 +320,7 @@ export function suspendingEntries({ data }: OwnConfigMap): Readonly<Record<strin
   return pin === undefined ? pauses : { ...pauses, [CONTROL_KEYS.suspended]: pin };
 }
 
-/** What {@link watchControl} reports. */
+/** The callbacks of {@link watchControl}. */
 export interface ControlListener {
   /** Undefined: the ConfigMap was deleted. */
   onControl(own: OwnConfigMap | undefined): void;
@@ -341,7 +341,7 @@ export async function watchControl(
   await watchOwn(on, { name: on.names.controlConfigMap, onEvent }, signal);
 }
 
-/** The refusal of a confirmation whose list has changed. */
+/** The error for a confirmation whose list has changed. */
 export function staleConfirmation(digest: string, current: string | undefined): KeelsonError {
   const now =
     current === undefined ? "there is no held prune to confirm" : "it does not match the list of held objects";

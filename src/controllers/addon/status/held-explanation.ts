@@ -29,13 +29,13 @@ export interface ExplainedReason {
 
 /** Why removed objects are not deleted. Show it in this order, and never shorten a warning. */
 export interface Explanation {
-  /** What confirming the listed CRDs, Namespaces and volumes destroys. */
+  /** Describes the data that confirming the listed CRDs, Namespaces and volumes destroys. */
   readonly warnings: readonly string[];
   /** Warnings and data first. */
   readonly reasons: readonly ExplainedReason[];
 }
 
-/** What the deletion of an object of these kinds destroys. */
+/** The warning about lost data for the deletion of each kind. */
 export const DATA_WARNINGS: ReadonlyMap<string, string> = new Map([
   ["Namespace", "Deleting a Namespace deletes everything in it."],
   ["CustomResourceDefinition", "Deleting a CRD deletes all of its custom resources."],
@@ -92,7 +92,7 @@ export function explainRemovals(held: Pick<HeldReport, "objects" | "more" | "wai
   };
 }
 
-/** The same for one object, as a clause: `needs your confirmation: its prune protection may be mistyped: …`. */
+/** Explains one object, as a clause: `needs your confirmation: its prune protection may be mistyped: …`. */
 export function explainRemoval(of: {
   readonly findings?: readonly Finding[];
   readonly reason?: string | undefined;
@@ -117,7 +117,7 @@ function judge(all: readonly HeldFinding[], isConfirmable: boolean, listed: Read
     const findings = all.filter((each) => each.hidden || staying.includes(each));
     return { outcome: "stays" as const, label: "Stays", findings };
   }
-  // An object that may not be removed at all is not offered as a leftover.
+  // An object that an error may be hiding is not offered as a leftover.
   const isHidden = all.some(({ hidden }) => hidden);
   const own = all.filter(({ about = "", leftOver }) => !listed.has(about) && !(isHidden && leftOver));
   const findings = own.length > 0 ? own : all;

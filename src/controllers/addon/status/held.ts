@@ -54,7 +54,10 @@ export function digestsIn(confirmation: string | undefined): readonly string[] {
   return confirmation?.split(" ") ?? [];
 }
 
-/** What a confirmation covers, as `Engine.confirm` takes it; empty if nothing is held with its digests. */
+/**
+ * The items that a confirmation covers, in the form for `Engine.confirm`; empty if its digests match nothing that is
+ * held.
+ */
 export function confirmedBy(
   confirmation: string | undefined,
   { kept, failures }: Pick<EngineStatus, "kept" | "failures">,

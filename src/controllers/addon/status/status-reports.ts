@@ -11,28 +11,30 @@ import type { PruneSettingsReport } from "./prune-settings.ts";
 import type { OverridesReport } from "./status-overrides.ts";
 import type { SourceReport } from "./status-sources.ts";
 
-// What `keelson status` answers, and what the status ConfigMap holds.
+// The types of `keelson status` output and of the status ConfigMap.
 
-/** Where a thing stands: a path relative to the directory, and a line from 1; absent for what has no file. */
+/**
+ * A position in the source: a path relative to the directory, and a 1-based line. Both are absent if there is no file.
+ */
 export interface Place {
   readonly file?: string;
   readonly line?: number;
 }
 
-/** Something wrong with the files or the settings. */
+/** An error in the files or the settings. */
 export interface ProblemReport {
   /** Its add-on, if that is known. */
   readonly addon?: string;
   readonly file: string;
-  /** From 1; 0 where the whole file is meant. */
+  /** 1-based; 0 for the whole file. */
   readonly line: number;
   readonly message: string;
 }
 
-/** How many objects came to what. */
+/** Object counts by state or outcome. */
 export type SummaryReport = Readonly<Record<string, number>>;
 
-/** What a prune rule has found. */
+/** The finding of a prune rule. */
 export interface HeldFinding {
   readonly rule: string;
   /** `keep` and `orphan`: the object stays. `confirm`: it needs a confirmation. `wait`: it is deleted when `until` is met. */
@@ -56,9 +58,9 @@ export interface HeldObject {
   readonly object: ObjectRef;
   readonly uid: string;
   readonly reason: string;
-  /** Whether `keelson prune --confirm` releases it (a mistyped document is not confirmable). */
+  /** Whether `keelson prune --confirm` deletes it. An object with a mistyped document cannot be confirmed. */
   readonly confirmable: boolean;
-  /** It is no trouble: nobody would delete it, whatever the directory says. */
+  /** Informational only: Keelson would never delete it without a confirmation. */
   readonly leftOver?: true;
   /** Keelson never applied it: `foreignDigest` confirms its deletion. */
   readonly foreign?: true;
@@ -70,12 +72,15 @@ export interface HeldObject {
   readonly findings?: readonly number[];
 }
 
-/** Confirmable objects of one add-on and kind for whose names a long list has no room. Never CRDs, Namespaces or volumes. */
+/**
+ * Confirmable objects of one add-on and kind that are only counted, because the list is too long. Never CRDs,
+ * Namespaces or volumes.
+ */
 export interface HeldGroup extends Pick<HeldObject, "addon" | "leftOver" | "foreign" | "findings"> {
   readonly group: string;
   readonly kind: string;
   readonly count: number;
-  /** That of the first object. */
+  /** The first object's reason. */
   readonly reason: string;
 }
 
@@ -93,7 +98,7 @@ export interface HeldChangeReport {
   readonly object: ObjectRef;
   /** `keelson prune --confirm` takes it to apply this change. Nothing is deleted. */
   readonly digest: string;
-  /** What would be lost. */
+  /** Describes the values that would be lost. */
   readonly reason: string;
   /** The add-on that declares the object. */
   readonly addon?: string;
@@ -101,7 +106,7 @@ export interface HeldChangeReport {
   readonly addonDigest?: string;
 }
 
-/** What waits for `keelson prune --confirm`. */
+/** The deletions and changes that wait for `keelson prune --confirm`. */
 export interface HeldReport {
   /** Confirms the deletion of the set's own objects; if there are none, it equals `foreignDigest`. Absent if nothing is confirmable. */
   readonly digest?: string;
@@ -112,7 +117,7 @@ export interface HeldReport {
   /** CRDs, Namespaces and volumes first. */
   readonly objects: readonly HeldObject[];
   readonly more?: readonly HeldGroup[];
-  /** If `objects` is incomplete: how many confirmable objects `more` lacks too. No digest covers them. */
+  /** If `objects` is incomplete: the number of confirmable objects that `more` omits too. No digest covers them. */
   readonly leftOut?: number;
   /** Objects that will be deleted after a wait that ends by itself. They cannot be confirmed. */
   readonly waiting?: readonly HeldObject[];
@@ -124,44 +129,46 @@ export interface HeldReport {
   readonly changes?: readonly HeldChangeReport[];
 }
 
-/** What the directory holds otherwise than the revision that is held: it is applied when somebody resumes. */
+/** The objects whose manifest in the directory differs from the pinned revision. They are applied after a resume. */
 export interface WaitingReport {
   readonly added: number;
   readonly changed: number;
   readonly removed: number;
-  /** The first of them. */
+  /** The first few of these objects. */
   readonly objects: readonly WaitingObject[];
-  /** The packages whose files have changed. They are rendered only after the pin, so their objects are not known. */
+  /**
+   * The packages whose files have changed. They are rendered only after the pin ends, so their objects are not known.
+   */
   readonly packages?: readonly string[];
 }
 
-/** One object that waits for the end of a hold. */
+/** One object that waits for the end of a pin. */
 export interface WaitingObject extends Place {
   readonly action: "added" | "changed" | "removed";
-  /** Its namespace is as written: "" where the manifest names none. */
+  /** Its namespace is as written: "" if the manifest has none. */
   readonly object: ObjectRef;
 }
 
-/** A rollback that is in force. */
+/** An active rollback. */
 export interface PinReport {
   /** Absent if the whole set is rolled back. */
   readonly addon?: string;
   readonly revision: number;
   /** The add-on's version in that revision. Only in the output of `keelson rollback`. */
   readonly version?: string;
-  /** Who asked for it: `alice (alice@cp-1)`. */
+  /** The user who requested it: `alice (alice@cp-1)`. */
   readonly by: string;
-  /** RFC 3339; absent where nobody has said when. */
+  /** RFC 3339; absent if the control entry has no time. */
   readonly since?: string;
   readonly reason?: string;
-  /** Why it is not in force: the revision is gone or damaged. */
+  /** Why it has no effect: the revision is missing or damaged. */
   readonly refused?: string;
   readonly waiting?: WaitingReport;
   /** Keelson rolled an unhealthy upgrade back. New files for the add-on also end this rollback. */
   readonly automatic?: true;
 }
 
-/** Something that is not written to for a while. One of `object`, `file` and `addon` is set. */
+/** A target that is not written to for a limited time. Exactly one of `object`, `file` and `addon` is set. */
 export interface PauseReport {
   readonly addon?: string;
   readonly object?: ObjectRef;
@@ -169,12 +176,12 @@ export interface PauseReport {
   /** RFC 3339. */
   readonly until: string;
   readonly by: string;
-  /** RFC 3339; absent where nobody has said when. */
+  /** RFC 3339; absent if the control entry has no time. */
   readonly since?: string;
   readonly reason?: string;
 }
 
-/** One object that is not as declared. */
+/** One object that is not in sync. */
 export interface StatusObject extends Place {
   /** Its add-on, if that is known. */
   readonly addon?: string;
@@ -182,15 +189,15 @@ export interface StatusObject extends Place {
   /** `failed`, `fighting`, `waiting`, `paused`, `omitted`. */
   readonly state: string;
   readonly message: string;
-  /** RFC 3339; since when. */
+  /** When this state began; RFC 3339. */
   readonly since?: string;
-  /** RFC 3339; when it is tried again. Absent: when the object or its file changes. */
+  /** The next retry; RFC 3339. If absent, it is retried when the object or its file changes. */
   readonly retry?: string;
   /** The add-on whose change has to be applied before this object is pruned. */
   readonly after?: string;
 }
 
-/** Something that was done to an object. */
+/** A write to an object. */
 export interface ChangeNote {
   /** RFC 3339. */
   readonly at: string;
@@ -212,11 +219,11 @@ export interface RevertedDrift {
 }
 
 /**
- * - `broken`: a document of it cannot be used.
- * - `failed`: an object cannot be applied, is fought over, or has failed in the cluster.
- * - `progressing`: objects are not yet as declared.
- * - `waiting`: all are as declared, and not all are ready.
- * - `ready`: all are as declared and ready.
+ * - `broken`: one of its documents is invalid.
+ * - `failed`: an object cannot be applied, has a field manager conflict, or has failed in the cluster.
+ * - `progressing`: some objects are not in sync yet.
+ * - `waiting`: all objects are in sync, but not all are ready.
+ * - `ready`: all objects are in sync and ready.
  */
 export type FileState = "broken" | "failed" | "progressing" | "waiting" | "ready";
 
@@ -226,26 +233,26 @@ export interface UnreadyReport {
   /** `InProgress`, `Failed`, `Terminating` or `NotFound`. */
   readonly readiness: string;
   readonly message: string;
-  /** Why its Pods do not start; looked up by whoever reads the status. */
+  /** Why its Pods do not start. The command that reads the status looks this up. */
   readonly why?: string;
 }
 
-/** One file of the directory: an add-on, as a rule. */
+/** The status of one file in the directory. */
 export interface FileStatus {
   /** Its add-on, if that is known. */
   readonly addon?: string;
   readonly file: string;
   readonly state: FileState;
   readonly objects: number;
-  /** How many are as declared. */
+  /** The number of objects in sync. */
   readonly converged: number;
-  /** How many are ready. */
+  /** The number of ready objects. */
   readonly ready: number;
   /** The first objects that are not ready. */
   readonly unready?: readonly UnreadyReport[];
   /** The last write to one of its objects. */
   readonly lastChange?: ChangeNote;
-  /** The last repair of what somebody else had changed. */
+  /** The last time that drift was reverted. */
   readonly lastDrift?: ChangeNote;
 }
 
@@ -268,7 +275,10 @@ export interface AddonStatus extends Addon {
   readonly pending?: true;
   /** The hook that it waits for. */
   readonly hook?: ObjectRef;
-  /** How the Pods of its failed hook, or of the version that was rolled back, have ended. Never stored: the reader looks them up. */
+  /**
+   * How the Pods of its failed hook, or of the version that was rolled back, exited. Not stored in the status: the CLI
+   * or dashboard reads them from a Secret.
+   */
   readonly failedPods?: readonly PodFailure[];
   /** The folders or files that declare it now. While it is pinned, it keeps the name that it has in the revision. */
   readonly renamedTo?: readonly string[];
@@ -292,11 +302,14 @@ export interface AddonGroup extends Pick<AddonStatus, "state" | "stage" | "asDec
   readonly addons: readonly string[];
 }
 
-/** How the writer of a status came to act. */
+/** How the writer of a status was elected. */
 export interface LeaderReport {
-  /** `follow`: where the controller manager leads; `lease`: by a Lease of its own; `always`: without election. */
+  /**
+   * `follow`: on the node of the leading kube-controller-manager; `lease`: with its own Lease; `always`: without an
+   * election.
+   */
   readonly election: "follow" | "lease" | "always";
-  /** `NAMESPACE/NAME` of the Lease, where there is one. */
+  /** `NAMESPACE/NAME` of the Lease, if there is one. */
   readonly lease?: string;
   /** URL of the dashboard on the leader's host. */
   readonly dashboard?: string;
@@ -311,19 +324,22 @@ export interface LeftOutReport {
   readonly problems?: number;
 }
 
-/** What the daemon says of itself: the content of the status ConfigMap (`status.json`). */
+/** The daemon's status: the content of `status.json` in the status ConfigMap. */
 export interface StatusReport {
   /** Format of this record; readers ignore fields they do not know. */
   readonly version: 1;
-  /** Name of the set (`--set`), empty for the only one. */
+  /** The set's name (`--set`); empty for the default set. */
   readonly set: string;
   /** The instance that wrote it: `HOST_PID_START`. */
   readonly instance: string;
   /** RFC 3339; when it was written. */
   readonly updated: string;
-  /** The directory it reads. */
+  /** The source directory. */
   readonly path: string;
-  /** What the desired objects were read from: that directory, then each `--overrides`. Earlier releases leave it out. */
+  /**
+   * The directories that the desired objects were read from: the add-on directory, then each `--overrides`. Earlier
+   * releases omit it.
+   */
   readonly sources?: readonly SourceReport[];
   /** The OCI artifact that the desired objects came from. */
   readonly artifact?: Artifact;
@@ -331,25 +347,29 @@ export interface StatusReport {
   readonly rejectedArtifacts?: readonly RejectedArtifact[];
   /** True if the tag cannot be checked, and `asDeclared` would be true otherwise. */
   readonly onlyCheckFails?: boolean;
-  /** Absent where a single pass wrote it. */
+  /** Absent if a single pass wrote the status. */
   readonly leader?: LeaderReport;
   /** The prune settings of the daemon. Absent after `apply`, and in the status of an earlier release. */
   readonly prune?: PruneSettingsReport;
   /** The `--rollback-after` of the daemon, if it has one. */
   readonly rollbackAfterMs?: number;
   /**
-   * One word for both facts below: `starting`; `progressing` and `degraded`: not as declared; `paused`: as declared but for
-   * what is paused; `unhealthy`: as declared, and not healthy; `converged`: as declared and healthy.
+   * Summarises `asDeclared` and `healthy`:
+   * - `starting`: the cluster has not been read yet.
+   * - `progressing`, `degraded`: not in sync.
+   * - `paused`: in sync, except for paused objects.
+   * - `unhealthy`: in sync, but not healthy.
+   * - `converged`: in sync and healthy.
    */
   readonly phase: string;
-  /** Every object is as declared, and nothing else needs a person: no broken file, no held delete. */
+  /** Every object is in sync, no file is invalid, and no prune is held. */
   readonly asDeclared: boolean;
-  /** Every object is ready: the cluster has done what it asks for. */
+  /** Every object is ready. */
   readonly healthy: boolean;
   readonly message?: string;
   /** By state: `desired`, `converged`, `ready`, `failed`, `held`, … */
   readonly summary: SummaryReport;
-  /** Of any object, also of those that left. */
+  /** The last change of any object, including removed ones. */
   readonly lastChange?: ChangeNote;
   readonly lastDrift?: ChangeNote;
   /** The last reverted drift of up to 20 objects, newest first. */
@@ -364,7 +384,7 @@ export interface StatusReport {
   readonly moreAddons?: readonly AddonGroup[];
   /** By path. */
   readonly files?: readonly FileStatus[];
-  /** Everything that is not converged. */
+  /** Every object that is not in sync. */
   readonly objects: readonly StatusObject[];
   readonly held: HeldReport;
   readonly problems: readonly ProblemReport[];
@@ -372,32 +392,32 @@ export interface StatusReport {
   readonly environment?: readonly string[];
   /** Absent without `--overrides` and environment. */
   readonly overrides?: OverridesReport;
-  /** The first of those that automatic rollback watches. */
+  /** The first few upgrades that automatic rollback is watching. */
   readonly upgrades?: readonly UpgradeReport[];
-  /** The first of those that wait. */
+  /** The first few installations and upgrades that wait for a dependency. */
   readonly dependencies?: readonly DependencyReport[];
-  /** What did not fit; the summary counts everything. */
+  /** The entries that did not fit. The summary still counts everything. */
   readonly leftOut?: LeftOutReport;
   /** The newest revision of the set; absent before the first. */
   readonly revision?: number;
-  /** The rollback that is in force. */
+  /** The active rollback of the whole set. */
   readonly hold?: PinReport;
   /** The rollbacks of single add-ons. */
   readonly pins?: readonly PinReport[];
   /** A rollback imported from an older release: objects that differ from its revision are not written to until `keelson resume`. */
   readonly suspended?: PinReport;
-  /** What is paused now. */
+  /** The active pauses. */
   readonly pauses?: readonly PauseReport[];
 }
 
 /** Whether the daemon that wrote a status still runs. */
 export interface DaemonReport {
   readonly state: "running" | "stopped" | "unknown";
-  /** How that is known. */
+  /** The evidence for that state. */
   readonly message: string;
 }
 
-/** A status as `keelson status` shows it: the record, and what became of its writer. */
+/** A status as `keelson status` shows it: the stored report, and whether its daemon is running. */
 export interface StatusView extends StatusReport {
   readonly daemon: DaemonReport;
   /** The context of the reader's kubeconfig, and the API server's address. */
