@@ -117,7 +117,7 @@ export function describeDeletions({ released, more = [] }: Pick<Confirmation, "r
   );
 }
 
-/** What is wrong with the files. */
+/** Prints the problems in the files. */
 export function printProblems(problems: readonly ProblemReport[], paint: Paint): string {
   const rows = problems.map(({ message, ...place }) => [formatPlace(place), message]);
   return formatTitledTable(paint.removed("Problems:"), ["FILE", "PROBLEM"], rows);

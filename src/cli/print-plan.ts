@@ -30,7 +30,7 @@ const LABEL = /^metadata\.labels[.[]/;
 export interface PlanView {
   /** Every object with all its fields, also new objects and repeated changes. */
   readonly isWhole: boolean;
-  /** No steps, and so a summary that leaves nothing out. */
+  /** Print no steps, only a complete summary. */
   readonly isSummary?: boolean;
 }
 

@@ -55,7 +55,7 @@ function describeObject({ object, state, since, retry, message, ...place }: Stat
   return `${describeRef(object)}${where}: ${stateCell("object", state).text}${age}${next}\n${message}`;
 }
 
-/** The kept exit of each failed Pod, with its last log lines. */
+/** Lines with each failed Pod's stored exit reason and last log lines. */
 export function describeFailedPods({ failedPods = [] }: AddonStatus, isWhole: boolean): readonly string[] {
   return failedPods.map(({ pod, message, log }) => {
     const lines = log?.split(/\r?\n/).slice(isWhole ? 0 : -SHORT_LOG_LINES) ?? [];

@@ -1,4 +1,5 @@
-// While a daemon leads the set, it is what applies a change. So a plan uses that daemon's settings instead of its own. Pure.
+// While a daemon leads the set, that daemon applies any change, so a plan uses its settings instead of the command's.
+// Pure.
 import * as v from "valibot";
 import {
   decodeState,

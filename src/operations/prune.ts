@@ -75,7 +75,7 @@ async function storedConfirmation(
   { set, now, signal }: { readonly set: string; readonly now: number; readonly signal: AbortSignal },
 ): Promise<Control["confirmation"]> {
   const own = await readOwn(client, namesOf(set).controlConfigMap, signal).catch((error: unknown): undefined => {
-    // Permission to write it is enough for a confirmation.
+    // Permission to write the ConfigMap is enough for a confirmation.
     if (!isKeelsonError(error, "Forbidden")) throw error;
   });
   const control = parseControl(own);

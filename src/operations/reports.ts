@@ -18,26 +18,26 @@ import type { ChartVersion } from "../render/index.ts";
 import type { Right } from "./rights.ts";
 
 /**
- * What the operations answer, as plain data: printed as tables, or as they are with `-o json|yaml`. Field names are
- * part of the command line's interface. Values of Secrets are masked before they get here.
+ * The results of operations, as plain data. They are printed as tables, or unchanged with `-o json|yaml`, so field
+ * names are part of the command line's interface. Secret values are already masked.
  */
 
 /** What a pass does to one object. */
 export type StepAction = "create" | "apply" | "ensure" | "delete" | "release" | "hold" | "keep" | "wait";
 
-/** One field that differs between the live object and what a pass would make of it. */
+/** One field that differs between the live object and the result of a pass. */
 export interface FieldChange {
-  /** As a person writes it: `spec.template.spec.containers[name=dns].image`. */
+  /** Formatted for users: `spec.template.spec.containers[name=dns].image`. */
   readonly path: string;
-  /** Absent where the field is added. */
+  /** Absent if the field is added. */
   readonly before?: unknown;
-  /** Absent where the field is removed. */
+  /** Absent if the field is removed. */
   readonly after?: unknown;
-  /** The field manager that set the live value, where managedFields tell. */
+  /** The field manager that set the live value, if managedFields show it. */
   readonly manager?: string;
 }
 
-/** How many objects of one kind go with a deleted one (a Namespace's content, a CRD's instances). */
+/** How many objects of one kind are deleted along with a Namespace or CRD. */
 export interface TakesReport {
   readonly kind: string;
   readonly count: number;
@@ -57,30 +57,30 @@ export interface StepReport extends Place {
   readonly restarts?: true;
   /** An immutable field changes, so the object is deleted and created again. */
   readonly recreates?: true;
-  /** The object merely becomes this set's: no field of it changes. */
+  /** The set only takes ownership of the object; no field changes. */
   readonly adopts?: true;
   /** The API server's warnings in the dry run, for example about a deprecated API or field. */
   readonly warnings?: readonly string[];
-  /** Of the live object that it is about; absent where there must be none. */
+  /** The live object's uid; absent if the object must not exist. */
   readonly uid?: string;
   readonly resourceVersion?: string;
-  /** Of the desired object; absent for one that is not desired. */
+  /** The desired object's digest; absent if the object is not desired. */
   readonly digest?: string;
 }
 
-/** One document that no label selects, and why that may be a slip. */
+/** One document that no label selects, with a hint if that may be a typo. */
 export interface OmittedReport extends Place {
   readonly object: ObjectRef;
   readonly hint?: string;
 }
 
-/** What a pass would do. The same text, given to `keelson apply --plan`, is what that executes, or refuses. */
+/** The changes that a pass would make. `keelson apply --plan` executes exactly this report, or rejects it. */
 export interface PlanReport {
   /** The charts that would be installed, upgraded or migrated; absent if there are none. */
   readonly packages?: readonly PackagePlan[];
   /** Format of this report; it changes when an older program could misread it. */
   readonly version: 1;
-  /** Name of the set (`--set`), empty for the only one. */
+  /** The set's name (`--set`); empty for the default set. */
   readonly set: string;
   /** The directory, absolute, or the artifact's reference. */
   readonly path: string;
@@ -96,18 +96,18 @@ export interface PlanReport {
   readonly overrides?: OverridesReport;
   /** The kubeconfig's context and the API server's address. Absent with `--offline`. */
   readonly clusterName?: string;
-  /** What tells this cluster from any other: the uid of its Namespace kube-system; absent where that cannot be read. */
+  /** Identifies the cluster: the uid of its Namespace kube-system. Absent if that cannot be read. */
   readonly cluster?: string;
   /** Digest of the desired set: every declared object with its mode and its content. */
   readonly desired: string;
-  /** Steps that change something or hold; converged objects are only counted. */
+  /** The steps that change or hold an object. Objects that are in sync are only counted. */
   readonly steps: readonly StepReport[];
   /** The add-ons that the cluster has and the source has not; absent if there are none. */
   readonly removedAddons?: readonly string[];
   /** By action, and `unchanged`. */
   readonly summary: SummaryReport;
   readonly held: HeldReport;
-  /** Broken documents, and objects that the API server refuses in a dry run. */
+  /** Invalid documents, and objects that the API server rejects in a dry run. */
   readonly problems: readonly ProblemReport[];
   /** Documents that no label selects: they are not applied. */
   readonly omitted: readonly OmittedReport[];
@@ -123,7 +123,7 @@ export interface PlanReport {
   readonly warnings?: readonly { readonly addon: string; readonly message: string }[];
 }
 
-/** Who owns which fields of a live object. */
+/** One field manager of a live object, and its fields. */
 export interface OwnerReport {
   readonly manager: string;
   readonly operation: string;
@@ -144,33 +144,33 @@ export interface ExplainReport extends Place {
   readonly object: ObjectRef;
   /** `omitted`: its document carries no label that selects it; `undeclared`: it has no document. */
   readonly mode: LintMode | "undeclared";
-  /** What a pass would do about it, and why. */
+  /** The planned action and its reason. */
   readonly decision: string;
   readonly diff: readonly FieldChange[];
   /** Absent if no override changes the object. */
   readonly overridden?: readonly OverriddenReport[];
-  /** The live object; absent where there is none. */
+  /** The live object; absent if there is none. */
   readonly live?: {
     readonly uid: string;
     readonly resourceVersion: string;
     /** By the rules of kstatus, with the reason. */
     readonly readiness: string;
   };
-  /** Our own entry first. */
+  /** This set's entry comes first. */
   readonly owners: readonly OwnerReport[];
-  /** Fields of ours that others own too: they stay when they leave the manifest. */
+  /** Keelson's fields that other managers own too. They remain if they are removed from the manifest. */
   readonly shared: readonly { readonly field: string; readonly managers: readonly string[] }[];
 }
 
 /**
  * - `duplicate`: declared twice.
- * - `missing`: declared, and not in the cluster.
- * - `unproven`: declared and in the cluster, without our entry: nothing shows that it is ours.
- * - `foreign`: carries the labels or the entry of this set's class, and is another set's or nobody's.
- * - `leaked`: applied by this set and not declared any more, where no pass ever looks at it.
- * - `untracked`: managedFields name a version that is gone: the API server does not track its fields.
+ * - `missing`: declared, but not in the cluster.
+ * - `unproven`: declared and in the cluster, but without this set's managedFields entry.
+ * - `foreign`: has an add-on label or entry, but belongs to another set or to none.
+ * - `leaked`: applied by this set and no longer declared, but no pass prunes it.
+ * - `untracked`: managedFields name a removed version, so the API server does not track its fields.
  * - `lost`: the stored render of an installed package is missing.
- * - `unrecorded`: not in the last revision as it is declared.
+ * - `unrecorded`: its declared version is not in the last revision.
  */
 export type FindingKind =
   | "duplicate"
@@ -182,12 +182,12 @@ export type FindingKind =
   | "lost"
   | "unrecorded";
 
-/** Something that does not fit together. */
+/** One inconsistency. */
 export interface FindingReport extends Place {
   readonly kind: FindingKind;
   readonly object: ObjectRef;
   readonly message: string;
-  /** What to do; absent where nothing needs to be done. */
+  /** What to do; absent if nothing needs to be done. */
   readonly advice?: string;
   /** What `--fix` would do, or has done. */
   readonly fix?: string;
@@ -196,16 +196,16 @@ export interface FindingReport extends Place {
   readonly error?: string;
 }
 
-/** What a check found. */
+/** The result of `keelson fsck`. */
 export interface FsckReport {
   readonly findings: readonly FindingReport[];
-  /** What was looked at: `declared`, `live`, `kinds`, and the last `revision`. */
+  /** The extent of the check: counts of `declared`, `live` and `kinds`, and the last `revision`. */
   readonly checked: SummaryReport;
   /** Kinds that could not be listed. */
   readonly problems: readonly ProblemReport[];
 }
 
-/** What became of one object in a pass. */
+/** The result of a pass for one object. */
 export type Outcome = "created" | "configured" | "unchanged" | "deleted" | "released" | "skipped" | "failed";
 
 /** One object's outcome. */
@@ -216,7 +216,7 @@ export interface OutcomeReport extends Place {
   readonly message?: string;
 }
 
-/** What a pass did. */
+/** The result of `keelson apply`. */
 export interface ApplyReport extends Pick<PlanReport, "clusterName" | "environment"> {
   /** The plan that was executed: the same steps, reasons and order that `keelson plan` prints. */
   readonly steps: readonly StepReport[];
@@ -250,32 +250,32 @@ export interface LintObject {
   readonly package?: string;
 }
 
-/** What the files say, without a cluster. */
+/** The result of `keelson lint`. */
 export interface LintReport {
   readonly objects: readonly LintObject[];
-  /** `environments` names those that have the problem, unless all do. */
+  /** `environments` lists the environments that have the problem, unless all do. */
   readonly problems: readonly (ProblemReport & { readonly environments?: readonly string[] })[];
-  /** Those that were checked, each as `--environment` names it; absent if there are none. */
+  /** The environments that were checked, each as `--environment` names it; absent if there are none. */
   readonly environments?: readonly string[];
-  /** What is in the directory and is no manifest, with the reason; left out where there is nothing. */
+  /** The files in the directory that are not manifests, with the reason; absent if there are none. */
   readonly ignored?: readonly IgnoredFile[];
   /** The charts that were rendered; absent if there are none. */
   readonly charts?: readonly { readonly name: string; readonly chart: ChartVersion }[];
 }
 
-/** The least rights that a directory needs. */
+/** The least-privilege permissions that a directory needs. */
 export interface RbacReport {
   readonly rights: readonly Right[];
-  /** The same as Kubernetes objects, in the order in which they are applied. */
+  /** The permissions as Kubernetes objects, in the order in which they are applied. */
   readonly objects: readonly KubeObject[];
-  /** The prune list cut down to what the directory holds: `core/v1/ConfigMap`. */
+  /** The prune list reduced to the kinds in the directory, such as `core/v1/ConfigMap`. */
   readonly pruneList: readonly string[];
   /** How many kinds are watched only because the prune list names them. */
   readonly watchedForPruneOnly: number;
   readonly problems: readonly ProblemReport[];
 }
 
-/** What became of an add-on's version. Only the history of one add-on has it. */
+/** The outcome of an add-on's version. Only in the history of one add-on. */
 export type AddonOutcome = "active" | "pinned" | "superseded" | "rolled back" | "removed" | "pending" | "abandoned";
 
 /** The revisions of a set, oldest first. */
@@ -315,14 +315,14 @@ export interface RevisionReport extends RevisionSummary {
   readonly contents: readonly RevisionObjectReport[];
 }
 
-/** One object that two revisions have differently. */
+/** One object that differs between two revisions. */
 export interface RevisionChangeReport extends Place {
   readonly action: "added" | "changed" | "removed";
   readonly object: ObjectRef;
   readonly diff: readonly FieldChange[];
 }
 
-/** What differs between two revisions. */
+/** The differences between two revisions. */
 export interface RevisionDiffReport {
   readonly from: number;
   readonly to: number;
@@ -333,7 +333,7 @@ export interface RevisionDiffReport {
   readonly skippedHooks?: readonly string[];
 }
 
-/** The end of a hold; `was` is what ended, absent where nothing was held. */
+/** The result of a resume. `was` is the set's pin that ended, if there was one. */
 export interface ResumeReport {
   readonly was?: PinReport;
   /** The pins of single add-ons that ended. */
@@ -357,36 +357,39 @@ export interface AuditReport {
     readonly host: string;
     /** The file there, if it is known. */
     readonly journal?: string;
-    /** The matching changes among those that the status has, oldest first. */
+    /** The matching recent changes from the status, oldest first. */
     readonly recent: NonNullable<StatusReport["recent"]>;
   };
 }
 
-/** A member of the ApplySet that is to be adopted. */
+/** A member of the ApplySet that is adopted. */
 export interface AdoptedReport extends Place {
   readonly object: ObjectRef;
-  /** `adopt`: fields and label become this set's; `relabel`: the label alone (EnsureExists); `leave`: it stays as it is. */
+  /**
+   * `adopt`: fields and label are transferred to this set. `relabel`: only the label is (EnsureExists). `leave`:
+   * unchanged.
+   */
   readonly action: "adopt" | "relabel" | "leave";
-  /** Why it is left. */
+  /** Why it is left unchanged. */
   readonly reason?: string;
-  /** What kept it from being done. */
+  /** Why its adoption failed. */
   readonly error?: string;
 }
 
-/** What an adoption did, or with `isDryRun` would do. */
+/** The result of an adoption, or with `isDryRun` its preview. */
 export interface AdoptReport {
   readonly parent: ObjectRef;
   readonly id: string;
-  /** Who kept it until now: `kubectl/v1.37.0`. */
+  /** The tool that managed it until now: `kubectl/v1.37.0`. */
   readonly tooling: string;
   readonly into: { readonly set: string; readonly parent: ObjectRef; readonly id: string };
   readonly isDryRun: boolean;
   readonly members: readonly AdoptedReport[];
-  /** Of the directory, and kinds that the parent names and nobody serves. */
+  /** Problems in the directory, and kinds that the parent lists but that are not served. */
   readonly problems: readonly ProblemReport[];
 }
 
-/** What was confirmed. */
+/** The result of a confirmation. */
 export interface ConfirmReport {
   readonly digest: string;
   /** The objects that will be deleted. */

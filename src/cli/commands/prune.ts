@@ -43,7 +43,7 @@ export const pruneCommand: Command = {
     const { operations, settings, io, host, options } = invocation;
     const digest = options.get("confirm") ?? (await agreedDigest(invocation));
     if (typeof digest === "number") return digest;
-    // A script whose look-up found nothing.
+    // An empty digest means that a script's lookup found nothing.
     if (digest === "") {
       throw new KeelsonError("InvalidFlag", '--confirm="": empty; expected the digest that keelson prune prints', {
         object: "--confirm",
@@ -57,7 +57,7 @@ export const pruneCommand: Command = {
   },
 };
 
-/** Lists what is held, and asks: its digest, or the exit code if nothing is confirmed. */
+/** Lists the held objects and asks for confirmation. Returns their digest, or an exit code if nothing is confirmed. */
 async function agreedDigest(invocation: BackedInvocation): Promise<string | number> {
   const { operations, settings, io, host, options } = invocation;
   const { held } = await operations.status(settings, io, options.get("addon"));

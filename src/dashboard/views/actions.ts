@@ -33,7 +33,7 @@ import {
 import { shortText } from "./texts.ts";
 import type { NewEntry } from "./timeline.ts";
 
-/** What actions work with. */
+/** The dependencies of the dashboard's actions. */
 export interface ActionPorts {
   readonly client: KubeClient;
   readonly clock: Clock;
@@ -41,11 +41,11 @@ export interface ActionPorts {
   readonly journal: Pick<Journal, "append">;
   readonly history: DashboardHistory;
   readonly view: () => AddonView | undefined;
-  /** Tells the timeline. */
+  /** Adds an entry to the timeline. */
   readonly note: (entry: NewEntry) => void;
 }
 
-/** What people can do from the dashboard: the same as on the command line, by the same control ConfigMap. */
+/** The dashboard's actions. They write the same control ConfigMap as the corresponding commands. */
 export class DashboardControls implements DashboardActions {
   readonly #ports: ActionPorts;
 
@@ -83,7 +83,7 @@ export class DashboardControls implements DashboardActions {
     return { message };
   }
 
-  /** Does it, and says in a sentence what was done. */
+  /** Runs the action, and returns a sentence that describes the result. */
   async #do(request: ActionRequest, who: { readonly by: string; readonly signal: AbortSignal }): Promise<string> {
     const { client, clock, history } = this.#ports;
     const { names } = this.#view();
@@ -135,7 +135,7 @@ export class DashboardControls implements DashboardActions {
     );
   }
 
-  /** The journal is the leader's. What the control ConfigMap tells, the leader puts down itself. */
+  /** Only the leader writes the journal. It already records the requests that it reads from the control ConfigMap. */
   #journal(action: string, cause: string, at: number): void {
     if (this.#view().leader.kind === "leading") this.#ports.journal.append({ at, action, cause, result: "accepted" });
   }

@@ -1,17 +1,17 @@
-// Why an add-on is not in sync and ready, and what to do. The state itself is that of the status. Pure.
+// Explains why an add-on is not in sync and ready, and what to do. The state itself comes from the status. Pure.
 import type { AddonDetails, AddonStatus, StatusReport } from "../../controllers/addon/index.ts";
 import { confirmationOf, describeItems, explainRemovals, sizeOf } from "../../controllers/addon/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import type { Cause } from "../api/addon-types.ts";
 import { shortText } from "./texts.ts";
 
-/** One add-on, and the status as if the set had no other. */
+/** One add-on, and the status filtered to that add-on. */
 export interface CauseInput extends Pick<AddonDetails, "descriptor" | "hooks"> {
   readonly addon: AddonStatus;
   readonly own: StatusReport;
 }
 
-/** Of each kind of cause. */
+/** The limit for each kind of cause. */
 const MAX_CAUSES = 5;
 const MAX_DETAIL = 1_000;
 
@@ -55,7 +55,7 @@ function errors(input: CauseInput): readonly Cause[] {
   const isOfHook = (message: string): boolean =>
     hooks.some(({ failure }) => failure && message.includes(failure.slice(0, 200)));
   const problems = own.problems.filter(({ file }) => file !== "");
-  // The error of an override is reported for the override's file, and reaches the add-on as its message.
+  // An error in an override is reported for the override's file, so the add-on has it only in its message.
   const found = problems.length === 0 && addon.stage === "failed" ? [{ message: addon.message ?? "" }] : problems;
   const isPackage = addon.kind === "package";
   const running = isPackage ? stillRunning(addon, "The last good render") : "Its valid documents are still applied.";

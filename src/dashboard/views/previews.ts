@@ -20,13 +20,13 @@ import { reasonViews } from "./removal-reasons.ts";
 import { nameOf } from "./rows.ts";
 import { shortText } from "./texts.ts";
 
-/** What an action would do. */
+/** The effects of an action. */
 export type Preview = Omit<ActionPreview, "digest">;
 
 const MAX_STEPS = 200;
 const GUARDED = "The usual prune safety rules apply to these deletions.";
 
-/** Something that cannot be done, and why. */
+/** The preview of an action that is not possible, with the reason. */
 export function refusal(refused: string): Preview {
   return { summary: "Nothing would be done.", steps: [], more: 0, warnings: [], refused };
 }
@@ -79,7 +79,7 @@ export function confirmedNow({ engine }: Pick<AddonView, "engine">, given: strin
   return { digest, shown: { [digest]: (covered && shownIn(covered)) ?? [] } };
 }
 
-/** What is otherwise in a revision than in the newest one. Pure. */
+/** Previews a rollback: the differences between the target revision and the newest one. Pure. */
 export function previewRollback(diff: RevisionDiff, unserved: readonly string[], addon = "The set"): Preview {
   const { to, objects, more, keptCrds, skippedHooks } = diff;
   const steps = objects.map(({ object, change, changes }): PlannedStep => {
@@ -98,7 +98,7 @@ export function previewRollback(diff: RevisionDiff, unserved: readonly string[],
   return { ...preview, refused: `The API server does not serve ${kinds}, so the revision cannot be applied.` };
 }
 
-/** What the directory holds otherwise than the revision that is held. Pure. */
+/** Previews a resume: the objects whose manifest in the source differs from the pinned revision. Pure. */
 export function previewResume(hold: PinReport | undefined): Preview {
   if (hold === undefined) return refusal("No revision is pinned.");
   const { objects = [], added = 0, changed = 0, removed = 0 } = hold.waiting ?? {};
@@ -113,14 +113,14 @@ export function previewResume(hold: PinReport | undefined): Preview {
 
 const ACTIONS = { added: "create", changed: "apply", removed: "delete" } as const;
 
-/** What a retry does. Pure. */
+/** Previews a retry. Pure. */
 export function previewRetry(addon: { readonly name: string } | undefined): Preview {
   if (addon === undefined) return refusal("The set has no such add-on.");
   const summary = `The failed step of ${addon.name} runs again now. Hooks that have succeeded are not repeated, and no generated value changes.`;
   return previewOf(summary, [], []);
 }
 
-/** What a pause is about. Pure. */
+/** Previews a pause or an unpause. Pure. */
 export function previewPause(
   view: Pick<AddonView, "engine">,
   request: ActionRequest & { readonly kind: "pause" | "unpause" },
