@@ -22,13 +22,6 @@ const WORDS = [
   ['somebody(?!")', "the actor: a user, another client, another field manager"],
 ];
 
-/** Files that are not rewritten yet. */
-const NOT_YET = [
-  "src/controllers/addon/parts.ts",
-  "src/controllers/addon/status/status-reports.ts",
-  "src/operations/reports.ts",
-];
-
 /** Git's own files, and what .gitignore lists. */
 const NOT_SOURCE = /(?:^|\/)(?:node_modules|dist|coverage)$|^(?:\.git|test-logs|build)$|\.log$/;
 
@@ -47,7 +40,7 @@ const root = process.argv[2] ?? join(dirname(fileURLToPath(import.meta.url)), ".
 function filesIn(folder) {
   return readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name);
-    if (NOT_YET.includes(path) || NOT_SOURCE.test(path) || NOT_PROSE.test(path)) return [];
+    if (NOT_SOURCE.test(path) || NOT_PROSE.test(path)) return [];
     if (entry.isDirectory()) return filesIn(path);
     return entry.isFile() ? [path] : [];
   });

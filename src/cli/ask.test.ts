@@ -74,7 +74,7 @@ describe("a command that changes something", () => {
     // A script has not reviewed the list, so nothing is confirmed.
     ["prune", EXIT.changes, []],
     ["prune --confirm d1", EXIT.ok, ["confirm d1"]],
-  ])("asks nobody in a script: %s", async (line, code, expected) => {
+  ])("does not prompt in a script: %s", async (line, code, expected) => {
     const { called, operations } = recorder();
 
     const ran = await runCli(line.split(" "), { operations });
@@ -83,7 +83,7 @@ describe("a command that changes something", () => {
     expect(called).toEqual(expected);
   });
 
-  it("lists what is held before it asks", async () => {
+  it("lists the held objects before it asks", async () => {
     const { out } = await runCli(["prune"], { operations: recorder().operations, answer: "n", isTerminal: true });
 
     expect(out).toMatch(/its file is empty[\s\S]*ConfigMap a\/b\n[\s\S]*Delete 1 object\? \[y\/N\]/);

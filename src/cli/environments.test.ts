@@ -115,7 +115,7 @@ describe("a cluster", () => {
     ["staging", { a: "staging", b: "base", c: "staging" }],
     ["production,eu", { ...PRODUCTION, b: "eu" }],
     ["none", { a: "base", b: "base", c: "base" }],
-  ])("refuses %s until the suggested command confirms it", async (other, expected) => {
+  ])("rejects %s until the suggested command confirms it", async (other, expected) => {
     const controls = folderOf();
     const { run, data } = await inProduction({ ADMISSION_CONTROLS_PATH: controls });
     symlinkSync(
