@@ -5,6 +5,8 @@
  * Environments and `--overrides` directories are layers (`layers.ts`). `last-good.ts` chooses the version of each file, and `stage.ts` keeps those versions in the cluster.
  *
  * Invariant: no error removes an override, and removing all of them needs a confirmation. This folder is loaded only for a set with overrides.
+ *
+ * Within `controllers/addon`, it may import only `state`.
  */
 
 export type { HeldOverrides } from "./absence.ts";

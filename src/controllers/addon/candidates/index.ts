@@ -1,0 +1,22 @@
+/**
+ * # candidates: what the source offers for each add-on
+ *
+ * Turns files, overrides and renders into one candidate per add-on (`pipeline.ts`), and reads the mode labels. It also
+ * collects the evidence from which prune decides whether a missing object was really removed (`directory-evidence.ts`).
+ *
+ * Within `controllers/addon`, it may import only `state` and `overrides`.
+ */
+
+export { adviceOn, contestedFields } from "./contested.ts";
+export { environmentConflict, environmentError, isInUse } from "./environment-rules.ts";
+export {
+  type DesiredAddons,
+  desiredAddons,
+  treatmentOfObject,
+  UNLABELLED_ADVICE,
+} from "./labels.ts";
+export type { AddonSnapshot } from "./pipeline.ts";
+export { loadOverrides } from "./pipeline.ts";
+export type { UpgradeRules } from "./rules.ts";
+export { upgradeRules, withRuleProblems } from "./rules.ts";
+export { parseSourceName } from "./source-facts.ts";

@@ -1,0 +1,11 @@
+/**
+ * # install: installs, upgrades and uninstalls packages
+ *
+ * Renders charts and kustomizations, stores the renders, runs hooks, and takes over existing Helm releases.
+ * `next-step.ts` chooses each package's next step.
+ *
+ * Within `controllers/addon`, it may import only `state`, `overrides`, `candidates`, `versions` and `health`.
+ */
+
+export { findReleases, NO_RELEASE } from "./helm-release.ts";
+export type { PackagePlan } from "./package-plan.ts";

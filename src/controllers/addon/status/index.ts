@@ -1,0 +1,40 @@
+/**
+ * # status: reports the set's state
+ *
+ * Builds the status report and writes it to the status ConfigMap. It also produces the log lines, Events and metric
+ * values, and explains held deletions.
+ *
+ * Within `controllers/addon`, it may import only `state`, `overrides`, `candidates`, `versions`, `health`, `install`
+ * and `revisions`.
+ */
+
+export type { AddonDetails } from "./addon-details.ts";
+export { withGroupedAddons } from "./addon-groups.ts";
+export { pauseReport, pinReport } from "./control-reports.ts";
+export { heldDigest, heldReport } from "./held.ts";
+export {
+  type Covered,
+  confirmationOf,
+  fullDigestOf,
+  shortDigestOf,
+  shownIn,
+  withFullDigest,
+} from "./held-confirmation.ts";
+export {
+  canConfirm,
+  DATA_WARNINGS,
+  describeItem,
+  describeItems,
+  type ExplainedOutcome,
+  type Explanation,
+  explainRemovals,
+  type HeldItem,
+  isData,
+  sizeOf,
+} from "./held-explanation.ts";
+export { prunePolicyFrom } from "./prune-settings.ts";
+export { describeAbsence, problemReports, withHeldChanges } from "./status.ts";
+export { byUrgency } from "./status-files.ts";
+export { type OverridesReport, overridesReport } from "./status-overrides.ts";
+export type * from "./status-reports.ts";
+export type { AddonView, Spectator } from "./view.ts";
