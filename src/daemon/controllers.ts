@@ -61,7 +61,7 @@ function buildController(name: ControllerName, settings: Settings, shared: Share
 }
 
 function buildAddon(settings: Settings, shared: SharedPorts): AddonController {
-  const { client, recorder, health, io, journal, instance, watchdog, metrics, spectator } = shared;
+  const { client, recorder, health, io, journal, instance, watchdog, metrics, observer } = shared;
   const { log } = io;
   const elector = counted(buildElector(settings, client, { log, instance }), "addon", metrics);
   return new AddonController(
@@ -77,7 +77,7 @@ function buildAddon(settings: Settings, shared: SharedPorts): AddonController {
       journal,
       watchdog,
       meter: metrics?.engine("addon"),
-      spectator,
+      observer,
     },
     {
       ...setOptions(settings, instance, io),

@@ -47,8 +47,8 @@ export async function run(settings: Settings, io: OperationIo): Promise<number> 
     instance,
     view: () => controllers.map((controller) => controller.view?.()).find((view) => view !== undefined),
   });
-  const { spectator } = dashboard ?? {};
-  const shared = { client, recorder, health, watchdog, metrics, spectator, io, journal, instance };
+  const { observer } = dashboard ?? {};
+  const shared = { client, recorder, health, watchdog, metrics, observer, io, journal, instance };
   controllers = buildControllers(settings, shared);
   const stopRescan = io.onRescan(() => {
     for (const controller of controllers) controller.rescan();

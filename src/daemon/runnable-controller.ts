@@ -1,6 +1,6 @@
 import type { Watchdog } from "../async/index.ts";
 import type { HealthComponent } from "../controller/index.ts";
-import type { AddonView, Spectator } from "../controllers/addon/index.ts";
+import type { AddonObserver, AddonView } from "../controllers/addon/index.ts";
 import type { Journal } from "../history/index.ts";
 import type { EventRecorder, KubeClient } from "../kube/index.ts";
 import type { ControllerFigures, Metrics } from "../metrics/index.ts";
@@ -32,6 +32,6 @@ export interface SharedPorts {
   /** Undefined if the HTTP server is disabled. */
   readonly metrics: Metrics | undefined;
   /** Observes the add-on controller's activity. */
-  readonly spectator: Spectator | undefined;
+  readonly observer: AddonObserver | undefined;
   readonly io: OperationIo;
 }

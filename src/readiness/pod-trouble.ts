@@ -9,7 +9,7 @@ export interface TroubledContainer {
   /** Whether the relevant output is in the log of the previous run. */
   readonly isPrevious: boolean;
   /** Its termination message; "" if there is none. */
-  readonly lastWords: string;
+  readonly terminationMessage: string;
 }
 
 /** Why a Pod is not running normally. */
@@ -85,14 +85,22 @@ function endedAs(container: unknown, end: JsonObject, reason = textOf(end, "reas
   const more = ["", "Error", reason].includes(why) ? "" : ` (${why})`;
   const message = `container ${name} ended with exit code ${numberOf(end, "exitCode")}${more}`;
   const isPrevious = pathOf(container, "lastState", "terminated") === end;
-  return { reason, message, container: { name, hasEnded: true, isPrevious, lastWords: textOf(end, "message").trim() } };
+  return {
+    reason,
+    message,
+    container: { name, hasEnded: true, isPrevious, terminationMessage: textOf(end, "message").trim() },
+  };
 }
 
 function unreadyTrouble(container: unknown): PodTrouble | undefined {
   if (!isUnready(container)) return undefined;
   const name = textOf(container, "name");
   const message = `container ${name} runs and is not ready`;
-  return { reason: "NotReady", message, container: { name, hasEnded: false, isPrevious: false, lastWords: "" } };
+  return {
+    reason: "NotReady",
+    message,
+    container: { name, hasEnded: false, isPrevious: false, terminationMessage: "" },
+  };
 }
 
 function isUnready(container: unknown): boolean {

@@ -41,7 +41,7 @@ export function whyUnready({
   const { pod, trouble } = troubled;
   const { reason, message, container } = trouble;
   // For a terminated container, Events only say that it is restarted.
-  const said = container?.hasEnded ? (hidesOutput ? "" : container.lastWords) || lastLine(log) : warning;
+  const said = container?.hasEnded ? (hidesOutput ? "" : container.terminationMessage) || lastLine(log) : warning;
   const words = [
     `Pod ${pod.metadata.name}${isOfOtherRevision(workload, pod) ? " (of an earlier revision)" : ""}`,
     reason,
@@ -59,7 +59,7 @@ export function nextEvidence({ workload, pods }: UnreadyEvidence): NextEvidence 
   const { pod, trouble } = troubled;
   const { message, container } = trouble;
   if (message === "" || container?.hasEnded === false) return { kind: "events", about: pod };
-  if (container === undefined || container.lastWords !== "") return undefined;
+  if (container === undefined || container.terminationMessage !== "") return undefined;
   return { kind: "log", pod, container: container.name, isPrevious: container.isPrevious };
 }
 

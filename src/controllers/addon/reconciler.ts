@@ -1,10 +1,10 @@
 import { type Clock, linkedController, type Watchdog, waitFor } from "../../async/index.ts";
 import {
   type HealthComponent,
-  keepTrue,
   type ManagedTerm,
   Manager,
   type Runnable,
+  reconcileForTerm,
   type Term,
   untilAnswered,
 } from "../../controller/index.ts";
@@ -37,7 +37,7 @@ import { AddonReporter } from "./status/reporter.ts";
 
 import type { LeaderReport } from "./status/status-reports.ts";
 
-import type { AddonView, Spectator } from "./status/view.ts";
+import type { AddonObserver, AddonView } from "./status/view.ts";
 
 /** The controller's dependencies. */
 export interface AddonPorts {
@@ -57,7 +57,7 @@ export interface AddonPorts {
   readonly watchdog?: Watchdog | undefined;
   /** The audit journal. Without it, writes are not recorded. */
   readonly journal?: Pick<Journal, "append" | "flush" | "state">;
-  readonly spectator?: Spectator | undefined;
+  readonly observer?: AddonObserver | undefined;
 }
 
 /** The controller's settings. */
@@ -217,7 +217,7 @@ export class AddonController {
   }
 
   #buildListener(): LoopListener {
-    const { clock, meter, spectator } = this.#ports;
+    const { clock, meter, observer } = this.#ports;
     const reporter = new AddonReporter({
       ...this.#ports,
       names: this.#names,
@@ -231,7 +231,7 @@ export class AddonController {
       onDeclared: (remarks) => reporter.onDeclared(remarks),
       onRollback: (addon, cause) => reporter.onRollback(addon, cause),
       onEngineStatus: (status) => reporter.onEngineStatus(status),
-      onReport: (report) => spectator?.onReport(report),
+      onReport: (report) => observer?.onReport(report),
     };
   }
 
@@ -312,7 +312,7 @@ export class AddonController {
   /** Reconciles until the term ends. */
   async #reconcile(loop: AddonLoop, term: ManagedTerm): Promise<void> {
     const { engine } = loop.parts;
-    const drained = keepTrue(engine, term);
+    const drained = reconcileForTerm(engine, term);
     const passes = { ...this.#ports, intervalMs: this.#options.intervalMs };
     await Promise.all([loop.run(term, term.stopping), passForever(engine, passes, term.stopping)]).finally(
       () => drained,

@@ -1,5 +1,5 @@
 import { systemClock } from "../../async/index.ts";
-import type { Spectator } from "../../controllers/addon/index.ts";
+import type { AddonObserver } from "../../controllers/addon/index.ts";
 import type { Journal } from "../../history/index.ts";
 import type { Route } from "../../http/index.ts";
 import type { Logger } from "../../log/index.ts";
@@ -30,7 +30,7 @@ export class Dashboard {
   }
 
   /** The observer to which the controller reports its activity. */
-  get spectator(): Spectator {
+  get observer(): AddonObserver {
     return this.#data;
   }
 

@@ -17,7 +17,7 @@ export function projectPod(pod: KubeObject): ProjectedPod {
   const trouble = podTrouble(pod);
   const { creationTimestamp: created } = metadata;
   const word = metadata.deletionTimestamp === undefined ? textOf(status, "phase") : "Terminating";
-  const message = [trouble?.message, trouble?.container?.lastWords].filter((text) => text).join(": ");
+  const message = [trouble?.message, trouble?.container?.terminationMessage].filter((text) => text).join(": ");
   return {
     pod,
     trouble,

@@ -1,5 +1,5 @@
 import { type Clock, withTimeout } from "../../async/index.ts";
-import type { AddonView, Spectator, StatusReport } from "../../controllers/addon/index.ts";
+import type { AddonObserver, AddonView, StatusReport } from "../../controllers/addon/index.ts";
 import { addonIdentity } from "../../controllers/addon/index.ts";
 import type { Change } from "../../converge/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
@@ -56,7 +56,7 @@ const PODS_MS = 15_000;
  * Observes the add-on controller. It stores only the timeline and the start time of the current phase; everything else
  * is computed on request.
  */
-export class DashboardData implements DashboardSource, Spectator {
+export class DashboardData implements DashboardSource, AddonObserver {
   readonly #ports: DashboardPorts;
   readonly #timeline: Timeline = new Timeline();
   readonly #listeners: Set<DashboardListener> = new Set();

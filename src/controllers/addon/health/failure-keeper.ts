@@ -196,5 +196,5 @@ async function outputOf(
     );
     if (text?.trim() && !NO_LOG.test(text)) return text.trimEnd();
   }
-  return container.lastWords;
+  return container.terminationMessage;
 }

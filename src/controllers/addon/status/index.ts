@@ -37,4 +37,4 @@ export { describeAbsence, problemReports, withHeldChanges } from "./status.ts";
 export { byUrgency } from "./status-files.ts";
 export { type OverridesReport, overridesReport } from "./status-overrides.ts";
 export type * from "./status-reports.ts";
-export type { AddonView, Spectator } from "./view.ts";
+export type { AddonObserver, AddonView } from "./view.ts";

@@ -20,7 +20,7 @@ import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { failureText } from "../health/failure-text.ts";
 import { type SetNames, SYSTEM_NAMESPACE } from "../state/identity.ts";
 import { explainRemoval } from "./held-explanation.ts";
-import type { Spectator } from "./view.ts";
+import type { AddonObserver } from "./view.ts";
 
 /** The outputs of a reporter. */
 export interface AddonReporterOptions {
@@ -31,7 +31,7 @@ export interface AddonReporterOptions {
   readonly names: SetNames;
   /** Called when an object's prune is newly held, for the journal. */
   readonly onHoldBack?: (kept: EngineStatus["kept"][number]) => void;
-  readonly spectator?: Spectator | undefined;
+  readonly observer?: AddonObserver | undefined;
 }
 
 /**
@@ -50,7 +50,7 @@ export class AddonReporter implements EngineListener {
 
   onChange(change: Change): void {
     const { log, changeLog } = this.#options;
-    this.#options.spectator?.onChange(change);
+    this.#options.observer?.onChange(change);
     const name = describeRef(change.ref);
     const where = placeOf(change.origin);
     for (const warning of change.warnings)
@@ -89,7 +89,7 @@ export class AddonReporter implements EngineListener {
   }
 
   onStatus(): void {
-    this.#options.spectator?.onStatus();
+    this.#options.observer?.onStatus();
   }
 
   onAvailability(resource: ApiResource, error: KeelsonError | undefined): void {

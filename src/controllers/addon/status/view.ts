@@ -5,7 +5,7 @@ import type { AddonDetails } from "./addon-details.ts";
 import type { StatusReport } from "./status-reports.ts";
 
 /** Observes a running controller, for the dashboard. Called synchronously; must not throw. */
-export interface Spectator {
+export interface AddonObserver {
   /** Called after each executed step, including failed ones. */
   onChange(change: Change): void;
   /** Called when the data in an {@link AddonView} may have changed. */

@@ -3,10 +3,10 @@ import {
   Controller,
   type HealthComponent,
   Informer,
-  keepTrue,
   type ManagedTerm,
   type Runnable,
   type RunnablePorts,
+  reconcileForTerm,
   type Term,
   watch,
 } from "../../../controller/index.ts";
@@ -172,7 +172,7 @@ export class SriovOperatorConfigController implements Runnable {
     this.#wasWithoutConfig = false;
     this.#isLeading = true;
     this.#writer.burst.begin(term);
-    await Promise.all([keepTrue(this.#operands.engine, term), this.#reconciler.lead(term)]);
+    await Promise.all([reconcileForTerm(this.#operands.engine, term), this.#reconciler.lead(term)]);
     this.#isLeading = false;
     await this.#writer.burst.drain();
   }
