@@ -84,7 +84,7 @@ const indexRules = Object.keys(LAYERS).map((folder) => ({
 const ENGINE = [
   ["engine"],
   ["worker"],
-  ["live/lookups", "live/unserved-kinds", "live/self-check", "status", "standing", "figures"],
+  ["live/lookups", "live/unserved-kinds", "live/self-check", "status", "object-status", "metric-values"],
   ["live/watches", "prune/removal-judge"],
   ["prune/reads", "prune/memory", "prune/recall"],
   ["prune/situation"],

@@ -14,5 +14,5 @@ export { Limiter } from "./limiter.ts";
 export { ManualClock } from "./manual-clock.ts";
 export { Signal } from "./signal.ts";
 export { Singleflight } from "./singleflight.ts";
-export { type Heart, type LoopState, Watchdog } from "./watchdog.ts";
+export { type Heartbeat, type LoopState, Watchdog } from "./watchdog.ts";
 export { WorkQueue, type WorkQueueOptions } from "./work-queue.ts";

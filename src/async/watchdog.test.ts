@@ -17,8 +17,8 @@ function start(): { clock: ManualClock; watchdog: Watchdog; told: LoopState[] } 
 describe("Watchdog", () => {
   it("detects a loop that misses its deadline, and reports it once", async () => {
     const { clock, watchdog, told } = start();
-    const heart = watchdog.heart("source");
-    heart.expect("reading", 20_000);
+    const heartbeat = watchdog.heartbeat("source");
+    heartbeat.expect("reading", 20_000);
     await pass(clock, 19_000);
     expect(watchdog.loops()).toEqual([{ name: "source", stuck: undefined }]);
 
@@ -31,9 +31,9 @@ describe("Watchdog", () => {
 
   it("accepts a loop that keeps making progress", async () => {
     const { clock, watchdog, told } = start();
-    const heart = watchdog.heart("passes");
+    const heartbeat = watchdog.heartbeat("passes");
     for (let turn = 0; turn < 20; turn++) {
-      heart.expect("a pass", 10_000);
+      heartbeat.expect("a pass", 10_000);
       await pass(clock, 9_000);
     }
 
@@ -43,9 +43,9 @@ describe("Watchdog", () => {
 
   it("lets a loop without a deadline wait indefinitely", async () => {
     const { clock, watchdog } = start();
-    const heart = watchdog.heart("passes");
-    heart.expect("a pass", 1_000);
-    heart.rest("not leading");
+    const heartbeat = watchdog.heartbeat("passes");
+    heartbeat.expect("a pass", 1_000);
+    heartbeat.rest("not leading");
 
     await pass(clock, 600_000);
 
@@ -54,18 +54,18 @@ describe("Watchdog", () => {
 
   it("counts a loop that has ended against its will as stuck at once", () => {
     const { watchdog } = start();
-    watchdog.heart("watches", "Pod").fail("ended: boom");
-    watchdog.heart("watches", "Service").expect("watching", 60_000);
+    watchdog.heartbeat("watches", "Pod").fail("ended: boom");
+    watchdog.heartbeat("watches", "Service").expect("watching", 60_000);
 
     expect(watchdog.loops()).toEqual([{ name: "watches", stuck: "Pod: ended: boom" }]);
   });
 
   it("forgets a loop that has ended as it should", () => {
     const { watchdog } = start();
-    const heart = watchdog.heart("watches");
-    heart.fail("boom");
+    const heartbeat = watchdog.heartbeat("watches");
+    heartbeat.fail("boom");
 
-    heart.stop();
+    heartbeat.stop();
 
     expect(watchdog.loops()).toEqual([]);
   });
@@ -79,7 +79,7 @@ describe("Watchdog", () => {
     });
     const watchdog = new Watchdog(clock);
     watchdog.run(new AbortController().signal).catch(() => {});
-    watchdog.heart("source").expect("waiting", 30_000);
+    watchdog.heartbeat("source").expect("waiting", 30_000);
 
     now = 3_600_000;
     wakes.shift()?.();

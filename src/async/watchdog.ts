@@ -1,7 +1,7 @@
 import type { Clock } from "./clock.ts";
 
 /** The heartbeat of one loop. Cheap enough to call on every iteration. */
-export interface Heart {
+export interface Heartbeat {
   /** Sets a deadline for the current activity, after which the loop counts as stuck. Replaces the previous one. */
   expect(doing: string, withinMs: number): void;
   /** Clears the deadline: the loop may wait indefinitely. */
@@ -58,7 +58,7 @@ export class Watchdog {
   }
 
   /** Registers a loop, initially without a deadline. Loops may share a `name`; `detail` distinguishes them. */
-  heart(name: string, detail = ""): Heart {
+  heartbeat(name: string, detail = ""): Heartbeat {
     const pulse: Pulse = { name, detail, doing: "starting", due: Number.POSITIVE_INFINITY };
     this.#pulses.add(pulse);
     const beat = (doing: string, due: number): void => {
@@ -72,6 +72,11 @@ export class Watchdog {
       fail: (why) => beat(why, -1),
       stop: () => void this.#pulses.delete(pulse),
     };
+  }
+
+  /** @deprecated Use {@link heartbeat}. */
+  heart(name: string, detail = ""): Heartbeat {
+    return this.heartbeat(name, detail);
   }
 
   /** All loops, grouped by name. */

@@ -1,5 +1,5 @@
 import type { Clock } from "./clock.ts";
-import type { Heart } from "./watchdog.ts";
+import type { Heartbeat } from "./watchdog.ts";
 
 /** Options of a {@link WorkQueue}. */
 export interface WorkQueueOptions {
@@ -16,7 +16,7 @@ export interface WorkQueueOptions {
    */
   readonly patienceMs?: number;
   /** Receives the deadline of the oldest running work. */
-  readonly heart?: Heart | undefined;
+  readonly heartbeat?: Heartbeat | undefined;
 }
 
 /** Longer than any step can take, even if all its requests are retried until they time out. */
@@ -199,11 +199,11 @@ export class WorkQueue {
   }
 
   #beat(): void {
-    const { heart, clock } = this.#options;
-    if (heart === undefined) return;
+    const { heartbeat, clock } = this.#options;
+    if (heartbeat === undefined) return;
     const [oldest] = this.#running;
-    if (oldest?.running === undefined) heart.rest("nothing to do");
-    else heart.expect(oldest.key, WORK_WITHIN_MS - (clock.monotonic() - oldest.running.since));
+    if (oldest?.running === undefined) heartbeat.rest("nothing to do");
+    else heartbeat.expect(oldest.key, WORK_WITHIN_MS - (clock.monotonic() - oldest.running.since));
   }
 
   #settle(): void {

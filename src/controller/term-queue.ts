@@ -1,4 +1,4 @@
-import { Backoff, type BackoffOptions, type Clock, type Heart, WorkQueue } from "../async/index.ts";
+import { Backoff, type BackoffOptions, type Clock, type Heartbeat, WorkQueue } from "../async/index.ts";
 import { isAborted, KeelsonError, messageOf, type Requeue, requeueAfter } from "../errors/index.ts";
 import type { Term } from "./term.ts";
 
@@ -22,7 +22,7 @@ export interface TermQueueOptions {
   readonly onFailure: (key: string, error: KeelsonError) => void;
   /** Called after every success, whether or not the key failed before. */
   readonly onDone?: (key: string) => void;
-  readonly heart?: Heart | undefined;
+  readonly heartbeat?: Heartbeat | undefined;
 }
 
 /** A conflict ends as soon as the watch delivers the change, and an outage as soon as the server responds. */
@@ -45,12 +45,12 @@ export class TermQueue {
   #term: Term | undefined;
 
   constructor(options: TermQueueOptions) {
-    const { clock, concurrency = 1, heart } = options;
+    const { clock, concurrency = 1, heartbeat } = options;
     this.#options = options;
     this.#queue = new WorkQueue({
       clock,
       concurrency,
-      heart,
+      heartbeat,
       phaseOf: () => 0,
       work: (key) => this.#work(key),
     });

@@ -8,7 +8,6 @@ import type { Change } from "./change-set.ts";
 import type { Cluster } from "./cluster.ts";
 import { type DesiredInput, type DesiredSet, resolveDesired } from "./desired.ts";
 import type { EngineOptions, EngineState, EngineStatus } from "./engine-types.ts";
-import { type EngineFigures, engineFigures } from "./figures.ts";
 import { watchDefinitions } from "./live/discovery-watch.ts";
 import { FinishedJobs } from "./live/finished-jobs.ts";
 import { KnownKinds } from "./live/known-kinds.ts";
@@ -20,12 +19,13 @@ import { searchElsewhere } from "./live/search.ts";
 import { checkForever } from "./live/self-check.ts";
 import { UnservedKinds } from "./live/unserved-kinds.ts";
 import { Watches } from "./live/watches.ts";
+import { type EngineMetrics, engineMetrics } from "./metric-values.ts";
+import { type ObjectStatus, statusOfObject } from "./object-status.ts";
 import { type ObjectRow, Objects } from "./objects.ts";
 import { type Plan, phaseOfDecision, planOf } from "./plan.ts";
 import type { PausedUntil } from "./prune/facts.ts";
 import { clusterRequests } from "./prune/reads.ts";
 import { RemovalJudge, type RemovalJudgePorts } from "./prune/removal-judge.ts";
-import { type Standing, standingOf } from "./standing.ts";
 import { engineStatus } from "./status.ts";
 import { lookAgainAt } from "./step.ts";
 import { Worker } from "./worker.ts";
@@ -83,7 +83,7 @@ export class Engine {
       clock,
       work: (key) => this.#worker.work(key),
       phaseOf: (key) => phaseOfDecision(objects.get(key)?.decision),
-      heart: watchdog?.heart("worker"),
+      heartbeat: watchdog?.heartbeat("worker"),
     });
     const queue = { add: (key: string, at?: number) => this.#ask(key, at) };
     const jobs = new FinishedJobs(clock, state?.finished);
@@ -306,10 +306,15 @@ export class Engine {
   }
 
   /** The status of one object. */
-  standingOf(key: string): Standing {
+  statusOfObject(key: string): ObjectStatus {
     const row = this.#objects.get(key);
     const removal = row?.decision.kind === "candidate" ? this.#judge.removalOf(key) : undefined;
-    return standingOf(row, removal, this.#cluster.clock.monotonic());
+    return statusOfObject(row, removal, this.#cluster.clock.monotonic());
+  }
+
+  /** @deprecated Use {@link statusOfObject}. */
+  standingOf(key: string): ObjectStatus {
+    return this.statusOfObject(key);
   }
 
   /** All objects that are desired or live. */
@@ -358,9 +363,14 @@ export class Engine {
   }
 
   /** The counts for metrics. Iterates over all objects. */
-  figures(): EngineFigures {
+  metricValues(): EngineMetrics {
     const plan = this.plan();
-    return engineFigures({ plan, status: this.status(plan), objects: this.#objects.all });
+    return engineMetrics({ plan, status: this.status(plan), objects: this.#objects.all });
+  }
+
+  /** @deprecated Use {@link metricValues}. */
+  figures(): EngineMetrics {
+    return this.metricValues();
   }
 
   /** A summary. Its cost depends on the number of pending or reported objects, not on the size of the set. */

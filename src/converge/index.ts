@@ -47,9 +47,10 @@ export type { EngineListener, EngineOptions, EngineState, EngineStatus, PrunePol
 export { failureOrigin } from "./failure-origin.ts";
 export type { Failure } from "./failures.ts";
 export { describeFight, type Fight } from "./fights.ts";
-export type { EngineFigures } from "./figures.ts";
 export type { LiveRecord } from "./live/record.ts";
 export { meteredListener } from "./metered-listener.ts";
+export type { EngineMetrics } from "./metric-values.ts";
+export type { ObjectStatus } from "./object-status.ts";
 export type { ObjectRow } from "./objects.ts";
 export type { Plan } from "./plan.ts";
 export type { PausedUntil, PruneLimit, RemovalOrder } from "./prune/facts.ts";
@@ -63,7 +64,6 @@ export type { PendingVersion, RemovalHold, RemovalPolicies, RemovalPolicy, Remov
 export type { SetIdentity } from "./set.ts";
 export { identityFor, isAppliedBy } from "./set.ts";
 export { secretsMaskOf } from "./set-secrets.ts";
-export type { Standing } from "./standing.ts";
 export {
   type Decision,
   describePause,

@@ -3,7 +3,7 @@ import type { Settings } from "../config/index.ts";
 import { isAborted, type KeelsonError } from "../errors/index.ts";
 import { createEventRecorder } from "../kube/index.ts";
 import { ChangeLog } from "../log/index.ts";
-import type { Figures, Metrics } from "../metrics/index.ts";
+import type { Metrics, MetricValues } from "../metrics/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { ApiHealth, instanceName, openJournal } from "../setup/index.ts";
 import { buildDashboard } from "./build-dashboard.ts";
@@ -26,7 +26,7 @@ export async function run(settings: Settings, io: OperationIo): Promise<number> 
   const metrics = await loadMetrics(settings, io, () => ({
     isApiReachable: health.isAnswering,
     stuckLoops: watchdog.loops().filter(({ stuck }) => stuck !== undefined).length,
-    controllers: controllers.map((controller) => controller.figures()),
+    controllers: controllers.map((controller) => controller.metricValues()),
   }));
   const connection = await connectWhenConfigured(settings, io, { health, meter: metrics?.requests });
   if (connection === undefined) return 0;
@@ -96,9 +96,9 @@ async function runAll(
 async function loadMetrics(
   { httpAddress, clusterName }: Settings,
   { version }: OperationIo,
-  figures: () => Figures,
+  metricValues: () => MetricValues,
 ): Promise<Metrics | undefined> {
   if (httpAddress === undefined) return undefined;
   const { Metrics } = await import("../metrics/index.ts");
-  return new Metrics({ version, cluster: clusterName, figures, now: () => systemClock.now() });
+  return new Metrics({ version, cluster: clusterName, metricValues, now: () => systemClock.now() });
 }

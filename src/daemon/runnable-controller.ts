@@ -3,7 +3,7 @@ import type { HealthComponent } from "../controller/index.ts";
 import type { AddonObserver, AddonView } from "../controllers/addon/index.ts";
 import type { Journal } from "../history/index.ts";
 import type { EventRecorder, KubeClient } from "../kube/index.ts";
-import type { ControllerFigures, Metrics } from "../metrics/index.ts";
+import type { ControllerMetrics, Metrics } from "../metrics/index.ts";
 import type { ApiHealth, OperationIo } from "../setup/index.ts";
 
 /** The interface between the daemon and a controller. */
@@ -14,7 +14,7 @@ export interface RunnableController {
   /** Its health checks. */
   components(): readonly HealthComponent[];
   /** Its current metrics. */
-  figures(): ControllerFigures;
+  metricValues(): ControllerMetrics;
   /** A read-only view of the add-on controller. */
   view?(): AddonView | undefined;
 }

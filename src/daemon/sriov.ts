@@ -35,12 +35,12 @@ import {
 } from "../controllers/sriov/policies/index.ts";
 import { createOffloadController } from "../controllers/sriov/pools/index.ts";
 import type { LeaderElector } from "../leader-election/index.ts";
-import type { SriovFigures } from "../metrics/index.ts";
+import type { SriovMetrics } from "../metrics/index.ts";
 import { isJsonObject } from "../object/index.ts";
 import { buildSriovElector, bundledTemplates } from "../setup/index.ts";
 import { TemplateFolder } from "../source/index.ts";
 import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
-import { countFunctions, sriovFigures } from "./sriov-figures.ts";
+import { countFunctions, sriovMetrics } from "./sriov-metrics.ts";
 
 /**
  * Runs only the config controller, which deploys the operands. The upstream operator does the rest, with its templates
@@ -53,7 +53,7 @@ export function buildSriovConfig(settings: Settings, shared: SharedPorts): Runna
     run: (signal) => manager.run(signal),
     rescan: () => config.rescan(),
     components: () => manager.components(),
-    figures: () => config.figures(),
+    metricValues: () => config.metricValues(),
   };
 }
 
@@ -65,8 +65,8 @@ export function buildSriov(settings: Settings, shared: SharedPorts): RunnableCon
   const { namespace } = requireEnvironment(io.environment);
   const informers = sriovInformers(namespace);
   const { nodes, nodeStates, policies } = informers;
-  const figuresOfNodes = (): SriovFigures =>
-    sriovFigures({
+  const nodeMetrics = (): SriovMetrics =>
+    sriovMetrics({
       nodes: nodes.values(),
       state: (name) => nodeStates.get({ namespace, name }),
       policies: policies.values(),
@@ -79,7 +79,7 @@ export function buildSriov(settings: Settings, shared: SharedPorts): RunnableCon
     },
     rescan: () => config.rescan(),
     components: () => manager.components(),
-    figures: () => ({ ...config.figures(), sriov: figuresOfNodes() }),
+    metricValues: () => ({ ...config.metricValues(), sriov: nodeMetrics() }),
   };
 }
 

@@ -82,8 +82,8 @@ test.each([403, 429, 503])("after HTTP %d a reflector never waits longer than th
     // The heartbeat's deadline is two minutes after the wait.
     if (what === "waiting to try again") waits.push(ms - 120_000);
   };
-  const heart = { expect: note, rest: () => {}, stop: () => {}, fail: () => {} };
-  const bed = reflect(server, { client: fencedClient(client, () => {}), heart });
+  const heartbeat = { expect: note, rest: () => {}, stop: () => {}, fail: () => {} };
+  const bed = reflect(server, { client: fencedClient(client, () => {}), heartbeat });
 
   await advanceUntil(bed, "it has retried", () => waits.length > 10, 1_000);
 

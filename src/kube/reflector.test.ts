@@ -263,8 +263,8 @@ describe("Reflector", () => {
     const expectation = (what: string, ms: number): void => {
       if (what === "waiting to try again") waits.push(ms - 120_000);
     };
-    const heart = { expect: expectation, rest: () => {}, stop: () => {}, fail: () => {} };
-    const bed = reflect(await serve((_, response) => respond(response, code, status(code))), { heart });
+    const heartbeat = { expect: expectation, rest: () => {}, stop: () => {}, fail: () => {} };
+    const bed = reflect(await serve((_, response) => respond(response, code, status(code))), { heartbeat });
 
     const isLongest = (ms: number): boolean => ms === longest;
     await advanceUntil(bed, "it waits no longer", () => waits.filter(isLongest).length > 2, 10_000);

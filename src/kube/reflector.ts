@@ -1,4 +1,4 @@
-import { abortError, Backoff, type Clock, type Heart, Signal } from "../async/index.ts";
+import { abortError, Backoff, type Clock, type Heartbeat, Signal } from "../async/index.ts";
 import { type ErrorCode, isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import type { KubeObject } from "../object/index.ts";
 import { allowManyListeners } from "./abort-listener.ts";
@@ -26,7 +26,7 @@ export interface ReflectorOptions<R> extends Selection {
   /** Longest wait, in milliseconds, before a kind that cannot be listed is tried again; default one minute. */
   readonly unavailableMaxMs?: number | undefined;
   /** Receives the reflector's heartbeat. */
-  readonly heart?: Heart | undefined;
+  readonly heartbeat?: Heartbeat | undefined;
 }
 
 /** The server sends a bookmark every minute, so a stream that is silent this long is dead. */
@@ -36,7 +36,7 @@ const END_SLACK_MS = 30_000;
 /** Initial events arrive without pauses once the server's cache is fresh enough. */
 const LISTING_SILENCE_MS = 15_000;
 /** Added to the expected end of a stream or back-off to get the heartbeat deadline. */
-const HEART_SLACK_MS = 2 * 60_000;
+const HEARTBEAT_SLACK_MS = 2 * 60_000;
 /** Allows for a paged list whose requests are each retried until they time out. */
 const LIST_WITHIN_MS = 15 * 60_000;
 /** After this many interrupted WatchLists, a plain list is used. */
@@ -107,8 +107,8 @@ export class Reflector<R> {
         if (wait > 0) await this.#pause(wait, signal);
       }
     } catch (error) {
-      if (isAborted(error)) this.#options.heart?.stop();
-      else this.#options.heart?.fail(`ended: ${messageOf(error)}`);
+      if (isAborted(error)) this.#options.heartbeat?.stop();
+      else this.#options.heartbeat?.fail(`ended: ${messageOf(error)}`);
       throw error;
     }
   }
@@ -185,7 +185,7 @@ export class Reflector<R> {
   /** Probes the server's resourceVersion. A list fails with the actual reason, while a watch is only told to retry. */
   async #checkServer(signal: AbortSignal): Promise<void> {
     const { client, resource, namespace, fieldSelector } = this.#options;
-    this.#options.heart?.expect("reading the current resourceVersion", LIST_WITHIN_MS);
+    this.#options.heartbeat?.expect("reading the current resourceVersion", LIST_WITHIN_MS);
     const smallest = { namespace, fieldSelector, limit: 1, metadataOnly: true, once: true, signal };
     try {
       for await (const { resourceVersion } of client.list(resource, smallest)) {
@@ -209,7 +209,7 @@ export class Reflector<R> {
   async #list(signal: AbortSignal): Promise<void> {
     const { client, resource, pageSize } = this.#options;
     this.#store.beginList();
-    this.#options.heart?.expect("listing", LIST_WITHIN_MS);
+    this.#options.heartbeat?.expect("listing", LIST_WITHIN_MS);
     let resourceVersion = "";
     const options = { ...this.#selection(), signal, ...(pageSize !== undefined && { limit: pageSize }) };
     for await (const page of client.list(resource, options)) {
@@ -224,7 +224,7 @@ export class Reflector<R> {
     const lists = this.#resourceVersion === undefined;
     if (lists) this.#store.beginList();
     this.#isListing = lists;
-    this.#options.heart?.expect("opening a stream", LIST_WITHIN_MS);
+    this.#options.heartbeat?.expect("opening a stream", LIST_WITHIN_MS);
     // Jittered so that the streams of all kinds do not end together. Longer if bookmarks show that a stream is alive.
     const baseSeconds = this.#hasBookmarks ? 1_800 : 300;
     const timeoutSeconds = this.#idle.watchSeconds ?? Math.round(baseSeconds * (1 + clock.random()));
@@ -250,7 +250,7 @@ export class Reflector<R> {
 
   /** The heartbeat deadline: by then the stream has either delivered an event or timed out. */
   get #longestSilenceMs(): number {
-    return this.#silenceMs(this.#timeoutSeconds) + HEART_SLACK_MS;
+    return this.#silenceMs(this.#timeoutSeconds) + HEARTBEAT_SLACK_MS;
   }
 
   #selection(): Selection {
@@ -274,7 +274,7 @@ export class Reflector<R> {
       default:
         this.#upsert(event.object, this.#isListing);
     }
-    this.#options.heart?.expect("watching", this.#longestSilenceMs);
+    this.#options.heartbeat?.expect("watching", this.#longestSilenceMs);
     // Initial events arrive in any order, so a watch can only resume from the end of the list.
     if (this.#isListing) return;
     this.#resourceVersion = event.type === "BOOKMARK" ? event.resourceVersion : event.object.metadata.resourceVersion;
@@ -375,7 +375,7 @@ export class Reflector<R> {
 
   async #pause(wait: number, signal: AbortSignal): Promise<void> {
     const ms = Math.min(wait, this.#options.client.maxRetryDelayMs ?? wait, this.#options.unavailableMaxMs ?? wait);
-    this.#options.heart?.expect("waiting to try again", ms + HEART_SLACK_MS);
+    this.#options.heartbeat?.expect("waiting to try again", ms + HEARTBEAT_SLACK_MS);
     const cancel = this.#options.clock.after(ms, () => this.#wake.notify());
     try {
       await this.#wake.wait(signal);

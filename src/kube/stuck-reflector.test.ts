@@ -24,9 +24,9 @@ function reflect(
   const watchdog = new Watchdog(clock);
   watchdog.run(stop.signal).catch(() => {});
   const client = { watch: (_: unknown, options: WatchOptions) => watch(options, clock) } as unknown as KubeClient;
-  const heart = watchdog.heart("watches", "ConfigMap");
+  const heartbeat = watchdog.heartbeat("watches", "ConfigMap");
   const project = (): number => 0;
-  const reflector = new Reflector({ client, clock, heart, resource: configMaps, project, onEvent });
+  const reflector = new Reflector({ client, clock, heartbeat, resource: configMaps, project, onEvent });
   const ended = reflector.run(stop.signal).catch((error: unknown) => error);
   return { watchdog, stop, ended, advance: (ms) => clock.advance(ms) };
 }

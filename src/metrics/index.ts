@@ -2,7 +2,7 @@
  * # metrics: Prometheus metrics
  *
  * One table defines all metrics (`metric-table.ts`). They are counted as events happen ({@link EngineMeter}, {@link
- * RequestMeter}) or computed at scrape time ({@link Figures}), and rendered in the Prometheus or OpenMetrics text
+ * RequestMeter}) or computed at scrape time ({@link MetricValues}), and rendered in the Prometheus or OpenMetrics text
  * format.
  *
  * Invariants: collection needs no API requests and no timers. No metric has one series per object, and labels with
@@ -11,7 +11,15 @@
  * It does not serve HTTP, keep history or judge values; the alert rules are in `deploy/monitoring`. It is loaded only
  * if the HTTP server is enabled, so other folders import only its types.
  */
-export type { ControllerFigures, Count, Figures, HistoryFigures, SetFigures, SriovFigures } from "./figures.ts";
+
 export type { EngineMeter, RequestMeter } from "./meter.ts";
+export type {
+  ControllerMetrics,
+  Count,
+  HistoryMetrics,
+  MetricValues,
+  SetMetrics,
+  SriovMetrics,
+} from "./metric-values.ts";
 export { Metrics, type MetricsOptions } from "./metrics.ts";
 export type { MetricsPage } from "./registry.ts";

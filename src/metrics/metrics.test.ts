@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
 import { BoundedLabel } from "./bounded-label.ts";
-import type { ControllerFigures } from "./figures.ts";
 import { METRICS } from "./metric-table.ts";
+import type { ControllerMetrics } from "./metric-values.ts";
 import { Metrics } from "./metrics.ts";
 import { negotiate } from "./negotiate.ts";
 
 const OPENMETRICS = "application/openmetrics-text;version=1.0.0";
 
-const addon: ControllerFigures = {
+const addon: ControllerMetrics = {
   controller: "addon",
   isLeading: true,
   isSynced: true,
@@ -25,11 +25,11 @@ const addon: ControllerFigures = {
   problems: 0,
 };
 
-function metricsOf(figures: () => ControllerFigures = () => addon): Metrics {
+function metricsOf(metricValues: () => ControllerMetrics = () => addon): Metrics {
   return new Metrics({
     version: "1.2.3",
     now: () => 5_000,
-    figures: () => ({ isApiReachable: true, stuckLoops: 0, controllers: [figures()] }),
+    metricValues: () => ({ isApiReachable: true, stuckLoops: 0, controllers: [metricValues()] }),
   });
 }
 
@@ -39,12 +39,12 @@ async function linesOf(metrics: Metrics, accept?: string): Promise<readonly stri
 
 describe("a page of metrics", () => {
   it("reports current values at each scrape, and drops stale series", async () => {
-    let figures: ControllerFigures = { ...addon, failed: [{ labels: { code: "Forbidden" }, count: 2 }] };
-    const metrics = metricsOf(() => figures);
+    let metricValues: ControllerMetrics = { ...addon, failed: [{ labels: { code: "Forbidden" }, count: 2 }] };
+    const metrics = metricsOf(() => metricValues);
     const failed = 'keelson_objects_failed{controller="addon",code="Forbidden"} 2';
     expect(await linesOf(metrics)).toContain(failed);
 
-    figures = addon;
+    metricValues = addon;
     const lines = await linesOf(metrics);
 
     expect(lines).not.toContain(failed);
@@ -70,11 +70,11 @@ describe("a page of metrics", () => {
   });
 
   it("keeps the times at which all was last converged and last healthy while it is not", async () => {
-    let figures = addon;
-    const metrics = metricsOf(() => figures);
+    let metricValues = addon;
+    const metrics = metricsOf(() => metricValues);
     await metrics.page(undefined);
 
-    figures = { ...addon, isConverged: false, isHealthy: false };
+    metricValues = { ...addon, isConverged: false, isHealthy: false };
     const lines = await linesOf(metrics);
 
     expect(lines).toContain('keelson_converged{controller="addon"} 0');

@@ -1,9 +1,9 @@
 import { BoundedLabel } from "./bounded-label.ts";
-import type { ControllerFigures, Count, Figures, HistoryFigures, PackageFigures } from "./figures.ts";
 import type { EngineMeter, RequestMeter } from "./meter.ts";
 import type { MetricName } from "./metric-table.ts";
+import type { ControllerMetrics, Count, HistoryMetrics, MetricValues, PackageMetrics } from "./metric-values.ts";
 import { negotiate } from "./negotiate.ts";
-import { processFigures } from "./process-figures.ts";
+import { processMetrics } from "./process-metrics.ts";
 import { MetricStore, type MetricsPage } from "./registry.ts";
 
 /** Options of {@link Metrics}. */
@@ -12,7 +12,7 @@ export interface MetricsOptions {
   /** If not empty, every series has it as the label `cluster`. */
   readonly cluster?: string;
   /** Returns the current values; called at each scrape. */
-  readonly figures: () => Figures;
+  readonly metricValues: () => MetricValues;
   /** Wall clock, milliseconds. */
   readonly now: () => number;
 }
@@ -81,52 +81,52 @@ export class Metrics {
   }
 
   #refresh(): void {
-    const { isApiReachable, stuckLoops, controllers } = this.#options.figures();
+    const { isApiReachable, stuckLoops, controllers } = this.#options.metricValues();
     this.#store.set("keelson_api_reachable", {}, Number(isApiReachable));
     this.#store.set("keelson_stuck_loops", {}, stuckLoops);
     for (const name of RESET_AT_SCRAPE) this.#store.clear(name);
-    for (const figures of controllers) this.#setController(figures);
-    for (const [name, value] of processFigures()) this.#store.total(name, {}, value);
+    for (const metricValues of controllers) this.#setController(metricValues);
+    for (const [name, value] of processMetrics()) this.#store.total(name, {}, value);
   }
 
-  #setController(figures: ControllerFigures): void {
-    const { controller } = figures;
+  #setController(metricValues: ControllerMetrics): void {
+    const { controller } = metricValues;
     const set = (name: MetricName, value: number | boolean): void =>
       this.#store.set(name, { controller }, Number(value));
     const setAll = (name: MetricName, counts: readonly Count<string>[]): void => {
       for (const { labels, count } of counts) this.#store.set(name, { controller, ...labels }, count);
     };
-    set("keelson_leader", figures.isLeading);
-    set("keelson_synced", figures.isSynced);
-    set("keelson_converged", figures.isConverged);
-    if (figures.isConverged) set("keelson_last_converged_timestamp_seconds", this.#options.now() / 1000);
-    set("keelson_healthy", figures.isHealthy);
-    if (figures.isHealthy) set("keelson_last_healthy_timestamp_seconds", this.#options.now() / 1000);
-    setAll("keelson_objects", figures.objects);
-    set("keelson_objects_converged", figures.converged);
-    set("keelson_objects_blocked", figures.blocked);
-    setAll("keelson_objects_failed", figures.failed);
-    setAll("keelson_plan_steps", figures.steps);
-    setAll("keelson_prunes_held", figures.held);
-    set("keelson_objects_left_over", figures.leftOver);
-    set("keelson_objects_contested", figures.fights);
-    set("keelson_unavailable_kinds", figures.unavailableKinds);
-    set("keelson_problems", figures.problems);
-    for (const addon of figures.rolledBack ?? [])
+    set("keelson_leader", metricValues.isLeading);
+    set("keelson_synced", metricValues.isSynced);
+    set("keelson_converged", metricValues.isConverged);
+    if (metricValues.isConverged) set("keelson_last_converged_timestamp_seconds", this.#options.now() / 1000);
+    set("keelson_healthy", metricValues.isHealthy);
+    if (metricValues.isHealthy) set("keelson_last_healthy_timestamp_seconds", this.#options.now() / 1000);
+    setAll("keelson_objects", metricValues.objects);
+    set("keelson_objects_converged", metricValues.converged);
+    set("keelson_objects_blocked", metricValues.blocked);
+    setAll("keelson_objects_failed", metricValues.failed);
+    setAll("keelson_plan_steps", metricValues.steps);
+    setAll("keelson_prunes_held", metricValues.held);
+    set("keelson_objects_left_over", metricValues.leftOver);
+    set("keelson_objects_contested", metricValues.fights);
+    set("keelson_unavailable_kinds", metricValues.unavailableKinds);
+    set("keelson_problems", metricValues.problems);
+    for (const addon of metricValues.rolledBack ?? [])
       this.#store.set("keelson_addon_rolled_back", { controller, addon }, 1);
-    for (const addon of figures.waiting ?? []) this.#store.set("keelson_addon_waiting", { controller, addon }, 1);
-    for (const each of figures.packages ?? []) this.#setPackage(controller, each);
-    const { digest, revision = "", source = "" } = figures.artifact ?? {};
+    for (const addon of metricValues.waiting ?? []) this.#store.set("keelson_addon_waiting", { controller, addon }, 1);
+    for (const each of metricValues.packages ?? []) this.#setPackage(controller, each);
+    const { digest, revision = "", source = "" } = metricValues.artifact ?? {};
     if (digest !== undefined) this.#store.set("keelson_artifact_info", { controller, digest, revision, source }, 1);
-    if (figures.history !== undefined) this.#setHistory(controller, figures.history);
-    if (figures.sriov === undefined) return;
-    setAll("keelson_sriov_nodes", figures.sriov.nodes);
-    setAll("keelson_sriov_functions", figures.sriov.functions);
-    setAll("keelson_sriov_node_problems", figures.sriov.problems);
-    set("keelson_sriov_policies_unmatched", figures.sriov.unmatchedPolicies);
+    if (metricValues.history !== undefined) this.#setHistory(controller, metricValues.history);
+    if (metricValues.sriov === undefined) return;
+    setAll("keelson_sriov_nodes", metricValues.sriov.nodes);
+    setAll("keelson_sriov_functions", metricValues.sriov.functions);
+    setAll("keelson_sriov_node_problems", metricValues.sriov.problems);
+    set("keelson_sriov_policies_unmatched", metricValues.sriov.unmatchedPolicies);
   }
 
-  #setPackage(controller: string, { name, state, chart, expiresAt }: PackageFigures): void {
+  #setPackage(controller: string, { name, state, chart, expiresAt }: PackageMetrics): void {
     const labels = { controller, package: name };
     this.#store.set("keelson_package_state", { ...labels, state }, 1);
     if (chart !== undefined)
@@ -139,7 +139,7 @@ export class Metrics {
       this.#store.set("keelson_package_certificate_expiry_timestamp_seconds", labels, expiresAt / 1000);
   }
 
-  #setHistory(controller: string, history: HistoryFigures): void {
+  #setHistory(controller: string, history: HistoryMetrics): void {
     const totals: readonly (readonly [MetricName, number | boolean | undefined])[] = [
       ["keelson_revision", history.revision],
       ["keelson_revisions_recorded_total", history.recorded],

@@ -151,10 +151,10 @@ async function decisionOf(
   deciding: Deciding,
 ): Promise<{ readonly decision: string; readonly diff: readonly FieldChange[] }> {
   const { opened } = deciding;
-  const standing = opened.parts.engine.standingOf(key);
-  if (standing.kind === "pending" && standing.step !== undefined) return stepOf(standing.step, deciding);
-  if (standing.kind === "kept") return { decision: `kept: ${standing.reason}`, diff: [] };
-  if (standing.kind === "blocked") return { decision: `wait: ${standing.detail}`, diff: [] };
+  const objectStatus = opened.parts.engine.statusOfObject(key);
+  if (objectStatus.kind === "pending" && objectStatus.step !== undefined) return stepOf(objectStatus.step, deciding);
+  if (objectStatus.kind === "kept") return { decision: `kept: ${objectStatus.reason}`, diff: [] };
+  if (objectStatus.kind === "blocked") return { decision: `wait: ${objectStatus.detail}`, diff: [] };
   return { decision: idle(key, opened), diff: [] };
 }
 

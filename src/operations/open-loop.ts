@@ -231,8 +231,8 @@ async function untilSettled({ engine, evidence }: SetParts, clock: Clock, signal
   for (;;) {
     const now = clock.monotonic();
     const isRemoving = engine.plan().waiting.some(({ reason }) => reason === undefined);
-    if (!isRemoving || evidence.restlessUntil() <= now || now >= deadline) return;
-    await clock.sleep(Math.max(1, Math.min(evidence.restlessUntil(), deadline) - now), signal);
+    if (!isRemoving || evidence.settlesAt() <= now || now >= deadline) return;
+    await clock.sleep(Math.max(1, Math.min(evidence.settlesAt(), deadline) - now), signal);
     await evidence.look(signal);
     await engine.checkRemovals(signal);
   }

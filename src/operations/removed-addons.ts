@@ -14,8 +14,10 @@ export function removedAddons(
   const declared = new Set([...directory.snapshot.objects.map(addonOf), ...directory.packages.map(({ name }) => name)]);
   // An object that is never pruned would report its add-on in every later plan.
   const staysForGood = (key: string): boolean => {
-    const standing = engine.standingOf(key);
-    return standing.kind === "kept" && (standing.isLeftOver === true || standing.filter === "prune-disabled");
+    const objectStatus = engine.statusOfObject(key);
+    return (
+      objectStatus.kind === "kept" && (objectStatus.isLeftOver === true || objectStatus.filter === "prune-disabled")
+    );
   };
   const removals = steps.filter(({ digest, object }) => digest === undefined && !staysForGood(refKey(object)));
   const names = [

@@ -1,6 +1,6 @@
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import type { Heart } from "../async/index.ts";
+import type { Heartbeat } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import { MAX_FILE_BYTES } from "../manifest/index.ts";
@@ -26,12 +26,12 @@ type SourceIo = Pick<OperationIo, "environment"> & Pick<SopsOptions, "onPlacehol
 const MAX_SHRINK_SETTLE_MS = 5_000;
 
 /** The daemon's directory or artifact of add-ons, with its overrides. */
-export function addonSource(settings: Settings, { environment }: SourceIo, heart?: Heart): Source {
+export function addonSource(settings: Settings, { environment }: SourceIo, heartbeat?: Heartbeat): Source {
   if (settings.verifyKeys.length > 0 && !isArtifactPath(settings.addonPath)) {
     const message = `--verify-key checks only artifacts, and ${settings.addonPath} is a directory: use --addon-path oci://..., or remove the key`;
     throw new KeelsonError("InvalidFlag", message, { object: "--verify-key" });
   }
-  const options = { root: settings.addonPath, fileSystem: withBundles(nodeFileSystem), heart };
+  const options = { root: settings.addonPath, fileSystem: withBundles(nodeFileSystem), heartbeat };
   return sourceOf(settings, options, { environment, isCached: true });
 }
 

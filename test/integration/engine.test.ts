@@ -160,7 +160,7 @@ describeWithControlPlane(
       const source: RemovalSource = {
         protectedBy: () => undefined,
         doubtOf: () => undefined,
-        restlessUntil: () => 0,
+        settlesAt: () => 0,
         look: () => {
           looks += 1;
           return daemon.declare(a, b);
@@ -187,7 +187,7 @@ describeWithControlPlane(
       const source: RemovalSource = {
         protectedBy: () => undefined,
         doubtOf: () => undefined,
-        restlessUntil: () => 0,
+        settlesAt: () => 0,
         look: async (signal) => {
           looks += 1;
           if (looks === 1) await systemClock.sleep(60_000, signal);

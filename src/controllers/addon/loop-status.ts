@@ -48,7 +48,7 @@ export function loopStatus(
     now: clock.now(),
     revision: parts.revisions?.newest,
     pauses: parts.pauses.current.map(pauseReport),
-    restless: parts.evidence.restless(),
+    changingFile: parts.evidence.changingFile(),
     errors: errorsOf(parts),
     heldChanges: heldChangesOf(parts),
     lag: stage === "lagging" ? reason : undefined,

@@ -315,7 +315,7 @@ export class AddonLoop {
     this.#ports.changeLog.clear("step");
     const awaitsFiles =
       (records.pins.size > 0 || this.parts.packages.removed.length > 0) &&
-      this.parts.evidence.restlessUntil() + AGAIN_MS > this.#ports.clock.monotonic();
+      this.parts.evidence.settlesAt() + AGAIN_MS > this.#ports.clock.monotonic();
     return dependencies.isDue || rollback.isDue || stuckPods.isDue || awaitsFiles
       ? Math.min(AGAIN_MS, packagesMs ?? AGAIN_MS)
       : packagesMs;

@@ -358,7 +358,7 @@ export class SetParts {
       // A single pass has waited until its files were written.
       isRemoved: (name) =>
         this.evidence.isRemoved(name) &&
-        (this.#context.mode !== "daemon" || this.evidence.restlessUntil() <= this.#ports.clock.monotonic()) &&
+        (this.#context.mode !== "daemon" || this.evidence.settlesAt() <= this.#ports.clock.monotonic()) &&
         !prune.isOff,
       awaitedBy: (found) => this.dependencies.awaitedBy(found),
       onChange: () => {
@@ -437,8 +437,7 @@ export class SetParts {
       },
       // A single pass has waited until its files were written. One file is never a whole release.
       isSettled: () =>
-        this.#options.prune.isPartial !== true &&
-        (mode !== "daemon" || this.evidence.restlessUntil() <= clock.monotonic()),
+        this.#options.prune.isPartial !== true && (mode !== "daemon" || this.evidence.settlesAt() <= clock.monotonic()),
       isRecorded: () => this.revisions === undefined || this.revisions.revisionOf(this.engine.desired) !== undefined,
       onPinChange: (change) => this.#noteChange(pinEntry(change, clock.now())),
       onDeclared: () => {

@@ -21,21 +21,21 @@ export async function passForever(
   { clock, log, watchdog, intervalMs }: PassesOptions,
   signal: AbortSignal,
 ): Promise<never> {
-  const heart = watchdog?.heart("passes");
+  const heartbeat = watchdog?.heartbeat("passes");
   try {
     for (;;) {
       const started = clock.monotonic();
-      heart?.expect("a pass", PASS_WITHIN_MS);
+      heartbeat?.expect("a pass", PASS_WITHIN_MS);
       await engine.pass().catch((error: unknown) => {
         if (isAborted(error)) throw error;
         log.error("a pass failed: {error}", { error: messageOf(error) });
       });
       // Subtract the pass's duration from the wait, as kube-addon-manager does.
       const waitMs = Math.max(0, intervalMs - (clock.monotonic() - started));
-      heart?.expect("waiting for the next pass", waitMs + PASS_WITHIN_MS);
+      heartbeat?.expect("waiting for the next pass", waitMs + PASS_WITHIN_MS);
       await clock.sleep(waitMs, signal);
     }
   } finally {
-    heart?.stop();
+    heartbeat?.stop();
   }
 }

@@ -15,7 +15,7 @@ import type { EventRecorder, KubeClient, KubeReader } from "../../kube/index.ts"
 import type { LeaderElector } from "../../leader-election/index.ts";
 import { ChangeLog, type Logger } from "../../log/index.ts";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
-import type { ControllerFigures, EngineMeter } from "../../metrics/index.ts";
+import type { ControllerMetrics, EngineMeter } from "../../metrics/index.ts";
 import type { Source } from "../../source/index.ts";
 import { addonDetails } from "./addon-details.ts";
 import { type AdmissionOptions, applyAdmissionControls } from "./admission.ts";
@@ -31,8 +31,8 @@ import { CONFIG_MAPS, type OwnConfigMap, readOwn } from "./state/own-config-map.
 import { decodeState, STATE_KEY } from "./state/saved-state.ts";
 import { SetClaim } from "./state/set-claim.ts";
 import { TermClients } from "./state/term-clients.ts";
-import { controllerFigures } from "./status/figures.ts";
 import { healthComponents } from "./status/health.ts";
+import { controllerMetrics } from "./status/metric-values.ts";
 import { AddonReporter } from "./status/reporter.ts";
 
 import type { LeaderReport } from "./status/status-reports.ts";
@@ -182,10 +182,10 @@ export class AddonController {
   }
 
   /** The controller's metrics. Iterates over all objects. */
-  figures(): ControllerFigures {
+  metricValues(): ControllerMetrics {
     const { elector, journal } = this.#ports;
     const parts = this.#running?.loop.parts;
-    return controllerFigures({
+    return controllerMetrics({
       parts,
       errors: parts ? errorsOf(parts) : [],
       leader: elector.state,

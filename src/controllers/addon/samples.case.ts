@@ -95,7 +95,7 @@ export function knownObjects(all: readonly DesiredObject[], records: readonly Li
     objects: [...rows.values()],
     object: (key) => rows.get(key),
     addonOf: () => undefined,
-    standingOf: () => ({ kind: "converged" }),
+    statusOfObject: () => ({ kind: "converged" }),
   };
 }
 

@@ -27,9 +27,9 @@ export function watchDefinitions(cluster: Cluster, listener: DefinitionListener,
     const resource = await findServed(cluster, gvk, signal);
     if (resource === undefined) return;
     let wasListed = false;
-    const heart = cluster.watchdog?.heart("watches", resource.kind);
+    const heartbeat = cluster.watchdog?.heartbeat("watches", resource.kind);
     const reflector = new Reflector<string>({
-      heart,
+      heartbeat,
       client: cluster.client,
       clock: cluster.clock,
       resource,

@@ -205,10 +205,10 @@ export class Watches {
     const { resource, metadataOnly } = scoped;
     const { key, ...selection } = selected;
     let servedVersions: readonly string[] = [resource.version];
-    const heart = this.#cluster.watchdog?.heart("watches", groupKindKey(resource));
+    const heartbeat = this.#cluster.watchdog?.heartbeat("watches", groupKindKey(resource));
     const reflector = new Reflector<LiveRecord>({
       client,
-      heart,
+      heartbeat,
       clock,
       resource,
       metadataOnly,
@@ -224,7 +224,7 @@ export class Watches {
     const watch: Watch = { id, scoped, stop: new AbortController(), key, refresh, state: "listing" };
     this.#watches.set(id, watch);
     const run = async (): Promise<void> => {
-      heart?.expect("discovering API versions", VERSIONS_WITHIN_MS);
+      heartbeat?.expect("discovering API versions", VERSIONS_WITHIN_MS);
       servedVersions = await client.discovery.versions(resource, signal);
       await reflector.run(AbortSignal.any([signal, watch.stop.signal]));
     };

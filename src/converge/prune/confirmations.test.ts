@@ -35,7 +35,7 @@ function leader(
 }
 
 it("lists an object that was removed a while ago also during a brief wait", () => {
-  const source = { protectedBy: () => undefined, doubtOf: () => undefined, restlessUntil: () => Infinity };
+  const source = { protectedBy: () => undefined, doubtOf: () => undefined, settlesAt: () => Infinity };
   const judged = (now: number) => judgeIn([live({})], pruneContext({ source, now })).get(live({}).key);
 
   expect(judged(1_000)).not.toHaveProperty("isOverdue");

@@ -5,6 +5,7 @@ import type { EngineState } from "../engine-types.ts";
 import type { Kept, Removal } from "../step.ts";
 import { Confirmations } from "./confirmations.ts";
 import type { Finding } from "./finding.ts";
+import { settleTimeOf } from "./removal-source.ts";
 import { isPrunable, leavingIn, type Situation, unappliedIn } from "./situation.ts";
 import type { Unapplied } from "./unapplied.ts";
 
@@ -86,8 +87,7 @@ export class PruneMemory {
     if (isComplete) inventory.retain(new Set(keys));
     const missing = inventory.state(keys, isComplete);
     const removed = missing.missing.map(({ key }) => key);
-    const isOpen =
-      removed[0] !== undefined && (source?.restlessUntil(parseRefKey(removed[0])) ?? 0) > clock.monotonic();
+    const isOpen = removed[0] !== undefined && settleTimeOf(source, parseRefKey(removed[0])) > clock.monotonic();
     // What is applied in a moment is worth a write only if a removal waits for it.
     const isAwaited = removals.some(({ kind }) => kind === "waiting");
     const stored = unapplied.filter(({ state }) => isAwaited || state !== "soon");

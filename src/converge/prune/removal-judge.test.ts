@@ -99,7 +99,7 @@ describe("the final check before a delete", () => {
     const bed = new Bed("ConfigMap", {
       protectedBy: () => undefined,
       doubtOf: () => undefined,
-      restlessUntil: () => 0,
+      settlesAt: () => 0,
       look: async () => {
         looks += 1;
       },

@@ -11,6 +11,7 @@ import { Inventory } from "./inventory.ts";
 import { PruneMemory, type PruneState } from "./memory.ts";
 import { ClusterReads, type Requests } from "./reads.ts";
 import { Recall } from "./recall.ts";
+import { settleTimeOf } from "./removal-source.ts";
 import { judgeRemovals } from "./removals.ts";
 import { NEED_RULE_NAMES } from "./rules-needs.ts";
 import { candidatesIn, factsOf, type Situation } from "./situation.ts";
@@ -129,7 +130,7 @@ export class RemovalJudge {
     const ref = parseRefKey(key);
     if (source === undefined) return true;
     if (source.protectedBy(ref) !== undefined || source.doubtOf(ref) !== undefined) return false;
-    return source.restlessUntil(ref) <= clock.monotonic();
+    return settleTimeOf(source, ref) <= clock.monotonic();
   }
 
   /** Reads everything that the rules need for a plan, so that the plan matches what an apply would do. */
@@ -239,7 +240,7 @@ export class RemovalJudge {
   /** While the source is changing, even objects that are never pruned wait. */
   #isSettling({ ref }: LiveRecord): boolean {
     const { source, clock, objects } = this.#ports;
-    return !objects.desired.isHeld && source !== undefined && source.restlessUntil(ref) > clock.monotonic();
+    return !objects.desired.isHeld && source !== undefined && settleTimeOf(source, ref) > clock.monotonic();
   }
 
   #current(): ReadonlyMap<string, Removal> {

@@ -21,8 +21,16 @@ export interface RemovalEvidence {
   readonly changeBegan?: number;
   /**
    * Monotonic milliseconds until which the source counts as still changing. No missing object is deleted before then.
+   * Default: the source is not changing.
    */
-  restlessUntil(ref: ObjectRef): number;
+  settlesAt?(ref: ObjectRef): number;
+  /** @deprecated Implement {@link settlesAt} instead. */
+  restlessUntil?(ref: ObjectRef): number;
+}
+
+/** The source's {@link RemovalEvidence.settlesAt}, under either of its names. */
+export function settleTimeOf(source: RemovalEvidence | undefined, ref: ObjectRef): number {
+  return source?.settlesAt?.(ref) ?? source?.restlessUntil?.(ref) ?? 0;
 }
 
 /** The part of a set's source that prune uses. */

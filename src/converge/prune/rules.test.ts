@@ -32,7 +32,7 @@ function leftBeside(broken: readonly string[], isEmpty = false): Inventory {
 
 /** A source with only this evidence. */
 function evidenceWith(changes: Partial<RemovalEvidence>): RemovalEvidence {
-  return { protectedBy: () => undefined, doubtOf: () => undefined, restlessUntil: () => 0, ...changes };
+  return { protectedBy: () => undefined, doubtOf: () => undefined, ...changes };
 }
 
 /**
@@ -379,8 +379,8 @@ describe("judgePrune", () => {
     expect(judgePrune(record, pruneContext())?.verdict).toEqual({ kind: "ignore" });
   });
 
-  it("waits while the source keeps changing", () => {
-    const source = evidenceWith({ restlessUntil: () => 3_600_500 });
+  it.each(["settlesAt", "restlessUntil"])("waits while the source keeps changing, by its %s", (method) => {
+    const source = evidenceWith({ [method]: () => 3_600_500 });
 
     expect(judgePrune(live({}), pruneContext({ source }))?.verdict).toEqual({ kind: "wait", untilMs: 3_600_500 });
   });

@@ -6,8 +6,8 @@ import {
   type Engine,
   isHeld,
   type ObjectRow as Known,
+  type ObjectStatus,
   readinessIn,
-  type Standing,
 } from "../../converge/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { type ObjectRef, parseRefKey } from "../../object/index.ts";
@@ -19,14 +19,14 @@ import { shortText } from "./texts.ts";
 export type PauseOf = (desired: DesiredObject) => string | undefined;
 
 /** One row for each desired object, and for each managed live object that is no longer desired. */
-export function rowsOf(engine: Pick<Engine, "objects" | "standingOf">, pauseOf: PauseOf): readonly ObjectRowView[] {
+export function rowsOf(engine: Pick<Engine, "objects" | "statusOfObject">, pauseOf: PauseOf): readonly ObjectRowView[] {
   const rows: ObjectRowView[] = [];
   const left: ObjectRowView[] = [];
   for (const known of engine.objects) {
     const { key, desired } = known;
-    const standing = engine.standingOf(key);
-    if (desired !== undefined) rows.push(rowOf(known, shownAs(key, standing, pauseOf(desired))));
-    else if (standing.kind !== "ignored") left.push(rowOf(known, shownAs(key, standing)));
+    const objectStatus = engine.statusOfObject(key);
+    if (desired !== undefined) rows.push(rowOf(known, shownAs(key, objectStatus, pauseOf(desired))));
+    else if (objectStatus.kind !== "ignored") left.push(rowOf(known, shownAs(key, objectStatus)));
   }
   return [...rows, ...left];
 }
@@ -53,32 +53,38 @@ function rowOf(known: Known, { state, message }: Shown): ObjectRowView {
 
 const EMPTY_REF: ObjectRef = { group: "", kind: "", namespace: "", name: "" };
 
-function shownAs(key: string, standing: Standing, paused?: string): Shown {
+function shownAs(key: string, objectStatus: ObjectStatus, paused?: string): Shown {
   if (paused !== undefined) return { state: "paused", message: paused };
-  switch (standing.kind) {
+  switch (objectStatus.kind) {
     case "failed": {
-      const { error } = standing.failure;
+      const { error } = objectStatus.failure;
       return { state: "failed", message: `${error.code}: ${failureText(parseRefKey(key), error)}` };
     }
     case "fighting":
-      return { state: "fighting", message: `${describeFight(standing.fight)}: ${adviceOn(standing.fight.over)}` };
+      return {
+        state: "fighting",
+        message: `${describeFight(objectStatus.fight)}: ${adviceOn(objectStatus.fight.over)}`,
+      };
     case "blocked":
-      return { state: "blocked", message: standing.detail };
+      return { state: "blocked", message: objectStatus.detail };
     case "pending":
-      return pendingAs(standing.step);
+      return pendingAs(objectStatus.step);
     case "kept":
-      return { state: isHeld(standing) ? "held" : "kept", message: standing.reason };
+      return { state: isHeld(objectStatus) ? "held" : "kept", message: objectStatus.reason };
     case "waiting":
-      return { state: "leaving", message: standing.reason ?? "removed from the directory; it will be pruned shortly" };
+      return {
+        state: "leaving",
+        message: objectStatus.reason ?? "removed from the directory; it will be pruned shortly",
+      };
     case "paused":
-      return { state: "paused", message: `until ${new Date(standing.until).toISOString()}` };
+      return { state: "paused", message: `until ${new Date(objectStatus.until).toISOString()}` };
     case "converged":
     case "ignored":
       return { state: "converged", message: "" };
   }
 }
 
-function pendingAs(step: (Standing & { readonly kind: "pending" })["step"]): Shown {
+function pendingAs(step: (ObjectStatus & { readonly kind: "pending" })["step"]): Shown {
   if (step === undefined) return { state: "pending", message: "not checked yet" };
   const isLeaving = step.kind === "delete" || step.kind === "release";
   return { state: isLeaving ? "leaving" : "pending", message: `${step.kind}: ${describeReason(step.reason)}` };

@@ -128,14 +128,14 @@ describe("a registry that fails", () => {
     const registry = await TestRegistry.start();
     const [clock, stop] = [new ManualClock(), new AbortController()];
     onTestFinished(() => stop.abort());
-    const heart = { expect: vi.fn(), rest() {}, fail() {}, stop() {} };
+    const heartbeat = { expect: vi.fn(), rest() {}, fail() {}, stop() {} };
     const checks = (count: number) =>
       vi.waitFor(
-        () => expect(heart.expect.mock.calls.filter(([doing]) => doing.startsWith("waiting"))).toHaveLength(count),
+        () => expect(heartbeat.expect.mock.calls.filter(([doing]) => doing.startsWith("waiting"))).toHaveLength(count),
         10_000,
       );
     registry.push(release("old"));
-    const source = registry.source({ clock, intervalMs: 60_000, files: { heart } });
+    const source = registry.source({ clock, intervalMs: 60_000, files: { heartbeat } });
     void source.watch({ onSnapshot() {}, onWarning() {} }, stop.signal);
     await checks(1);
     registry.requests.length = 0;

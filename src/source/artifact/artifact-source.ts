@@ -66,10 +66,10 @@ export class ArtifactSource implements Source {
     this.#watch = { listener, delivered: 0 };
     try {
       for (let round = 0; ; round += 1) {
-        files.heart?.expect("checking the registry", 3 * CHECK_WITHIN_MS);
+        files.heartbeat?.expect("checking the registry", 3 * CHECK_WITHIN_MS);
         await (round === 0 ? this.look(signal) : this.load(signal));
         const pauseMs = this.#pauseMs(round);
-        files.heart?.expect("waiting for the next check", pauseMs + CHECK_WITHIN_MS);
+        files.heartbeat?.expect("waiting for the next check", pauseMs + CHECK_WITHIN_MS);
         const cancel = clock.after(pauseMs, () => this.#wake.notify());
         await this.#wake.wait(signal).finally(cancel);
       }
@@ -77,7 +77,7 @@ export class ArtifactSource implements Source {
       if (!isAborted(error)) throw error;
     } finally {
       this.#watch = undefined;
-      files.heart?.stop();
+      files.heartbeat?.stop();
     }
   }
 

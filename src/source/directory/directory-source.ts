@@ -1,4 +1,4 @@
-import { type Clock, type Heart, Signal, systemClock, throwIfAborted } from "../../async/index.ts";
+import { type Clock, type Heartbeat, Signal, systemClock, throwIfAborted } from "../../async/index.ts";
 import { isAborted } from "../../errors/index.ts";
 import type { IgnoredFile, ManifestSnapshot } from "../../manifest/index.ts";
 import { Interner } from "../../manifest/index.ts";
@@ -39,7 +39,9 @@ export interface DirectorySourceOptions {
   /** CPU milliseconds allowed for parsing one file, which blocks the event loop; default 5,000. */
   readonly readWithinMs?: number;
   /** Receives the heartbeat of the watch loop. */
-  readonly heart?: Heart | undefined;
+  readonly heartbeat?: Heartbeat | undefined;
+  /** @deprecated Use {@link heartbeat}. */
+  readonly heart?: Heartbeat | undefined;
   /** Without it, an encrypted file is unreadable. */
   readonly sops?: SopsOptions | undefined;
   /** Default: the real file system. */
@@ -65,7 +67,7 @@ export class DirectorySource implements Source {
   readonly #clock: Clock;
   readonly #fileSystem: FileSystem;
   readonly #options: Required<Pick<DirectorySourceOptions, "pollMs" | "fastPollMs" | "loadPatienceMs" | "role">>;
-  readonly #heart: Heart | undefined;
+  readonly #heartbeat: Heartbeat | undefined;
   readonly #sops: SopsOptions | undefined;
   readonly #newLedger: () => FileLedger;
   #ledger: FileLedger;
@@ -99,7 +101,7 @@ export class DirectorySource implements Source {
     this.root = root;
     this.#clock = clock;
     this.#fileSystem = fileSystem;
-    this.#heart = options.heart;
+    this.#heartbeat = options.heartbeat ?? options.heart;
     this.#sops = options.sops;
     this.#options = { pollMs, fastPollMs, loadPatienceMs, role: options.role ?? "addons" };
     this.#newLedger = () => new FileLedger(settleMs, options.shrinkSettleMs, options.environmentShrinkMs);
@@ -143,13 +145,13 @@ export class DirectorySource implements Source {
       },
     });
     try {
-      this.#heart?.expect("reading the directory", READ_WITHIN_MS);
+      this.#heartbeat?.expect("reading the directory", READ_WITHIN_MS);
       await this.load(signal);
       for (;;) await this.#step(listener, watchers, signal);
     } catch (error) {
       if (!isAborted(error)) throw error;
     } finally {
-      this.#heart?.stop();
+      this.#heartbeat?.stop();
       watchers.close();
     }
   }
@@ -171,7 +173,7 @@ export class DirectorySource implements Source {
   }
 
   async #step(listener: SourceListener, watchers: WatcherSet, signal: AbortSignal): Promise<void> {
-    this.#heart?.expect("reading the directory", READ_WITHIN_MS);
+    this.#heartbeat?.expect("reading the directory", READ_WITHIN_MS);
     const news = this.#news;
     const scan = await this.#runPass(signal);
     const snapshot = this.#publish();
@@ -189,7 +191,7 @@ export class DirectorySource implements Source {
     const dueMs = (this.#ledger.nextDueAt(now) ?? Number.POSITIVE_INFINITY) - now;
     const pollMs = mustLookAgain ? COALESCE_MS : this.#pollMs(isWatching, now);
     const pauseMs = Math.min(dueMs, pollMs);
-    this.#heart?.expect("waiting for changes", pauseMs + READ_WITHIN_MS);
+    this.#heartbeat?.expect("waiting for changes", pauseMs + READ_WITHIN_MS);
     let isTime = false;
     const cancel = this.#clock.after(Math.max(1, pauseMs), () => {
       isTime = true;

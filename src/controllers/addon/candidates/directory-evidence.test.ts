@@ -37,7 +37,7 @@ describe("DirectoryEvidence", () => {
     await clock.advance(1_500);
     change("b.yaml");
 
-    expect(evidence.restlessUntil()).toBe(clock.monotonic() + 2_000);
+    expect(evidence.settlesAt()).toBe(clock.monotonic() + 2_000);
   });
 
   it("names a file that has kept the directory changing for five minutes, and forgets it once that stops", async () => {
@@ -45,16 +45,16 @@ describe("DirectoryEvidence", () => {
 
     for (let at = 0; at < 300; at += 1) {
       change("log.yaml");
-      expect(evidence.restless()).toBeUndefined();
+      expect(evidence.changingFile()).toBeUndefined();
       await clock.advance(1_000);
     }
     change("log.yaml");
 
-    expect(evidence.restless()).toEqual({ file: "log.yaml", minutes: 5 });
+    expect(evidence.changingFile()).toEqual({ file: "log.yaml", minutes: 5 });
     await clock.advance(2_000);
-    expect(evidence.restless()).toBeUndefined();
+    expect(evidence.changingFile()).toBeUndefined();
     change("log.yaml");
-    expect(evidence.restless()).toBeUndefined();
+    expect(evidence.changingFile()).toBeUndefined();
   });
 
   it("does not report old files as changing when an error ends", async () => {
@@ -69,6 +69,6 @@ describe("DirectoryEvidence", () => {
       evidence.declaring({ objects: new Map(), remarks: [], snapshot: sequence } as unknown as DesiredSet);
     }
 
-    expect([evidence.restlessUntil(), evidence.restless()]).toEqual([clock.monotonic() + 2_000, undefined]);
+    expect([evidence.settlesAt(), evidence.changingFile()]).toEqual([clock.monotonic() + 2_000, undefined]);
   });
 });

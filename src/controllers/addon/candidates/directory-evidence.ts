@@ -25,13 +25,13 @@ export interface EvidencePorts extends SourceIdentity {
 }
 
 /** A file that keeps changing, so that nothing is deleted. */
-export interface RestlessFile {
+export interface ChangingFile {
   readonly file: string;
   readonly minutes: number;
 }
 
 /** How long the directory may keep changing before that is reported. */
-const RESTLESS_MS = 5 * 60_000;
+const REPORT_CHANGING_AFTER_MS = 5 * 60_000;
 
 /** Gives prune the facts about the source, so that it can check whether a missing object was really removed. */
 export class DirectoryEvidence implements RemovalSource {
@@ -45,7 +45,7 @@ export class DirectoryEvidence implements RemovalSource {
   /** When an error that held prunes last ended without a file change; monotonic milliseconds. */
   #endedAt = Number.NEGATIVE_INFINITY;
   /** The start of the current run of changes that are less than the settle time apart. */
-  #restlessSince = Number.NEGATIVE_INFINITY;
+  #changingSince = Number.NEGATIVE_INFINITY;
   /** Why all deletions are suspended, if they are. */
   #suspended: string | undefined;
 
@@ -58,7 +58,7 @@ export class DirectoryEvidence implements RemovalSource {
   seen(snapshot: ManifestSnapshot, addons: SourceParts): void {
     const before = this.#snapshot?.lastChange?.at ?? Number.NEGATIVE_INFINITY;
     const at = snapshot.lastChange?.at ?? before;
-    if (at - before >= this.#ports.pruneSettleMs) this.#restlessSince = at;
+    if (at - before >= this.#ports.pruneSettleMs) this.#changingSince = at;
     this.#snapshot = snapshot;
     this.#facts.set(snapshot.sequence, factsOf(snapshot, addons, this.#ports));
   }
@@ -119,7 +119,7 @@ export class DirectoryEvidence implements RemovalSource {
   }
 
   get changeBegan(): number {
-    return this.#restlessSince;
+    return this.#changingSince;
   }
 
   /** See `SourceMemory.faultyFiles`. */
@@ -132,7 +132,7 @@ export class DirectoryEvidence implements RemovalSource {
     return this.#memory.wasElsewhere(ref);
   }
 
-  restlessUntil(): number {
+  settlesAt(): number {
     return (
       Math.max(this.#snapshot?.lastChange?.at ?? Number.NEGATIVE_INFINITY, this.#endedAt) + this.#ports.pruneSettleMs
     );
@@ -143,13 +143,13 @@ export class DirectoryEvidence implements RemovalSource {
   }
 
   /** The file that has delayed all deletions for minutes by changing constantly; undefined if there is none. */
-  restless(): RestlessFile | undefined {
+  changingFile(): ChangingFile | undefined {
     const now = this.#ports.clock.monotonic();
     const last = this.#snapshot?.lastChange;
     // The end of an error also delays a prune, but it is not a file change.
     if (last === undefined || last.at + this.#ports.pruneSettleMs <= now) return undefined;
-    if (now - this.#restlessSince < RESTLESS_MS) return undefined;
-    return { file: last.file, minutes: Math.floor((now - this.#restlessSince) / 60_000) };
+    if (now - this.#changingSince < REPORT_CHANGING_AFTER_MS) return undefined;
+    return { file: last.file, minutes: Math.floor((now - this.#changingSince) / 60_000) };
   }
 
   /** See `SourceMemory.remember`. */

@@ -87,7 +87,7 @@ export function partlyHiddenAddons(
 export function isSettled({ engine, pipeline, evidence, clock }: Omit<SetView, "enforced">): boolean {
   const { isSynced, isReachable } = engine.health;
   const isNewest = engine.desired.snapshot === pipeline.current?.snapshot.sequence;
-  return isSynced && isReachable && isNewest && evidence.restlessUntil() <= clock.monotonic();
+  return isSynced && isReachable && isNewest && evidence.settlesAt() <= clock.monotonic();
 }
 
 /** The parts of a set that dependencies and automatic rollback read. */
@@ -96,7 +96,7 @@ export interface SetView {
   readonly pipeline: Pick<Pipeline, "current" | "update">;
   /** The decisions behind the engine's desired set. */
   readonly enforced: () => Decided | undefined;
-  readonly evidence: Pick<DirectoryEvidence, "restlessUntil">;
+  readonly evidence: Pick<DirectoryEvidence, "settlesAt">;
   readonly clock: Clock;
 }
 

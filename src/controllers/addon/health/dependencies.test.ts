@@ -87,7 +87,7 @@ it.each(ROWS)("a package waits for $name", async ({ row, decision, files = {}, a
     pipeline: { current: directory, update: async () => {} },
     memory: { isEmpty: false, take: () => {} },
     enforced: () => ({ decisions }),
-    evidence: { restlessUntil: () => (expected.isChanging ? 2 : 0) },
+    evidence: { settlesAt: () => (expected.isChanging ? 2 : 0) },
     clock: { monotonic: () => 1, now: () => 1 },
     pods: { read: async () => {}, ignoredNodes: () => expected.lostNodes ?? [] },
     log: silentLogger,

@@ -6,7 +6,7 @@ import {
   isData,
   isHeld,
   type ObjectRow,
-  type Standing,
+  type ObjectStatus,
 } from "../../../converge/index.ts";
 import type { HookRun } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
@@ -49,8 +49,8 @@ export function stageOf({ id, event, startedAt }: HookRun): string {
 
 /** Implements {@link LiveObjects} on an engine. */
 export function liveObjects(engine: Engine, enforced: () => Decided | undefined): LiveObjects {
-  const standings = (name: string): readonly Standing[] =>
-    [...engine.objects].filter(({ live }) => live?.package === name).map(({ key }) => engine.standingOf(key));
+  const statuses = (name: string): readonly ObjectStatus[] =>
+    [...engine.objects].filter(({ live }) => live?.package === name).map(({ key }) => engine.statusOfObject(key));
   return {
     isRunning: (name) =>
       [...engine.objects].some(
@@ -82,7 +82,7 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
         (enforced()?.decisions.of(name).version.kind === "source" && !isDelayed(name, engine.desired))) &&
       [...engine.objects].every((row) => row.desired?.manifest.package?.name !== name || isDone(row, run, engine)),
     isRemovalConfirmed(name) {
-      const all = standings(name);
+      const all = statuses(name);
       // A hold on a Namespace or CRD that is checked again later does not count, because it may be waiting for these
       // hooks.
       const hasHolds = all.some(
@@ -98,9 +98,9 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       engine.health.isSynced &&
       [...engine.objects].every(
         ({ key, live }) =>
-          live?.package !== name || live.terminating !== undefined || staysForGood(engine.standingOf(key)),
+          live?.package !== name || live.terminating !== undefined || staysForGood(engine.statusOfObject(key)),
       ),
-    isUninstalled: (name) => engine.health.isSynced && standings(name).every(staysForGood),
+    isUninstalled: (name) => engine.health.isSynced && statuses(name).every(staysForGood),
   };
 }
 
@@ -113,9 +113,9 @@ function isDone({ key, desired, live, decision, failure }: ObjectRow, { event }:
   return isStuck && event.startsWith("pre-") && !isFromCrds(desired.manifest);
 }
 
-function staysForGood(standing: Standing): boolean {
-  if (standing.kind !== "kept") return standing.kind === "ignored";
-  return standing.isLeftOver === true || standing.filter === "prune-disabled";
+function staysForGood(objectStatus: ObjectStatus): boolean {
+  if (objectStatus.kind !== "kept") return objectStatus.kind === "ignored";
+  return objectStatus.isLeftOver === true || objectStatus.filter === "prune-disabled";
 }
 
 /** Whether an object of the package waits for a dependency. */

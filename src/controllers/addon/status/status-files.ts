@@ -4,7 +4,7 @@ import type { ChangeMemory } from "./change-memory.ts";
 import type { FileState, FileStatus, ProblemReport, UnreadyReport } from "./status-reports.ts";
 
 /** An engine's objects and their states. */
-export type KnownObjects = Pick<Engine, "object" | "objects" | "standingOf" | "addonOf">;
+export type KnownObjects = Pick<Engine, "object" | "objects" | "statusOfObject" | "addonOf">;
 
 /** The data from which each file's state is computed. */
 export interface FilesInput {
@@ -41,7 +41,7 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
     const { ref, origin } = desired;
     const tally = tallyOf(origin.file);
     tally.addon ??= known.addonOf(key);
-    const { kind } = known.standingOf(key);
+    const { kind } = known.statusOfObject(key);
     const isTroubled = kind === "failed" || kind === "blocked" || kind === "fighting";
     const isConverged =
       kind === "converged" || (live !== undefined && !isTroubled && kind !== "pending" && kind !== "paused");

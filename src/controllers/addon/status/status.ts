@@ -12,7 +12,7 @@ import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { compareText, parseRefKey } from "../../../object/index.ts";
 import { adviceOn } from "../candidates/contested.ts";
-import type { RestlessFile } from "../candidates/directory-evidence.ts";
+import type { ChangingFile } from "../candidates/directory-evidence.ts";
 import type { DesiredAddons } from "../candidates/labels.ts";
 import { UNLABELLED_ADVICE } from "../candidates/labels.ts";
 import type { PackageView } from "../candidates/package-view.ts";
@@ -91,7 +91,7 @@ export interface StatusInput {
   /** Lists all add-ons and files, even if they would not fit a ConfigMap. Default false. */
   readonly isComplete?: boolean;
   /** The constantly changing file that has delayed all deletions for minutes. */
-  readonly restless?: RestlessFile | undefined;
+  readonly changingFile?: ChangingFile | undefined;
   /** Why this node's directory is not applied, if it lags behind another node's. */
   readonly lag?: string | undefined;
 }
@@ -109,8 +109,8 @@ export interface StatusOverview {
 export function statusReport(input: StatusInput): StatusReport {
   const { engine, addons, snapshot, overview, packages = [], decisions = new Decisions() } = input;
   const objects = [...troubledObjects(input), ...omittedObjects(addons)].map(shortened);
-  const restless = input.restless === undefined ? [] : [restlessReport(input.restless)];
-  const problems = [...problemReports(snapshot, engine, input.errors), ...restless]
+  const changingFile = input.changingFile === undefined ? [] : [changingFileReport(input.changingFile)];
+  const problems = [...problemReports(snapshot, engine, input.errors), ...changingFile]
     .map(shortened)
     .map((problem) =>
       overview === undefined || !isAddonFile(problem.file)
@@ -284,7 +284,7 @@ function* omittedObjects(addons: DesiredAddons | undefined): Iterable<StatusObje
   }
 }
 
-function restlessReport({ file, minutes }: RestlessFile): ProblemReport {
+function changingFileReport({ file, minutes }: ChangingFile): ProblemReport {
   const what = file === "" ? "the directory has" : "it has";
   const message = `${what} been changing for ${minutes} minutes: nothing is pruned until all files stop changing`;
   return { file, line: 0, message };

@@ -176,6 +176,6 @@ export class OperandSet {
   /** Whether writes or lookups are pending, in which case a status would soon be outdated. */
   get isBusy(): boolean {
     const keys = this.#active?.components.flatMap((component) => component.keys) ?? [];
-    return keys.some((key) => this.engine.standingOf(key).kind === "pending");
+    return keys.some((key) => this.engine.statusOfObject(key).kind === "pending");
   }
 }

@@ -13,7 +13,7 @@ import {
 import { KeelsonError } from "../../../errors/index.ts";
 import type { EventRecorder, KubeClient } from "../../../kube/index.ts";
 import { ChangeLog, type Logger } from "../../../log/index.ts";
-import type { ControllerFigures, EngineMeter } from "../../../metrics/index.ts";
+import type { ControllerMetrics, EngineMeter } from "../../../metrics/index.ts";
 import { apiVersionOf, parseRefKey } from "../../../object/index.ts";
 import {
   CONFIG_NAME,
@@ -199,11 +199,11 @@ export class SriovOperatorConfigController implements Runnable {
   }
 
   /** The metrics. Iterates over all objects. */
-  figures(): ControllerFigures {
+  metricValues(): ControllerMetrics {
     const { components = [] } = this.#operands.active ?? {};
     const faults = components.reduce((sum, { errors }) => sum + errors.length, 0);
     const blind = [this.#configs, this.#policies].filter(({ error }) => error !== undefined).length;
-    const set = this.#operands.engine.figures();
+    const set = this.#operands.engine.metricValues();
     return { controller: this.name, isLeading: this.#isLeading, problems: faults + blind, ...set };
   }
 
@@ -300,7 +300,7 @@ export class SriovOperatorConfigController implements Runnable {
     return configStatus({
       ...active,
       engine: engine.status(),
-      standingOf: (key) => engine.standingOf(key),
+      statusOfObject: (key) => engine.statusOfObject(key),
       podProblemOf: (key) => {
         const ref = parseRefKey(key);
         if (ref.kind !== DAEMON_SETS.kind) return undefined;

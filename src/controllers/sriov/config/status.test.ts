@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { Standing } from "../../../converge/index.ts";
+import type { ObjectStatus } from "../../../converge/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import type { RenderedComponent } from "./desired.ts";
 import { type ConfigStatusInput, configStatus } from "./status.ts";
@@ -25,7 +25,7 @@ function input(parts: Partial<ConfigStatusInput> = {}): ConfigStatusInput {
     generation: 7,
     components: [INJECTOR, DAEMON],
     engine: { unavailable: new Map() },
-    standingOf: () => ({ kind: "converged" }),
+    statusOfObject: () => ({ kind: "converged" }),
     accounts: new Set(["daemon"]),
     errors: [],
     previous: {},
@@ -40,12 +40,12 @@ const conditions = (parts: Partial<ConfigStatusInput>) =>
   );
 
 /** The DaemonSet has this status, and all other objects are in sync. */
-const daemonStands = (standing: Standing): Partial<ConfigStatusInput> => ({
-  standingOf: (key) => (key === "DaemonSet.apps/ns/d" ? standing : { kind: "converged" }),
+const withDaemonStatus = (objectStatus: ObjectStatus): Partial<ConfigStatusInput> => ({
+  statusOfObject: (key) => (key === "DaemonSet.apps/ns/d" ? objectStatus : { kind: "converged" }),
 });
 
 const failure = (code: "Invalid" | "Forbidden"): Partial<ConfigStatusInput> =>
-  daemonStands({
+  withDaemonStatus({
     kind: "failed",
     failure: { error: new KeelsonError(code, "no"), count: 1, since: 0, notBefore: 0 },
   });
@@ -107,7 +107,7 @@ describe("configStatus", () => {
   });
 
   it("waits for blocked objects", () => {
-    const blocked = daemonStands({ kind: "blocked", detail: "the API server does not serve its kind" });
+    const blocked = withDaemonStatus({ kind: "blocked", detail: "the API server does not serve its kind" });
 
     expect(conditions(blocked)).toEqual({
       Ready: "False Waiting",

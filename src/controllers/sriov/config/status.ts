@@ -1,4 +1,4 @@
-import { describeFight, type EngineStatus, type Standing } from "../../../converge/index.ts";
+import { describeFight, type EngineStatus, type ObjectStatus } from "../../../converge/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import { describeRef, isJsonObject, type JsonObject, parseRefKey } from "../../../object/index.ts";
 import type { ComponentName } from "./components.ts";
@@ -40,7 +40,7 @@ export interface ConfigStatusInput {
   readonly components: readonly RenderedComponent[];
   readonly engine: Pick<EngineStatus, "unavailable">;
   /** The status of one object, by its key. */
-  readonly standingOf: (key: string) => Standing;
+  readonly statusOfObject: (key: string) => ObjectStatus;
   /** The operands that are left unchanged, by key. */
   readonly holds?: ReadonlyMap<string, Hold>;
   /** Why the Pods of an operand do not run, by its key. */
@@ -93,19 +93,19 @@ function componentStatus(component: RenderedComponent, found: readonly Problem[]
 }
 
 function troublesOf(component: RenderedComponent, input: ConfigStatusInput): readonly Problem[] {
-  const { standingOf, accounts, holds } = input;
+  const { statusOfObject, accounts, holds } = input;
   const troubles: Problem[] = [...component.errors.map(errorTrouble), ...serviceAccountProblems(component, accounts)];
   for (const key of component.keys) {
     const name = describeRef(parseRefKey(key));
-    const standing = standingOf(key);
+    const objectStatus = statusOfObject(key);
     const hold = holds?.get(key);
     if (hold !== undefined) troubles.push(holdTrouble(name, hold));
-    else if (standing.kind === "failed") troubles.push(failureTrouble(name, standing.failure.error));
-    else if (standing.kind === "blocked")
-      troubles.push({ kind: "waiting", reason: "Waiting", message: `${name}: ${standing.detail}` });
-    else if (standing.kind === "fighting")
-      troubles.push({ kind: "waiting", reason: "Applying", message: `${name}: ${describeFight(standing.fight)}` });
-    else if (standing.kind === "pending") {
+    else if (objectStatus.kind === "failed") troubles.push(failureTrouble(name, objectStatus.failure.error));
+    else if (objectStatus.kind === "blocked")
+      troubles.push({ kind: "waiting", reason: "Waiting", message: `${name}: ${objectStatus.detail}` });
+    else if (objectStatus.kind === "fighting")
+      troubles.push({ kind: "waiting", reason: "Applying", message: `${name}: ${describeFight(objectStatus.fight)}` });
+    else if (objectStatus.kind === "pending") {
       const message = `${name}: ${component.isEnabled ? "being applied" : "being deleted"}`;
       troubles.push({ kind: "waiting", reason: "Applying", message });
     }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { type NodePolicy, parseInterface, parsePolicy } from "../controllers/sriov/api/index.ts";
-import { countFunctions, sriovFigures } from "./sriov-figures.ts";
+import { countFunctions, sriovMetrics } from "./sriov-metrics.ts";
 
 const policy = (name: string, vendor: string, node = {}): NodePolicy =>
   parsePolicy({
@@ -26,7 +26,7 @@ it("counts nodes by drain state, requested and created VFs, and policies that ma
     ["d", "DrainComplete"],
   ]);
 
-  const figures = sriovFigures({
+  const metricValues = sriovMetrics({
     nodes: [...answers.keys(), "new"].map((name) => ({
       name,
       labels: { node: name },
@@ -43,14 +43,19 @@ it("counts nodes by drain state, requested and created VFs, and policies that ma
     ],
   });
 
-  expect(figures.nodes.map(({ labels, count }) => `${labels.drain} ${count}`)).toEqual([
+  expect(metricValues.nodes.map(({ labels, count }) => `${labels.drain} ${count}`)).toEqual([
     "idle 1",
     "waiting 1",
     "draining 1",
     "drained 1",
   ]);
-  expect(figures.functions.map(({ labels, count }) => `${labels.status} ${count}`)).toEqual(["asked 32", "made 16"]);
+  expect(metricValues.functions.map(({ labels, count }) => `${labels.status} ${count}`)).toEqual([
+    "asked 32",
+    "made 16",
+  ]);
   // The two that wait for their drain are not counted.
-  expect(figures.problems.filter(({ count }) => count > 0)).toEqual([{ labels: { problem: "in_progress" }, count: 2 }]);
-  expect(figures.unmatchedPolicies).toBe(2);
+  expect(metricValues.problems.filter(({ count }) => count > 0)).toEqual([
+    { labels: { problem: "in_progress" }, count: 2 },
+  ]);
+  expect(metricValues.unmatchedPolicies).toBe(2);
 });

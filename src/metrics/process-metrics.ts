@@ -6,7 +6,7 @@ import type { MetricName } from "./metric-table.ts";
  * Process and V8 metrics, with the names that the official Prometheus clients use. They are read at scrape time,
  * because prom-client's default collector wakes the process a hundred times a second.
  */
-export function processFigures(): readonly (readonly [MetricName, number])[] {
+export function processMetrics(): readonly (readonly [MetricName, number])[] {
   const cpu = process.cpuUsage();
   const memory = process.memoryUsage();
   return [

@@ -4,7 +4,7 @@ import type { ObjectRow } from "./objects.ts";
 import type { Kept, Paused, Removal, Step, Waiting } from "./step.ts";
 
 /** An object's status. If several apply, the one that matters most to a user. */
-export type Standing =
+export type ObjectStatus =
   /** Its last step failed. */
   | { readonly kind: "failed"; readonly failure: Failure }
   /** Another field manager keeps reverting it. */
@@ -26,18 +26,18 @@ export type Standing =
  * Computes an object's status, for the status report, the dashboard and `--explain`. `removal` is the result for a
  * removal candidate, and `now` is monotonic. Pure.
  */
-export function standingOf(row: ObjectRow | undefined, removal: Removal | undefined, now: number): Standing {
+export function statusOfObject(row: ObjectRow | undefined, removal: Removal | undefined, now: number): ObjectStatus {
   if (row === undefined) return { kind: "ignored" };
   const { failure, contest, decision } = row;
   if (failure !== undefined) return { kind: "failed", failure };
   const fight = fightOf(contest, now);
   if (fight !== undefined) return { kind: "fighting", fight };
-  if (decision.kind === "candidate") return standingOfRemoval(removal);
+  if (decision.kind === "candidate") return statusOfRemoval(removal);
   if (decision.kind === "step") return { kind: "pending", step: decision.step };
   return decision.kind === "unknown" ? { kind: "pending", step: undefined } : decision;
 }
 
-function standingOfRemoval(removal: Removal | undefined): Standing {
+function statusOfRemoval(removal: Removal | undefined): ObjectStatus {
   if (removal === undefined) return { kind: "ignored" };
   return removal.kind === "step" ? { kind: "pending", step: removal.step } : removal;
 }

@@ -1,7 +1,7 @@
-import type { DesiredSet, EngineFigures } from "../../../converge/index.ts";
+import type { DesiredSet, EngineMetrics } from "../../../converge/index.ts";
 import type { JournalState } from "../../../history/index.ts";
 import type { LeaderState } from "../../../leader-election/index.ts";
-import type { ControllerFigures, HistoryFigures } from "../../../metrics/index.ts";
+import type { ControllerMetrics, HistoryMetrics } from "../../../metrics/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { activeArtifact } from "../revisions/artifacts.ts";
 import type { Decisions } from "../versions/decide.ts";
@@ -10,7 +10,7 @@ import type { AddonRecords } from "../versions/records.ts";
 import { problemReports } from "./status.ts";
 
 /** The metrics before the engine exists. */
-const NOTHING_YET: EngineFigures = {
+const NOTHING_YET: EngineMetrics = {
   isSynced: false,
   isReachable: false,
   isConverged: false,
@@ -28,7 +28,7 @@ const NOTHING_YET: EngineFigures = {
 
 /** The parts of the controller that metrics are read from. */
 export interface CountedParts {
-  readonly engine: { readonly desired: Pick<DesiredSet, "remarks">; figures(): EngineFigures };
+  readonly engine: { readonly desired: Pick<DesiredSet, "remarks">; metricValues(): EngineMetrics };
   readonly revisions: { readonly newest: number | undefined; readonly made: number } | undefined;
   readonly records: Pick<AddonRecords, "pins">;
   readonly versions: { readonly decisions: Decisions };
@@ -38,13 +38,13 @@ export interface CountedParts {
 }
 
 /** The controller's metrics. `parts` is undefined until the cluster has responded. */
-export function controllerFigures(of: {
+export function controllerMetrics(of: {
   readonly parts: CountedParts | undefined;
   /** See `StatusInput.errors`. */
   readonly errors: readonly string[];
   readonly leader: LeaderState;
   readonly journal: JournalState | undefined;
-}): ControllerFigures {
+}): ControllerMetrics {
   const { parts, errors, leader, journal } = of;
   const directory = parts?.pipeline.current;
   // Unavailable kinds have their own metric.
@@ -52,7 +52,7 @@ export function controllerFigures(of: {
   return {
     controller: "addon",
     isLeading: leader.kind === "leading",
-    ...(parts?.engine.figures() ?? NOTHING_YET),
+    ...(parts?.engine.metricValues() ?? NOTHING_YET),
     problems: problemReports(directory?.snapshot, withoutKinds, errors).length,
     // A follower does not know the renders that the leader has stored since it started.
     ...(leader.kind === "leading" &&
@@ -65,11 +65,11 @@ export function controllerFigures(of: {
         rolledBack: parts.versions.decisions.in("rolled-back"),
         waiting: parts.dependencies.reports.map(({ addon }) => addon),
       }),
-    history: parts === undefined ? undefined : historyFigures(parts, journal),
+    history: parts === undefined ? undefined : historyMetrics(parts, journal),
   };
 }
 
-function historyFigures(parts: CountedParts, journal: JournalState | undefined): HistoryFigures {
+function historyMetrics(parts: CountedParts, journal: JournalState | undefined): HistoryMetrics {
   const { revisions, records, pauses } = parts;
   return {
     revision: revisions?.newest,

@@ -1,4 +1,4 @@
-import type { Count, SetFigures } from "../metrics/index.ts";
+import type { Count, SetMetrics } from "../metrics/index.ts";
 import { readinessIn } from "./decide.ts";
 import type { EngineStatus } from "./engine-types.ts";
 import type { ObjectRow } from "./objects.ts";
@@ -6,16 +6,16 @@ import type { Plan } from "./plan.ts";
 import { isHeld } from "./step.ts";
 
 /** An engine's metrics. */
-export interface EngineFigures extends SetFigures {
+export interface EngineMetrics extends SetMetrics {
   readonly isReachable: boolean;
 }
 
 /** Computes an engine's metrics. Pure. */
-export function engineFigures(of: {
+export function engineMetrics(of: {
   readonly plan: Plan;
   readonly status: EngineStatus;
   readonly objects: Iterable<ObjectRow>;
-}): EngineFigures {
+}): EngineMetrics {
   const { plan, status, objects } = of;
   const held = plan.kept.filter(isHeld);
   const counts = countObjects(objects);

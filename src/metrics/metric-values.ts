@@ -5,7 +5,7 @@ export interface Count<L extends string> {
 }
 
 /** Metrics of revisions and the journal. */
-export interface HistoryFigures {
+export interface HistoryMetrics {
   /** Number of the latest revision; undefined before there is one. */
   readonly revision: number | undefined;
   /** Recorded by this instance since its start. */
@@ -23,7 +23,7 @@ export interface HistoryFigures {
 }
 
 /** Metrics of the SR-IOV operator's nodes. */
-export interface SriovFigures {
+export interface SriovMetrics {
   /** `idle`, `waiting` for its turn, `draining`, `drained`. */
   readonly nodes: readonly Count<"drain">[];
   /** Virtual functions: requested (`asked`) and created (`made`). */
@@ -35,7 +35,7 @@ export interface SriovFigures {
 }
 
 /** One package of the add-on directory. */
-export interface PackageFigures {
+export interface PackageMetrics {
   readonly name: string;
   readonly state: string;
   readonly chart?: { readonly name: string; readonly version: string; readonly appVersion?: string } | undefined;
@@ -44,7 +44,7 @@ export interface PackageFigures {
 }
 
 /** Metrics of a set of objects. */
-export interface SetFigures {
+export interface SetMetrics {
   readonly isSynced: boolean;
   /** Every desired object is in sync; false until the first desired set is active. */
   readonly isConverged: boolean;
@@ -67,12 +67,12 @@ export interface SetFigures {
 }
 
 /** The metrics of one controller, computed from memory at each scrape. */
-export interface ControllerFigures extends SetFigures {
+export interface ControllerMetrics extends SetMetrics {
   /** `addon`, `sriov-operator-config`. */
   readonly controller: string;
   readonly isLeading: boolean;
   readonly problems: number;
-  readonly packages?: readonly PackageFigures[] | undefined;
+  readonly packages?: readonly PackageMetrics[] | undefined;
   /** The active OCI artifact. */
   readonly artifact?:
     | { readonly digest: string; readonly revision?: string | undefined; readonly source?: string | undefined }
@@ -81,14 +81,14 @@ export interface ControllerFigures extends SetFigures {
   readonly rolledBack?: Iterable<string> | undefined;
   readonly waiting?: Iterable<string> | undefined;
   /** Undefined if the controller keeps no history. */
-  readonly history?: HistoryFigures | undefined;
+  readonly history?: HistoryMetrics | undefined;
   /** Only set for the SR-IOV operator. */
-  readonly sriov?: SriovFigures | undefined;
+  readonly sriov?: SriovMetrics | undefined;
 }
 
 /** The metrics of the whole process. */
-export interface Figures {
+export interface MetricValues {
   readonly isApiReachable: boolean;
   readonly stuckLoops: number;
-  readonly controllers: readonly ControllerFigures[];
+  readonly controllers: readonly ControllerMetrics[];
 }

@@ -12,7 +12,7 @@ import {
   selectsNode,
   syncProblemOf,
 } from "../controllers/sriov/api/index.ts";
-import type { SriovFigures } from "../metrics/index.ts";
+import type { SriovMetrics } from "../metrics/index.ts";
 import { fieldOf, type KubeObject } from "../object/index.ts";
 
 /** Virtual functions of a node. */
@@ -52,7 +52,7 @@ export function countFunctions(state: KubeObject): Functions {
 }
 
 /** Computes the metrics of nodes, policies and virtual functions. Pure. */
-export function sriovFigures({ nodes, state, policies }: SriovRecords): SriovFigures {
+export function sriovMetrics({ nodes, state, policies }: SriovRecords): SriovMetrics {
   const drains = new Map(["idle", "waiting", "draining", "drained"].map((drain) => [drain, 0]));
   const functions = { asked: 0, made: 0 };
   const problems = new Map(SYNC_PROBLEMS.map((reason) => [reason, 0]));
