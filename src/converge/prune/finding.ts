@@ -21,7 +21,7 @@ export interface Finding {
   readonly isWarning?: boolean | undefined;
   /** The key of the object that causes it. The finding ends if that one is deleted too. */
   readonly about?: string | undefined;
-  /** Tells this reason from another one of the same rule, such as the other tool or the workload that needs the object. */
+  /** Distinguishes findings of the same rule: for example, the other tool, or the workload that needs the object. */
   readonly subject?: string | undefined;
   /** A wait that may never end. It is reported as held, and a user can confirm the deletion. */
   readonly isStuck?: boolean | undefined;
@@ -68,8 +68,8 @@ export function isOverridable({ effect, isFirm }: Finding): boolean {
 }
 
 /**
- * The id by which a confirmation has to name a finding to override it. A wait that ends by itself has none: it runs to its end.
- * Nor have the two rules that only ask for a confirmation, and find nothing once there is one.
+ * The id that a confirmation must list to override a finding. A wait that ends by itself has no id, so it cannot be
+ * skipped. Neither have the two rules that only ask for a confirmation, because any confirmation satisfies them.
  */
 export function reasonIdOf(finding: Finding): string | undefined {
   const isReason = isOverridable(finding) && isHolding(finding);

@@ -15,7 +15,7 @@ export interface InventoryEntry {
   readonly sinceMs: number;
   /** The change that removed it, then the earlier ones that its package had not applied by then. Empty: the current change. */
   readonly changes: readonly number[];
-  /** Problems that existed, with the same bytes, when it was last in a snapshot: they hide nothing of it. */
+  /** Problems that already existed, with the same bytes, when it was last in a snapshot. They cannot be hiding it. */
   readonly knownBroken: ReadonlySet<string>;
   /** The source was missing or declared nothing at some time since it was last in a snapshot. */
   readonly sinceEmpty: boolean;
@@ -43,7 +43,7 @@ export interface MissingState {
   }[];
 }
 
-/** What an {@link Inventory} has to know beside the snapshots. */
+/** The inputs of an {@link Inventory} other than the snapshots. */
 export interface InventoryOptions {
   /** Whether a removed object's kind is pruned. Default: it is. */
   readonly isPruned?: (key: string) => boolean;
@@ -64,15 +64,15 @@ const LONG_AGO = Number.NEGATIVE_INFINITY;
 const NO_PROBLEMS: ReadonlySet<string> = new Set();
 
 /**
- * The one memory of removed objects: where each was declared, when and with which change it was removed, and what was wrong with
- * the source meanwhile. The engine and the source of a set share it.
+ * The only record of removed objects: where each was declared, when and with which change it was removed, and which
+ * errors the source had meanwhile. A set's engine and source share it.
  */
 export class Inventory {
   readonly #entries: Map<string, Partial<InventoryEntry>> = new Map();
   /** Stored uids that need a confirmation, until their objects are seen and have an entry. */
   readonly #unseen: Set<string> = new Set();
   #broken: ReadonlySet<string> = NO_PROBLEMS;
-  /** What was broken before this process. It applies to objects that have no entry. */
+  /** The problems from before this process started. They apply to objects that have no entry. */
   #initialBroken: ReadonlySet<string> = NO_PROBLEMS;
   #wasEmpty = false;
   #startedMs = 0;
@@ -104,7 +104,10 @@ export class Inventory {
     this.#isFirstLook = false;
   }
 
-  /** Takes a new snapshot. `now` is monotonic; `changesOf` gives the changes for what a package, or a plain file, drops now. */
+  /**
+   * Takes a new snapshot. `now` is monotonic. `changesOf` returns the change numbers for objects that a package or a
+   * plain file drops now.
+   */
   advance(
     desired: DesiredSet,
     now: number,
@@ -127,7 +130,7 @@ export class Inventory {
     this.#desired = desired;
   }
 
-  /** Takes what another leader has remembered meanwhile. The holds of both stay. */
+  /** Merges the state that another leader has stored meanwhile. The holds of both are kept. */
   merge(state: MissingState): void {
     for (const { key, knownBroken, sinceEmpty, isLeftOver, isRemoved = false, needsConfirmation } of state.missing) {
       if (this.#desired?.objects.has(key) === true) continue;
@@ -142,7 +145,7 @@ export class Inventory {
     }
   }
 
-  /** What is known of an object that the current snapshot lacks. */
+  /** The entry of an object that the current snapshot lacks. */
   of(key: string): InventoryEntry {
     const known = this.#entries.get(key);
     // The rules ask several times for each object in each judgement, and most entries need no default.
@@ -186,7 +189,7 @@ export class Inventory {
     for (const uid of uids) this.#unseen.add(uid);
   }
 
-  /** These removed objects are in the cluster. */
+  /** Records that these removed objects exist in the cluster. */
   see(live: readonly LiveRecord[]): void {
     for (const { key, uid } of this.#unseen.size > 0 ? live : [])
       if (this.#unseen.delete(uid)) this.note(key, { needsConfirmation: true });
@@ -202,13 +205,13 @@ export class Inventory {
     this.#update(key, origin);
   }
 
-  /** Replaces what is known of the changes that removed objects. */
+  /** Replaces the change numbers of all removed objects. */
   setChanges(changes: ReadonlyMap<string, readonly number[]>): void {
     for (const key of new Set([...this.#entries.keys(), ...changes.keys()]))
       this.#update(key, { changes: changes.get(key) ?? [] });
   }
 
-  /** Replaces the source's set numbers, which mean nothing beside those of another process. */
+  /** Replaces the source's set numbers, because they cannot be compared with those of another process. */
   setOrigins(origins: ReadonlyMap<string, Origin>): void {
     for (const key of this.#entries.keys()) this.#update(key, { set: undefined });
     for (const [key, origin] of origins) this.#update(key, origin);
@@ -225,8 +228,8 @@ export class Inventory {
   }
 
   /**
-   * What has to survive a restart. `live` are the keys of the undesired objects in the cluster, and `isComplete` says that they
-   * are all. Before that, the holds of objects that were not seen yet have to stay.
+   * The state that must survive a restart. `live` are the keys of the undesired objects in the cluster, and
+   * `isComplete` means that this list is complete. Until it is, the holds of objects that were not seen yet are kept.
    */
   state(live: Iterable<string>, isComplete: boolean): MissingState {
     const keys = isComplete ? live : [...live, ...this.keys()];

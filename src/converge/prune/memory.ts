@@ -60,7 +60,10 @@ export class PruneMemory {
     );
   }
 
-  /** Notes what a judgement has established. Only the leader's findings are a promise to the user. */
+  /**
+   * Records which objects a judgement has kept. Only the leader's findings are binding, because only those are reported
+   * to the user.
+   */
   noteKept(kept: readonly Kept[], isExecuting: boolean): void {
     for (const { live, findings = [] } of kept.filter(({ isHidden }) => isHidden !== true)) {
       const isPromised = isExecuting && findings.some(promisesConfirmation);
@@ -68,7 +71,7 @@ export class PruneMemory {
     }
   }
 
-  /** Takes what another leader has stored meanwhile: its holds stay. */
+  /** Merges the state that another leader has stored in the meantime, so that its holds remain. */
   remember({ missing, changes, passedOver }: EngineState): void {
     this.#situation.changes.begin(changes);
     this.#suspended = [];
@@ -102,7 +105,10 @@ export class PruneMemory {
     };
   }
 
-  /** A leader that lags, or whose set is pinned, completes no change of the source: what was not applied before stays so. */
+  /**
+   * The changes that are not applied. While the leader lags or the set is pinned, it does not follow the source, so
+   * they stay as they were.
+   */
   #unapplied(): readonly Pending[] {
     const { objects, changes } = this.#situation;
     const found = unappliedIn(this.#situation);

@@ -2,7 +2,10 @@ import type { LiveRecord } from "../live/record.ts";
 import { LASTING } from "./removal-source.ts";
 import { candidatesIn, type Situation } from "./situation.ts";
 
-/** Asks the source, once for each, for the files of the objects that were removed before this process began. */
+/**
+ * Asks the source which files declared the objects that were removed before this process started. It asks once per
+ * object.
+ */
 export class Recall {
   readonly #situation: Situation;
   readonly #onAnswer: () => void;
@@ -16,7 +19,7 @@ export class Recall {
     this.#onAnswer = onAnswer;
   }
 
-  /** Resolves when the inventory has all that the source can tell. Rejects only with `Aborted`. */
+  /** Resolves when the source's results are in the inventory. Rejects only with `Aborted`. */
   async run(signal: AbortSignal): Promise<void> {
     const { source, objects } = this.#situation;
     if (source?.recall === undefined) return;

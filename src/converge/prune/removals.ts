@@ -15,7 +15,10 @@ export interface Confirmed {
   covers(uid: string, finding: Finding): boolean;
 }
 
-/** An object that was removed so long ago has been listed, and must not vanish from the list during a brief wait. */
+/**
+ * An object that was removed this long ago has already been reported as held, and must stay in the report during a
+ * brief wait.
+ */
 const REPORTED_AFTER_MS = 10_000;
 
 const NOTHING_CONFIRMED: Confirmed = { has: () => false, covers: () => false };

@@ -62,7 +62,7 @@ export function isPrunable(prune: PrunePolicy, ref: GroupKind): boolean {
   return prune.allKinds || isListed(prune, ref);
 }
 
-/** The objects to judge. A part of a set has none. */
+/** The removal candidates to run the rules on. There are none if the desired set is partial. */
 export function candidatesIn({ objects, prune }: Situation): readonly LiveRecord[] {
   return prune.isPartial === true ? [] : [...objects.candidates].flatMap(({ live }) => live ?? []);
 }

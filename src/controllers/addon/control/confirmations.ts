@@ -38,7 +38,7 @@ export class Confirmations {
     this.follow();
   }
 
-  /** A confirmation counts for the very list that it names, and for the reasons that it was stored with. */
+  /** A confirmation applies only to the exact list that it names, and to the reasons that were stored with it. */
   follow(): void {
     const { engine, clock, log, changeLog, onConfirmed } = this.#ports;
     const control = this.#control;

@@ -40,7 +40,10 @@ export class Renames {
     }
   }
 
-  /** A new add-on that has most objects of one which is gone is its upgrade. Reads a revision only if there are both. */
+  /**
+   * Treats a new add-on as the upgrade of a removed one if it has most of that one's objects. Reads a revision only if
+   * one add-on was added and one removed.
+   */
   async followUpgraded(signal: AbortSignal): Promise<void> {
     const { engine, store, healthy } = this.#ports;
     const { desired } = engine;

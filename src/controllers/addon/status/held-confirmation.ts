@@ -19,7 +19,10 @@ export interface Covered {
   readonly changes?: readonly HeldChangeReport[];
 }
 
-/** A full digest is that of the objects, which earlier releases know too, and then these digits for the reasons. */
+/**
+ * A full digest is the digest of the objects, which earlier releases know too, followed by this many digits for the
+ * reasons.
+ */
 const REASON_DIGITS = 8;
 const FULL_DIGEST = new RegExp(`^(v1:[0-9a-f]{32})[0-9a-f]{${REASON_DIGITS}}$`);
 

@@ -49,7 +49,7 @@ export interface HeldFinding {
   readonly hidden?: true;
   /** The key of the object that causes it. It ends if that one is deleted too. */
   readonly about?: string;
-  /** How a confirmation names it. Absent if none needs to, or none can override it. */
+  /** The id by which a confirmation refers to it. Absent if it needs no confirmation, or cannot be overridden. */
   readonly id?: string;
 }
 
@@ -110,7 +110,7 @@ export interface HeldChangeReport {
 export interface HeldReport {
   /** Confirms the deletion of the set's own objects; if there are none, it equals `foreignDigest`. Absent if nothing is confirmable. */
   readonly digest?: string;
-  /** `digest`, continued by a digest of the reasons. It is also rejected if those have changed. */
+  /** `digest`, followed by a digest of the reasons. Confirming it also fails if the reasons have changed. */
   readonly fullDigest?: string;
   /** Confirms the deletion of the objects that Keelson never applied. */
   readonly foreignDigest?: string;
