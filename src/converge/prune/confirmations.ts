@@ -89,7 +89,7 @@ export class Confirmations implements Confirmed {
   }
 }
 
-/** A finding about another object of the same list is not shown, since both are deleted. */
+/** The ids of the findings shown. Findings about another listed object are omitted, because it is deleted too. */
 function reasonsOf({ findings = [] }: Kept, listed: ReadonlySet<string>): readonly string[] {
   return findings.flatMap((each) => (listed.has(each.about ?? "") ? [] : (reasonIdOf(each) ?? [])));
 }

@@ -53,8 +53,10 @@ export const CHANGE_RULES: readonly ObjectRule[] = [
 ];
 
 /**
- * The unapplied objects that a removal may have to wait for. A rollback is a separate change: it waits only for the
- * add-ons that a user has rolled back too, and never for a dependency, which may be the upgrade that it undoes.
+ * The objects that may have to be applied before this one is deleted.
+ *
+ * A deletion by a rollback waits only for its own add-on, and for others that a user has rolled back. It never waits
+ * for objects that a dependency delays, because that dependency may be the upgrade that is being rolled back.
  */
 export function unappliedFor(object: Removed, { unappliedWith, policies }: PruneFacts): readonly Unapplied[] {
   const all = unappliedWith?.(object) ?? [];

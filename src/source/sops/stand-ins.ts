@@ -13,7 +13,10 @@ import type { DecryptedFile } from "./load-decrypted.ts";
 /** Each character is replaced by the next one in its group, so hexadecimal, base64 and DNS names stay valid. */
 const RINGS = ["123456789", "abcdef", "ghijklmnopqrstuvwxyz", "ABCDEF", "GHIJKLMNOPQRSTUVWXYZ"];
 
-/** A text of the same shape. Only separators stay, up to three in a row, because templates split URLs and lists at them. */
+/**
+ * A placeholder for a secret text, with the same length and a different character for each letter and digit. Runs of up
+ * to three separators are kept, because templates split URLs and lists at them.
+ */
 export function standInText(text: string): string {
   const hasWords = /[a-z0-9]/i.test(text);
   return text.replace(/[a-z0-9]|[^a-z0-9]+/gi, (part) => {

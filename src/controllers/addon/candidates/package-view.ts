@@ -4,7 +4,7 @@ import type { PackageContent } from "../../../source/index.ts";
 
 /** One package of the source, with the objects of its active render. */
 export interface PackageView extends PackageContent {
-  /** Its folder with a trailing slash, if its name cannot be read. */
+  /** The package's name. If that cannot be read, its folder with a trailing slash. */
   readonly name: string;
   /** The input digest of its files. */
   readonly input: Digest;

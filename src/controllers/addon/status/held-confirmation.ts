@@ -86,7 +86,7 @@ function countedAs(kind: GroupKind, addon = ""): string {
   return `${groupKindKey(kind)} of ${addon}`;
 }
 
-/** A finding about another object of the same list is not shown, since both are deleted. */
+/** The ids of the findings shown. Findings about another listed object are omitted, because it is deleted too. */
 function reasonsIn({ released, more = [], findings = [] }: Covered): readonly (readonly [HeldItem, string[]])[] {
   const listed = new Set(released.map(({ object }) => refKey(object)));
   const idAt = (at: number): string | [] => (listed.has(findings[at]?.about ?? "") ? [] : (findings[at]?.id ?? []));
