@@ -1,7 +1,9 @@
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
+import { directoryWith, labelled } from "../../src/operations/files.case.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";
-import { lookups, PATIENT, PLACED, prepare, STATIC_POD, startCustomer } from "./add-ons.ts";
+import { ADDONS, lookups, PATIENT, PLACED, prepare, STATIC_POD, startCustomer } from "./add-ons.ts";
 import type { Cluster } from "./cluster.ts";
 import { describeWithNodes } from "./describe-with-nodes.ts";
 
@@ -36,6 +38,17 @@ describeWithNodes("Keelson as a static pod on a real node", 1, (cluster) => {
     expect(await cluster().kubectl("logs", "-n", "kube-system", "kube-addon-manager-node-1")).toContain(
       "Elected leader",
     );
+  });
+
+  it("has a directory's content only after it was copied to the node", async () => {
+    const next = directoryWith({ "late.yaml": `${labelled("late")}  namespace: default\n` });
+    cpSync(ADDONS, next, { recursive: true });
+    await expect(cluster().keelson(`wait --for-source ${next} --timeout 4s`)).rejects.toThrow("are not those of");
+
+    await cluster().sh("node-1", `cp -r ${next}/. /etc/kubernetes/addons/`);
+
+    await cluster().keelson(`wait --for-source ${next} --timeout 60s`);
+    expect(await cluster().kubectl("get", "configmap", "late", "-o", "name")).toBe("configmap/late\n");
   });
 
   it("opens its dashboard with one command", async () => {
