@@ -36,7 +36,7 @@ export function reportApply(
   const problems = [
     ...unfinishedPackages(parts, awaitsReadiness),
     ...unfinishedWaits(parts),
-    ...(awaitsReadiness ? unreadyAddons(parts) : unservedObjects(parts, status)),
+    ...(awaitsReadiness ? [...lagging(parts), ...unreadyAddons(parts)] : unservedObjects(parts, status)),
     ...rolledBack(parts),
     ...problemReports(directory.snapshot, status, errorsOf(parts)),
   ];
@@ -60,6 +60,12 @@ export function reportApply(
     ...pinsOf(parts),
     ...(environment.length > 0 && { environment }),
   };
+}
+
+/** A lagging node applies the newest revision, so its own files do not run. */
+function lagging({ versions }: SetParts): readonly ProblemReport[] {
+  const { stage, reason } = versions.decisions.of();
+  return stage === "lagging" ? [{ ...NO_PLACE, message: `these files were not applied: ${reason}` }] : [];
 }
 
 function unfinishedPackages({ packages, versions }: SetParts, awaitsReadiness: boolean): readonly ProblemReport[] {

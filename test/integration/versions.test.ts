@@ -107,6 +107,10 @@ describeWithControlPlane("the active version of an add-on", (plane) => {
       code: 0,
       warnings: expect.stringContaining("upgrade this node"),
     });
+    expect(await pass("apply", "--leader-elect", "true", "--wait")).toMatchObject({
+      code: 1,
+      out: expect.stringContaining("these files were not applied"),
+    });
 
     expect([await cluster.value("lag"), await cluster.value("lag-new")]).toEqual(["2", "2"]);
   });
