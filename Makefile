@@ -163,7 +163,7 @@ monitoring-tools-where-possible:
 node-where-possible: build-program
 	@tools/node/build || [ $$? -eq 3 ]
 
-test-node: control-plane-where-possible node-where-possible ## Keelson and its add-ons as real Pods, on a kubelet of their own
+test-node: control-plane-where-possible node-where-possible test-programs ## Keelson and its add-ons as real Pods, on a kubelet of their own
 	@mkdir -p $(RESULTS)
 	npm run test:node -- $(call REPORTERS,node)
 

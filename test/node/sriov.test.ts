@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { buildPeer } from "../../bench/build-peer.ts";
+import { LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";
 import { PATIENT } from "./add-ons.ts";
 import { describeWithNodes } from "./describe-with-nodes.ts";
@@ -8,14 +8,10 @@ import { describeWithNodes } from "./describe-with-nodes.ts";
 const CHART = join(repositoryRoot, "deploy/charts/keelson-sriov");
 const file = (name: string): string => join(import.meta.dirname, "sriov", `${name}.yaml`);
 
-const helm = buildPeer("helm");
-const skipped = helm.kind === "missing" ? ` (skipped: ${helm.why})` : "";
-
 describeWithNodes("the SR-IOV operator on a real node", 1, (cluster) => {
-  it.skipIf(helm.kind === "missing")(`has a webhook that is a Pod, and rejects invalid objects${skipped}`, async () => {
-    if (helm.kind === "missing") return;
+  it.skipIf(LACKS_PROGRAMS)("has a webhook that is a Pod, and rejects invalid objects", async () => {
     await cluster().kubectl("apply", "-f", file("definition"));
-    const install = `${helm.path} install sriov ${CHART} -n sriov-network-operator --create-namespace`;
+    const install = `${PROGRAMS.helm} install sriov ${CHART} -n sriov-network-operator --create-namespace`;
     await cluster().sh("plane", `${install} --set certificates=self-made --wait --timeout 90s`);
 
     await cluster().kubectl("apply", "-f", file("config"));

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
-import { buildPeer } from "../../bench/build-peer.ts";
+import { LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";
 import { ADDONS, identities, keptBy, lookups, PATIENT, PLACED, prepare, STATIC_POD, startCustomer } from "./add-ons.ts";
 import { describeWithNodes } from "./describe-with-nodes.ts";
@@ -66,9 +66,7 @@ describeWithNodes("the ways from one installation to another", 1, (cluster) => {
     await nothingWasAway();
   });
 
-  const helm = buildPeer("helm");
-  it.skipIf(helm.kind === "missing")("lead from one Deployment to the chart's, which leads at once", async () => {
-    if (helm.kind === "missing") return;
+  it.skipIf(LACKS_PROGRAMS)("lead from one Deployment to the chart's, which leads at once", async () => {
     await cluster().kubectl("delete", "-k", deploy("base"), "--timeout=60s");
     // A Lease that still has a holder would make the next instance wait until it expires.
     const holder = ["get", "lease", "-n", "kube-system", "keelson-addon", "-o", "jsonpath={.spec.holderIdentity}"];
@@ -76,7 +74,7 @@ describeWithNodes("the ways from one installation to another", 1, (cluster) => {
     await cluster().kubectl("create", "namespace", "keelson-system");
     await applyConfigMaps();
 
-    const install = `${helm.path} install keelson ${deploy("charts/keelson")} -n keelson-system`;
+    const install = `${PROGRAMS.helm} install keelson ${deploy("charts/keelson")} -n keelson-system`;
     await cluster().sh("plane", `${install} --wait --timeout 60s`);
 
     await kept(OWN);
