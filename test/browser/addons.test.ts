@@ -175,7 +175,9 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
           const { addons = [] } = JSON.parse(daemon.run("status", "-o", "json")) as StatusReport;
 
           expect([shown.length, addons.length]).toEqual([25, 25]);
-          expect(shown.map(({ status }) => status)).toEqual(expect.arrayContaining([...addons]));
+          // Only the command adds the kept log lines, which it reads with the user's permissions.
+          const stored = addons.map((addon) => ({ ...addon, failedPods: undefined }));
+          expect(shown.map(({ status }) => status)).toEqual(expect.arrayContaining(stored));
           expect(shown.find(({ path }) => path === "ingress")?.state).toBe("failed");
           return true;
         },
@@ -227,9 +229,11 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       expect(await page.locator(".facts").textContent()).toMatch(
         /Active version\s*tiny 1.0.0.*Pending version\s*tiny 2.0.0/s,
       );
+      // The daemon has read the log once, to keep its last lines.
+      const before = [...kubelet.asked];
       await signIn(page, "someone");
       await hooks.getByText("Not allowed").waitFor();
-      expect(kubelet.asked).toEqual([]);
+      expect(kubelet.asked).toEqual(before);
 
       const { page: admin } = await open("database");
       await signIn(admin, "admin");
