@@ -17,7 +17,7 @@ function start(): { clock: ManualClock; watchdog: Watchdog; told: LoopState[] } 
 describe("Watchdog", () => {
   it("detects a loop that misses its deadline, and reports it once", async () => {
     const { clock, watchdog, told } = start();
-    const heartbeat = watchdog.heartbeat("source");
+    const heartbeat = watchdog.heart("source");
     heartbeat.expect("reading", 20_000);
     await pass(clock, 19_000);
     expect(watchdog.loops()).toEqual([{ name: "source", stuck: undefined }]);
@@ -31,7 +31,7 @@ describe("Watchdog", () => {
 
   it("accepts a loop that keeps making progress", async () => {
     const { clock, watchdog, told } = start();
-    const heartbeat = watchdog.heartbeat("passes");
+    const heartbeat = watchdog.heart("passes");
     for (let turn = 0; turn < 20; turn++) {
       heartbeat.expect("a pass", 10_000);
       await pass(clock, 9_000);
@@ -43,7 +43,7 @@ describe("Watchdog", () => {
 
   it("lets a loop without a deadline wait indefinitely", async () => {
     const { clock, watchdog } = start();
-    const heartbeat = watchdog.heartbeat("passes");
+    const heartbeat = watchdog.heart("passes");
     heartbeat.expect("a pass", 1_000);
     heartbeat.rest("not leading");
 
@@ -54,15 +54,15 @@ describe("Watchdog", () => {
 
   it("counts a loop that has ended against its will as stuck at once", () => {
     const { watchdog } = start();
-    watchdog.heartbeat("watches", "Pod").fail("ended: boom");
-    watchdog.heartbeat("watches", "Service").expect("watching", 60_000);
+    watchdog.heart("watches", "Pod").fail("ended: boom");
+    watchdog.heart("watches", "Service").expect("watching", 60_000);
 
     expect(watchdog.loops()).toEqual([{ name: "watches", stuck: "Pod: ended: boom" }]);
   });
 
   it("forgets a loop that has ended as it should", () => {
     const { watchdog } = start();
-    const heartbeat = watchdog.heartbeat("watches");
+    const heartbeat = watchdog.heart("watches");
     heartbeat.fail("boom");
 
     heartbeat.stop();
@@ -79,7 +79,7 @@ describe("Watchdog", () => {
     });
     const watchdog = new Watchdog(clock);
     watchdog.run(new AbortController().signal).catch(() => {});
-    watchdog.heartbeat("source").expect("waiting", 30_000);
+    watchdog.heart("source").expect("waiting", 30_000);
 
     now = 3_600_000;
     wakes.shift()?.();

@@ -58,7 +58,7 @@ export class Watchdog {
   }
 
   /** Registers a loop, initially without a deadline. Loops may share a `name`; `detail` distinguishes them. */
-  heartbeat(name: string, detail = ""): Heartbeat {
+  heart(name: string, detail = ""): Heartbeat {
     const pulse: Pulse = { name, detail, doing: "starting", due: Number.POSITIVE_INFINITY };
     this.#pulses.add(pulse);
     const beat = (doing: string, due: number): void => {
@@ -72,11 +72,6 @@ export class Watchdog {
       fail: (why) => beat(why, -1),
       stop: () => void this.#pulses.delete(pulse),
     };
-  }
-
-  /** @deprecated Use {@link heartbeat}. */
-  heart(name: string, detail = ""): Heartbeat {
-    return this.heartbeat(name, detail);
   }
 
   /** All loops, grouped by name. */

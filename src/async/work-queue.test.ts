@@ -253,7 +253,7 @@ describe("WorkQueue", () => {
     const ticking = new ManualClock();
     const watchdog = new Watchdog(ticking);
     watchdog.run(new AbortController().signal).catch(() => {});
-    const { queue, clock, end } = queueOf({ heartbeat: watchdog.heartbeat("worker") });
+    const { queue, clock, end } = queueOf({ heartbeat: watchdog.heart("worker") });
     const both = async (ms: number): Promise<void> => {
       await clock.advance(ms);
       await ticking.advance(ms);

@@ -69,7 +69,7 @@ export class Controller implements Runnable {
     const queue = new TermQueue({
       clock,
       concurrency,
-      heartbeat: watchdog?.heartbeat("reconciles", this.name),
+      heartbeat: watchdog?.heart("reconciles", this.name),
       retry: { baseMs: Math.min(FIRST_RETRY_MS, resyncMs), maxMs: resyncMs },
       work: reconcile,
       onFailure: (key, error) => this.#report(changeLog, key, error),

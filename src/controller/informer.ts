@@ -95,7 +95,7 @@ export class Informer<R> {
       ...this.#options,
       client,
       clock,
-      heartbeat: watchdog?.heartbeat("watches", this.kind),
+      heartbeat: watchdog?.heart("watches", this.kind),
       unavailableMaxMs: RETRY_WITHIN_MS,
       onEvent: (event) => {
         switch (event.kind) {

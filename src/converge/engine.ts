@@ -83,7 +83,7 @@ export class Engine {
       clock,
       work: (key) => this.#worker.work(key),
       phaseOf: (key) => phaseOfDecision(objects.get(key)?.decision),
-      heartbeat: watchdog?.heartbeat("worker"),
+      heartbeat: watchdog?.heart("worker"),
     });
     const queue = { add: (key: string, at?: number) => this.#ask(key, at) };
     const jobs = new FinishedJobs(clock, state?.finished);

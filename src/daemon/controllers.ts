@@ -70,7 +70,7 @@ function buildAddon(settings: Settings, shared: SharedPorts): AddonController {
       clock: systemClock,
       log,
       recorder,
-      source: addonSource(settings, io, watchdog.heartbeat("source")),
+      source: addonSource(settings, io, watchdog.heart("source")),
       admission: admissionSource(settings, io),
       elector,
       health,

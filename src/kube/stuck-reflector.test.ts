@@ -24,7 +24,7 @@ function reflect(
   const watchdog = new Watchdog(clock);
   watchdog.run(stop.signal).catch(() => {});
   const client = { watch: (_: unknown, options: WatchOptions) => watch(options, clock) } as unknown as KubeClient;
-  const heartbeat = watchdog.heartbeat("watches", "ConfigMap");
+  const heartbeat = watchdog.heart("watches", "ConfigMap");
   const project = (): number => 0;
   const reflector = new Reflector({ client, clock, heartbeat, resource: configMaps, project, onEvent });
   const ended = reflector.run(stop.signal).catch((error: unknown) => error);

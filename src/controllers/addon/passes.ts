@@ -21,7 +21,7 @@ export async function passForever(
   { clock, log, watchdog, intervalMs }: PassesOptions,
   signal: AbortSignal,
 ): Promise<never> {
-  const heartbeat = watchdog?.heartbeat("passes");
+  const heartbeat = watchdog?.heart("passes");
   try {
     for (;;) {
       const started = clock.monotonic();

@@ -27,7 +27,7 @@ export function watchDefinitions(cluster: Cluster, listener: DefinitionListener,
     const resource = await findServed(cluster, gvk, signal);
     if (resource === undefined) return;
     let wasListed = false;
-    const heartbeat = cluster.watchdog?.heartbeat("watches", resource.kind);
+    const heartbeat = cluster.watchdog?.heart("watches", resource.kind);
     const reflector = new Reflector<string>({
       heartbeat,
       client: cluster.client,

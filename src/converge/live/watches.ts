@@ -205,7 +205,7 @@ export class Watches {
     const { resource, metadataOnly } = scoped;
     const { key, ...selection } = selected;
     let servedVersions: readonly string[] = [resource.version];
-    const heartbeat = this.#cluster.watchdog?.heartbeat("watches", groupKindKey(resource));
+    const heartbeat = this.#cluster.watchdog?.heart("watches", groupKindKey(resource));
     const reflector = new Reflector<LiveRecord>({
       client,
       heartbeat,

@@ -31,7 +31,7 @@ describe("a directory's reader", () => {
       }
     };
     writeFileSync(join(bed.path, "a.yaml"), "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n");
-    const source = new DirectorySource({ root: bed.path, clock, [name]: watchdog[name]("source") });
+    const source = new DirectorySource({ root: bed.path, clock, [name]: watchdog.heart("source") });
     const snapshots: number[] = [];
     const listener = { onSnapshot: () => snapshots.push(1), onWarning: () => {} };
     const watching = source.watch(listener, bed.signal);
