@@ -4,7 +4,7 @@
 const layer0 = ["errors", "async", "loopback"];
 const layer1 = [...layer0, "object", "gotemplate", "log", "metrics"];
 const layer2 = [...layer1, "kube", "manifest", "source", "render", "readiness"];
-const layer3 = [...layer2, "converge", "history", "leader-election", "controller"];
+const layer3 = [...layer2, "engine", "history", "leader-election", "runtime"];
 const sriov = ["api", "original", "config", "policies", "networks", "pools", "drain", "webhook", "simulation"].map(
   (part) => `controllers/sriov/${part}`,
 );
@@ -26,11 +26,11 @@ const LAYERS = {
   source: [...layer1, "manifest"],
   render: [...layer1, "kube", "manifest", "source"],
   readiness: layer1,
-  converge: layer2,
+  engine: layer2,
   history: layer2,
   "leader-election": layer2,
-  // The framework that all controllers use.
-  controller: [...layer2, "leader-election"],
+  // The controller runtime.
+  runtime: [...layer2, "leader-election"],
   "controllers/addon": layer3,
   "controllers/sriov/api": layer3,
   "controllers/sriov/original": [...layer3, "controllers/sriov/api"],
@@ -96,10 +96,10 @@ const engineRules = ENGINE.map((files, at) => ({
   severity: "error",
   comment: `Only what stands above them in the engine may import ${files.join(", ")} (see .dependency-cruiser.cjs)`,
   from: {
-    path: "^src/converge/",
-    pathNot: [`^src/converge/(${["index", ...ENGINE.slice(0, at).flat()].join("|")})[.]ts$`, TESTS],
+    path: "^src/engine/",
+    pathNot: [`^src/engine/(${["index", ...ENGINE.slice(0, at).flat()].join("|")})[.]ts$`, TESTS],
   },
-  to: { path: `^src/converge/(${files.join("|")})[.]ts$` },
+  to: { path: `^src/engine/(${files.join("|")})[.]ts$` },
 }));
 
 /** Each folder of controllers/addon imports only those before it. Its top-level files tie them together. */

@@ -1,9 +1,9 @@
 import type { Watchdog } from "../async/index.ts";
-import type { HealthComponent } from "../controller/index.ts";
 import type { AddonObserver, AddonView } from "../controllers/addon/index.ts";
 import type { Journal } from "../history/index.ts";
 import type { EventRecorder, KubeClient } from "../kube/index.ts";
 import type { ControllerMetrics, Metrics } from "../metrics/index.ts";
+import type { HealthComponent } from "../runtime/index.ts";
 import type { ApiHealth, OperationIo } from "../setup/index.ts";
 
 /** The interface between the daemon and a controller. */

@@ -1,6 +1,5 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import { Informer, type InformerOptions, Manager, type Runnable } from "../controller/index.ts";
 import {
   CONFIG_MAPS,
   CONFIGS,
@@ -37,6 +36,7 @@ import { createOffloadController } from "../controllers/sriov/pools/index.ts";
 import type { LeaderElector } from "../leader-election/index.ts";
 import type { SriovMetrics } from "../metrics/index.ts";
 import { isJsonObject } from "../object/index.ts";
+import { Informer, type InformerOptions, Manager, type Runnable } from "../runtime/index.ts";
 import { buildSriovElector, bundledTemplates } from "../setup/index.ts";
 import { TemplateFolder } from "../source/index.ts";
 import type { RunnableController, SharedPorts } from "./runnable-controller.ts";

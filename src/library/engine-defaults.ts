@@ -1,4 +1,4 @@
-import type { EngineListener, PrunePolicy } from "../converge/index.ts";
+import type { EngineListener, PrunePolicy } from "../engine/index.ts";
 
 /** Completes a partial listener with callbacks that do nothing. */
 export function engineListener(listener: Partial<EngineListener> = {}): EngineListener {

@@ -14,32 +14,6 @@
 export { type ApiServer, type ApiServerOptions, type StoreSnapshot, startApiServer } from "../apiserver/index.ts";
 // Time, and errors.
 export { type Clock, ManualClock, systemClock } from "../async/index.ts";
-// The controller runtime.
-export {
-  addFinalizer,
-  Burst,
-  type BurstOptions,
-  Controller,
-  type ControllerOptions,
-  type Finalizable,
-  type FinalizerOptions,
-  type HealthComponent,
-  Informer,
-  type InformerOptions,
-  Manager,
-  type ManagerOptions,
-  type ManagerPorts,
-  ownerReference,
-  type ReconcileOutcome,
-  type RecordChange as ObjectChange,
-  type Result,
-  type Runnable,
-  type RunnablePorts,
-  removeFinalizer,
-  type Term,
-  type Watch,
-  watch,
-} from "../controller/index.ts";
 // Add-ons: converts labelled manifests to the engine's input.
 export { addonIdentity, desiredAddons, namesOf, type SetNames } from "../controllers/addon/index.ts";
 // The engine.
@@ -64,7 +38,7 @@ export {
   refOfStep,
   type SetIdentity,
   type Step,
-} from "../converge/index.ts";
+} from "../engine/index.ts";
 export { type Disposition, ERROR_CODES, type ErrorCode, isKeelsonError, KeelsonError } from "../errors/index.ts";
 // Go templates.
 export {
@@ -136,6 +110,32 @@ export {
   type TakeOverOptions,
   takeOver,
 } from "../object/index.ts";
+// The controller runtime.
+export {
+  addFinalizer,
+  Burst,
+  type BurstOptions,
+  Controller,
+  type ControllerOptions,
+  type Finalizable,
+  type FinalizerOptions,
+  type HealthComponent,
+  Informer,
+  type InformerOptions,
+  Manager,
+  type ManagerOptions,
+  type ManagerPorts,
+  ownerReference,
+  type ReconcileOutcome,
+  type RecordChange as ObjectChange,
+  type Result,
+  type Runnable,
+  type RunnablePorts,
+  removeFinalizer,
+  type Term,
+  type Watch,
+  watch,
+} from "../runtime/index.ts";
 export {
   DirectorySource,
   type DirectorySourceOptions,

@@ -12,8 +12,8 @@ import {
   parentRefOf,
   TOOLING_ANNOTATION,
 } from "../controllers/addon/index.ts";
-import type { SetIdentity } from "../converge/index.ts";
-import { type DesiredObject, type DesiredSet, identityFor, resolveDesired } from "../converge/index.ts";
+import type { SetIdentity } from "../engine/index.ts";
+import { type DesiredObject, type DesiredSet, identityFor, resolveDesired } from "../engine/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import { ChangeLog, type Logger } from "../log/index.ts";

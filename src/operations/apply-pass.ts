@@ -1,6 +1,5 @@
 // `keelson apply`: claims the set, and runs the daemon's loop until it is idle.
 import { linkedController } from "../async/index.ts";
-import type { Term } from "../controller/index.ts";
 import {
   type AddonStatus,
   applyAdmissionControls,
@@ -13,9 +12,10 @@ import {
   untilIdle,
   watchControl,
 } from "../controllers/addon/index.ts";
-import type { Change } from "../converge/index.ts";
+import type { Change } from "../engine/index.ts";
 import { isAborted, messageOf } from "../errors/index.ts";
 import { ChangeLog } from "../log/index.ts";
+import type { Term } from "../runtime/index.ts";
 import { reportApply } from "./apply-result.ts";
 import { admitPlanned, type BoundPlan, stalePlan, whatMoved } from "./bound-plan.ts";
 import {

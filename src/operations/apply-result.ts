@@ -12,7 +12,7 @@ import {
   unreadyIn,
   withHeldChanges,
 } from "../controllers/addon/index.ts";
-import type { EngineStatus, Plan } from "../converge/index.ts";
+import type { EngineStatus, Plan } from "../engine/index.ts";
 import type { Logger } from "../log/index.ts";
 import { describeRef, refKey } from "../object/index.ts";
 import { DESCRIPTOR_FILE } from "../source/index.ts";

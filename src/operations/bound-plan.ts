@@ -1,4 +1,4 @@
-import type { DesiredSet, Step } from "../converge/index.ts";
+import type { DesiredSet, Step } from "../engine/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import { type Digest, describeRef, digestOf, fieldOf, isJsonObject, refKey } from "../object/index.ts";
 import { bareStep, isMereCheck, plannedDigest } from "./pass-report.ts";

@@ -1,7 +1,7 @@
 import type { Settings } from "../config/index.ts";
 import { failureText, type Place } from "../controllers/addon/index.ts";
-import type { SetIdentity } from "../converge/index.ts";
-import { describeReason, refOfStep, type Step } from "../converge/index.ts";
+import type { SetIdentity } from "../engine/index.ts";
+import { describeReason, refOfStep, type Step } from "../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../errors/index.ts";
 import { matchesPattern, type ObjectPattern, parseObjectPattern } from "../history/index.ts";
 import type { KubeClient } from "../kube/index.ts";

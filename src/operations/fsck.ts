@@ -1,8 +1,8 @@
 import type { Settings } from "../config/index.ts";
 import type { ProblemReport } from "../controllers/addon/index.ts";
 import { SYSTEM_NAMESPACE } from "../controllers/addon/index.ts";
-import type { SetIdentity } from "../converge/index.ts";
-import { identityFor, isAppliedBy } from "../converge/index.ts";
+import type { SetIdentity } from "../engine/index.ts";
+import { identityFor, isAppliedBy } from "../engine/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import { type Revision, RevisionStore, renderName } from "../history/index.ts";
 import type { ApiResource, KubeClient } from "../kube/index.ts";

@@ -1,4 +1,4 @@
-import { resolveDesired } from "../converge/index.ts";
+import { resolveDesired } from "../engine/index.ts";
 import type { RevisionObject } from "../history/index.ts";
 import { APPLIED_ANNOTATION, digestOf, parseJson } from "../object/index.ts";
 import type { HistoryPorts } from "./history-ports.ts";

@@ -6,7 +6,7 @@ import {
   treatmentOfObject,
   withRuleProblems,
 } from "../controllers/addon/index.ts";
-import { type Declaration, describeDuplicates } from "../converge/index.ts";
+import { type Declaration, describeDuplicates } from "../engine/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../manifest/index.ts";
 import { namespaceOf } from "../manifest/index.ts";
 import { compareRefs, type ObjectRef, parseApiVersion, refKey } from "../object/index.ts";

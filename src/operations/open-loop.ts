@@ -23,7 +23,7 @@ import {
   type SetParts,
   STATE_KEY,
 } from "../controllers/addon/index.ts";
-import type { Change } from "../converge/index.ts";
+import type { Change } from "../engine/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import { type Journal, RevisionStore } from "../history/index.ts";
 import { fencedClient, type KubeClient } from "../kube/index.ts";

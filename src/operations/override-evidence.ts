@@ -1,7 +1,7 @@
 // Reads the cluster's evidence of a manual change: the live object, the applied manifest, and reverted drift.
 import { systemClock } from "../async/index.ts";
 import { addonIdentity, namesOf, pausedUntil, type RevertedDrift } from "../controllers/addon/index.ts";
-import { identityFor } from "../converge/index.ts";
+import { identityFor } from "../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../errors/index.ts";
 import { parseObjectPattern, type RevisionObject } from "../history/index.ts";
 import type { ApiResource } from "../kube/index.ts";

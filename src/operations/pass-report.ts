@@ -6,7 +6,7 @@ import {
   type ProblemReport,
   type SummaryReport,
 } from "../controllers/addon/index.ts";
-import type { DesiredObject } from "../converge/index.ts";
+import type { DesiredObject } from "../engine/index.ts";
 import {
   type Change,
   type DesiredSet,
@@ -20,7 +20,7 @@ import {
   refOfStep,
   type SetIdentity,
   type Step,
-} from "../converge/index.ts";
+} from "../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError, messageOf } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import type { Digest } from "../object/index.ts";

@@ -9,7 +9,7 @@ import {
   type SetIdentity,
   type Step,
   storageMigration,
-} from "../converge/index.ts";
+} from "../engine/index.ts";
 import { isKeelsonError, type KeelsonError } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import { fieldDiff, type KubeObject, maskSecretPair, type ObjectRef, replaceParentPatches } from "../object/index.ts";

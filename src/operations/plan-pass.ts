@@ -10,7 +10,7 @@ import {
   type UpgradeRules,
   withHeldChanges,
 } from "../controllers/addon/index.ts";
-import type { ObjectRow } from "../converge/index.ts";
+import type { ObjectRow } from "../engine/index.ts";
 import { isKeelsonError } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import { refKey } from "../object/index.ts";

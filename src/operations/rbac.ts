@@ -1,8 +1,8 @@
 import type { HttpAddress, Settings } from "../config/index.ts";
 import { prunableKinds } from "../config/index.ts";
 import { describeAbsence, desiredAddons, SYSTEM_NAMESPACE, treatedAdmission } from "../controllers/addon/index.ts";
-import type { Declared, DesiredObject } from "../converge/index.ts";
-import { type DesiredSet, resolveDesired } from "../converge/index.ts";
+import type { Declared, DesiredObject } from "../engine/index.ts";
+import { type DesiredSet, resolveDesired } from "../engine/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { ApiResource, Discovery } from "../kube/index.ts";
 import type { ManifestSnapshot } from "../manifest/index.ts";

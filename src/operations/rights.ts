@@ -1,5 +1,5 @@
 import { KUBE_SYSTEM, namesOf, SYSTEM_NAMESPACE, workloadResource } from "../controllers/addon/index.ts";
-import { type DesiredObject, type DesiredSet, isMounted, ROLLOUT_KINDS } from "../converge/index.ts";
+import { type DesiredObject, type DesiredSet, isMounted, ROLLOUT_KINDS } from "../engine/index.ts";
 import { failuresName, overridesName } from "../history/index.ts";
 import type { ApiResource, Discovery } from "../kube/index.ts";
 import {

@@ -1,6 +1,6 @@
 import type { Settings } from "../config/index.ts";
 import { defaultPruneList, prunableKinds } from "../config/index.ts";
-import type { PrunePolicy } from "../converge/index.ts";
+import type { PrunePolicy } from "../engine/index.ts";
 
 export function prunePolicy(settings: Settings): PrunePolicy {
   return {

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { addonIdentity, namesOf } from "../../src/controllers/addon/state/identity.ts";
-import { type DesiredInput, resolveDesired } from "../../src/converge/index.ts";
+import { type DesiredInput, resolveDesired } from "../../src/engine/index.ts";
 import { inPackage, loadText } from "../../src/manifest/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import { diffOfStep } from "../../src/operations/plan-diff.ts";

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
 import { addonIdentity, namesOf } from "../../src/controllers/addon/state/identity.ts";
-import { Engine, type EngineState, type RemovalSource } from "../../src/converge/index.ts";
+import { Engine, type EngineState, type RemovalSource } from "../../src/engine/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import {
   Admin,

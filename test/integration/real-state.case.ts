@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { podsOf } from "../../src/controllers/addon/health/workload-pods.ts";
-import { readinessIn } from "../../src/converge/index.ts";
+import { readinessIn } from "../../src/engine/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import { eventually } from "../control-plane/index.ts";
 import {

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { FOLLOWING, ToldElector } from "../../src/controller/frame-bed.case.ts";
+import { FOLLOWING, ToldElector } from "../../src/runtime/frame-bed.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import { Admin } from "./addon-fixture/index.ts";
 import {

@@ -2,7 +2,6 @@
 // and one whose operator is left alone. KEELSON_SEED and KEELSON_SRIOV_SEQUENCES choose other and more sequences.
 import { expect, it, onTestFinished } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
-import { Informer } from "../../src/controller/index.ts";
 import {
   CURRENT_ANNOTATION,
   listObjects,
@@ -17,6 +16,7 @@ import { offeredDevices } from "../../src/controllers/sriov/simulation/device-pl
 import { simulateNodes } from "../../src/controllers/sriov/simulation/index.ts";
 import { SimulatedHost } from "../../src/controllers/sriov/simulation/node.ts";
 import { silentLogger } from "../../src/log/index.ts";
+import { Informer } from "../../src/runtime/index.ts";
 import { generator, TEST_SEED } from "../seed.ts";
 import type { Live } from "./addon-fixture/index.ts";
 import { policy, SriovCluster, until } from "./sriov-nodes/cluster.ts";

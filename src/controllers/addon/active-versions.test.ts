@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../../async/index.ts";
-import type { DesiredInput } from "../../converge/index.ts";
+import type { DesiredInput } from "../../engine/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { Revision } from "../../history/index.ts";
 import { ChangeLog, silentLogger } from "../../log/index.ts";

@@ -1,10 +1,10 @@
 import { type Clock, Limiter } from "../../async/index.ts";
-import type { Term } from "../../controller/index.ts";
-import type { DesiredInput, Engine } from "../../converge/index.ts";
+import type { DesiredInput, Engine } from "../../engine/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { equalJson } from "../../object/index.ts";
+import type { Term } from "../../runtime/index.ts";
 import type { DirectoryEvidence } from "./candidates/directory-evidence.ts";
 import type { AddonSnapshot } from "./candidates/pipeline.ts";
 import type { Pauses } from "./control/pauses.ts";

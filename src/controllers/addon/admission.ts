@@ -6,7 +6,7 @@ import {
   executeStep,
   resolveDesired,
   type SetIdentity,
-} from "../../converge/index.ts";
+} from "../../engine/index.ts";
 import { isAborted, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { Logger } from "../../log/index.ts";

@@ -1,4 +1,4 @@
-import type { Change, ChangedField, Outcome, Step } from "../../converge/index.ts";
+import type { Change, ChangedField, Outcome, Step } from "../../engine/index.ts";
 import type { KeelsonError } from "../../errors/index.ts";
 import type { JournalEntry, JournalField } from "../../history/index.ts";
 import type { PauseChange } from "./control/pauses.ts";

@@ -1,5 +1,4 @@
 import { Signal, withTimeout } from "../../async/index.ts";
-import type { Term } from "../../controller/index.ts";
 import {
   type Change,
   type EngineListener,
@@ -7,9 +6,10 @@ import {
   type EngineStatus,
   type SetRemark,
   UNTIL_RESUMED,
-} from "../../converge/index.ts";
+} from "../../engine/index.ts";
 import { isAborted, type KeelsonError, messageOf } from "../../errors/index.ts";
 import type { RevisionStore } from "../../history/index.ts";
+import type { Term } from "../../runtime/index.ts";
 import type { AddonSnapshot } from "./candidates/pipeline.ts";
 import { suspendedByImport, suspendedByInvalidPauses } from "./control/suspension.ts";
 import { packageSteps } from "./install/package-steps.ts";

@@ -1,9 +1,9 @@
 import * as v from "valibot";
 import type { Clock } from "../../async/index.ts";
-import { Burst, type Term } from "../../controller/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import type { RevisionSummary } from "../../history/index.ts";
 import type { ChangeLog } from "../../log/index.ts";
+import { Burst, type Term } from "../../runtime/index.ts";
 import type { AddonLoop } from "./loop.ts";
 import { writeActiveRevisions } from "./state/active-revisions.ts";
 import { parseControl, subjectOf } from "./state/control.ts";

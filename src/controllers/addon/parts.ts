@@ -1,7 +1,6 @@
 // The wiring of one set. Nothing here makes a request.
 import { resolve } from "node:path";
 import { type Clock, type Watchdog, withTimeout } from "../../async/index.ts";
-import { type Term, untilAnswered } from "../../controller/index.ts";
 import {
   type DesiredInput,
   type DesiredSet,
@@ -11,13 +10,14 @@ import {
   type PrunePolicy,
   packageRef,
   resolveDesired,
-} from "../../converge/index.ts";
+} from "../../engine/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
 import { FailureStore, type Journal, OverrideStore, RenderStore, RevisionStore } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import { refKey } from "../../object/index.ts";
 import type { RenderSettings } from "../../render/index.ts";
+import { type Term, untilAnswered } from "../../runtime/index.ts";
 import type { Source } from "../../source/index.ts";
 import { ActiveVersions } from "./active-versions.ts";
 import { DirectoryEvidence } from "./candidates/directory-evidence.ts";

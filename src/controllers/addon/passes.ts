@@ -1,5 +1,5 @@
 import type { Clock, Watchdog } from "../../async/index.ts";
-import type { Engine } from "../../converge/index.ts";
+import type { Engine } from "../../engine/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
 import type { Logger } from "../../log/index.ts";
 

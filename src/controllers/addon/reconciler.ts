@@ -1,4 +1,12 @@
 import { type Clock, linkedController, type Watchdog, waitFor } from "../../async/index.ts";
+import { meteredListener } from "../../engine/index.ts";
+import { isAborted, isKeelsonError, type KeelsonError } from "../../errors/index.ts";
+import type { Journal } from "../../history/index.ts";
+import type { EventRecorder, KubeClient, KubeReader } from "../../kube/index.ts";
+import type { LeaderElector } from "../../leader-election/index.ts";
+import { ChangeLog, type Logger } from "../../log/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import type { ControllerMetrics, EngineMeter } from "../../metrics/index.ts";
 import {
   type HealthComponent,
   type ManagedTerm,
@@ -7,15 +15,7 @@ import {
   reconcileForTerm,
   type Term,
   untilAnswered,
-} from "../../controller/index.ts";
-import { meteredListener } from "../../converge/index.ts";
-import { isAborted, isKeelsonError, type KeelsonError } from "../../errors/index.ts";
-import type { Journal } from "../../history/index.ts";
-import type { EventRecorder, KubeClient, KubeReader } from "../../kube/index.ts";
-import type { LeaderElector } from "../../leader-election/index.ts";
-import { ChangeLog, type Logger } from "../../log/index.ts";
-import type { ManifestSnapshot } from "../../manifest/index.ts";
-import type { ControllerMetrics, EngineMeter } from "../../metrics/index.ts";
+} from "../../runtime/index.ts";
 import type { Source } from "../../source/index.ts";
 import { addonDetails } from "./addon-details.ts";
 import { type AdmissionOptions, applyAdmissionControls } from "./admission.ts";

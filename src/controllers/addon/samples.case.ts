@@ -1,4 +1,4 @@
-import type { DesiredObject, DesiredSet, EngineStatus, LiveRecord, ObjectRow } from "../../converge/index.ts";
+import type { DesiredObject, DesiredSet, EngineStatus, LiveRecord, ObjectRow } from "../../engine/index.ts";
 import { loadText, type ManifestSnapshot } from "../../manifest/index.ts";
 import { type ObjectRef, refKey } from "../../object/index.ts";
 import { desiredAddons } from "./candidates/labels.ts";

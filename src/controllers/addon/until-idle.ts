@@ -1,8 +1,8 @@
 // Decides when `keelson apply` has finished: the loop has nothing left to do, or nothing that is worth waiting for.
 import { type Clock, formatDuration } from "../../async/index.ts";
-import type { Term } from "../../controller/index.ts";
-import type { DesiredSet } from "../../converge/index.ts";
+import type { DesiredSet } from "../../engine/index.ts";
 import type { ChangeLog } from "../../log/index.ts";
+import type { Term } from "../../runtime/index.ts";
 import { rowsByAddon, unreadyIn } from "./health/addon-rows.ts";
 import { readsCluster } from "./install/package-steps.ts";
 import type { SetParts } from "./parts.ts";

@@ -1,5 +1,5 @@
 import type { PauseReport, PinReport, StatusReport } from "../../controllers/addon/index.ts";
-import type { DesiredObject } from "../../converge/index.ts";
+import type { DesiredObject } from "../../engine/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { refKey } from "../../object/index.ts";
 import type { HoldView, PauseTargetView, PauseView } from "../api/control-types.ts";

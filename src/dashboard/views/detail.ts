@@ -1,6 +1,6 @@
 import { dump } from "js-yaml";
 import { workloadResource } from "../../controllers/addon/index.ts";
-import type { DesiredObject, LiveRecord, SetIdentity } from "../../converge/index.ts";
+import type { DesiredObject, LiveRecord, SetIdentity } from "../../engine/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { treeOf } from "../../manifest/index.ts";

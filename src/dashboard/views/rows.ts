@@ -8,7 +8,7 @@ import {
   type ObjectRow as Known,
   type ObjectStatus,
   readinessIn,
-} from "../../converge/index.ts";
+} from "../../engine/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { type ObjectRef, parseRefKey } from "../../object/index.ts";
 import type { ObjectName, ObjectRowView } from "../api/object-types.ts";

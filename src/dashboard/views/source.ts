@@ -1,7 +1,7 @@
 import { type Clock, withTimeout } from "../../async/index.ts";
 import type { AddonObserver, AddonView, StatusReport } from "../../controllers/addon/index.ts";
 import { addonIdentity } from "../../controllers/addon/index.ts";
-import type { Change } from "../../converge/index.ts";
+import type { Change } from "../../engine/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { Addon, AddonDetail } from "../api/addon-types.ts";

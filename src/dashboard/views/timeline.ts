@@ -1,5 +1,5 @@
 import { failureText } from "../../controllers/addon/index.ts";
-import type { Change } from "../../converge/index.ts";
+import type { Change } from "../../engine/index.ts";
 import type { FieldChangeView, TimelineEntry } from "../api/object-types.ts";
 import { nameOf } from "./rows.ts";
 import { changeOf, shortText } from "./texts.ts";

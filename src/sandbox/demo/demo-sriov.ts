@@ -1,10 +1,10 @@
 import { cp, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { systemClock, waitFor } from "../../async/index.ts";
-import { Informer } from "../../controller/index.ts";
 import { CURRENT_ANNOTATION, DRAIN_COMPLETE, NODE_STATES } from "../../controllers/sriov/api/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { fieldOf, type KubeObject } from "../../object/index.ts";
+import { Informer } from "../../runtime/index.ts";
 import { bundledExamples } from "../../setup/index.ts";
 import { loadDirectory } from "../sandbox-load.ts";
 import type { DemoOptions } from "../sandbox-options.ts";

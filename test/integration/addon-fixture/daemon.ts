@@ -16,7 +16,7 @@ import {
   writePin,
   writeResume,
 } from "../../../src/controllers/addon/index.ts";
-import type { PrunePolicy } from "../../../src/converge/index.ts";
+import type { PrunePolicy } from "../../../src/engine/index.ts";
 import type { JournalEntry, JournalState } from "../../../src/history/index.ts";
 import { createEventRecorder, type EventRecorder, type KubeClient } from "../../../src/kube/index.ts";
 import { alwaysLeader, type LeaderElector } from "../../../src/leader-election/index.ts";

@@ -1,4 +1,4 @@
-import type { PrunePolicy } from "../../../src/converge/index.ts";
+import type { PrunePolicy } from "../../../src/engine/index.ts";
 import type { GroupVersionKind } from "../../../src/object/index.ts";
 
 const gvk = (apiVersion: string, kind: string): GroupVersionKind => {

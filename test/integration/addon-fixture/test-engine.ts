@@ -9,7 +9,7 @@ import {
   type Fight,
   type PrunePolicy,
   type RemovalSource,
-} from "../../../src/converge/index.ts";
+} from "../../../src/engine/index.ts";
 import type { KubeClient } from "../../../src/kube/index.ts";
 import { loadText, type ManifestSnapshot } from "../../../src/manifest/index.ts";
 import type { KubeObject } from "../../../src/object/index.ts";

@@ -201,7 +201,7 @@ async function judge(
 }
 
 /**
- * The second step of a repair, as in `converge/actions/apply.ts`: replace the parents, apply, drop the Update entry.
+ * The second step of a repair, as in `engine/actions/apply.ts`: replace the parents, apply, drop the Update entry.
  */
 async function replaceParents(
   api: Api,

@@ -1,8 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { onTestFinished } from "vitest";
 import { type Clock, systemClock } from "../../../src/async/index.ts";
-import { FOLLOWING, ToldElector } from "../../../src/controller/frame-bed.case.ts";
-import { Informer, Manager } from "../../../src/controller/index.ts";
 import {
   CONFIG_MAPS,
   CONFIGS,
@@ -31,6 +29,8 @@ import { fencedClient, type KubeClient, type RecordedEvent } from "../../../src/
 import type { LeaderElector } from "../../../src/leader-election/index.ts";
 import { silentLogger } from "../../../src/log/index.ts";
 import { isJsonObject } from "../../../src/object/index.ts";
+import { FOLLOWING, ToldElector } from "../../../src/runtime/frame-bed.case.ts";
+import { Informer, Manager } from "../../../src/runtime/index.ts";
 
 export const RESOURCE_PREFIX = "example.test";
 

@@ -2,7 +2,6 @@
 // request, watch event and step of a daemon.
 import { setImmediate } from "node:timers/promises";
 import { ApiError } from "../../../src/apiserver/rest/index.ts";
-import { ToldElector } from "../../../src/controller/frame-bed.case.ts";
 import {
   CONFIGS,
   CURRENT_ANNOTATION,
@@ -15,6 +14,7 @@ import {
 } from "../../../src/controllers/sriov/api/index.ts";
 import { KeelsonError } from "../../../src/errors/index.ts";
 import { fencedClient } from "../../../src/kube/index.ts";
+import { ToldElector } from "../../../src/runtime/frame-bed.case.ts";
 import { generator } from "../../seed.ts";
 import { startControllers } from "../sriov-nodes/replica.ts";
 import { type Loose, NAMESPACE, type Step, SteppedCluster } from "./stepped-cluster.ts";

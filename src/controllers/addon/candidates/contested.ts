@@ -1,4 +1,4 @@
-import type { Fight } from "../../../converge/index.ts";
+import type { Fight } from "../../../engine/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
 import { fieldOf, isJsonObject, parseJson } from "../../../object/index.ts";
 

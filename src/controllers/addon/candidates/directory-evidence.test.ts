@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../../../async/index.ts";
-import type { DesiredSet } from "../../../converge/index.ts";
+import type { DesiredSet } from "../../../engine/index.ts";
 import { buildProblem } from "../../../manifest/index.ts";
 import { snapshotOf } from "../samples.case.ts";
 import { DirectoryEvidence } from "./directory-evidence.ts";

@@ -5,7 +5,7 @@ import {
   type LastingDoubt,
   packageRef,
   type RemovalSource,
-} from "../../../converge/index.ts";
+} from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";

@@ -1,4 +1,4 @@
-import type { Declared, DesiredInput, MentionedObject, Mode, RefusedObject } from "../../../converge/index.ts";
+import type { Declared, DesiredInput, MentionedObject, Mode, RefusedObject } from "../../../engine/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
 import { CLUSTER_SERVICE_LABEL, editDistance, MODE_LABEL } from "../../../object/index.ts";
 import { DESCRIPTOR_API_VERSION, DESCRIPTOR_FILE } from "../../../source/index.ts";

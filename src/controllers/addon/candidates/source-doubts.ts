@@ -1,5 +1,5 @@
-import type { DesiredSet, LastingDoubt } from "../../../converge/index.ts";
-import { describeUnreadable, WAS_EMPTY } from "../../../converge/index.ts";
+import type { DesiredSet, LastingDoubt } from "../../../engine/index.ts";
+import { describeUnreadable, WAS_EMPTY } from "../../../engine/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
 import { SAME_SOURCE } from "../state/saved-state.ts";
 import { type SourceFacts, type Unresolved, unservedIn } from "./source-facts.ts";

@@ -1,4 +1,4 @@
-import type { DesiredSet } from "../../../converge/index.ts";
+import type { DesiredSet } from "../../../engine/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
 import { DESCRIPTOR_FILE, isInFolder } from "../../../source/index.ts";
 import type { DesiredAddons } from "./labels.ts";

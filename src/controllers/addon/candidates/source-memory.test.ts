@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type DesiredSet, resolveDesired } from "../../../converge/index.ts";
+import { type DesiredSet, resolveDesired } from "../../../engine/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
 import { snapshotOf } from "../samples.case.ts";

@@ -1,4 +1,4 @@
-import { type DesiredSet, Inventory, type LastingDoubt, type Origin, packageRef } from "../../../converge/index.ts";
+import { type DesiredSet, Inventory, type LastingDoubt, type Origin, packageRef } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { type ObjectRef, refKey } from "../../../object/index.ts";
 import type { SourceState } from "../state/saved-state.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "../../../async/index.ts";
-import type { Engine } from "../../../converge/index.ts";
+import type { Engine } from "../../../engine/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { type Authored, type Control, confirmedDigest } from "../state/control.ts";
 import { confirmedBy, digestsIn, reasonsShownBy } from "../status/held.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../../../async/index.ts";
-import type { PausedUntil } from "../../../converge/index.ts";
+import type { PausedUntil } from "../../../engine/index.ts";
 import { silentLogger } from "../../../log/index.ts";
 import { desiredSet } from "../samples.case.ts";
 import type { Pause, PauseTarget } from "../state/control.ts";

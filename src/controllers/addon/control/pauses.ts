@@ -1,5 +1,5 @@
 import type { Clock } from "../../../async/index.ts";
-import type { DesiredSet, Engine, PausedUntil } from "../../../converge/index.ts";
+import type { DesiredSet, Engine, PausedUntil } from "../../../engine/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import { describeRef, refKey } from "../../../object/index.ts";
 import type { Pause, PauseTarget } from "../state/control.ts";

@@ -1,5 +1,5 @@
 // The cases in which writes are suspended without a valid pause.
-import { type PausedUntil, UNTIL_RESUMED } from "../../../converge/index.ts";
+import { type PausedUntil, UNTIL_RESUMED } from "../../../engine/index.ts";
 import type { RevisionStore } from "../../../history/index.ts";
 import { refKey } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";

@@ -1,8 +1,8 @@
 // The health of whole add-ons, from the engine's rows. Nothing here costs a request.
 
 import type { Clock } from "../../../async/index.ts";
-import type { DesiredObject, DesiredSet, ObjectRow } from "../../../converge/index.ts";
-import { type Engine, readinessIn } from "../../../converge/index.ts";
+import type { DesiredObject, DesiredSet, ObjectRow } from "../../../engine/index.ts";
+import { type Engine, readinessIn } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
 import { describeRef } from "../../../object/index.ts";

@@ -1,8 +1,8 @@
 import { formatDuration } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
-import { type DesiredSet, type RemovalWait, secretsMaskOf } from "../../../converge/index.ts";
+import { type DesiredSet, type RemovalWait, secretsMaskOf } from "../../../engine/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import { equalJson } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { hasInvalidFiles } from "../candidates/pipeline.ts";
 import { addonsOfSnapshot } from "../candidates/rules.ts";
 import { writeAutomaticPin } from "../state/control-writes.ts";

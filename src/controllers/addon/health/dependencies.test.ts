@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { ObjectRow } from "../../../converge/index.ts";
+import type { ObjectRow } from "../../../engine/index.ts";
 import { silentLogger } from "../../../log/index.ts";
 import type { ValidPackage } from "../../../source/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";

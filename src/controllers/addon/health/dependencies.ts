@@ -1,4 +1,4 @@
-import type { DesiredSet, ObjectRow } from "../../../converge/index.ts";
+import type { DesiredSet, ObjectRow } from "../../../engine/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import type { Digest, ObjectRef } from "../../../object/index.ts";
 import { AFTER_ANNOTATION, equalJson } from "../../../object/index.ts";

@@ -1,4 +1,4 @@
-import type { DesiredSet, Inventory, LiveRecord, RemovalOrder } from "../../../converge/index.ts";
+import type { DesiredSet, Inventory, LiveRecord, RemovalOrder } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { hasInvalidFiles } from "../candidates/pipeline.ts";

@@ -1,12 +1,12 @@
 import { type Clock, linkedController, withTimeout } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
-import { type Engine, secretsMaskOf } from "../../../converge/index.ts";
+import { type Engine, secretsMaskOf } from "../../../engine/index.ts";
 import { isKeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Failure, FailureStore, PodFailure } from "../../../history/index.ts";
 import { type KubeClient, Reflector, type Selection } from "../../../kube/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import { type KubeObject, maskedValuesOf, maskText } from "../../../object/index.ts";
 import { type PodTrouble, podTrouble } from "../../../readiness/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import type { Decided } from "../versions/desired.ts";
 import type { AddonRecords } from "../versions/records.ts";
 import { type DesiredRow, rowsByAddon } from "./addon-rows.ts";

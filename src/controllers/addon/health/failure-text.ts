@@ -1,4 +1,4 @@
-import { isRecreatable } from "../../../converge/index.ts";
+import { isRecreatable } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import { describeRef, type ObjectRef, RECREATE_ANNOTATION } from "../../../object/index.ts";
 

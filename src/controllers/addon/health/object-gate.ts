@@ -1,6 +1,6 @@
 import { Limiter, withTimeout } from "../../../async/index.ts";
-import type { Declared, DesiredObject, DesiredSet } from "../../../converge/index.ts";
-import { resolveDesired } from "../../../converge/index.ts";
+import type { Declared, DesiredObject, DesiredSet } from "../../../engine/index.ts";
+import { resolveDesired } from "../../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { Revision, RevisionStore } from "../../../history/index.ts";
 import type { KubeReader } from "../../../kube/index.ts";

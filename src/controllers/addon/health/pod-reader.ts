@@ -1,5 +1,5 @@
 import { type Clock, Limiter, throwIfAborted, withTimeout } from "../../../async/index.ts";
-import { type Engine, readinessIn } from "../../../converge/index.ts";
+import { type Engine, readinessIn } from "../../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import { fieldOf, type KubeObject, READY_WHEN_ANNOTATION } from "../../../object/index.ts";

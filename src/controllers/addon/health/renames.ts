@@ -1,5 +1,5 @@
 // An add-on of plain files is named by its path. Its healthy version follows a rename, also one that comes with an upgrade.
-import type { DesiredSet, Engine } from "../../../converge/index.ts";
+import type { DesiredSet, Engine } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { addonOfEntry, type Members, type RevisionStore } from "../../../history/index.ts";
 import type { Digest } from "../../../object/index.ts";

@@ -1,10 +1,10 @@
 // The API requests of automatic rollback. None is sent unless an upgrade is unhealthy.
 
 import { throwIfAborted, withTimeout } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import { isKeelsonError, messageOf } from "../../../errors/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
 import { conditionOf } from "../../../readiness/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { readUnreadyCause } from "./unready-cause.ts";
 import { NODES } from "./workload-pods.ts";
 

@@ -1,12 +1,12 @@
 import { throwIfAborted, withTimeout } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
-import type { DesiredSet } from "../../../converge/index.ts";
+import type { DesiredSet } from "../../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { JournalEntry } from "../../../history/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { describeRef, equalJson } from "../../../object/index.ts";
 import type { PodFacts } from "../../../readiness/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import type { StatefulSetState } from "../state/saved-state.ts";
 import { type DesiredRow, isDesired, type SetView } from "./addon-rows.ts";
 import { isRollingOut, type PodReader } from "./pod-reader.ts";

@@ -1,4 +1,4 @@
-import type { DesiredSet } from "../../../converge/index.ts";
+import type { DesiredSet } from "../../../engine/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import { hasInvalidFiles } from "../candidates/pipeline.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";

@@ -1,9 +1,9 @@
 import type { Clock } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import type { Capabilities } from "../../../history/index.ts";
 import type { ApiResource } from "../../../kube/index.ts";
 import { contentDigest } from "../../../manifest/index.ts";
 import { equalJson, fieldOf, type GroupVersionKind, groupVersionKindOf, parseJson } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 
 /** The version is polled, because no event reports an API server upgrade that leaves discovery unchanged. */
 const VERSION_EVERY_MS = 10 * 60_000;

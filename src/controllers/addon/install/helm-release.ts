@@ -2,11 +2,11 @@
 
 import { gunzipSync } from "node:zlib";
 import * as v from "valibot";
-import type { Term } from "../../../controller/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
 import { defineResource, type Target } from "../../../kube/index.ts";
 import { compareText, fieldOf, type KubeObject, PART_OF_LABEL } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { isFromCrds, MAX_PACKAGE_BYTES } from "../../../source/index.ts";
 import { SYSTEM_NAMESPACE } from "../state/identity.ts";
 import { absorb, isHelmCommand } from "./take-over-managers.ts";

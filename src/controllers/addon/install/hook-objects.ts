@@ -1,5 +1,4 @@
 import type { Clock } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { HookRef, HookRun, JournalEntry } from "../../../history/index.ts";
 import { defineResource } from "../../../kube/index.ts";
@@ -13,6 +12,7 @@ import {
   MODE_LABEL,
   stringifyJson,
 } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import type { ExitWatch } from "../health/failure-keeper.ts";
 import { type HookOutcome, hasSucceeded, type Place, untilOutcome } from "./hook-progress.ts";
 

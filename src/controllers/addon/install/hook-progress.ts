@@ -1,9 +1,9 @@
 import { type Clock, linkedController, Signal } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import { isAborted, type KeelsonError } from "../../../errors/index.ts";
 import type { HookRun } from "../../../history/index.ts";
 import { type ApiResource, defineResource, Reflector, type ReflectorEvent, type Target } from "../../../kube/index.ts";
 import { fieldOf, type KubeObject, maskedValuesOf, maskText } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 
 const PODS = defineResource("v1", "Pod", "pods");
 /** How often a wait checks whether its hook is still wanted. That costs no request. */

@@ -1,12 +1,12 @@
 // One step of a package's hooks. An outcome is stored before its object is deleted.
 
 import type { Clock } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { HookRef, HookRun, PackageRecord, Render } from "../../../history/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { groupVersionKindOf, holdsData } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import type { FailureKeeper } from "../health/failure-keeper.ts";
 import { deleteHooks, type HookWriter, leaveHooks, releaseHooks, runHook, type WatchExits } from "./hook-objects.ts";
 import { withInterrupted } from "./kept-versions.ts";

@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { Backoff, type BackoffOptions, linkedController } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { PackageRecord, Render, RenderStore } from "../../../history/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
 import { isContradicted, stillRuns } from "./applied-versions.ts";
 import { takeRelease } from "./helm-release.ts";

@@ -7,7 +7,7 @@ import {
   isHeld,
   type ObjectRow,
   type ObjectStatus,
-} from "../../../converge/index.ts";
+} from "../../../engine/index.ts";
 import type { HookRun } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { holdsData, refKey } from "../../../object/index.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import type { Pipeline } from "../candidates/pipeline.ts";
 import type { PackageState } from "./package-view.ts";
 import type { Packages } from "./packages.ts";

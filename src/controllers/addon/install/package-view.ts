@@ -1,4 +1,4 @@
-import { type RemovalHold, UNTIL_RESUMED } from "../../../converge/index.ts";
+import { type RemovalHold, UNTIL_RESUMED } from "../../../engine/index.ts";
 import { type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf, type Problem } from "../../../manifest/index.ts";
 import { groupVersionKindOf, type ObjectRef } from "../../../object/index.ts";

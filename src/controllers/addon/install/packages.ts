@@ -1,13 +1,13 @@
 import { setMaxListeners } from "node:events";
 import { type Clock, Limiter } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
-import type { RemovalHold } from "../../../converge/index.ts";
+import type { RemovalHold } from "../../../engine/index.ts";
 import { isAborted, messageOf } from "../../../errors/index.ts";
 import type { PackageRecord, RenderDetails, RenderStore } from "../../../history/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
 import { equalJson } from "../../../object/index.ts";
 import type { RenderSettings } from "../../../render/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import type { ValidPackage } from "../../../source/index.ts";
 import { type FoundPackage, findPackages, isInFolder, referencesOf, renderManifests } from "../../../source/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";

@@ -1,6 +1,5 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
-import type { Term } from "../../../controller/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
@@ -13,6 +12,7 @@ import {
   withAdditions,
   withGenerated,
 } from "../../../render/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { inputPartsOf, type ValidPackage } from "../../../source/index.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
 import { hasInput } from "./next-step.ts";

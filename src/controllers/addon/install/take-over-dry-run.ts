@@ -1,7 +1,6 @@
 // What Keelson's first apply would do to the objects of a take-over. Writes nothing.
 
-import type { Term } from "../../../controller/index.ts";
-import { previewWrite, resolveDesired } from "../../../converge/index.ts";
+import { previewWrite, resolveDesired } from "../../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError } from "../../../errors/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import {
@@ -14,6 +13,7 @@ import {
   MODE_LABEL,
   unionFields,
 } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { APPLYSET_PART_OF_LABEL, addonIdentity, namesOf } from "../state/identity.ts";
 import { identityOf } from "./package-view.ts";
 import {

@@ -1,7 +1,6 @@
 // The live objects of a take-over, and the field managers that Keelson replaces on them.
 
 import { Limiter } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { ApiResource, Target } from "../../../kube/index.ts";
 import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
@@ -14,6 +13,7 @@ import {
   stringifyJson,
   takeOver,
 } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { addonIdentity, namesOf } from "../state/identity.ts";
 
 /** One name for all entries that are merged into Keelson's. It is never stored. */

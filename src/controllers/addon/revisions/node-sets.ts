@@ -1,4 +1,4 @@
-import type { DesiredInput, DesiredSet } from "../../../converge/index.ts";
+import type { DesiredInput, DesiredSet } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { compareSets, type RevisionStore, type RevisionSummary, setDigest } from "../../../history/index.ts";
 import { defineResource, type KubeClient } from "../../../kube/index.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../../../async/index.ts";
-import type { EngineStatus } from "../../../converge/index.ts";
+import type { EngineStatus } from "../../../engine/index.ts";
 import { type Revision, type RevisionDraft, type RevisionSummary, setDigest } from "../../../history/index.ts";
 import { ChangeLog, silentLogger } from "../../../log/index.ts";
 import { desired, desiredSet, directoryOf, engineStatus, kept } from "../samples.case.ts";

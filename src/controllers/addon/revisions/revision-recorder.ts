@@ -1,6 +1,5 @@
 import { type Clock, Limiter, withTimeout } from "../../../async/index.ts";
-import { Burst, type ReconcileOutcome, type Term } from "../../../controller/index.ts";
-import type { DesiredInput, DesiredSet, Engine } from "../../../converge/index.ts";
+import type { DesiredInput, DesiredSet, Engine } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import type {
   Journal,
@@ -15,6 +14,7 @@ import { describeChange, FIRST_REVISION, layoutDigest, listed, setDigest, source
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { type Digest, equalJson } from "../../../object/index.ts";
+import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
 import { isUnderWay } from "../versions/decide.ts";

@@ -1,4 +1,4 @@
-import type { DesiredSet } from "../../../converge/index.ts";
+import type { DesiredSet } from "../../../engine/index.ts";
 import type { RevisionObject, RevisionSource } from "../../../history/index.ts";
 import { setDigest } from "../../../history/index.ts";
 import { digestOf } from "../../../object/index.ts";

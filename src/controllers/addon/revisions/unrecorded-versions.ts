@@ -1,11 +1,11 @@
 import { Limiter, withTimeout } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
-import type { DesiredSet } from "../../../converge/index.ts";
+import type { DesiredSet } from "../../../engine/index.ts";
 import { isKeelsonError, messageOf } from "../../../errors/index.ts";
 import { addonOfEntry, type RevisionStore, type SetMember, setDigest } from "../../../history/index.ts";
 import type { ChangeLog } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { equalJson } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import type { SetNames } from "../state/identity.ts";
 import { type Unrecorded, unrecordedSince, writeUnrecorded } from "../state/unrecorded.ts";
 import { objectsOf } from "./set-digests.ts";

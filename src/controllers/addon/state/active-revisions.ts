@@ -1,6 +1,6 @@
 // A rollback changes an add-on's active version. The status ConfigMap records that, so that it outlasts the pin and a restart.
 import * as v from "valibot";
-import type { Term } from "../../../controller/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import type { SetNames } from "./identity.ts";
 import { type OwnConfigMap, writeOwn } from "./own-config-map.ts";
 import { STATUS_KEY } from "./saved-state.ts";

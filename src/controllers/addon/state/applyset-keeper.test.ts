@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { ManualClock } from "../../../async/index.ts";
-import type { DesiredSet, Engine, ObjectRow } from "../../../converge/index.ts";
+import type { DesiredSet, Engine, ObjectRow } from "../../../engine/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import { ChangeLog, silentLogger } from "../../../log/index.ts";
 import type { KubeObject } from "../../../object/index.ts";

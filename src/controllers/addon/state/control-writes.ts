@@ -1,8 +1,9 @@
 // Writes to the control ConfigMap. Entries are found by their target, not their key, so hand-written and invalid
 // entries can be removed too.
-import type { Term } from "../../../controller/index.ts";
+
 import type { KubeClient } from "../../../kube/index.ts";
 import type { Digest } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import {
   addonKey,
   CONTROL_KEYS,

@@ -1,6 +1,6 @@
 // The control ConfigMap remembers a cluster's environment, so every daemon sees a change at once.
 
-import type { Term } from "../../../controller/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { CONTROL_KEYS } from "./control.ts";
 import type { SetNames } from "./identity.ts";
 import { writeOwn } from "./own-config-map.ts";

@@ -1,4 +1,4 @@
-import type { SetIdentity } from "../../../converge/index.ts";
+import type { SetIdentity } from "../../../engine/index.ts";
 import {
   CLUSTER_SERVICE_LABEL,
   isJsonObject,

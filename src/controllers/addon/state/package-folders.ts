@@ -2,7 +2,7 @@
 // folder remains a package even if both its descriptor and its render are lost.
 
 import * as v from "valibot";
-import type { Term } from "../../../controller/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import type { SetNames } from "./identity.ts";
 import type { OwnConfigMap } from "./own-config-map.ts";
 import { writeOwn } from "./own-config-map.ts";

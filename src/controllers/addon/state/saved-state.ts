@@ -1,6 +1,6 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import * as v from "valibot";
-import type { EngineState } from "../../../converge/index.ts";
+import type { EngineState } from "../../../engine/index.ts";
 import type { Digest } from "../../../object/index.ts";
 
 /** Keys of the status ConfigMap. */

@@ -1,9 +1,9 @@
 import { beforeEach, expect, it } from "vitest";
 import { ManualClock } from "../../../async/index.ts";
-import { embeddedClient } from "../../../controller/frame-bed.case.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import { ChangeLog, createLogger } from "../../../log/index.ts";
+import { embeddedClient } from "../../../runtime/frame-bed.case.ts";
 import { namesOf } from "./identity.ts";
 import { readOwn } from "./own-config-map.ts";
 import { SetClaim } from "./set-claim.ts";

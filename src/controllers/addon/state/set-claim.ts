@@ -1,5 +1,5 @@
 import { Backoff, type Clock } from "../../../async/index.ts";
-import type { Engine } from "../../../converge/index.ts";
+import type { Engine } from "../../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { KubeClient, ReflectorEvent } from "../../../kube/index.ts";
 import type { ChangeLog } from "../../../log/index.ts";

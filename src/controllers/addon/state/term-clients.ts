@@ -1,7 +1,7 @@
-import type { ManagedTerm } from "../../../controller/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import type { KubeClient, KubeReader } from "../../../kube/index.ts";
 import { fencedClient } from "../../../kube/index.ts";
+import type { ManagedTerm } from "../../../runtime/index.ts";
 
 /** The only holder of the controller's unfenced client. */
 export class TermClients {

@@ -1,6 +1,6 @@
 // A revision is stored after it is applied. Until then the status ConfigMap names the add-ons that differ from the newest one.
 import * as v from "valibot";
-import type { Term } from "../../../controller/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import type { SetNames } from "./identity.ts";
 import { type OwnConfigMap, writeOwn } from "./own-config-map.ts";
 

@@ -1,6 +1,6 @@
-import type { HealthComponent } from "../../../controller/index.ts";
-import type { EngineStatus } from "../../../converge/index.ts";
+import type { EngineStatus } from "../../../engine/index.ts";
 import type { SnapshotState } from "../../../manifest/index.ts";
+import type { HealthComponent } from "../../../runtime/index.ts";
 
 /** The input of the health checks. */
 export interface HealthInput {

@@ -1,5 +1,5 @@
 // What a digest confirms: the objects that a report lists, and the reasons that it shows for them. Pure.
-import type { Kept } from "../../../converge/index.ts";
+import type { Kept } from "../../../engine/index.ts";
 import { digestOf, type GroupKind, groupKindKey, refKey } from "../../../object/index.ts";
 import type { ShownList } from "../state/control.ts";
 import { type HeldItem, isData } from "./held-explanation.ts";

@@ -1,5 +1,5 @@
 // Turns the findings of the prune rules into outcome, cause and remedy. Plans, the status, Events and the dashboard all use it. Pure.
-import { type Finding, reasonIdOf } from "../../../converge/index.ts";
+import { type Finding, reasonIdOf } from "../../../engine/index.ts";
 import { describeRef, groupKindKey, holdsData, refKey } from "../../../object/index.ts";
 import type { HeldFinding, HeldGroup, HeldObject, HeldReport } from "./status-reports.ts";
 

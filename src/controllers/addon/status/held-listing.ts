@@ -1,4 +1,4 @@
-import { type Finding, isData, isHeld, type Kept, type Waiting } from "../../../converge/index.ts";
+import { type Finding, isData, isHeld, type Kept, type Waiting } from "../../../engine/index.ts";
 import { holdsData } from "../../../object/index.ts";
 import { heldFinding } from "./held-explanation.ts";
 import type { HeldFinding, HeldGroup, HeldObject } from "./status-reports.ts";

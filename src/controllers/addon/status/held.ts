@@ -1,5 +1,5 @@
-import type { EngineStatus } from "../../../converge/index.ts";
-import { HeldChange, isData, type Kept } from "../../../converge/index.ts";
+import type { EngineStatus } from "../../../engine/index.ts";
+import { HeldChange, isData, type Kept } from "../../../engine/index.ts";
 import { type Digest, digestOf, parseRefKey } from "../../../object/index.ts";
 import type { Control } from "../state/control.ts";
 import { shownFor, withFullDigest } from "./held-confirmation.ts";

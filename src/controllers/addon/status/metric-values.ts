@@ -1,4 +1,4 @@
-import type { DesiredSet, EngineMetrics } from "../../../converge/index.ts";
+import type { DesiredSet, EngineMetrics } from "../../../engine/index.ts";
 import type { JournalState } from "../../../history/index.ts";
 import type { LeaderState } from "../../../leader-election/index.ts";
 import type { ControllerMetrics, HistoryMetrics } from "../../../metrics/index.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { PrunePolicy } from "../../../converge/index.ts";
+import type { PrunePolicy } from "../../../engine/index.ts";
 import { prunePolicyFrom, pruneSettingsReport } from "./prune-settings.ts";
 
 const OWN: PrunePolicy = { kinds: [], allKinds: false, isOff: false, legacy: "hold", limit: undefined, settleMs: 7 };

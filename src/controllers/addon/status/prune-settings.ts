@@ -1,6 +1,6 @@
 // A daemon publishes its prune settings, so that a plan on another machine can predict it. Pure.
 import * as v from "valibot";
-import type { PrunePolicy } from "../../../converge/index.ts";
+import type { PrunePolicy } from "../../../engine/index.ts";
 
 /** The prune settings of a daemon. */
 export interface PruneSettingsReport {

@@ -8,7 +8,7 @@ import {
   refOfStep,
   type SetRemark,
   type Step,
-} from "../../../converge/index.ts";
+} from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { ApiResource, EventRecorder, RecordedEvent } from "../../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";

@@ -1,4 +1,4 @@
-import type { Change } from "../../../converge/index.ts";
+import type { Change } from "../../../engine/index.ts";
 import { compareText, isJsonObject, refKey } from "../../../object/index.ts";
 import type { RevertedDrift } from "./status-reports.ts";
 

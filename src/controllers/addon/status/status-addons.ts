@@ -1,5 +1,5 @@
-import type { EngineStatus } from "../../../converge/index.ts";
-import { isHeld } from "../../../converge/index.ts";
+import type { EngineStatus } from "../../../engine/index.ts";
+import { isHeld } from "../../../engine/index.ts";
 import { addonOf, versionOfObjects } from "../../../manifest/index.ts";
 import { compareText, equalJson } from "../../../object/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";

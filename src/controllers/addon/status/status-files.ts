@@ -1,4 +1,4 @@
-import { type Engine, readinessIn } from "../../../converge/index.ts";
+import { type Engine, readinessIn } from "../../../engine/index.ts";
 
 import type { ChangeMemory } from "./change-memory.ts";
 import type { FileState, FileStatus, ProblemReport, UnreadyReport } from "./status-reports.ts";

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { ManualClock } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
-import type { EngineState } from "../../../converge/index.ts";
+import type { EngineState } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { type ConfigMapServer, startConfigMapServer } from "../config-map-server.case.ts";
 import { engineStatus, snapshotOf } from "../samples.case.ts";
 import { namesOf } from "../state/identity.ts";

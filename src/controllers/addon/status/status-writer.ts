@@ -1,7 +1,7 @@
 import type { Clock } from "../../../async/index.ts";
-import { Burst, type ReconcileOutcome, type Term } from "../../../controller/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import { digestOfJson } from "../../../object/index.ts";
+import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.ts";
 import type { SetNames } from "../state/identity.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "../state/own-config-map.ts";
 import { withinInterval } from "../state/retry.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { DesiredObject, EngineStatus, Fight, LiveRecord, Step } from "../../../converge/index.ts";
+import type { DesiredObject, EngineStatus, Fight, LiveRecord, Step } from "../../../engine/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import { desiredAddons } from "../candidates/labels.ts";
 import { configMap, desired, engineStatus, kept, knownObjects, live, snapshotOf } from "../samples.case.ts";

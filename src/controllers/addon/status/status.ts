@@ -6,7 +6,7 @@ import {
   failureOrigin,
   isHeld,
   refOfStep,
-} from "../../../converge/index.ts";
+} from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { addonOf } from "../../../manifest/index.ts";

@@ -1,4 +1,4 @@
-import type { Change, Engine } from "../../../converge/index.ts";
+import type { Change, Engine } from "../../../engine/index.ts";
 import type { LeaderState } from "../../../leader-election/index.ts";
 import type { SetNames } from "../state/identity.ts";
 import type { AddonDetails } from "./addon-details.ts";

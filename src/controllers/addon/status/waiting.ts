@@ -1,4 +1,4 @@
-import type { Declared } from "../../../converge/index.ts";
+import type { Declared } from "../../../engine/index.ts";
 import { compareSets, type SetMember } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { groupVersionKindOf, refKey } from "../../../object/index.ts";

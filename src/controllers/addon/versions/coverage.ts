@@ -1,5 +1,5 @@
 // Which objects a rollback covers. Files and objects can move while an add-on is pinned, so a pin follows objects, not paths. Pure.
-import type { Declared } from "../../../converge/index.ts";
+import type { Declared } from "../../../engine/index.ts";
 import type { Revision } from "../../../history/index.ts";
 import { addonOf, namespaceOf } from "../../../manifest/index.ts";
 import { groupVersionKindOf, refKey } from "../../../object/index.ts";

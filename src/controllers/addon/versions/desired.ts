@@ -6,7 +6,7 @@ import type {
   RemovalPolicies,
   RemovalPolicy,
   RemovalWait,
-} from "../../../converge/index.ts";
+} from "../../../engine/index.ts";
 import { digestOf } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";

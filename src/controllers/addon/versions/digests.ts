@@ -1,5 +1,5 @@
 // What counts as an upgrade of an add-on, and as a new attempt after its rollback. These digests are stored. Pure.
-import type { Declared } from "../../../converge/index.ts";
+import type { Declared } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { type Digest, digestOf } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";

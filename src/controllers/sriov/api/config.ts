@@ -1,5 +1,5 @@
-import { ownerReference } from "../../../controller/index.ts";
 import { fieldOf, isJsonObject, type JsonObject, type KubeObject, type OwnerReference } from "../../../object/index.ts";
+import { ownerReference } from "../../../runtime/index.ts";
 import { CONFIGS } from "./resources.ts";
 
 /** `spec` of a SriovOperatorConfig, with defaults for absent fields. */

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { type Bed, frameBed } from "../../../controller/frame-bed.case.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { type ApiResource, defineResource, type EventRecorder, type RecordedEvent } from "../../../kube/index.ts";
 import { apiVersionOf, type KubeObject } from "../../../object/index.ts";
+import { type Bed, frameBed } from "../../../runtime/frame-bed.case.ts";
 
 /** The operator's namespace. It exists when the server starts. */
 export const NAMESPACE = "default";

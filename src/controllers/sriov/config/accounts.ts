@@ -1,7 +1,7 @@
-import { Informer } from "../../../controller/index.ts";
 import { defineResource } from "../../../kube/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { fieldOf, type KubeObject, parseJson } from "../../../object/index.ts";
+import { Informer } from "../../../runtime/index.ts";
 
 const SERVICE_ACCOUNTS = defineResource("v1", "ServiceAccount", "serviceaccounts");
 

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { Declared, DesiredInput } from "../../../converge/index.ts";
+import type { Declared, DesiredInput } from "../../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { ManifestObject, Problem } from "../../../manifest/index.ts";
 import { groupVersionKindOf, refKey } from "../../../object/index.ts";

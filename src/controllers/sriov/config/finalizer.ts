@@ -1,6 +1,6 @@
-import { addFinalizer, type FinalizerOptions, removeFinalizer } from "../../../controller/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
+import { addFinalizer, type FinalizerOptions, removeFinalizer } from "../../../runtime/index.ts";
 import { CONFIGS, type OperatorConfig, parseConfig } from "../api/index.ts";
 import { FINALIZER, MANAGER } from "./identity.ts";
 

@@ -1,4 +1,4 @@
-import type { Declared } from "../../../converge/index.ts";
+import type { Declared } from "../../../engine/index.ts";
 import { isAborted, messageOf } from "../../../errors/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { APPLIED_ANNOTATION, refOf, stringifyJson } from "../../../object/index.ts";

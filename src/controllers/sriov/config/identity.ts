@@ -1,4 +1,4 @@
-import type { SetIdentity } from "../../../converge/index.ts";
+import type { SetIdentity } from "../../../engine/index.ts";
 import type { ApiResource } from "../../../kube/index.ts";
 import type { GroupKind, GroupVersionKind } from "../../../object/index.ts";
 import { CONFIGS } from "../api/index.ts";

@@ -1,4 +1,4 @@
-import type { Declared } from "../../../converge/index.ts";
+import type { Declared } from "../../../engine/index.ts";
 import { isAborted, isKeelsonError, messageOf } from "../../../errors/index.ts";
 import type { ApiResource, KubeClient, Target } from "../../../kube/index.ts";
 import {

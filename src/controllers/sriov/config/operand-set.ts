@@ -1,15 +1,15 @@
 import type { Clock, Watchdog } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import {
   type DesiredInput,
   Engine,
   type EngineListener,
   meteredListener,
   type PrunePolicy,
-} from "../../../converge/index.ts";
+} from "../../../engine/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import type { EngineMeter } from "../../../metrics/index.ts";
 import { groupKindKey } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import type { RenderContext } from "./components.ts";
 import { desiredOperands, keyOf, NO_OPERANDS, type RenderedComponent, type Templates } from "./desired.ts";
 import { type Hold, OperandGate } from "./gate.ts";

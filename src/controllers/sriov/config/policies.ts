@@ -1,5 +1,5 @@
-import { Informer } from "../../../controller/index.ts";
 import { fieldOf } from "../../../object/index.ts";
+import { Informer } from "../../../runtime/index.ts";
 import { POLICIES, sortPolicies } from "../api/index.ts";
 
 /** The fields of a SriovNetworkNodePolicy that decide its order. */

@@ -1,4 +1,9 @@
 import type { Clock, Watchdog } from "../../../async/index.ts";
+import { KeelsonError } from "../../../errors/index.ts";
+import type { EventRecorder, KubeClient } from "../../../kube/index.ts";
+import { ChangeLog, type Logger } from "../../../log/index.ts";
+import type { ControllerMetrics, EngineMeter } from "../../../metrics/index.ts";
+import { apiVersionOf, parseRefKey } from "../../../object/index.ts";
 import {
   Controller,
   type HealthComponent,
@@ -9,12 +14,7 @@ import {
   reconcileForTerm,
   type Term,
   watch,
-} from "../../../controller/index.ts";
-import { KeelsonError } from "../../../errors/index.ts";
-import type { EventRecorder, KubeClient } from "../../../kube/index.ts";
-import { ChangeLog, type Logger } from "../../../log/index.ts";
-import type { ControllerMetrics, EngineMeter } from "../../../metrics/index.ts";
-import { apiVersionOf, parseRefKey } from "../../../object/index.ts";
+} from "../../../runtime/index.ts";
 import {
   CONFIG_NAME,
   CONFIGS,

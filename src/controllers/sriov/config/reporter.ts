@@ -1,4 +1,4 @@
-import { type Change, describeFight, type EngineListener, type Fight } from "../../../converge/index.ts";
+import { type Change, describeFight, type EngineListener, type Fight } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { ApiResource, EventRecorder } from "../../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { ObjectStatus } from "../../../converge/index.ts";
+import type { ObjectStatus } from "../../../engine/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import type { RenderedComponent } from "./desired.ts";
 import { type ConfigStatusInput, configStatus } from "./status.ts";

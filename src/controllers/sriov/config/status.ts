@@ -1,4 +1,4 @@
-import { describeFight, type EngineStatus, type ObjectStatus } from "../../../converge/index.ts";
+import { describeFight, type EngineStatus, type ObjectStatus } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import { describeRef, isJsonObject, type JsonObject, parseRefKey } from "../../../object/index.ts";
 import type { ComponentName } from "./components.ts";

@@ -1,7 +1,7 @@
 import type { Clock } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import { isOlder } from "../../../kube/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { NODE_STATES, slotAnswerOf } from "../api/index.ts";
 
 /** A node state's drain state at one resourceVersion. */

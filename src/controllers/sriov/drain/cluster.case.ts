@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import { type ApiServer, startApiServer } from "../../../apiserver/index.ts";
 import { ManualClock, systemClock } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import {
   type ApiResource,
@@ -12,6 +11,7 @@ import {
 } from "../../../kube/index.ts";
 import { ChangeLog, silentLogger } from "../../../log/index.ts";
 import { apiVersionOf, fieldOf, type KubeObject } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import {
   CURRENT_ANNOTATION,
   DESIRED_ANNOTATION,

@@ -1,6 +1,6 @@
 import type { Clock } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import {
   type ConditionedRef,
   type ConditionText,

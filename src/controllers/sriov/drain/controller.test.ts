@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { systemClock } from "../../../async/index.ts";
-import { eventually, FOLLOWING, LEADING_AGAIN } from "../../../controller/frame-bed.case.ts";
-import { Informer } from "../../../controller/index.ts";
 import type { ApiResource } from "../../../kube/index.ts";
 import { silentLogger } from "../../../log/index.ts";
 import { fieldOf } from "../../../object/index.ts";
+import { eventually, FOLLOWING, LEADING_AGAIN } from "../../../runtime/frame-bed.case.ts";
+import { Informer } from "../../../runtime/index.ts";
 import {
   CONFIGS,
   CURRENT_ANNOTATION,

@@ -1,8 +1,8 @@
 import type { Clock } from "../../../async/index.ts";
-import { Controller, type Informer, type Term, watch } from "../../../controller/index.ts";
 import type { EventRecorder } from "../../../kube/index.ts";
 import { ChangeLog, type Logger } from "../../../log/index.ts";
 import { equalJson, type KubeObject } from "../../../object/index.ts";
+import { Controller, type Informer, type Term, watch } from "../../../runtime/index.ts";
 import {
   CONFIG_NAME,
   IDLE,

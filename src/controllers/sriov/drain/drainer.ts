@@ -1,6 +1,6 @@
 import { type Clock, Limiter } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import {
   CURRENT_ANNOTATION,
   DRAIN_COMPLETE,

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import type { Term } from "../../../controller/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import { fencedClient } from "../../../kube/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { Cluster } from "./cluster.case.ts";
 import { Eviction } from "./eviction.ts";
 

@@ -1,8 +1,8 @@
 // The 1.6 config daemon does nothing for a generation that it has applied, and a recreated node state counts from 1 again. If
 // it reaches that generation while a request stands, the daemon never reads the answer. Any other generation ends this.
 import type { Clock } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import { fieldOf, isJsonObject, type JsonObject, stringifyJson } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { findObject, NODE_STATES, withoutEmptyContainers } from "../api/index.ts";
 import { DRAIN_MANAGER } from "./annotate.ts";
 import type { DrainRecord } from "./view.ts";

@@ -1,6 +1,6 @@
-import type { Term } from "../../../controller/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import { fieldOf, type KubeObject } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import {
   IDLE,
   listObjects,

@@ -1,6 +1,6 @@
-import type { Term } from "../../../controller/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import {
   CURRENT_ANNOTATION,
   DESIRED_ANNOTATION,

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { systemClock } from "../../../async/index.ts";
-import { eventually } from "../../../controller/frame-bed.case.ts";
 import { silentLogger } from "../../../log/index.ts";
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
+import { eventually } from "../../../runtime/frame-bed.case.ts";
 import { OVS_NETWORKS, SRIOV_NETWORKS } from "../api/index.ts";
 import { NAMESPACE, OperatorBed } from "../api/operator-bed.case.ts";
 import { createNetworkController, NAMESPACES } from "./controller.ts";

@@ -1,8 +1,8 @@
 import type { Clock } from "../../../async/index.ts";
-import { Controller, Informer, type Term, watch } from "../../../controller/index.ts";
 import { isKeelsonError, messageOf } from "../../../errors/index.ts";
 import { type ApiResource, defineResource, type EventRecorder, type KubeClient } from "../../../kube/index.ts";
 import type { Logger } from "../../../log/index.ts";
+import { Controller, Informer, type Term, watch } from "../../../runtime/index.ts";
 import { listObjects, SRIOV_NETWORKS } from "../api/index.ts";
 import { DEFINITIONS, type Definition, managerOf, parseDefinition } from "./definition.ts";
 import { NameIndex } from "./name-index.ts";

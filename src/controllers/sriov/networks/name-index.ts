@@ -1,4 +1,4 @@
-import type { Informer } from "../../../controller/index.ts";
+import type { Informer } from "../../../runtime/index.ts";
 
 /** The objects of an informer by name, whatever their namespace. */
 export class NameIndex<R> {

@@ -1,7 +1,7 @@
-import { addFinalizer, removeFinalizer } from "../../../controller/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import { apiVersionOf, isJsonObject, type OwnerReference, stringifyJson } from "../../../object/index.ts";
+import { addFinalizer, removeFinalizer } from "../../../runtime/index.ts";
 import { adopt } from "../api/index.ts";
 import { DEFINITIONS, type Definition, OWNED_FIELDS, OWNER_REF, parseDefinition, RESOURCE_NAME } from "./definition.ts";
 import { FINALIZER, LAST_NAMESPACE, type Network, ownerRefOf } from "./network.ts";

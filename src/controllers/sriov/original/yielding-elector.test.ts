@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { systemClock } from "../../../async/index.ts";
-import { type Bed, eventually, frameBed } from "../../../controller/frame-bed.case.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import type { LeaderState } from "../../../leader-election/index.ts";
 import { silentLogger } from "../../../log/index.ts";
 import { apiVersionOf, type KubeObject } from "../../../object/index.ts";
+import { type Bed, eventually, frameBed } from "../../../runtime/frame-bed.case.ts";
 import { PODS } from "../api/index.ts";
 import { hasOwnTemplates, originalPods, projectPod } from "./pods.ts";
 import { YieldingElector } from "./yielding-elector.ts";

@@ -1,6 +1,6 @@
 import type { Clock } from "../../../async/index.ts";
-import { type Informer, type Watch, watch } from "../../../controller/index.ts";
 import { equalJson } from "../../../object/index.ts";
+import { type Informer, type Watch, watch } from "../../../runtime/index.ts";
 
 /** Changes within this time are batched, because each new generation makes a config daemon check its NICs. */
 const BATCH_MS = 60;

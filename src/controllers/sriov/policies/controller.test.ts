@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { systemClock } from "../../../async/index.ts";
-import { eventually } from "../../../controller/frame-bed.case.ts";
-import { Informer } from "../../../controller/index.ts";
 import { silentLogger } from "../../../log/index.ts";
 import { fieldOf, isJsonObject, type JsonObject } from "../../../object/index.ts";
+import { eventually } from "../../../runtime/frame-bed.case.ts";
+import { Informer } from "../../../runtime/index.ts";
 import {
   CONFIG_MAPS,
   CONFIGS,

@@ -1,8 +1,8 @@
 import type { Clock } from "../../../async/index.ts";
-import { Controller, type Informer, type Watch, watch } from "../../../controller/index.ts";
 import type { EventRecorder } from "../../../kube/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import type { JsonObject, KubeObject } from "../../../object/index.ts";
+import { Controller, type Informer, type Watch, watch } from "../../../runtime/index.ts";
 import {
   CONFIG_NAME,
   type NodePolicy,

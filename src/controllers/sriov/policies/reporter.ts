@@ -1,8 +1,8 @@
 import type { Clock } from "../../../async/index.ts";
-import type { Term } from "../../../controller/index.ts";
 import type { ApiResource, EventRecorder } from "../../../kube/index.ts";
 import { ChangeLog, type Logger } from "../../../log/index.ts";
 import { apiVersionOf } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import {
   ACCEPTED,
   CONFIGS,

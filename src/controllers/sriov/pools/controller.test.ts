@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { eventually } from "../../../controller/frame-bed.case.ts";
 import { silentLogger } from "../../../log/index.ts";
 import { fieldOf } from "../../../object/index.ts";
+import { eventually } from "../../../runtime/frame-bed.case.ts";
 import { MACHINE_CONFIG_POOLS, MACHINE_CONFIGS, POOLS } from "../api/index.ts";
 import { NAMESPACE, OperatorBed } from "../api/operator-bed.case.ts";
 import { createOffloadController } from "./controller.ts";

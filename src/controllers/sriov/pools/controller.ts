@@ -1,3 +1,6 @@
+import type { EventRecorder, KubeClient, Target } from "../../../kube/index.ts";
+import { ChangeLog, type Logger } from "../../../log/index.ts";
+import { apiVersionOf, stringifyJson } from "../../../object/index.ts";
 import {
   addFinalizer,
   Controller,
@@ -6,10 +9,7 @@ import {
   removeFinalizer,
   type Term,
   watch,
-} from "../../../controller/index.ts";
-import type { EventRecorder, KubeClient, Target } from "../../../kube/index.ts";
-import { ChangeLog, type Logger } from "../../../log/index.ts";
-import { apiVersionOf, stringifyJson } from "../../../object/index.ts";
+} from "../../../runtime/index.ts";
 import { MACHINE_CONFIGS, POOLS } from "../api/index.ts";
 import { MANAGER, machineConfigName } from "./machine-config.ts";
 import {

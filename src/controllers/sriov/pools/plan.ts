@@ -1,7 +1,7 @@
-import type { Finalizable, FinalizerOptions } from "../../../controller/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import { fieldOf, type KubeObject } from "../../../object/index.ts";
+import type { Finalizable, FinalizerOptions } from "../../../runtime/index.ts";
 import {
   adoptObject,
   claimOnSpec,

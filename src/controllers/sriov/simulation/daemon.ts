@@ -1,10 +1,10 @@
 import type { Clock } from "../../../async/index.ts";
-import { Controller, Informer, Manager, type Term, watch } from "../../../controller/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import { alwaysLeader } from "../../../leader-election/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import { apiVersionOf } from "../../../object/index.ts";
+import { Controller, Informer, Manager, type Term, watch } from "../../../runtime/index.ts";
 import {
   CONFIG_NAME,
   CONFIGS,

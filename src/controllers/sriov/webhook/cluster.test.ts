@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { frameBed } from "../../../controller/frame-bed.case.ts";
+import { frameBed } from "../../../runtime/frame-bed.case.ts";
 import { CONFIG_MAPS, SUPPORTED_NICS } from "../api/index.ts";
 import { supportedNicsReader } from "./cluster.ts";
 
