@@ -1,6 +1,6 @@
 import { BACKEND } from "./backend.ts";
 import type { Command, CommandOption } from "./command.ts";
-import { flagsOf } from "./command-flags.ts";
+import { flagsOf } from "./flags/command-flags.ts";
 
 /** Generates `docs/reference/commands.md` from the command definitions. */
 export function commandsReference(commands: readonly Command[]): string {

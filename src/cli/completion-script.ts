@@ -1,8 +1,8 @@
 import { assertNever } from "../errors/index.ts";
 import type { Command, Operand } from "./command.ts";
-import { type CommandFlag, flagsOf } from "./command-flags.ts";
+import { type CommandFlag, flagsOf } from "./flags/command-flags.ts";
 import type { Backend } from "./host.ts";
-import { shellQuote } from "./shell-quote.ts";
+import { shellQuote } from "./terminal/shell-quote.ts";
 
 /** The shells that have a completion script. */
 export type Shell = "bash" | "zsh" | "fish";

@@ -1,8 +1,8 @@
 import { basename, join } from "node:path";
 import { getAsset } from "node:sea";
 import { EXIT } from "./exit-codes.ts";
-import { launch } from "./launch.ts";
-import { type PackedFiles, unpack } from "./unpack.ts";
+import { launch } from "./startup/launch.ts";
+import { type PackedFiles, unpack } from "./startup/unpack.ts";
 
 /**
  * The entry point of the single executable (tools/executable), which is Node.js with the program embedded. The

@@ -2,8 +2,8 @@ import type { durationMs, Facts, KUBECTL_FLAGS, loadSettings, Settings, Settings
 import type { Logger, LogLevel } from "../log/index.ts";
 import type { Environment } from "../setup/index.ts";
 import type * as operations from "./operations.ts";
-import type { OutputStream } from "./output-stream.ts";
-import type { Progress } from "./progress.ts";
+import type { OutputStream } from "./terminal/output-stream.ts";
+import type { Progress } from "./terminal/progress.ts";
 
 /** The functions that commands call. Failures are thrown as `KeelsonError`; per-object failures are data of the report. */
 export type Operations = typeof operations;

@@ -4,7 +4,7 @@ import { KeelsonError, messageOf } from "../errors/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import type { BackedInvocation } from "./command.ts";
 import { ADDON_OPERAND, type Command, DIRECTORY_OPERAND, type Invocation } from "./command.ts";
-import type { CommandFlag } from "./command-flags.ts";
+import type { CommandFlag } from "./flags/command-flags.ts";
 import type { Backend, CliHost } from "./host.ts";
 import { VERSION } from "./version.ts";
 

@@ -1,4 +1,4 @@
 import { fileURLToPath } from "node:url";
-import { launch } from "./launch.ts";
+import { launch } from "./startup/launch.ts";
 
 await launch((bundle) => fileURLToPath(new URL(bundle, import.meta.url)));

@@ -8,8 +8,8 @@ import {
   type LogLevel,
   rotatingFileSink,
 } from "../log/index.ts";
-import type { OutputStream } from "./output-stream.ts";
-import type { Progress } from "./progress.ts";
+import type { OutputStream } from "./terminal/output-stream.ts";
+import type { Progress } from "./terminal/progress.ts";
 
 const STDOUT = 1;
 const STDERR = 2;

@@ -1,14 +1,14 @@
 import { Command as Commander, CommanderError, Option } from "commander";
 import { KeelsonError } from "../errors/index.ts";
 import { COMMAND_GROUPS, type Command, type Operand } from "./command.ts";
-import { type CommandFlag, flagsOf } from "./command-flags.ts";
 import { describeError } from "./describe-error.ts";
 import { EXIT, exitCodeOf } from "./exit-codes.ts";
+import { type CommandFlag, flagsOf } from "./flags/command-flags.ts";
 import type { CliHost } from "./host.ts";
 import { type GivenFlag, invokeCommand } from "./invoke.ts";
 import { adviceFor } from "./other-commands.ts";
-import { escapingStream } from "./output-stream.ts";
 import { withSuggestions } from "./suggestions.ts";
+import { escapingStream } from "./terminal/output-stream.ts";
 
 /** Options of {@link runProgram}. */
 export interface ProgramOptions {

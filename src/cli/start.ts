@@ -1,14 +1,14 @@
 import { setMaxListeners } from "node:events";
 import { homedir, hostname } from "node:os";
 import { COMMANDS } from "./command-list.ts";
-import { crashGuard } from "./crash-guard.ts";
 import { EXIT, exitCodeOfSignal } from "./exit-codes.ts";
 import type { Backend, CliHost } from "./host.ts";
 import { openDaemonLog, openStderrLog } from "./open-log.ts";
-import type { OutputStream } from "./output-stream.ts";
 import { runProgram } from "./program.ts";
-import { createProgress } from "./progress.ts";
-import { type StopSignal, stopSignals } from "./stop-signals.ts";
+import { crashGuard } from "./startup/crash-guard.ts";
+import { type StopSignal, stopSignals } from "./startup/stop-signals.ts";
+import type { OutputStream } from "./terminal/output-stream.ts";
+import { createProgress } from "./terminal/progress.ts";
 import { VERSION } from "./version.ts";
 
 /** The exit code that shells report after a broken pipe (128 + SIGPIPE). */

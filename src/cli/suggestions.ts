@@ -1,8 +1,8 @@
 import { escapeControls, type LogFields, type Logger, withoutCredentials } from "../log/index.ts";
 import type { Command } from "./command.ts";
-import { type CommandFlag, flagsOf } from "./command-flags.ts";
+import { type CommandFlag, flagsOf } from "./flags/command-flags.ts";
 import type { Backend, CliHost, Suggest } from "./host.ts";
-import { shellQuote } from "./shell-quote.ts";
+import { shellQuote } from "./terminal/shell-quote.ts";
 
 interface SuggesterOptions {
   /** The command line, starting with the command. */

@@ -5,7 +5,7 @@ import type { OperationIo } from "../setup/index.ts";
 import { COMMANDS } from "./command-list.ts";
 import type { CliHost, Operations } from "./host.ts";
 import { runProgram } from "./program.ts";
-import { createProgress } from "./progress.ts";
+import { createProgress } from "./terminal/progress.ts";
 
 /** The exit code and output of a command. */
 export interface Ran {

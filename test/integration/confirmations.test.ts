@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../../src/async/index.ts";
-import { printHeld } from "../../src/cli/print-held.ts";
-import type { Paint } from "../../src/cli/print-report.ts";
+import { printHeld } from "../../src/cli/print/held.ts";
+import type { Paint } from "../../src/cli/print/report.ts";
 import { confirmationOf, type HeldReport, heldReport } from "../../src/controllers/addon/index.ts";
 import { confirmedBy } from "../../src/controllers/addon/status/held.ts";
 import type { EngineState, LiveRecord } from "../../src/engine/index.ts";

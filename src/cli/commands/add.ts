@@ -2,7 +2,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import type { AddReport } from "../../operations/index.ts";
 import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { countOf, formatTable } from "../table.ts";
+import { countOf, formatTable } from "../terminal/table.ts";
 
 /** Creates or upgrades a package. */
 export const addCommand: Command = {
@@ -90,7 +90,7 @@ export const addCommand: Command = {
       replace: options.has("replace"),
     };
     const report = await operations.add(settings, asked, io);
-    const { printReport } = await import("../print-report.ts");
+    const { printReport } = await import("../print/report.ts");
     printReport(host, options, { report, print: printAdded });
     return EXIT.ok;
   },

@@ -40,7 +40,7 @@ export const adoptCommand: Command = {
       fieldManager: options.get("field-manager") ?? "",
       isDryRun: options.get("dry-run") === "true",
     };
-    const { printReport } = await import("../print-report.ts");
+    const { printReport } = await import("../print/report.ts");
     if (what.parent.startsWith("helm/")) {
       const accepted = await operations.adoptRelease(
         settings,
@@ -58,7 +58,7 @@ export const adoptCommand: Command = {
       return EXIT.ok;
     }
     const report = await operations.adopt(settings, what, io);
-    const { printAdopt } = await import("../print-adopt.ts");
+    const { printAdopt } = await import("../print/adopt.ts");
     printReport(host, options, { report, print: printAdopt });
     return report.members.every(({ error }) => error === undefined) ? EXIT.ok : EXIT.changes;
   },

@@ -1,8 +1,8 @@
 import { KeelsonError } from "../../errors/index.ts";
-import { isAgreed, isInteractive, YES_OPTION } from "../ask.ts";
 import { type BackedInvocation, type Command, DIRECTORY_OPERAND, FILENAME_OPTIONS, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { countOf } from "../table.ts";
+import { isAgreed, isInteractive, YES_OPTION } from "../terminal/ask.ts";
+import { countOf } from "../terminal/table.ts";
 import { changesIn } from "./plan.ts";
 
 /** Runs one reconciliation pass. */
@@ -66,12 +66,12 @@ export const applyCommand: Command = {
     const isElectionConfigured =
       givenFlags.has("--leader-elect") || Boolean(host.environment.ADDON_MANAGER_LEADER_ELECTION);
     const maySkipElection = (isDirectoryGiven || plan !== undefined) && !isElectionConfigured;
-    const onProgress = host.stderr.isTerminal ? (await import("../print-addons.ts")).progressOn(host) : undefined;
+    const onProgress = host.stderr.isTerminal ? (await import("../print/addons.ts")).progressOn(host) : undefined;
     const report = await (plan === undefined
       ? operations.apply(settings, io, { maySkipElection, waitMs, deletable, onProgress })
       : operations.applyPlan(settings, { plan, isDirectoryGiven, maySkipElection, waitMs, onProgress }, io));
-    const { printReport } = await import("../print-report.ts");
-    const { printApply } = await import("../print-apply.ts");
+    const { printReport } = await import("../print/report.ts");
+    const { printApply } = await import("../print/apply.ts");
     const isShort = host.stdout.isTerminal;
     printReport(host, options, {
       report,
@@ -92,8 +92,8 @@ async function agreedDeletions(invocation: BackedInvocation): Promise<ReadonlySe
   );
   // The pass will reject a different environment, so there is nothing to confirm.
   if (changes === 0 || report.environmentConflict === true) return listed;
-  const { printReport } = await import("../print-report.ts");
-  const { printPlan } = await import("../print-plan.ts");
+  const { printReport } = await import("../print/report.ts");
+  const { printPlan } = await import("../print/plan.ts");
   printReport(host, options, { report, print: (plan, paint) => printPlan(plan, paint) });
   return (await isAgreed(`Change ${countOf(changes, "object")}?`, invocation)) ? listed : null;
 }

@@ -46,8 +46,8 @@ export const auditCommand: Command = {
 
 async function show({ operations, settings, io, host, options }: BackedInvocation, query: AuditQuery): Promise<number> {
   const report = await operations.audit(settings, query, options.has("local") ? undefined : io);
-  const { printReport } = await import("../print-report.ts");
-  const { printAudit } = await import("../print-audit.ts");
+  const { printReport } = await import("../print/report.ts");
+  const { printAudit } = await import("../print/audit.ts");
   printReport(host, options, { report, print: printAudit });
   return EXIT.ok;
 }
@@ -55,8 +55,8 @@ async function show({ operations, settings, io, host, options }: BackedInvocatio
 /** Prints new entries as they are written, after the existing ones if requested. Each is one line of JSON or text. */
 async function follow(invocation: BackedInvocation, query: AuditQuery): Promise<number> {
   const { operations, settings, io, host, options } = invocation;
-  const { paintFor } = await import("../print-report.ts");
-  const { printAuditLine } = await import("../print-audit.ts");
+  const { paintFor } = await import("../print/report.ts");
+  const { printAuditLine } = await import("../print/audit.ts");
   const paint = paintFor(host);
   const isJson = options.get("output") === "json";
   const onLine = (line: Parameters<typeof printAuditLine>[0]): void =>
@@ -70,8 +70,8 @@ async function follow(invocation: BackedInvocation, query: AuditQuery): Promise<
 
 async function verify({ operations, settings, host, options }: BackedInvocation): Promise<number> {
   const report = await operations.verifyAudit(settings);
-  const { printReport } = await import("../print-report.ts");
-  const { printAuditCheck } = await import("../print-audit.ts");
+  const { printReport } = await import("../print/report.ts");
+  const { printAuditCheck } = await import("../print/audit.ts");
   printReport(host, options, { report, print: printAuditCheck });
   return report.faults.length === 0 ? EXIT.ok : EXIT.changes;
 }

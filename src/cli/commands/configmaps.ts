@@ -43,7 +43,7 @@ export const configmapsCommand: Command = {
       namespace: options.get("namespace") ?? "",
       isBundle: options.has("bundle"),
     };
-    const { formatYaml } = await import("../print-report.ts");
+    const { formatYaml } = await import("../print/report.ts");
     host.stdout.write(operations.configMaps(directory, names).map(formatYaml).join("---\n"));
     return EXIT.ok;
   },

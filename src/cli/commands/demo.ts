@@ -22,8 +22,8 @@ export const demoCommand: Command = {
   exitCodes: [{ code: EXIT.ok, meaning: "the demo succeeded" }],
   async run({ host, options }) {
     const { operations } = await host.loadBackend();
-    const { printStatus } = await import("../print-status.ts");
-    const { printReport } = await import("../print-report.ts");
+    const { printStatus } = await import("../print/status.ts");
+    const { printReport } = await import("../print/report.ts");
     const io = await operationIo(host, "warn");
     await operations.demo(
       {

@@ -1,7 +1,7 @@
 import { KeelsonError } from "../../errors/index.ts";
 import { ADDON_OPTION, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { parseRevision } from "../revision-operand.ts";
+import { parseRevision } from "../flags/revision-operand.ts";
 
 /** Compares two revisions. */
 export const diffCommand: Command = {
@@ -32,8 +32,8 @@ export const diffCommand: Command = {
     const from = parseRevision(operands[0], "A");
     const to = operands[1] === undefined ? undefined : parseRevision(operands[1], "B");
     const report = await operations.diffRevisions(settings, { from, to, addon: options.get("addon") }, io);
-    const { printReport } = await import("../print-report.ts");
-    const { printRevisionDiff } = await import("../print-history.ts");
+    const { printReport } = await import("../print/report.ts");
+    const { printRevisionDiff } = await import("../print/history.ts");
     printReport(host, options, { report, print: printRevisionDiff });
     return EXIT.ok;
   },

@@ -2,7 +2,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import type { EnvironmentReport } from "../../operations/index.ts";
 import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { formatTable } from "../table.ts";
+import { formatTable } from "../terminal/table.ts";
 
 /** Shows or changes the environment that a cluster remembers. */
 export const environmentCommand: Command = {
@@ -29,7 +29,7 @@ export const environmentCommand: Command = {
     if (wanted !== undefined && wanted.kind !== "ok")
       throw new KeelsonError("InvalidFlag", `ENVIRONMENT="${text}": ${wanted.why}; expected ${accepts}`);
     const report = await operations.environment(settings, wanted?.value, io);
-    const { printReport } = await import("../print-report.ts");
+    const { printReport } = await import("../print/report.ts");
     printReport(host, options, { report, print: printEnvironment });
     return EXIT.ok;
   },

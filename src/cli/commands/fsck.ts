@@ -24,8 +24,8 @@ export const fsckCommand: Command = {
   async run({ operations, settings, io, host, options }) {
     io.progress("listing every kind");
     const report = await operations.fsck(settings, options.get("fix") === "true", io);
-    const { printReport } = await import("../print-report.ts");
-    const { printFsck } = await import("../print-fsck.ts");
+    const { printReport } = await import("../print/report.ts");
+    const { printFsck } = await import("../print/fsck.ts");
     printReport(host, options, { report, print: printFsck });
     return report.findings.every(({ isFixed }) => isFixed === true) ? EXIT.ok : EXIT.changes;
   },

@@ -17,8 +17,8 @@ export const historyCommand: Command = {
   takesDirectory: false,
   async run({ operations, settings, io, host, options }) {
     const report = await operations.history(settings, io, options.get("addon"));
-    const { printReport } = await import("../print-report.ts");
-    const { printHistory } = await import("../print-history.ts");
+    const { printReport } = await import("../print/report.ts");
+    const { printHistory } = await import("../print/history.ts");
     printReport(host, options, { report, print: printHistory });
     return EXIT.ok;
   },

@@ -1,6 +1,6 @@
 import { type Command, DIRECTORY_OPERAND, FILENAME_OPTIONS, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { formatPlace } from "../table.ts";
+import { formatPlace } from "../terminal/table.ts";
 
 /** Lists images for a registry mirror. */
 export const imagesCommand: Command = {
@@ -21,7 +21,7 @@ export const imagesCommand: Command = {
   takesDirectory: true,
   async run({ operations, settings, io, host, options }) {
     const report = await operations.images(settings, io);
-    const { printReport } = await import("../print-report.ts");
+    const { printReport } = await import("../print/report.ts");
     printReport(host, options, { report, print: ({ images }) => images.map(({ image }) => `${image}\n`).join("") });
     for (const { message, ...place } of report.problems)
       host.stderr.write(`keelson: ${place.file === "" ? "" : `${formatPlace(place)}: `}${message}\n`);

@@ -1,7 +1,7 @@
 import { KeelsonError } from "../../errors/index.ts";
 import { type Command, DIRECTORY_OPERAND } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { escapeLines } from "../output-stream.ts";
+import { escapeLines } from "../terminal/output-stream.ts";
 
 const DAYS = "365";
 

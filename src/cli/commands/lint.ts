@@ -27,8 +27,8 @@ export const lintCommand: Command = {
   async run({ operations, settings, io, host, options }) {
     const isTemplates = options.get("templates") === "true";
     const report = isTemplates ? await lintTemplates(settings.addonPath) : await operations.lint(settings, io);
-    const { printReport } = await import("../print-report.ts");
-    const { printLint } = await import("../print-lint.ts");
+    const { printReport } = await import("../print/report.ts");
+    const { printLint } = await import("../print/lint.ts");
     printReport(host, options, { report, print: (each, paint) => printLint(each, paint, options.has("all")) });
     return report.problems.length > 0 ? EXIT.changes : EXIT.ok;
   },

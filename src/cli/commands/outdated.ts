@@ -1,8 +1,8 @@
 import type { OutdatedReport } from "../../operations/index.ts";
 import { type Command, DIRECTORY_OPERAND, FILENAME_OPTIONS, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { shellQuote } from "../shell-quote.ts";
-import { formatPlace, formatTable, joinSections } from "../table.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
+import { formatPlace, formatTable, joinSections } from "../terminal/table.ts";
 
 /** Finds newer versions of charts. */
 export const outdatedCommand: Command = {
@@ -23,7 +23,7 @@ export const outdatedCommand: Command = {
   takesDirectory: true,
   async run({ operations, settings, io, host, options }) {
     const report = await operations.outdated(settings, io);
-    const { printReport } = await import("../print-report.ts");
+    const { printReport } = await import("../print/report.ts");
     printReport(host, options, { report, print: (each) => printOutdated(each, settings.addonPath) });
     const isComplete = report.problems.length === 0 && report.charts.every(({ state }) => state !== "unreachable");
     return isComplete ? EXIT.ok : EXIT.changes;

@@ -36,7 +36,7 @@ export const overrideCommand: Command = {
       showSecrets: options.has("show-secrets"),
     };
     const { override, notes } = await operations.override(settings, query, io);
-    const { formatJson, formatYaml } = await import("../print-report.ts");
+    const { formatJson, formatYaml } = await import("../print/report.ts");
     host.progress.clear();
     host.stdout.write(options.get("output") === "json" ? formatJson(override) : `---\n${formatYaml(override)}`);
     for (const note of notes) host.stderr.write(`keelson: ${note}\n`);

@@ -25,8 +25,8 @@ export const pauseCommand: Command = {
   async run({ operations, settings, io, host, options, operands }) {
     const asked = { what: operands.join("/"), lasting: options.get("for") ?? "", reason: options.get("reason") };
     const report = await operations.pause(settings, asked, io);
-    const { printReport } = await import("../print-report.ts");
-    const { printPause } = await import("../print-hold.ts");
+    const { printReport } = await import("../print/report.ts");
+    const { printPause } = await import("../print/hold.ts");
     printReport(host, options, { report, print: printPause });
     return EXIT.ok;
   },

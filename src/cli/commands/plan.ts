@@ -1,6 +1,5 @@
 import { KeelsonError } from "../../errors/index.ts";
 import type { PlanReport } from "../../operations/index.ts";
-import { MAY_REMOVE_OPTION, requireAnnounced } from "../announced-removals.ts";
 import {
   ADDON_OPERAND,
   ADDON_OPTION,
@@ -12,8 +11,9 @@ import {
   OUTPUT_OPTION,
 } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { reportText } from "../report-text.ts";
-import { shellQuote } from "../shell-quote.ts";
+import { MAY_REMOVE_OPTION, requireAnnounced } from "../flags/announced-removals.ts";
+import { reportText } from "../print/report-text.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
 
 const FORMAT_OPTION: CommandOption = {
   ...OUTPUT_OPTION,
@@ -84,8 +84,8 @@ export const planCommand: Command = {
       if (options.get("output") === "markdown")
         throw new KeelsonError("InvalidFlag", "-o markdown: not with --explain");
       const explained = await operations.explain(settings, object, io);
-      const { printReport: print } = await import("../print-report.ts");
-      const { printExplain } = await import("../print-explain.ts");
+      const { printReport: print } = await import("../print/report.ts");
+      const { printExplain } = await import("../print/explain.ts");
       print(host, options, { report: explained, print: printExplain });
       return EXIT.ok;
     }
@@ -138,7 +138,7 @@ async function printPlanned(
   const { host, io, options } = invocation;
   const view = { isWhole: options.has("fields"), isSummary: options.has("summary") };
   if (options.get("output") === "markdown") {
-    const { MAX_COMMENT_BYTES, printPlanMarkdown } = await import("../print-plan-markdown.ts");
+    const { MAX_COMMENT_BYTES, printPlanMarkdown } = await import("../print/plan-markdown.ts");
     const [maxBytes, command] = [limit ?? MAX_COMMENT_BYTES, commandOf(invocation, report)];
     const within = (bytes: number): string =>
       reportText(host, report, (plan) => printPlanMarkdown(plan, { ...view, maxBytes: bytes, command }));
@@ -156,7 +156,7 @@ async function printPlanned(
     host.stdout.write(text);
     return;
   }
-  const { printReport } = await import("../print-report.ts");
-  const { printPlan } = await import("../print-plan.ts");
+  const { printReport } = await import("../print/report.ts");
+  const { printPlan } = await import("../print/plan.ts");
   printReport(host, options, { report, print: (plan, paint) => printPlan(plan, paint, view) });
 }

@@ -3,10 +3,10 @@ import { KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { describeRef } from "../../object/index.ts";
 import type { Confirmation } from "../../operations/index.ts";
-import { isAgreed, isInteractive, YES_OPTION } from "../ask.ts";
 import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import type { Paint } from "../print-report.ts";
+import type { Paint } from "../print/report.ts";
+import { isAgreed, isInteractive, YES_OPTION } from "../terminal/ask.ts";
 
 /** Confirms held deletions and changes. */
 export const pruneCommand: Command = {
@@ -50,8 +50,8 @@ export const pruneCommand: Command = {
       });
     }
     const report = await operations.confirmPrune(settings, digest, io, options.get("addon"));
-    const { printReport } = await import("../print-report.ts");
-    const { printConfirm } = await import("../print-confirm.ts");
+    const { printReport } = await import("../print/report.ts");
+    const { printConfirm } = await import("../print/confirm.ts");
     printReport(host, options, { report, print: printConfirm });
     return EXIT.ok;
   },
@@ -61,8 +61,8 @@ export const pruneCommand: Command = {
 async function agreedDigest(invocation: BackedInvocation): Promise<string | number> {
   const { operations, settings, io, host, options } = invocation;
   const { held } = await operations.status(settings, io, options.get("addon"));
-  const { printReport } = await import("../print-report.ts");
-  const { describeDeletions, printHeld } = await import("../print-held.ts");
+  const { printReport } = await import("../print/report.ts");
+  const { describeDeletions, printHeld } = await import("../print/held.ts");
   const print = (report: HeldReport, paint: Paint): string =>
     printHeld(report, paint, settings.set) || "Nothing is held or left over.\n";
   printReport(host, options, { report: held, print });

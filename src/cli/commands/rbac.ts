@@ -59,10 +59,10 @@ export const rbacCommand: Command = {
 };
 
 async function format(output: string | undefined, report: RbacReport): Promise<string> {
-  const { formatJson, formatYaml } = await import("../print-report.ts");
+  const { formatJson, formatYaml } = await import("../print/report.ts");
   if (output === "json") return formatJson({ apiVersion: "v1", kind: "List", items: report.objects });
   if (output === "yaml") return report.objects.map(formatYaml).join("---\n");
-  const { formatTable } = await import("../table.ts");
+  const { formatTable } = await import("../terminal/table.ts");
   const rows = report.rights.map(({ namespace, group, resource, verb, names }) => [
     namespace === "" ? "*" : namespace,
     group === "" ? resource : `${resource}.${group}`,

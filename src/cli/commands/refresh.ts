@@ -17,7 +17,7 @@ export const refreshCommand: Command = {
   takesDirectory: false,
   async run({ operations, settings, io, host, options, operands: [name = ""] }) {
     const report = await operations.refresh(settings, name, io);
-    const { printReport } = await import("../print-report.ts");
+    const { printReport } = await import("../print/report.ts");
     printReport(host, options, {
       report,
       print: () => `Package ${name} will be rendered again, which replaces its generated values: see keelson status.\n`,

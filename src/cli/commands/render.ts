@@ -5,7 +5,7 @@ import type { Problem } from "../../manifest/index.ts";
 import type { RenderOptions } from "../../source/index.ts";
 import type { Command, Invocation } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { escapeLines } from "../output-stream.ts";
+import { escapeLines } from "../terminal/output-stream.ts";
 
 const FUNCTIONS = ["builtin", "sprig"] as const;
 const MISSING_KEYS = ["default", "zero", "error"] as const;
@@ -73,7 +73,7 @@ export const renderCommand: Command = {
       return rendered.kind === "text" ? EXIT.ok : EXIT.changes;
     }
     const { objects, problems } = folder.render(data, isFolder ? "" : basename(path));
-    const { formatYaml } = await import("../print-report.ts");
+    const { formatYaml } = await import("../print/report.ts");
     const { parseJson } = await import("../../object/index.ts");
     host.stdout.write(objects.map(({ body }) => formatYaml(parseJson(body))).join("---\n"));
     for (const problem of problems) host.stderr.write(problemLine(problem));
@@ -108,7 +108,7 @@ async function printPackage(
       "InvalidFlag",
       `${path} is a package: --values and --text are for templates; set values in its keelson.yaml`,
     );
-  const { formatYaml } = await import("../print-report.ts");
+  const { formatYaml } = await import("../print/report.ts");
   const { treeOf } = await import("../../manifest/index.ts");
   const { maskFields } = await import("../../object/index.ts");
   const { objects, hooks, problems, chart } = rendered;

@@ -17,8 +17,8 @@ export const resumeCommand: Command = {
   takesDirectory: false,
   async run({ operations, settings, io, host, options }) {
     const report = await operations.resume(settings, io, options.get("addon"));
-    const { printReport } = await import("../print-report.ts");
-    const { printResume } = await import("../print-hold.ts");
+    const { printReport } = await import("../print/report.ts");
+    const { printResume } = await import("../print/hold.ts");
     printReport(host, options, { report, print: printResume });
     return EXIT.ok;
   },

@@ -1,6 +1,6 @@
 import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { shellQuote } from "../shell-quote.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
 
 /** Runs an add-on's failed step again. */
 export const retryCommand: Command = {
@@ -18,7 +18,7 @@ export const retryCommand: Command = {
   takesDirectory: false,
   async run({ operations, settings, io, host, options, operands: [text = ""] }) {
     const report = await operations.retry(settings, text, io);
-    const { printReport } = await import("../print-report.ts");
+    const { printReport } = await import("../print/report.ts");
     const name = shellQuote(report.addon);
     const { pin } = report;
     const resume = pin?.addon === undefined ? "keelson resume" : `keelson resume ${name}`;

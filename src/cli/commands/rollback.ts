@@ -1,9 +1,9 @@
 import { KeelsonError } from "../../errors/index.ts";
 import type { RollbackTarget } from "../../operations/index.ts";
-import { isAgreed as isConfirmed, isInteractive, YES_OPTION } from "../ask.ts";
 import { ADDON_OPTION, type BackedInvocation, type Command, type CommandOption, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { parseRevision } from "../revision-operand.ts";
+import { parseRevision } from "../flags/revision-operand.ts";
+import { isAgreed as isConfirmed, isInteractive, YES_OPTION } from "../terminal/ask.ts";
 
 /** The user's reason, which is recorded in the journal, the history and the status. */
 export const REASON_OPTION: CommandOption = {
@@ -58,8 +58,8 @@ export const rollbackCommand: Command = {
       { revision, addon, reason: options.get("reason"), isAgreed },
       io,
     );
-    const { printReport } = await import("../print-report.ts");
-    const { printRollback } = await import("../print-hold.ts");
+    const { printReport } = await import("../print/report.ts");
+    const { printRollback } = await import("../print/hold.ts");
     printReport(host, options, { report, print: printRollback });
     return EXIT.ok;
   },
@@ -85,7 +85,7 @@ async function showChanges(
   const { revisions } = await operations.history(settings, io);
   const from = revisions.at(-1)?.revision ?? to;
   const report = await operations.diffRevisions(settings, { from, to, addon, isRollback: true }, io);
-  const { printReport } = await import("../print-report.ts");
-  const { printRevisionDiff } = await import("../print-history.ts");
+  const { printReport } = await import("../print/report.ts");
+  const { printRevisionDiff } = await import("../print/history.ts");
   printReport(host, options, { report, print: printRevisionDiff });
 }

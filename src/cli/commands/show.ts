@@ -1,6 +1,6 @@
 import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { parseRevision, REVISION_OPERAND } from "../revision-operand.ts";
+import { parseRevision, REVISION_OPERAND } from "../flags/revision-operand.ts";
 
 /** Shows one revision. */
 export const showCommand: Command = {
@@ -18,8 +18,8 @@ export const showCommand: Command = {
   takesDirectory: false,
   async run({ operations, settings, io, host, options, operands }) {
     const report = await operations.showRevision(settings, parseRevision(operands[0], "REV"), io);
-    const { printReport } = await import("../print-report.ts");
-    const { printRevision } = await import("../print-history.ts");
+    const { printReport } = await import("../print/report.ts");
+    const { printRevision } = await import("../print/history.ts");
     printReport(host, options, { report, print: printRevision });
     return EXIT.ok;
   },

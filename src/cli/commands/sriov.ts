@@ -1,8 +1,8 @@
 import { KeelsonError } from "../../errors/index.ts";
 import type { SriovObjectChange } from "../../operations/index.ts";
-import { isAgreed, isInteractive, YES_OPTION } from "../ask.ts";
 import { type BackedInvocation, type Command, type CommandOption, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
+import { isAgreed, isInteractive, YES_OPTION } from "../terminal/ask.ts";
 
 const WORDS = ["status", "plan", "confirm", "migrate"] as const;
 const MIGRATE_OPTIONS: readonly CommandOption[] = [
@@ -59,7 +59,7 @@ export const sriovCommand: Command = {
     if (word === "status") return status(invocation);
     if (word === "plan") return plan(invocation);
     if (word === "migrate") {
-      await (await import("../sriov-migrate.ts")).migrate(invocation);
+      await (await import("./sriov-migrate.ts")).migrate(invocation);
       return EXIT.ok;
     }
     throw new KeelsonError("InvalidFlag", `"${word}": expected ${WORDS.join(", ")}`, { object: word });
@@ -75,16 +75,16 @@ async function status({ operations, settings, io, host, options }: BackedInvocat
     nodes: found.nodes.map((node) => ({ ...node, note: suggest(node.note) })),
     problems: found.problems.map((problem) => ({ ...problem, message: suggest(problem.message) })),
   };
-  const { printReport } = await import("../print-report.ts");
-  const { printSriovStatus } = await import("../print-sriov.ts");
+  const { printReport } = await import("../print/report.ts");
+  const { printSriovStatus } = await import("../print/sriov.ts");
   printReport(host, options, { report, print: printSriovStatus });
   return EXIT.ok;
 }
 
 async function plan({ operations, settings, io, host, options }: BackedInvocation): Promise<number> {
   const report = await operations.sriovPlan(settings, io);
-  const { printReport } = await import("../print-report.ts");
-  const { printSriovPlan } = await import("../print-sriov.ts");
+  const { printReport } = await import("../print/report.ts");
+  const { printSriovPlan } = await import("../print/sriov.ts");
   printReport(host, options, { report, print: printSriovPlan });
   const { nodes, objects = [], errors = [] } = report;
   if (nodes.length > 0 || objects.some(({ action }) => action !== "adopt")) return EXIT.changes;
@@ -93,8 +93,8 @@ async function plan({ operations, settings, io, host, options }: BackedInvocatio
 
 async function confirm(invocation: BackedInvocation, names: readonly string[]): Promise<number> {
   const { operations, settings, io, host, options } = invocation;
-  const { printReport } = await import("../print-report.ts");
-  const { printSriovConfirm, printSriovHeld } = await import("../print-sriov.ts");
+  const { printReport } = await import("../print/report.ts");
+  const { printSriovConfirm, printSriovHeld } = await import("../print/sriov.ts");
   const digest = options.get("digest");
   let changes: readonly SriovObjectChange[] = [];
   const show = (held: readonly SriovObjectChange[]): void => {

@@ -4,9 +4,9 @@ import type { StatusReport } from "../../controllers/addon/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import type { OutputStream } from "../output-stream.ts";
-import type { PrintStatusOptions } from "../print-status.ts";
-import { reportText } from "../report-text.ts";
+import { reportText } from "../print/report-text.ts";
+import type { PrintStatusOptions } from "../print/status.ts";
+import type { OutputStream } from "../terminal/output-stream.ts";
 
 /** Shows the status that the daemon reports. */
 export const statusCommand: Command = {
@@ -35,8 +35,8 @@ export const statusCommand: Command = {
     const { operations, settings, io, host, options } = invocation;
     if (options.get("watch") === "true") return watch(invocation);
     const report = await operations.status(settings, io, options.get("addon"));
-    const { printReport } = await import("../print-report.ts");
-    const { printStatus } = await import("../print-status.ts");
+    const { printReport } = await import("../print/report.ts");
+    const { printStatus } = await import("../print/status.ts");
     const layout = layoutOf(invocation, report);
     printReport(host, options, { report, print: (status, paint) => printStatus(status, paint, layout) });
     return EXIT.ok;
@@ -84,9 +84,9 @@ async function viewOf(
   invocation: BackedInvocation,
 ): Promise<(report: StatusReport | undefined, before: StatusReport | undefined) => string> {
   const { host, options } = invocation;
-  const { formatYaml, paintFor } = await import("../print-report.ts");
-  const { printStatus } = await import("../print-status.ts");
-  const { statusLines } = await import("../print-status-changes.ts");
+  const { formatYaml, paintFor } = await import("../print/report.ts");
+  const { printStatus } = await import("../print/status.ts");
+  const { statusLines } = await import("../print/status-changes.ts");
   const format = options.get("output");
   return (report, before) => {
     if (report === undefined)

@@ -25,8 +25,8 @@ export const unpauseCommand: Command = {
       throw new KeelsonError("InvalidFlag", message, { object: "TARGET" });
     }
     const report = await operations.unpause(settings, what, io);
-    const { printReport } = await import("../print-report.ts");
-    const { printUnpause } = await import("../print-hold.ts");
+    const { printReport } = await import("../print/report.ts");
+    const { printUnpause } = await import("../print/hold.ts");
     printReport(host, options, { report, print: printUnpause });
     return EXIT.ok;
   },

@@ -9,8 +9,8 @@ import {
   OUTPUT_OPTION,
 } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { clusterRows } from "../print-cluster.ts";
-import { formatTable, joinSections } from "../table.ts";
+import { clusterRows } from "../print/cluster.ts";
+import { formatTable, joinSections } from "../terminal/table.ts";
 
 /** Explains the values of a chart. */
 export const valuesCommand: Command = {
@@ -39,7 +39,7 @@ export const valuesCommand: Command = {
     if (addon === undefined)
       throw new KeelsonError("InvalidFlag", "name the directory and the add-on: keelson values DIR ADDON");
     const report = await (options.has("offline") ? operations.valuesOffline : operations.values)(settings, addon, io);
-    const { printReport } = await import("../print-report.ts");
+    const { printReport } = await import("../print/report.ts");
     const { stringifyJson } = await import("../../object/index.ts");
     printReport(host, options, { report, print: (each) => printValues(each, stringifyJson) });
     return EXIT.ok;

@@ -15,7 +15,7 @@ export const versionCommand: Command = {
   exitCodes: [],
   async run({ host, options }) {
     const report = { version: VERSION, node: process.version, platform: `${process.platform}/${process.arch}` };
-    const { printReport } = await import("../print-report.ts");
+    const { printReport } = await import("../print/report.ts");
     printReport(host, options, { report, print: versionLine });
     return EXIT.ok;
   },

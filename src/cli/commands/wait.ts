@@ -6,7 +6,7 @@ import { despiteFailedCheck, lackOfArtifact, parseDigest, rejectionOf } from "..
 import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { Delivered } from "../delivered.ts";
 import { EXIT } from "../exit-codes.ts";
-import { countOf, formatPlace } from "../table.ts";
+import { countOf, formatPlace } from "../terminal/table.ts";
 
 /** How long the condition must last. A change in the directory takes about this long to reach the status. */
 const STEADY_MS = 2_000;
@@ -64,8 +64,8 @@ export const waitCommand: Command = {
     while (!end.aborted) {
       const report = await wait.attempt(end);
       if (report === undefined) continue;
-      const { printReport } = await import("../print-report.ts");
-      const { printStatus } = await import("../print-status.ts");
+      const { printReport } = await import("../print/report.ts");
+      const { printStatus } = await import("../print/status.ts");
       printReport(host, options, { report, print: printStatus });
       return EXIT.ok;
     }

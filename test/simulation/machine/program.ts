@@ -4,7 +4,7 @@ import { BACKEND } from "../../../src/cli/backend.ts";
 import { COMMANDS } from "../../../src/cli/command-list.ts";
 import type { CliHost } from "../../../src/cli/host.ts";
 import { runProgram } from "../../../src/cli/program.ts";
-import { createProgress } from "../../../src/cli/progress.ts";
+import { createProgress } from "../../../src/cli/terminal/progress.ts";
 import { createClient, type KubeClient, loadKubeconfig } from "../../../src/kube/index.ts";
 import { createLogger } from "../../../src/log/index.ts";
 

@@ -1,0 +1,93 @@
+import { byUrgency, type StatusReport } from "../../controllers/addon/index.ts";
+import { lookOfAddon, shortVersion } from "../../dashboard/index.ts";
+import { addonOfItem, latestNotes } from "../../operations/index.ts";
+import type { CliHost } from "../host.ts";
+import { formatAge } from "../terminal/format-age.ts";
+import { formatTable, type TableRow } from "../terminal/table.ts";
+import { append } from "./plan-groups.ts";
+import { createPaint, type Paint } from "./report.ts";
+import { cellOf } from "./state.ts";
+
+/** An add-on in a status. */
+export type AddonStatus = Omit<NonNullable<StatusReport["addons"]>[number], "kind" | "path">;
+
+/** The data for the table of add-ons. */
+interface Listing extends Pick<StatusReport, "files"> {
+  readonly addons?: readonly AddonStatus[];
+}
+
+/** The add-ons of a status, failures first. */
+export function addonsOf(report: Listing): readonly AddonStatus[] {
+  const addons = report.addons ?? addonsOfFiles(report);
+  return byUrgency([...addons.filter(isSpecial), ...addons.filter((addon) => !isSpecial(addon))]);
+}
+
+function isSpecial({ stage = "current" }: AddonStatus): boolean {
+  return stage !== "current";
+}
+
+/** The status of an earlier release has only files. */
+function addonsOfFiles({ files = [] }: Pick<StatusReport, "files">): readonly AddonStatus[] {
+  return [...filesByAddon(files)].map(([name, own]) => {
+    const sum = (key: "objects" | "converged" | "ready"): number => own.reduce((total, file) => total + file[key], 0);
+    const [objects, converged, ready] = [sum("objects"), sum("converged"), sum("ready")];
+    const state = byUrgency(own)[0]?.state ?? "ready";
+    const facts = { asDeclared: converged === objects && state !== "broken", healthy: ready === objects };
+    return { name, state, objects, converged, ready, ...facts };
+  });
+}
+
+function filesByAddon(files: NonNullable<StatusReport["files"]>): ReadonlyMap<string, typeof files> {
+  const groups = new Map<string, (typeof files)[number][]>();
+  for (const file of files) append(groups, addonOfItem(file) ?? file.file, file);
+  return groups;
+}
+
+/** One line for each add-on. */
+export function printAddonTable({ addons = [], files = [] }: Listing, paint: Paint, now: number): string {
+  const groups = filesByAddon(files);
+  const rows = addons.map((addon) => [
+    ...addonCells(addon, paint),
+    formatAge(latestNotes(groups.get(addon.name) ?? []).lastChange?.at, now),
+  ]);
+  return rows.length === 0 ? "" : formatTable([["ADD-ON", "VERSION", "STATE", "READY", "LAST CHANGE"], ...rows]);
+}
+
+/** Name, version that runs, state and ready objects. */
+function addonCells(addon: AddonStatus, paint: Paint): TableRow {
+  const { name, objects, ready } = addon;
+  return [name, shortVersion(addon) || "-", cellOf(lookOfAddon(addon), paint), `${ready}/${objects}`];
+}
+
+/** `coredns 1.46.2 (app 1.13.1) of revision 7 is active, not 1.47.0`. Empty if there is nothing to say. */
+export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): string {
+  const { chart, version, nextChart, revision, stage, objects } = addon;
+  if (objects === 0) return describeAbsence(addon);
+  const app = chart?.appVersion === undefined || !hasAppVersion ? "" : ` (app ${chart.appVersion})`;
+  const active = [
+    ...(chart === undefined ? (version === undefined ? [] : [version]) : [`${chart.name} ${chart.version}${app}`]),
+    ...(revision === undefined ? [] : [`revision ${revision}`]),
+  ].join(" of ");
+  if (active === "") return stage === "failed" ? "the last good version is still active" : "";
+  const next = nextChart === undefined || nextChart.version === chart?.version ? "" : `, not ${nextChart.version}`;
+  return `${active} is ${stage === "failed" ? "still " : ""}active${next}`;
+}
+
+/** For an add-on without desired objects. One that has failed or waits is still in the source. */
+function describeAbsence({ held, stage, pending }: AddonStatus): string {
+  if (held !== undefined)
+    return stage === "failed" || pending ? "" : "removed from the source, and still in the cluster";
+  return stage === "failed" || stage === "waiting" || stage === "hooks" ? "not installed" : "";
+}
+
+/** Shows a line for each add-on while `apply` works, the unfinished ones first. */
+export function progressOn({ progress }: Pick<CliHost, "progress">): (addons: readonly AddonStatus[]) => void {
+  return (addons) => {
+    const rows = addonsOf({ addons }).map((addon) => [
+      ...addonCells(addon, createPaint(false)).slice(0, -1),
+      `${addon.converged}/${addon.objects} applied, ${addon.ready} ready`,
+      addon.message ?? "",
+    ]);
+    progress.show(...formatTable(rows).split("\n").slice(0, -1));
+  };
+}

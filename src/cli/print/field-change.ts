@@ -1,0 +1,62 @@
+import { structuredPatch } from "diff";
+import { escapeControls } from "../../log/index.ts";
+import type { FieldChange } from "../../operations/index.ts";
+import { formatYaml, type Paint } from "./report.ts";
+
+/** Limits on the line length and line count of one value, because a ConfigMap can contain a megabyte. */
+const MAX_LINE = 300;
+const MAX_LINES = 60;
+const INDENT = "    ";
+
+/**
+ * Prints one field's change as a unified diff: `-` is the live value and `+` the new one. Secret values are already
+ * masked.
+ */
+export function printFieldChange(change: FieldChange, paint: Paint): string {
+  const by = change.manager === undefined ? "" : paint.faint(` set by ${escapeControls(change.manager)}`);
+  const head = `${INDENT}@ ${escapeControls(change.path)}${by}`;
+  const lines = changedLines(change).map(([sign, text]) => {
+    const line = `${INDENT}${sign} ${escapeControls(cutLine(text))}`;
+    return sign === "+" ? paint.added(line) : sign === "-" ? paint.removed(line) : line;
+  });
+  const shown = lines.slice(0, MAX_LINES);
+  if (lines.length > MAX_LINES) shown.push(paint.faint(`${INDENT}… ${lines.length - MAX_LINES} more lines`));
+  return `${[head, ...shown].join("\n")}\n`;
+}
+
+type Line = readonly [sign: "-" | "+" | " " | "@", text: string];
+
+function changedLines({ before, after }: FieldChange): readonly Line[] {
+  const removed = before === undefined ? undefined : textOf(before);
+  const added = after === undefined ? undefined : textOf(after);
+  if (removed !== undefined && added !== undefined && (removed.includes("\n") || added.includes("\n"))) {
+    return lineDiff(removed, added);
+  }
+  return [...linesOf(removed).map((text): Line => ["-", text]), ...linesOf(added).map((text): Line => ["+", text])];
+}
+
+function lineDiff(before: string, after: string): readonly Line[] {
+  const { hunks } = structuredPatch("", "", before, after, "", "", { context: 2 });
+  return hunks.flatMap(({ lines, oldStart, newStart }): Line[] => [
+    ["@", `line ${oldStart}, then ${newStart}`],
+    ...lines.flatMap((line): Line[] => {
+      const sign = line.charAt(0);
+      // Drop "\ No newline at end of file", which is only noise for a field value.
+      return sign === "-" || sign === "+" || sign === " " ? [[sign, line.slice(1)]] : [];
+    }),
+  ]);
+}
+
+/** Strings are shown verbatim, and other values as YAML. */
+function textOf(value: unknown): string {
+  if (typeof value === "string") return value === "" ? '""' : value;
+  return formatYaml(value).trimEnd();
+}
+
+function linesOf(text: string | undefined): readonly string[] {
+  return text === undefined ? [] : text.split("\n");
+}
+
+function cutLine(line: string): string {
+  return line.length > MAX_LINE ? `${line.slice(0, MAX_LINE)}… (${line.length} characters)` : line;
+}

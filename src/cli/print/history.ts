@@ -1,0 +1,137 @@
+import type { RevisionSummary } from "../../history/index.ts";
+import { escapeControls } from "../../log/index.ts";
+import { describeRef } from "../../object/index.ts";
+import type { HistoryReport, RevisionDiffReport, RevisionReport } from "../../operations/index.ts";
+import { describeArtifact } from "../artifact.ts";
+import { formatAge } from "../terminal/format-age.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
+import {
+  countOf,
+  formatPlace,
+  formatSummary,
+  formatTable,
+  formatTitledTable,
+  joinSections,
+  type TableRow,
+} from "../terminal/table.ts";
+import { wrapText } from "../terminal/wrap-text.ts";
+import { printFieldChange } from "./field-change.ts";
+import { printPins } from "./hold.ts";
+import type { Paint } from "./report.ts";
+
+const HEADINGS = ["REVISION", "TIME", "OBJECTS", "ADDED", "CHANGED", "REMOVED", "RESULT", "CAUSE"];
+
+/** The revisions, oldest first. */
+export function printHistory(report: HistoryReport, paint: Paint): string {
+  const { revisions } = report;
+  if (revisions.length === 0) return "No revisions yet: the first is stored after the directory has been applied.\n";
+  const pinned = printPins(report, paint);
+  const rows = report.addon === undefined ? rowsOfSet(report) : rowsOfAddon(report);
+  return joinSections([
+    formatTable(rows),
+    printAttempts(report, paint),
+    pinned,
+    printFailure(report, paint),
+    printPending(report, paint),
+  ]);
+}
+
+function printAttempts({ attempts = [] }: HistoryReport, paint: Paint): string {
+  const rows = attempts.map(({ time, version = "-", outcome, message = "" }) => [
+    formatAge(time, Date.now()),
+    version,
+    outcome,
+    message,
+  ]);
+  return formatTitledTable(
+    paint.strong("Upgrades that were not applied:"),
+    ["AGE", "VERSION", "OUTCOME", "REASON"],
+    rows,
+  );
+}
+
+function printPending({ pending, failure }: HistoryReport, paint: Paint): string {
+  if (pending === undefined || failure !== undefined) return "";
+  const upgrade = pending.version === undefined ? "An upgrade" : `The upgrade to ${pending.version}`;
+  return `${paint.changed(escapeControls(`${upgrade} is not applied yet: ${pending.message || "it is being rendered"}`))}\n`;
+}
+
+function printFailure({ addon = "", failure }: HistoryReport, paint: Paint): string {
+  if (failure === undefined) return "";
+  const title =
+    failure.version === undefined ? `${addon} has failed:` : `The upgrade to ${failure.version} has failed:`;
+  const details = formatTable([["For details:", `keelson status ${shellQuote(addon)}`]], 2);
+  return `${paint.removed(escapeControls(title))}\n${wrapText(failure.message, { columns: 120, indent: 2 })}${details}`;
+}
+
+function rowsOfSet({ revisions }: HistoryReport): readonly TableRow[] {
+  const rows = revisions.map((each) => [
+    String(each.revision),
+    each.time,
+    ...[each.objects, each.added, each.changed, each.removed].map(String),
+    resultOf(each),
+    each.artifact === undefined ? each.cause : `${each.cause} (${each.artifact.revision ?? each.artifact.digest})`,
+  ]);
+  return [HEADINGS, ...rows];
+}
+
+function rowsOfAddon({ revisions }: HistoryReport): readonly TableRow[] {
+  const rows = revisions.map(({ revision, time, version = "-", outcome, failed, added, changed, removed, cause }) => [
+    String(revision),
+    formatAge(time, Date.now()),
+    version,
+    // A revision counts the failed objects of all add-ons together.
+    `${outcome ?? "-"}${failed === 0 ? "" : ` (set: ${failed} failed)`}`,
+    formatSummary({ added, changed, removed }, []),
+    cause,
+  ]);
+  return [["REVISION", "AGE", "VERSION", "OUTCOME", "CHANGES", "CAUSE"], ...rows];
+}
+
+function resultOf({ result, failed, failedAddons: [first, ...others] = [] }: RevisionSummary): string {
+  const except =
+    first === undefined ? "" : `; ${first}${others.length === 0 ? "" : ` and ${others.length} more`} failed`;
+  return `${failed === 0 ? result : `${failed} failed`}${except}`;
+}
+
+/** Prints one revision and its objects. */
+export function printRevision(report: RevisionReport, paint: Paint): string {
+  const head = formatTable([
+    ["Revision:", String(report.revision)],
+    ["Time:", report.time],
+    ["Cause:", report.cause],
+    ["Changes:", `${report.added} added, ${report.changed} changed, ${report.removed} removed`],
+    ["Result:", resultOf(report)],
+    ["Stored by:", report.instance],
+    ["Digest:", report.digest],
+    ...(report.artifact === undefined ? [] : [["Artifact:", describeArtifact(report.artifact)]]),
+  ]);
+  const rows = report.contents.map(({ object, mode, digest, ...place }) => [
+    describeRef(object),
+    mode,
+    formatPlace(place),
+    digest,
+  ]);
+  const title = paint.strong(`${countOf(report.objects, "object")}:`);
+  return `${head}\n${formatTitledTable(title, ["OBJECT", "MODE", "FILE", "DIGEST"], rows)}`;
+}
+
+const SIGN = { added: "+", changed: "~", removed: "-" } as const;
+
+/** Prints the differences between two revisions. */
+export function printRevisionDiff(
+  { from, to, changes, keptCrds, skippedHooks }: RevisionDiffReport,
+  paint: Paint,
+): string {
+  const kept = [
+    keptCrds && `These CRDs keep their newest version: ${keptCrds.join(", ")}\n`,
+    skippedHooks && `These hooks do not run: ${escapeControls(skippedHooks.join(", "))}\n`,
+  ].join("");
+  if (changes.length === 0) return kept || `No changes from revision ${from} to ${to}.\n`;
+  const parts = changes.map(({ action, object, diff, ...place }) => {
+    const head = `${SIGN[action]} ${action} ${escapeControls(describeRef(object))}`;
+    const at = paint.faint(` (${escapeControls(formatPlace(place))})`);
+    return `${paint[action](head)}${at}\n${diff.map((change) => printFieldChange(change, paint)).join("")}`;
+  });
+  return parts.join("") + kept;
+}

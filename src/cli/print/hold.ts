@@ -1,0 +1,104 @@
+import type { PauseReport, PinReport, StatusReport } from "../../controllers/addon/index.ts";
+import { escapeControls } from "../../log/index.ts";
+import { describeRef } from "../../object/index.ts";
+import type { PlanReport, ResumeReport, UnpauseReport } from "../../operations/index.ts";
+import { formatAge } from "../terminal/format-age.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
+import { formatPlace, formatTitledTable } from "../terminal/table.ts";
+import type { Paint } from "./report.ts";
+
+/** A rollback as one line: `dns/ is pinned to revision 7: rollback by alice@cp-1 5m ago: the new DNS is broken`. */
+export function describeHold(pin: PinReport, now: number = Date.now()): string {
+  const { addon = "The set", revision, by, since, reason, refused, automatic } = pin;
+  const kind = automatic ? "automatic rollback" : `rollback by ${nameOf(by)}`;
+  const cause = `${kind}${since === undefined ? "" : ` ${formatAge(since, now)} ago`}${reason === undefined ? "" : `: ${reason}`}`;
+  return refused === undefined
+    ? `${addon} is pinned to revision ${revision}: ${cause}`
+    : `${addon} cannot be pinned to revision ${revision}: ${refused}; ${cause}`;
+}
+
+/** The JSON output and the journal keep the note that the name is not authenticated. */
+function nameOf(by: string): string {
+  return by.replace(/, as claimed$/, "");
+}
+
+/** The active rollbacks, each with the changes that wait for its end. */
+export function printPins({ hold, pins = [] }: Pick<StatusReport, "hold" | "pins">, paint: Paint): string {
+  return [hold ?? [], pins]
+    .flat()
+    .map((pin) => `${paint.warned(escapeControls(describeHold(pin)))}\n${printWaiting(pin, paint, false)}`)
+    .join("");
+}
+
+function resumeCommand({ addon }: PinReport): string {
+  return addon === undefined ? "keelson resume" : `keelson resume ${escapeControls(shellQuote(addon))}`;
+}
+
+/** The changes of the source that wait for the end of a pin. */
+export function printWaiting(hold: PinReport, paint: Paint, listsObjects: boolean): string {
+  const { waiting } = hold;
+  if (waiting === undefined) return "";
+  const { added, changed, removed, objects } = waiting;
+  const unrendered = (waiting.packages ?? []).map(
+    (name) => `The files of package ${escapeControls(name)} have changed, and wait for ${resumeCommand(hold)}.\n`,
+  );
+  if (added + changed + removed === 0) return unrendered.join("");
+  const rows = objects.map(({ object, action, ...place }) => [describeRef(object), action, formatPlace(place)]);
+  const title = `Waiting for ${resumeCommand(hold)} (${added} added, ${changed} changed, ${removed} removed)`;
+  if (!listsObjects) return `${paint.changed(title)}\n${unrendered.join("")}`;
+  return (
+    formatTitledTable(paint.changed(`${title}:`), ["OBJECT", "IN THE DIRECTORY", "FILE"], rows) + unrendered.join("")
+  );
+}
+
+/** A pause as one line. */
+export function describePause(pause: PauseReport): string {
+  const { until, by, reason } = pause;
+  return `Paused ${targetOf(pause)} until ${until} by ${nameOf(by)}${reason === undefined ? "" : `: ${reason}`}`;
+}
+
+/** The objects that a plan or an apply leaves out because they are paused. */
+export function printPausedObjects({ paused = [] }: Pick<PlanReport, "paused">, paint: Paint): string {
+  const rows = paused.map(({ object, reason }) => [describeRef(object), reason]);
+  return formatTitledTable(paint.warned("Paused and out of sync:"), ["OBJECT", "REASON"], rows);
+}
+
+function targetOf({ object, file, addon }: PauseReport): string {
+  if (addon !== undefined) return `add-on ${addon}`;
+  return object === undefined ? `file ${file ?? ""}` : describeRef(object);
+}
+
+/** Prints the confirmation of a rollback request. */
+export function printRollback(report: PinReport): string {
+  const version = report.version === undefined ? "" : ` (version ${escapeControls(report.version)})`;
+  return `${report.addon ?? "The set"} is pinned to revision ${report.revision}${version}. The daemon, or the next keelson apply, applies it; ${resumeCommand(report)} ends the rollback.\n`;
+}
+
+/** Prints the rollbacks that were ended. */
+export function printResume({ was, pins = [], removed }: ResumeReport): string {
+  const lines = [was ?? [], pins]
+    .flat()
+    .map((pin) => `${pin.addon ?? "The set"} is no longer pinned to revision ${pin.revision}.\n${describeRetry(pin)}`);
+  return lines.join("") + describeRemoved(removed) || "Nothing was pinned. To end a pause, run keelson unpause.\n";
+}
+
+function describeRetry({ addon = "", revision, automatic }: PinReport): string {
+  if (automatic !== true) return "";
+  const command = `keelson rollback ${escapeControls(shellQuote(addon))} ${revision}`;
+  return `The version that failed is applied again, and is not rolled back automatically a second time.\nIf it fails again: ${command}\n`;
+}
+
+/** Prints the confirmation of a pause request. */
+export function printPause(pause: PauseReport): string {
+  return `Paused ${targetOf(pause)} until ${pause.until}; to end it early, run keelson unpause with the same target.\n`;
+}
+
+/** Prints the pauses that were ended. */
+export function printUnpause({ ended, removed }: UnpauseReport): string {
+  const lines = ended.map((pause) => `${targetOf(pause)} is no longer paused.\n`);
+  return lines.join("") + describeRemoved(removed) || "Nothing was paused.\n";
+}
+
+function describeRemoved(keys: readonly string[] = []): string {
+  return keys.map((key) => `The invalid control entry ${key} is removed.\n`).join("");
+}

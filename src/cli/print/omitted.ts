@@ -1,0 +1,27 @@
+import { describeRef, MODE_LABEL } from "../../object/index.ts";
+import type { OmittedReport } from "../../operations/index.ts";
+import { countOf, formatPlace, formatTable } from "../terminal/table.ts";
+import type { Paint } from "./report.ts";
+
+/** If there are more objects than this, they are only counted per file. */
+const MAX_ROWS = 10;
+
+/** Objects that are skipped for lack of a label, and the two ways to have them applied. A likely typo always has its own row. */
+export function printOmitted(omitted: readonly OmittedReport[], paint: Paint, total: number = omitted.length): string {
+  if (omitted.length === 0) return "";
+  const rows: string[][] = [];
+  const counts = new Map<string, number>();
+  for (const { object, hint, ...place } of omitted) {
+    const { file = "-" } = place;
+    if (omitted.length > MAX_ROWS && hint === undefined) counts.set(file, (counts.get(file) ?? 0) + 1);
+    else rows.push([formatPlace(place), describeRef(object), hint ?? ""]);
+  }
+  rows.push(...[...counts].slice(0, MAX_ROWS).map(([file, count]) => [file, countOf(count, "object")]));
+  if (counts.size > MAX_ROWS) rows.push([`and ${countOf(counts.size - MAX_ROWS, "more file")}`]);
+  if (omitted.every(({ hint }) => hint !== undefined))
+    return `${paint.warned(`Skipped ${countOf(total, "object")}:`)}\n${formatTable(rows, 2)}`;
+  return `${paint.warned(`Skipped ${countOf(total, "object")} without a valid ${MODE_LABEL} label:`)}
+${formatTable(rows, 2)}  Set the label to Reconcile or EnsureExists. To use a file unmodified, move it into a package
+  (a folder with a keelson.yaml descriptor): keelson add NAME FILE
+`;
+}

@@ -1,0 +1,68 @@
+import type { PackagePlan } from "../../controllers/addon/index.ts";
+import { canonicalJson, compareText } from "../../object/index.ts";
+import type { FieldChange, PlanReport, StepReport } from "../../operations/index.ts";
+
+/** The part of a plan that concerns one add-on. */
+export interface PlanGroup {
+  /** Undefined for the objects whose add-on is unknown. */
+  readonly addon: string | undefined;
+  readonly chart: PackagePlan | undefined;
+  /** In the order of execution. */
+  readonly steps: readonly StepReport[];
+}
+
+/** Field changes that several objects have in common. */
+export interface RepeatedChange {
+  readonly steps: readonly StepReport[];
+  readonly diff: readonly FieldChange[];
+}
+
+/** From this many objects on, one shared block is shorter than a diff for each. */
+const MIN_REPEATS = 3;
+
+/** The add-ons that a plan changes, by name. Removed objects that are not deleted now are left out: `printHeld` lists them. */
+export function groupsOf({ steps, held, packages = [] }: PlanReport): readonly PlanGroup[] {
+  const byAddon = new Map<string | undefined, StepReport[]>(packages.map(({ name }) => [name, []]));
+  const waiting = new Set<string | undefined>(held.waiting?.map(({ uid }) => uid));
+  for (const step of steps)
+    if (step.action !== "hold" && step.action !== "keep" && !waiting.has(step.uid)) append(byAddon, step.addon, step);
+  return [...byAddon]
+    .sort(([a], [b]) => (a === undefined ? 1 : b === undefined ? -1 : compareText(a, b)))
+    .map(([addon, own]) => ({ addon, chart: packages.find(({ name }) => name === addon), steps: own }));
+}
+
+/** Takes the repeated changes out of the steps. A step that has nothing else to show is left out of `rest`. */
+export function splitRepeated(steps: readonly StepReport[]): {
+  readonly repeated: readonly RepeatedChange[];
+  readonly rest: readonly StepReport[];
+} {
+  const places = new Map<string, { readonly at: number; readonly step: StepReport; readonly change: FieldChange }[]>();
+  for (const [at, step] of steps.entries())
+    for (const change of step.action === "apply" ? step.diff : [])
+      if (!isMasked(change)) append(places, canonicalJson({ ...change }), { at, step, change });
+  const moved = new Set<FieldChange>();
+  const byObjects = new Map<string, RepeatedChange>();
+  for (const same of places.values()) {
+    const [first] = same;
+    if (first === undefined || same.length < MIN_REPEATS) continue;
+    for (const { change } of same) moved.add(change);
+    const key = same.map(({ at }) => at).join();
+    const diff = [...(byObjects.get(key)?.diff ?? []), first.change];
+    byObjects.set(key, { steps: same.map(({ step }) => step), diff });
+  }
+  const rest = steps.flatMap((step) => {
+    const diff = step.diff.filter((change) => !moved.has(change));
+    return diff.length === 0 && step.diff.length > 0 && step.restarts !== true ? [] : [{ ...step, diff }];
+  });
+  return { repeated: [...byObjects.values()], rest };
+}
+
+/** Masked values look the same even if they differ. */
+function isMasked({ before, after }: FieldChange): boolean {
+  return canonicalJson([before ?? null, after ?? null]).includes('"***');
+}
+
+/** Appends an item to the list under a key. */
+export function append<K, V>(lists: Map<K, V[]>, key: K, item: V): void {
+  if (lists.get(key)?.push(item) === undefined) lists.set(key, [item]);
+}

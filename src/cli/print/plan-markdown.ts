@@ -1,0 +1,127 @@
+import { escapeControls } from "../../log/index.ts";
+import { isJsonObject } from "../../object/index.ts";
+import type { PlanReport, StepReport } from "../../operations/index.ts";
+import { formatTable, joinSections } from "../terminal/table.ts";
+import { clusterRows } from "./cluster.ts";
+import { printPins } from "./hold.ts";
+import { type PlanView, printPlanNotes, printSteps } from "./plan.ts";
+import { groupsOf, type PlanGroup } from "./plan-groups.ts";
+import { describeGroup, describeTotals, printPlanSummary } from "./plan-summary.ts";
+import { createPaint } from "./report.ts";
+
+const PLAIN = createPaint(false);
+
+/** GitHub rejects a comment with more than 65,536 characters. */
+export const MAX_COMMENT_BYTES = 60_000;
+
+/** How much of a plan to print as Markdown. */
+export interface MarkdownView extends PlanView {
+  /** Default: {@link MAX_COMMENT_BYTES}. */
+  readonly maxBytes?: number;
+  /** The command that prints the whole plan as text. */
+  readonly command?: string;
+}
+
+/** The printed steps of one add-on, and which details have been cut from them. */
+interface Details {
+  readonly group: PlanGroup;
+  readonly lost?: Cut["name"];
+  readonly text: string;
+  readonly bytes: number;
+}
+
+/** One way to shorten the steps of an add-on. */
+interface Cut {
+  readonly name: "the CRD schemas" | "the changed fields" | "all details";
+  readonly steps: (steps: readonly StepReport[]) => readonly StepReport[];
+}
+
+/** In the order in which they are tried, each on the longest details first. */
+const CUTS: readonly Cut[] = [
+  { name: "the CRD schemas", steps: (steps) => steps.map(withoutSchema) },
+  { name: "the changed fields", steps: (steps) => steps.map((step) => ({ ...step, diff: [] })) },
+  { name: "all details", steps: () => [] },
+];
+const NAMED_ADDONS = 10;
+
+/**
+ * A plan for a pull request. The summary and everything that needs attention are visible and always complete, even beyond
+ * the limit. The steps are collapsed, and shortened until the plan fits.
+ */
+export function printPlanMarkdown(report: PlanReport, view: MarkdownView = { isWhole: false }): string {
+  const { maxBytes = MAX_COMMENT_BYTES, isSummary = false } = view;
+  const groups = groupsOf(report);
+  const visible = joinSections([
+    formatTable(clusterRows(report)),
+    printPins(report, PLAIN),
+    printPlanSummary(groups, PLAIN, true),
+    printPlanNotes(report, PLAIN, true),
+  ]);
+  const head = joinSections([`**Plan: ${describeTotals(report)}**\n`, visible === "" ? "" : fenced("", visible)]);
+  const detailsOf = (group: PlanGroup, steps: readonly StepReport[]): Details => {
+    const text = steps.length === 0 ? "" : collapsed(group, steps, view);
+    return { group, text, bytes: Buffer.byteLength(text) + 1 };
+  };
+  const details = isSummary ? [] : groups.map((group) => detailsOf(group, group.steps));
+  const room = maxBytes - Buffer.byteLength(head);
+  const fits = (): boolean =>
+    details.reduce((sum, { bytes }) => sum + bytes, Buffer.byteLength(describeCuts(details, view)) + 1) <= room;
+  for (const { name, steps } of CUTS)
+    for (const before of details.toSorted((a, b) => b.bytes - a.bytes)) {
+      if (fits()) break;
+      const after = detailsOf(before.group, steps(before.group.steps));
+      if (after.bytes < before.bytes) details[details.indexOf(before)] = { ...after, lost: name };
+    }
+  return joinSections([head, describeCuts(details, view), ...details.map(({ text }) => text)]);
+}
+
+/** A whole version of a CRD that is added or removed stays, without its schema. */
+function withoutSchema(step: StepReport): StepReport {
+  if (step.object.kind !== "CustomResourceDefinition") return step;
+  const strip = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(strip);
+    if (!isJsonObject(value)) return value;
+    return Object.fromEntries(
+      Object.entries(value).flatMap(([key, part]) => (key === "schema" ? [] : [[key, strip(part)]])),
+    );
+  };
+  const kept = step.diff.filter(({ path }) => !/^spec\.versions\[[^\]]*\]\.schema\b/.test(path));
+  return {
+    ...step,
+    diff: kept.map((change) => ({ ...change, before: strip(change.before), after: strip(change.after) })),
+  };
+}
+
+function describeCuts(details: readonly Details[], { command = "keelson plan DIR" }: MarkdownView): string {
+  const lines = CUTS.flatMap(({ name }) => {
+    const addons = details.filter(({ lost }) => lost === name).map(({ group }) => group.addon ?? "other objects");
+    if (addons.length === 0) return [];
+    return `  ${name} of ${addons.length > NAMED_ADDONS ? `${addons.length} add-ons` : addons.join(", ")}`;
+  });
+  if (lines.length === 0) return "";
+  const text = ["Left out to fit into a comment:", ...lines, `To see everything: ${command}`];
+  return fenced("", text.map((line) => `${escapeControls(line)}\n`).join(""));
+}
+
+function collapsed(group: PlanGroup, steps: readonly StepReport[], view: PlanView): string {
+  const title = escapeControls(describeGroup(group)).replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+  const lines = printSteps({ ...group, steps }, PLAIN, view)
+    .split("\n")
+    .map(diffLine);
+  return `<details><summary>${title}</summary>\n\n${fenced("diff", lines.join("\n"))}\n</details>\n`;
+}
+
+/** GitHub and GitLab colour a line of a `diff` block by its first character. */
+function diffLine(line: string): string {
+  return line
+    .replace(/^[~.] /, "! ")
+    .replace(/^ {4}@ (.*)/, "@@ $1 @@")
+    .replace(/^ {4}(?=[-+ ] )/, "");
+}
+
+/** A fence that is longer than any run of backticks in the text. */
+function fenced(language: string, text: string): string {
+  const longest = [...text.matchAll(/`+/g)].reduce((most, [run]) => Math.max(most, run.length), 2);
+  const fence = "`".repeat(longest + 1);
+  return `${fence}${language}\n${text}${fence}\n`;
+}

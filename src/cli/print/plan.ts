@@ -1,0 +1,141 @@
+import { escapeControls } from "../../log/index.ts";
+import { describeRef } from "../../object/index.ts";
+import type { PlanReport, StepAction, StepReport } from "../../operations/index.ts";
+import { describeArtifact } from "../artifact.ts";
+import { countOf, formatPlace, formatTable, joinSections } from "../terminal/table.ts";
+import { clusterRows } from "./cluster.ts";
+import { printFieldChange } from "./field-change.ts";
+import { printHeld, printProblems } from "./held.ts";
+import { printPausedObjects, printPins } from "./hold.ts";
+import { printOmitted } from "./omitted.ts";
+import { append, groupsOf, type PlanGroup, type RepeatedChange, splitRepeated } from "./plan-groups.ts";
+import { describeTotals, printPlanSummary, printServerWarnings } from "./plan-summary.ts";
+import type { Paint } from "./report.ts";
+
+const SIGN: Readonly<Record<StepAction, string>> = {
+  create: "+",
+  ensure: "+",
+  apply: "~",
+  delete: "-",
+  release: "~",
+  hold: "!",
+  keep: "=",
+  wait: ".",
+};
+
+/** A chart changes these on every object with each version. */
+const LABEL = /^metadata\.labels[.[]/;
+
+/** How much of a plan to print. */
+export interface PlanView {
+  /** Every object with all its fields, also new objects and repeated changes. */
+  readonly isWhole: boolean;
+  /** Print no steps, only a complete summary. */
+  readonly isSummary?: boolean;
+}
+
+/** A plan as text: a summary for each add-on, the steps, what needs attention, and the totals. */
+export function printPlan(report: PlanReport, paint: Paint, view: PlanView = { isWhole: false }): string {
+  const groups = groupsOf(report);
+  return joinSections([
+    formatTable(clusterRows(report)),
+    printPins(report, paint),
+    printPlanSummary(groups, paint, view.isSummary),
+    ...(view.isSummary === true ? [] : groups.map((group) => printSteps(group, paint, view))),
+    printPlanNotes(report, paint, view.isSummary),
+    `${paint.strong("Plan:")} ${describeTotals(report)}\n`,
+  ]);
+}
+
+/** Everything in a plan that is not a step. */
+export function printPlanNotes(report: PlanReport, paint: Paint, isComplete = false): string {
+  return joinSections([
+    report.artifact ? `${paint.strong("Artifact:")} ${escapeControls(describeArtifact(report.artifact))}\n` : "",
+    printDaemon(report, paint),
+    printServerWarnings(report, paint, isComplete),
+    printWarnings(report, paint),
+    printPausedObjects(report, paint),
+    // A problem is often the reason for a held prune, and must be read before the command that confirms it.
+    printProblems(report.problems, paint),
+    printHeld(report.held, paint, report.set) + describeWhen(report),
+    printOmitted(report.omitted, paint),
+  ]);
+}
+
+function printWarnings({ warnings = [] }: PlanReport, paint: Paint): string {
+  return warnings
+    .map(({ addon, message }) => `${paint.warned("Warning:")} ${escapeControls(`${addon}: ${message}`)}\n`)
+    .join("");
+}
+
+/** A digest is compared with the status, which knows nothing of files that are only planned. */
+function describeWhen({ held: { digest, changes } }: PlanReport): string {
+  if (digest === undefined && changes === undefined) return "";
+  return "A confirmation works only after the daemon or keelson apply has read these files.\n";
+}
+
+function printDaemon({ daemon }: PlanReport, paint: Paint): string {
+  if (daemon === undefined) return "";
+  const settings = daemon.unknownSettings ? "; its prune settings are not known, so this command's are used" : "";
+  const text = `this is what ${daemon.instance} does once ${daemon.path} has these files${settings}`;
+  const assumed = "This assumes that it still runs, or is restarted. keelson apply uses its own settings instead.";
+  return `${paint.strong("Daemon:")} ${escapeControls(text)}\n  ${assumed}\n`;
+}
+
+/** The steps of one add-on. Objects that are adopted without a change are only counted. */
+export function printSteps({ steps }: PlanGroup, paint: Paint, view: PlanView): string {
+  const changing = steps.filter(({ adopts }) => adopts !== true);
+  const { repeated, rest } = view.isWhole ? { repeated: [], rest: changing } : splitRepeated(changing);
+  const adopted = steps.length - changing.length;
+  return [
+    ...rest.map((step) => printStep(step, paint, view)),
+    ...repeated.map((each) => printRepeated(each, paint)),
+    adopted === 0 ? "" : `${SIGN.apply} ${countOf(adopted, "object is", "objects are")} adopted: no field changes\n`,
+  ].join("");
+}
+
+/** Names the objects, unless only their labels change. */
+function printRepeated({ steps, diff }: RepeatedChange, paint: Paint): string {
+  const byKind = new Map<string, StepReport[]>();
+  for (const step of steps) append(byKind, step.object.kind, step);
+  const kinds = [...byKind].map(([kind, { length }]) => `${length} ${kind}`).join(", ");
+  // The kinds are put on lines of about 70 characters.
+  const objects = diff.every(({ path }) => LABEL.test(path))
+    ? (kinds.match(/\S.{0,68}(?:,|$)|\S.*?(?:,|$)/g) ?? [])
+    : steps.map(({ object, reason }) => `${describeRef(object)}: ${reason}`);
+  const head = paint.changed(`${SIGN.apply} apply the same to ${steps.length} objects`);
+  return [
+    `${head}:\n`,
+    ...objects.map((text) => `      ${paint.faint(escapeControls(text))}\n`),
+    ...diff.map((change) => printFieldChange(change, paint)),
+  ].join("");
+}
+
+function printStep(step: StepReport, paint: Paint, view: PlanView): string {
+  const place = step.file === undefined ? "" : paint.faint(` (${escapeControls(formatPlace(step))})`);
+  const head = `${SIGN[step.action]} ${step.action} ${escapeControls(describeRef(step.object))}`;
+  const restarts = step.restarts === true ? `; ${paint.warned("its Pods restart")}` : "";
+  const lines = [`${painted(step.action, paint)(head)}${place} ${escapeControls(step.reason)}${restarts}\n`];
+  if (step.takes !== undefined && step.takes.length > 0) {
+    const taken = step.takes.map(({ kind, count }) => `${count} ${kind}`).join(", ");
+    lines.push(`    ${paint.warned("also deletes:")} ${escapeControls(taken)}\n`);
+  }
+  const isNew = step.action === "create" || step.action === "ensure";
+  if (!isNew || view.isWhole) for (const change of step.diff) lines.push(printFieldChange(change, paint));
+  return lines.join("");
+}
+
+function painted(action: StepAction, paint: Paint): (text: string) => string {
+  switch (action) {
+    case "create":
+    case "ensure":
+      return paint.added;
+    case "delete":
+      return paint.removed;
+    case "apply":
+    case "release":
+      return paint.changed;
+    default:
+      return paint.faint;
+  }
+}

@@ -1,0 +1,29 @@
+import { type Look, PHASES, READINESS, STATES, type Tone } from "../../dashboard/index.ts";
+import type { PaintedCell } from "../terminal/table.ts";
+import type { Paint } from "./report.ts";
+
+const COLOURS: Readonly<Record<Tone, keyof Paint>> = {
+  good: "added",
+  busy: "busy",
+  warn: "changed",
+  bad: "removed",
+  hold: "warned",
+  quiet: "faint",
+};
+
+/** The dashboard's states, by their names in the status ConfigMap. */
+const LOOKS = {
+  phase: PHASES,
+  readiness: READINESS,
+  object: { ...STATES, waiting: STATES.blocked },
+};
+
+/** A state with the dashboard's label and colour. An unknown state from a newer release is shown verbatim. */
+export function stateCell(of: "phase" | "readiness" | "object", state: string, paint?: Paint): PaintedCell {
+  return cellOf(new Map<string, Look>(Object.entries(LOOKS[of])).get(state) ?? { label: state, tone: "quiet" }, paint);
+}
+
+/** A state of the dashboard as a cell of a table. */
+export function cellOf({ label, tone }: Look, paint?: Paint): PaintedCell {
+  return { text: label.toLowerCase(), paint: paint?.[COLOURS[tone]] ?? String };
+}

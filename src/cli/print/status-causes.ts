@@ -1,0 +1,145 @@
+import {
+  canConfirm,
+  describeItems,
+  type ExplainedOutcome,
+  explainRemovals,
+  type HeldItem,
+  type HeldReport,
+  type StatusObject,
+  type StatusReport,
+} from "../../controllers/addon/index.ts";
+import { describeRef, refKey } from "../../object/index.ts";
+import { formatAge } from "../terminal/format-age.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
+import { formatPlace } from "../terminal/table.ts";
+import type { AddonStatus } from "./addons.ts";
+import { describeHold, describePause } from "./hold.ts";
+import { stateCell } from "./state.ts";
+
+const SHORT_LOG_LINES = 3;
+
+/** A suggested command and its purpose. */
+export type NextStep = readonly [purpose: string, command: string];
+
+/** The entries of a status as sentences, in lists of one kind each. Causes come before their effects. */
+export function causesIn(report: StatusReport, now: number): readonly (readonly string[])[] {
+  const { problems, objects, files = [], pins = [], dependencies = [], pauses = [] } = report;
+  const listed = new Set(objects.map(({ object }) => refKey(object)));
+  const explained = new Set(report.held.waiting?.map(({ object }) => refKey(object)));
+  const unready = files
+    .flatMap((file) => file.unready ?? [])
+    .filter(({ object, readiness }) => readiness !== "NotFound" || !listed.has(refKey(object)));
+  return [
+    problems.map(({ message, ...place }) => (place.file === "" ? message : `${formatPlace(place)}: ${message}`)),
+    pins.map((pin) => describeHold(pin, now)),
+    dependencies.map(({ object, after, since, reason }) => {
+      const subject = object === undefined ? "It" : describeRef(object);
+      return `${subject} has waited ${formatAge(since, now)} for ${after.join(", ")}: ${reason}`;
+    }),
+    // A workload that does not run is often why other objects cannot be applied.
+    unready.map(({ object, readiness, message, why }) => {
+      const cause = why === undefined ? `: ${message}` : `\n${why}`;
+      return `${describeRef(object)}: ${stateCell("readiness", readiness).text}${cause}`;
+    }),
+    objects
+      .filter(({ state, object }) => state !== "omitted" && !(state === "waiting" && explained.has(refKey(object))))
+      .map((object) => describeObject(object, now)),
+    pauses.map(describePause),
+  ];
+}
+
+function describeObject({ object, state, since, retry, message, ...place }: StatusObject, now: number): string {
+  const where = place.file === undefined ? "" : ` (${formatPlace(place)})`;
+  const age = since === undefined ? "" : ` for ${formatAge(since, now)}`;
+  const next = retry === undefined ? "" : `, retry in ${formatAge(retry, now)}`;
+  return `${describeRef(object)}${where}: ${stateCell("object", state).text}${age}${next}\n${message}`;
+}
+
+/** Lines with each failed Pod's stored exit reason and last log lines. */
+export function describeFailedPods({ failedPods = [] }: AddonStatus, isWhole: boolean): readonly string[] {
+  return failedPods.map(({ pod, message, log }) => {
+    const lines = log?.split(/\r?\n/).slice(isWhole ? 0 : -SHORT_LOG_LINES) ?? [];
+    return [`Pod ${pod}: ${message}`, ...lines.map((line) => `| ${line}`)].join("\n");
+  });
+}
+
+/** Held prunes and changes without their digests: a digest is only printed with the whole list that it confirms. */
+export function describeHeld(held: HeldReport): readonly string[] {
+  const isHeld = (item: HeldItem): boolean => canConfirm(item) && item.leftOver !== true;
+  const { reasons } = explainRemovals({
+    ...held,
+    objects: held.objects.filter(isHeld),
+    more: held.more?.filter(isHeld) ?? [],
+  });
+  return [
+    ...reasons.map(({ cause, outcomes }) => {
+      const all = outcomes.flatMap(({ items }) => items);
+      // The status of an earlier release has no outcome for each object.
+      const short = withOneWait(outcomes);
+      const told = (held.findings?.length ? short : []).map(({ label, items }) =>
+        short.length > 1 ? `${label}: ${describeItems(items)}` : label,
+      );
+      return [`The prune of ${describeItems(all)} ${all.some(isHeld) ? "is held" : "waits"}: ${cause}`, ...told].join(
+        "\n",
+      );
+    }),
+    ...(held.changes ?? []).map(({ object, reason }) => `The change of ${describeRef(object)} is held: ${reason}`),
+  ];
+}
+
+/** Conditions that differ by object would not fit into a summary. `keelson prune` lists them. */
+function withOneWait(outcomes: readonly ExplainedOutcome[]): readonly ExplainedOutcome[] {
+  const waits = outcomes.filter(({ outcome }) => outcome === "delete");
+  if (waits.length < 2) return outcomes;
+  const items = waits.flatMap((each) => each.items);
+  const merged = { outcome: "delete", label: "Will be deleted when their reasons end", items } as const;
+  return [...outcomes.filter((each) => !waits.includes(each)), merged];
+}
+
+/** Whether `keelson prune` has something to confirm that keeps the set from converging. */
+export function hasHolds({ objects, more = [], changes = [] }: HeldReport): boolean {
+  return changes.length > 0 || [...objects, ...more].some((item) => canConfirm(item) && item.leftOver !== true);
+}
+
+/** The add-on's own message, unless the entries of its status say the same in more detail. */
+export function ownMessage({ stage, message }: AddonStatus, own: StatusReport): readonly string[] {
+  const { problems, pins = [], dependencies = [] } = own;
+  const isRepeated =
+    problems.some((problem) => message?.endsWith(problem.message)) ||
+    ((stage ?? "waiting") === "waiting" && dependencies.length > 0) ||
+    (stage === "pinned" && (pins.length > 0 || own.hold !== undefined));
+  return message === undefined || isRepeated ? [] : [message];
+}
+
+/** Each `--overrides` of the set's last writer. */
+export function overridePaths({ overrides }: StatusReport): readonly string[] {
+  return overrides === undefined ? [] : (overrides.paths ?? [overrides.path]);
+}
+
+/** The suggested commands for an add-on. `own` is its part of the status. */
+export function nextSteps(addon: AddonStatus, own: StatusReport, directory: string): readonly NextStep[] {
+  const { problems, pins = [], dependencies = [], pauses = [], upgrades = [] } = own;
+  const name = shellQuote(addon.name);
+  const isRejected = own.objects.some(({ state }) => state === "failed") && (own.held.changes ?? []).length === 0;
+  const awaited = new Set([...dependencies, ...own.objects].flatMap(({ after }) => after ?? []));
+  awaited.delete(addon.name);
+  // Without the overrides, the plan would propose to remove them. The environment needs no flag, because the cluster
+  // stores it.
+  const overrides = overridePaths(own).map((path) => ` --overrides ${shellQuote(path)}`);
+  const steps: readonly (readonly [boolean, ...NextStep])[] = [
+    [
+      problems.length > 0 || isRejected,
+      "To check a fix",
+      // A fix is made in a checkout: the artifact has the error.
+      `keelson plan ${directory.startsWith("oci://") ? "DIR" : shellQuote(directory)} ${name}${overrides.join("")}`,
+    ],
+    [addon.stage === "failed" && addon.chart !== undefined, "To retry as it is", `keelson retry ${name}`],
+    [pins.length > 0, "To see its versions", `keelson history ${name}`],
+    // The message of an automatic rollback names this command already.
+    [pins.length > 0 && addon.stage !== "rolled-back", "To end the rollback", `keelson resume ${name}`],
+    [upgrades.some(({ reason }) => reason !== undefined), "To roll back now", `keelson rollback ${name}`],
+    ...[...awaited].map((other) => [true, "To see why", `keelson status ${shellQuote(other)}`] as const),
+    [pauses.some((pause) => pause.addon === addon.name), "To end the pause", `keelson unpause ${name}`],
+  ];
+  return steps.flatMap(([applies, ...step]) => (applies ? [step] : []));
+}

@@ -1,0 +1,250 @@
+import {
+  type ChangeNote,
+  canConfirm,
+  type DaemonReport,
+  describeItems,
+  type HeldItem,
+  type StatusObject,
+  type StatusReport,
+  UNLABELLED_ADVICE,
+} from "../../controllers/addon/index.ts";
+import { lookOfAddon } from "../../dashboard/index.ts";
+import { escapeControls } from "../../log/index.ts";
+import { describeRef } from "../../object/index.ts";
+import { addonOfItem, type OmittedReport, statusOfAddon } from "../../operations/index.ts";
+import { describeArtifact } from "../artifact.ts";
+import { formatAge } from "../terminal/format-age.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
+import { countOf, formatPlace, formatSummary, formatTable, joinSections } from "../terminal/table.ts";
+import { wrapText } from "../terminal/wrap-text.ts";
+import { type AddonStatus, addonsOf, describeVersion, printAddonTable } from "./addons.ts";
+import { clusterRows } from "./cluster.ts";
+import { printHeld } from "./held.ts";
+import { describeHold, printWaiting } from "./hold.ts";
+import { printOmitted } from "./omitted.ts";
+import type { Paint } from "./report.ts";
+import { cellOf, stateCell } from "./state.ts";
+import {
+  causesIn,
+  describeFailedPods,
+  describeHeld,
+  hasHolds,
+  type NextStep,
+  nextSteps,
+  overridePaths,
+  ownMessage,
+} from "./status-causes.ts";
+import { type SharedCause, splitShared } from "./status-shared.ts";
+
+/** A status, with or without the state of its daemon. */
+type Shown = StatusReport & { readonly daemon?: DaemonReport; readonly clusterName?: string };
+
+/** How to print a status. */
+export interface PrintStatusOptions {
+  /** Wall clock in milliseconds, from which ages are counted. */
+  readonly now?: number;
+  /** Every entry in full, and held prunes with their digests. */
+  readonly isWhole?: boolean;
+  /** Width of the terminal. */
+  readonly columns?: number | undefined;
+  /** The add-on directory, for suggested commands, if this machine has it. */
+  readonly directory?: string | undefined;
+}
+
+interface View {
+  readonly paint: Paint;
+  readonly now: number;
+  readonly isWhole: boolean;
+  readonly columns: number;
+  readonly directory: string;
+  /** Messages that many add-ons have, such as that of a node with older files. They are printed once. */
+  readonly common: ReadonlySet<string>;
+}
+
+/** Limits of the short status: table rows, add-ons with causes, causes of one kind, lines of a cause, width in a pipe. */
+const SHORT = { rows: 50, addons: 10, causes: 2, lines: 7, columns: 120 } as const;
+
+/** One line for each add-on with failures first, then their causes and what to type, then the set and its daemon. */
+export function printStatus(report: Shown, paint: Paint, options: PrintStatusOptions = {}): string {
+  const { now = Date.now(), isWhole = false, directory = "DIR" } = options;
+  const columns = options.columns ?? (isWhole ? Number.POSITIVE_INFINITY : SHORT.columns);
+  const { daemon, hold, pins = [], objects } = report;
+  const addons = addonsOf(report);
+  const view = { paint, now, isWhole, columns, directory, common: commonMessages(addons) };
+  const listed = isWhole ? addons : addons.slice(0, SHORT.rows);
+  const { shared, rest } = isWhole ? { shared: [], rest: report } : splitShared(report);
+  const own = (addon: AddonStatus): AddonStatus => rest.addons?.find(({ name }) => name === addon.name) ?? addon;
+  const blocks = listed.map((addon) => printAddon(own(addon), rest, view)).filter((block) => block !== "");
+  const shown = isWhole ? blocks : blocks.slice(0, SHORT.addons);
+  return joinSections([
+    daemon?.state === "stopped"
+      ? `${paint.removed("The daemon is not running:")} ${formatTable([[daemon.message]])}`
+      : "",
+    printAddonTable({ ...report, addons: listed }, paint, now) + more(addons.length - listed.length, "add-on"),
+    ...shared.map((cause) => printShared(cause, view)),
+    ...shown,
+    more(blocks.length - shown.length, "add-on needs attention", "add-ons need attention"),
+    printSetCauses(report, new Set(addons.map(({ name }) => name)), view),
+    printOmitted(objects.filter(({ state }) => state === "omitted").map(withHint), paint, report.summary.omitted),
+    ...[hold ?? [], pins].flat().map((pin) => printWaiting(pin, paint, isWhole)),
+    isWhole ? printHeld(report.held, paint) : "",
+    printSet(report, view),
+  ]);
+}
+
+function commonMessages(addons: readonly AddonStatus[]): ReadonlySet<string> {
+  const messages = addons.flatMap(({ stage, message }) =>
+    stage === "lagging" || stage === "control-error" ? (message ?? []) : [],
+  );
+  return new Set(messages.filter((message, at) => messages.indexOf(message) !== at));
+}
+
+function more(count: number, one: string, many = `${one}s`): string {
+  return count === 0 ? "" : `${countOf(count, `more ${one}`, `more ${many}`)}: keelson status --all\n`;
+}
+
+function printShared({ title, cause, subjects, steps }: SharedCause, view: View): string {
+  const details: NextStep = ["For details", "keelson status --all"];
+  const causes = [[cause], [subjects.join(", ")]];
+  return `${view.paint.strong(escapeControls(title))}\n${printCauses(causes, { steps, details }, view)}`;
+}
+
+/** Prints an add-on's details. Empty if its table row already shows everything. */
+function printAddon(addon: AddonStatus, report: StatusReport, view: View): string {
+  const { paint, now, isWhole, directory } = view;
+  const part = statusOfAddon(report, addon.name);
+  const own = { ...part, problems: part.problems.filter((problem) => addonOfItem(problem) === addon.name) };
+  const held = isWhole ? [] : describeHeld(own.held);
+  const warnings = addon.warnings?.map((warning) => `Warning: ${warning}`) ?? [];
+  const [problems = [], pins = [], ...effects] = causesIn(own, now);
+  const message = ownMessage(addon, own).filter((text) => !view.common.has(text));
+  const causes = [problems, pins, message, describeFailedPods(addon, isWhole), ...effects, held, warnings];
+  const hasMore = (addon.chart ?? addon.held) !== undefined || own.objects.some(({ after }) => after !== undefined);
+  if (causes.flat().length === 0 && !(isWhole && hasMore)) return "";
+  const name = shellQuote(addon.name);
+  const steps = [
+    ...nextSteps(addon, own, directory),
+    ...(isWhole || !hasHolds(own.held) ? [] : [["To review and confirm", `keelson prune ${name}`] as const]),
+    ...(addon.held === undefined ? [] : [["To keep the objects", "restore their files"] as const]),
+  ];
+  const state = cellOf(lookOfAddon(addon), paint);
+  const version = describeVersion(addon, isWhole);
+  const title = `${paint.strong(escapeControls(addon.name))}: ${state.paint(state.text)}`;
+  const details: NextStep = ["For details", `keelson status ${name}`];
+  return `${title}${version === "" ? "" : `; ${escapeControls(version)}`}\n${printCauses(causes, { steps, details }, view)}`;
+}
+
+/** The entries that belong to no listed add-on. */
+function printSetCauses(report: StatusReport, names: ReadonlySet<string>, view: View): string {
+  const { hold, suspended, overrides, leftOut, held } = report;
+  const isOther = (item: Parameters<typeof addonOfItem>[0]): boolean => !names.has(addonOfItem(item) ?? "");
+  const rest = {
+    ...report,
+    files: report.files?.filter(isOther) ?? [],
+    problems: report.problems.filter(isOther),
+    objects: report.objects.filter(isOther),
+    pins: report.pins?.filter(isOther) ?? [],
+    pauses: report.pauses?.filter(isOther) ?? [],
+    dependencies: report.dependencies?.filter(isOther) ?? [],
+  };
+  const [objects, more, waiting] = [
+    held.objects.filter(isOther),
+    held.more?.filter(isOther),
+    held.waiting?.filter(isOther),
+  ];
+  const removed = { objects, more: more ?? [], waiting: waiting ?? [], findings: held.findings ?? [] };
+  const causes = [
+    hold === undefined ? [] : [describeHold(hold, view.now)],
+    suspended === undefined
+      ? []
+      : [
+          `Objects that differ from revision ${suspended.revision}, which an older release had pinned, are not written to`,
+        ],
+    [...view.common],
+    ...causesIn(rest, view.now),
+    view.isWhole ? [] : describeHeld(removed),
+    overrides?.warnings?.map(({ message, ...place }) => `Warning: ${formatPlace(place)}: ${message}`) ?? [],
+    leftOut === undefined ? [] : [`Not shown (status size limit): ${formatSummary({ ...leftOut }, [])}`],
+  ];
+  if (causes.flat().length === 0) return "";
+  const steps: readonly NextStep[] = [
+    ...((hold ?? suspended) === undefined ? [] : [["To end the rollback", "keelson resume"] as const]),
+    ...(!hasHolds(removed) || view.isWhole ? [] : [["To review and confirm", "keelson prune"] as const]),
+  ];
+  const details: NextStep = ["For details", "keelson status --all"];
+  return `${view.paint.strong("The set:")}\n${printCauses(causes, { steps, details }, view)}`;
+}
+
+/** `details` is suggested too if a cause was left out or cut. */
+function printCauses(
+  causes: readonly (readonly string[])[],
+  { steps, details }: { readonly steps: readonly NextStep[]; readonly details: NextStep },
+  { paint, isWhole, columns }: View,
+): string {
+  const print = (texts: readonly string[], maxLines?: number): string =>
+    texts.map((text) => wrapText(text, { columns, indent: 2, maxLines })).join("");
+  const whole = print(causes.flat());
+  const firsts = causes.flatMap((list) =>
+    list.length > SHORT.causes + 1 ? [...list.slice(0, SHORT.causes), `and ${list.length - SHORT.causes} more`] : list,
+  );
+  const text = isWhole ? whole : print(firsts, SHORT.lines);
+  const rows = [...steps, ...(text === whole ? [] : [details])];
+  return (
+    text +
+    formatTable(
+      rows.map(([purpose, command]) => [{ text: `${purpose}:`, paint: paint.faint }, command]),
+      2,
+    )
+  );
+}
+
+function printSet(report: Shown, { paint, now, isWhole }: View): string {
+  const { phase, message, summary, revision, lastChange, lastDrift } = report;
+  const { desired = 0, converged = 0, ready = 0 } = summary;
+  const addons = addonsOf(report);
+  const unready = addons.filter(({ state }) => state !== "ready");
+  const unpruned = (label: string, isSelected: (item: HeldItem) => boolean): string[][] => {
+    const items = isWhole ? [] : [...report.held.objects, ...(report.held.more ?? [])].filter(isSelected);
+    return items.length === 0 ? [] : [[label, `${describeItems(items)}: see keelson prune`]];
+  };
+  const note = (label: string, of: ChangeNote | undefined): string[][] =>
+    of === undefined ? [] : [[label, `${formatAge(of.at, now)} ago: ${describeRef(of.object)} ${of.text}`]];
+  // The status of one add-on repeats its message.
+  const isOwn = message !== undefined && !report.addons?.some((addon) => addon.message === message);
+  return formatTable([
+    ["Phase:", { ...stateCell("phase", phase, paint), text: isOwn ? `${phase}: ${message}` : phase }],
+    ...(addons.length < 2 ? [] : [["Add-ons:", `${addons.length - unready.length} of ${addons.length} ready`]]),
+    ["Objects:", `${converged} of ${desired} in sync, ${ready} ready`],
+    ...unpruned("Left over:", ({ leftOver }) => leftOver === true),
+    ...unpruned("Kept:", (item) => !canConfirm(item) && item.leftOver !== true),
+    ...clusterRows(report),
+    ...(report.set === "" ? [] : [["Set:", report.set]]),
+    ["Directory:", report.path],
+    ...overridePaths(report).map((path) => ["Overrides:", path]),
+    ...[report.artifact ?? []].flat().map((artifact) => ["Artifact:", describeArtifact(artifact)]),
+    ["Leader:", leaderText(report, isWhole)],
+    ...(isWhole && revision !== undefined ? [["Revision:", String(revision)]] : []),
+    ...(isWhole || report.daemon?.state !== "running" ? [["Written:", `${formatAge(report.updated, now)} ago`]] : []),
+    ...(isWhole ? note("Last change:", lastChange) : []),
+    ...note("Last drift:", lastDrift),
+  ]);
+}
+
+function leaderText({ instance, leader, daemon }: Shown, isWhole: boolean): string {
+  if (leader === undefined) return `none: this status is from a single apply by ${instance}`;
+  const how = isWhole ? ` (${ELECTION[leader.election]}${leader.lease === undefined ? "" : ` ${leader.lease}`})` : "";
+  if (daemon === undefined || daemon.state === "stopped") return `${instance}${how}`;
+  return `${instance}${how}; ${daemon.state}${isWhole || daemon.state !== "running" ? `: ${daemon.message}` : ""}`;
+}
+
+const ELECTION: Readonly<Record<"follow" | "lease" | "always", string>> = {
+  follow: "follows the Lease",
+  lease: "holds the Lease",
+  always: "no election",
+};
+
+/** In the status, the hint about a mistyped label is the end of the message. */
+function withHint(omitted: StatusObject): OmittedReport {
+  const hint = /(?:skipped:|selects it;) (.*)/.exec(omitted.message)?.[1];
+  return hint === undefined || hint === UNLABELLED_ADVICE ? omitted : { ...omitted, hint };
+}

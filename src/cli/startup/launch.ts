@@ -1,0 +1,22 @@
+import { versionLine } from "../version.ts";
+import { bundleFor } from "./bundle-for.ts";
+import { loadProgram } from "./load-program.ts";
+import { isLongLived, tuneEngine } from "./tune-v8.ts";
+
+/** Runs the command line of this process; `locate` returns the path of a bundle, and is called only if one is needed. */
+export async function launch(locate: (bundle: string) => string): Promise<void> {
+  const [command, ...rest] = process.argv.slice(2);
+  // Ignore SIGHUP until the daemon installs its handler: it is about to read the directory anyway.
+  if (command === "run") process.on("SIGHUP", () => {});
+  // Print the version without loading the bundle, which takes longer than starting Node.js.
+  if (command === "version" && rest.length === 0) {
+    process.stdout.write(versionLine());
+    return;
+  }
+  // Help compiles almost no code, so it needs neither engine tuning nor the cache.
+  const isHelp = rest.some((flag) => flag === "--help" || flag === "-h");
+  if (!isHelp && !/^(?:-|help$)/.test(command ?? "help")) tuneEngine(command, process.versions);
+  const isCached = !isLongLived(command) && !isHelp;
+  const program = loadProgram(locate(bundleFor(process.argv.slice(2), process.env)), { command, isCached });
+  await (program as typeof import("../start.ts")).start();
+}

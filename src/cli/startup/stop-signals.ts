@@ -1,0 +1,65 @@
+import { abortError, type Clock, systemClock } from "../../async/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import { exitCodeOfSignal } from "../exit-codes.ts";
+
+/** A signal that asks the process to end. */
+export type StopSignal = "SIGTERM" | "SIGINT";
+
+/** The part of `process` that delivers signals. */
+export interface SignalSource {
+  on(signal: StopSignal | "SIGHUP", listener: () => void): unknown;
+  off(signal: "SIGHUP", listener: () => void): unknown;
+  exit(code: number): never;
+}
+
+/** Signals of the process, as an AbortSignal and a subscription. */
+export interface StopSignals {
+  /** Fires on the first SIGTERM or SIGINT. */
+  readonly signal: AbortSignal;
+  /** The signal that came first. */
+  readonly received: StopSignal | undefined;
+  /** Starts a graceful shutdown, as a signal would. */
+  stop(): void;
+  /** See `CliHost.onRescan`. */
+  onRescan(listener: () => void): () => void;
+}
+
+/** SIGHUPs within this time are coalesced. Node.js delivers a flood of signals without handling I/O in between. */
+const TOGETHER_MS = 50;
+
+/**
+ * The first SIGTERM or SIGINT starts a graceful shutdown. A second one exits immediately, in case the shutdown hangs.
+ * SIGHUP keeps its default action of ending the process unless there is a listener, and bursts of it are coalesced.
+ */
+export function stopSignals(source: SignalSource, clock: Clock = systemClock): StopSignals {
+  const controller = new AbortController();
+  let received: StopSignal | undefined;
+  for (const name of ["SIGTERM", "SIGINT"] as const) {
+    source.on(name, () => {
+      if (received !== undefined) source.exit(exitCodeOfSignal(name));
+      received = name;
+      controller.abort(new KeelsonError("Aborted", `stopped by ${name}`));
+    });
+  }
+  return {
+    signal: controller.signal,
+    get received() {
+      return received;
+    },
+    stop: () => controller.abort(abortError()),
+    onRescan(listener) {
+      let cancel: (() => void) | undefined;
+      const soon = (): void => {
+        cancel ??= clock.after(TOGETHER_MS, () => {
+          cancel = undefined;
+          listener();
+        });
+      };
+      source.on("SIGHUP", soon);
+      return () => {
+        source.off("SIGHUP", soon);
+        cancel?.();
+      };
+    },
+  };
+}

@@ -1,0 +1,32 @@
+import { escapeControls } from "../../log/index.ts";
+
+/** A suggested command up to the end of its clause, or else one word. A command that is broken cannot be pasted. */
+const UNBREAKABLE = /\S*\b(?:keelson|kubectl) [a-z][^,;]*[,;]?|\S+/g;
+
+/** How {@link wrapText} lays out a text. */
+export interface Wrapping {
+  readonly columns: number;
+  /** Spaces before the first line. The following lines get two more. */
+  readonly indent: number;
+  /** A longer text is cut in the middle, because an error starts with its position and ends with its cause. */
+  readonly maxLines?: number | undefined;
+}
+
+/** A text in lines that fit the terminal, without control characters. */
+export function wrapText(text: string, { columns, indent, maxLines = Number.POSITIVE_INFINITY }: Wrapping): string {
+  const lines: string[] = [];
+  for (const paragraph of text.split("\n")) {
+    let line = "";
+    for (const word of escapeControls(paragraph).match(UNBREAKABLE) ?? []) {
+      const room = columns - indent - (lines.length === 0 ? 0 : 2);
+      if (line !== "" && line.length + word.length >= room) {
+        lines.push(line);
+        line = word;
+      } else line += line === "" ? word : ` ${word}`;
+    }
+    if (line !== "") lines.push(line);
+  }
+  const half = Math.floor(maxLines / 2);
+  const shown = lines.length > maxLines ? [...lines.slice(0, half), "…", ...lines.slice(-half)] : lines;
+  return shown.map((line, at) => `${" ".repeat(at === 0 ? indent : indent + 2)}${line}\n`).join("");
+}
