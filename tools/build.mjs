@@ -1,5 +1,5 @@
 // Bundles the program into dist/. Nothing there needs node_modules.
-//   keelson.js        the entry: prints the version, or loads one of the next three (src/cli/bundle-for.ts)
+//   keelson.js        the entry: prints the version, or loads one of the next three (src/cli/startup/bundle-for.ts)
 //   program.cjs       every command
 //   operator.cjs      only `run` and `sriov-webhook`
 //   daemon.cjs        only `run`, without the SR-IOV controllers

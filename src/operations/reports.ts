@@ -15,7 +15,7 @@ import type { JournalLine, RevisionMode, RevisionSummary } from "../history/inde
 import type { IgnoredFile } from "../manifest/index.ts";
 import type { KubeObject, ObjectRef } from "../object/index.ts";
 import type { ChartVersion } from "../render/index.ts";
-import type { Right } from "./rights.ts";
+import type { Right } from "./access/permissions.ts";
 
 /**
  * The results of operations, as plain data. They are printed as tables, or unchanged with `-o json|yaml`, so field

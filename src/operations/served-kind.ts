@@ -1,7 +1,7 @@
 import { KeelsonError } from "../errors/index.ts";
 import { matchesPattern, type ObjectPattern, type Revision, unservedKinds } from "../history/index.ts";
 import type { ApiResource, KubeClient } from "../kube/index.ts";
-import type { HistoryPorts } from "./history-ports.ts";
+import type { HistoryPorts } from "./history/history-ports.ts";
 
 /**
  * Resolves a pattern's kind by any name that kubectl accepts: kind, plural or short name, with or without the group.

@@ -8,10 +8,10 @@ import type { KubeClient } from "../../src/kube/index.ts";
 import { alwaysLeader, type LeaderElector } from "../../src/leader-election/index.ts";
 import { silentLogger } from "../../src/log/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
-import { applyPass, applyPlannedPass } from "../../src/operations/apply-pass.ts";
-import { parseBoundPlan } from "../../src/operations/bound-plan.ts";
+import { applyPass, applyPlannedPass } from "../../src/operations/apply/apply-pass.ts";
+import { parseBoundPlan } from "../../src/operations/apply/bound-plan.ts";
+import { planPass } from "../../src/operations/apply/plan-pass.ts";
 import type { ApplyReport, PassOptions, PassPorts, PlanReport } from "../../src/operations/index.ts";
-import { planPass } from "../../src/operations/plan-pass.ts";
 import { DirectorySource } from "../../src/source/index.ts";
 import { eventually } from "../control-plane/index.ts";
 import {

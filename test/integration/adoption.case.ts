@@ -3,7 +3,7 @@ import { addonIdentity, namesOf } from "../../src/controllers/addon/state/identi
 import { type DesiredInput, resolveDesired } from "../../src/engine/index.ts";
 import { inPackage, loadText } from "../../src/manifest/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
-import { diffOfStep } from "../../src/operations/plan-diff.ts";
+import { diffOfStep } from "../../src/operations/apply/plan-diff.ts";
 import { eventually } from "../control-plane/index.ts";
 import {
   type Admin,

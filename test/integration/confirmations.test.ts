@@ -11,7 +11,7 @@ import { planOf } from "../../src/engine/plan.ts";
 import { RemovalJudge } from "../../src/engine/prune/removal-judge.ts";
 import { desired, desiredSet, live } from "../../src/engine/samples.case.ts";
 import { describeRef, holdsData } from "../../src/object/index.ts";
-import { heldOfAddon } from "../../src/operations/addon-status.ts";
+import { heldOfAddon } from "../../src/operations/status/addon-status.ts";
 import { Random } from "../random.ts";
 
 const PLAIN = { warned: String } as unknown as Paint;

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { RevisionStore } from "../../src/history/index.ts";
-import { requestRollback } from "../../src/operations/rollback.ts";
+import { requestRollback } from "../../src/operations/history/rollback.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import { Admin, clientOf, configMap, file, namespace, pathOf, reconciled, startDaemon } from "./addon-fixture/index.ts";
 

@@ -1,0 +1,172 @@
+import type { HttpAddress, Settings } from "../../config/index.ts";
+import { prunableKinds } from "../../config/index.ts";
+import { describeAbsence, desiredAddons, SYSTEM_NAMESPACE, treatedAdmission } from "../../controllers/addon/index.ts";
+import type { Declared, DesiredObject } from "../../engine/index.ts";
+import { type DesiredSet, resolveDesired } from "../../engine/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import type { ApiResource, Discovery } from "../../kube/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import { fieldOf, type GroupVersionKind, isJsonObject, parseJson } from "../../object/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import { admissionSource, clientOfServer, connect, startServer } from "../../setup/index.ts";
+import type { OfflinePackage } from "../offline/render-packages.ts";
+import { loadOffline, offlineRules } from "../offline/render-packages.ts";
+import type { RbacReport } from "../reports.ts";
+import { computeRights, declaredNamespaces, prunedKindsOf } from "./permissions.ts";
+import { rbacObjects } from "./rbac-objects.ts";
+
+type Finder = Pick<Discovery, "find">;
+
+/** The arguments of `keelson rbac`. */
+export interface RbacOptions {
+  /** Name of roles and bindings; default keelson, with a set keelson-SET. */
+  readonly name: string | undefined;
+  /** Default: the name. */
+  readonly serviceAccount: string | undefined;
+  /** The ServiceAccount's namespace; default keelson-system. */
+  readonly namespace: string | undefined;
+  /** Also prints the directory's Namespaces, so that namespaced Roles can be used for them. */
+  readonly hasNamespaces: boolean;
+  /** Asks the cluster which kinds it serves. Otherwise only built-in kinds and the directory's CRDs are known. */
+  readonly isOnline: boolean;
+}
+
+/** Computes the least-privilege RBAC that a daemon with these settings needs for the directory. Writes nothing. */
+export async function rbac(settings: Settings, options: RbacOptions, io: OperationIo): Promise<RbacReport> {
+  return options.isOnline
+    ? withCluster(settings, io, (discovery) => report(settings, options, { io, discovery }))
+    : withBuiltIn((discovery) => report(settings, options, { io, discovery }));
+}
+
+async function report(
+  settings: Settings,
+  options: RbacOptions,
+  { io, discovery }: { readonly io: OperationIo; readonly discovery: Finder },
+): Promise<RbacReport> {
+  const { snapshot, packages } = await loadOffline(settings, io);
+  const absence = describeAbsence(snapshot);
+  if (absence !== undefined) throw new KeelsonError("Unreadable", absence);
+  const finder = withDefinitions(discovery, snapshot);
+  const defaultNamespace = settings.kubectl.namespace ?? "default";
+  const addons = desiredAddons(snapshot);
+  const desired = await resolveDesired(addons.input, { discovery: finder, defaultNamespace });
+  const hooks = await resolveHooks(packages, (declared) =>
+    resolveDesired({ ...addons.input, declared }, { discovery: finder, defaultNamespace }),
+  );
+  const controls = treatedAdmission(await admissionSource(settings, io).load(io.signal));
+  const admission = await resolveDesired(controls, { discovery: finder, defaultNamespace: "default" });
+  const kinds = prunableKinds(settings);
+  const pruned = (await Promise.all(kinds.map((kind) => finder.find(kind)))).filter((each) => each !== undefined);
+  const rules = offlineRules({ snapshot, packages });
+  const rights = await computeRights({
+    desired,
+    admission,
+    hooks,
+    releaseNamespaces: packages.flatMap(({ chart, objects }) => (chart && objects[0]?.package?.namespace) ?? []),
+    pruned,
+    set: settings.set,
+    isApplySet: settings.applySet,
+    rollsBack: settings.rollbackAfterMs > 0 || rules.rollbackAfter.size > 0,
+    hasDependencies: rules.dependencies.length > 0,
+    valuesFrom: packages.flatMap(({ valuesFrom = [] }) => valuesFrom),
+    hasOverrides: settings.overrides.length > 0 || snapshot.environments !== undefined,
+    hasEnvironment: (settings.environment ?? snapshot.environments) !== undefined,
+    election: settings.leaderElect,
+    isExposed: isExposed(settings.httpAddress),
+    revisionNamespace: settings.revisions === 0 ? undefined : settings.revisionNamespace,
+    hasNamespaces: options.hasNamespaces,
+    discovery: finder,
+  });
+  const name = options.name ?? `keelson${settings.set === "" ? "" : `-${settings.set}`}`;
+  const { namespace = SYSTEM_NAMESPACE, serviceAccount = name } = options;
+  const madeNamespaces = [SYSTEM_NAMESPACE, ...(options.hasNamespaces ? declaredNamespaces(desired) : [])];
+  return {
+    rights,
+    objects: rbacObjects(rights, { name, namespace, serviceAccount, madeNamespaces }),
+    pruneList: prunedKindsOf(desired, pruned),
+    // An explicit prune list would also limit what is pruned of packages, so none is suggested for them.
+    watchedForPruneOnly: snapshot.objects.some((each) => each.package !== undefined)
+      ? 0
+      : pruned.length - prunedKindsOf(desired, pruned).length,
+    problems: [...problemsOf(snapshot), ...unknownKinds(desired), ...unknownKinds(admission)],
+  };
+}
+
+/** One at a time, because hooks may share a name. */
+async function resolveHooks(
+  packages: readonly OfflinePackage[],
+  resolve: (declared: readonly Declared[]) => Promise<DesiredSet>,
+): Promise<readonly DesiredObject[]> {
+  const sets = packages.flatMap(({ hooks }) => hooks.map((manifest) => resolve([{ manifest, mode: "Reconcile" }])));
+  return (await Promise.all(sets)).flatMap(({ objects }) => [...objects.values()]);
+}
+
+function problemsOf({ problems }: ManifestSnapshot): RbacReport["problems"] {
+  return problems.map(({ file, line, message }) => ({ file, line: line ?? 0, message }));
+}
+
+function unknownKinds({ objects }: DesiredSet): RbacReport["problems"] {
+  return [...objects.values()].flatMap(({ resource, apiVersion, ref, origin }) => {
+    if (resource !== undefined) return [];
+    const message = `${apiVersion} ${ref.kind} ${ref.name}: its kind is not known here, so its permissions are omitted; --online asks the cluster`;
+    return [{ file: origin.file, line: origin.line, message }];
+  });
+}
+
+function isExposed(address: HttpAddress | undefined): boolean {
+  return address !== undefined && !["127.0.0.1", "::1", "localhost"].includes(address.host);
+}
+
+/** Provides discovery of the built-in kinds, from the embedded API server. */
+async function withBuiltIn<T>(work: (discovery: Finder) => Promise<T>): Promise<T> {
+  const server = await startServer({ controllers: false });
+  const client = clientOfServer(server);
+  try {
+    return await work(client.discovery);
+  } finally {
+    client.close();
+    await server.close();
+  }
+}
+
+async function withCluster<T>(
+  settings: Settings,
+  io: OperationIo,
+  work: (discovery: Finder) => Promise<T>,
+): Promise<T> {
+  const client = await connect(settings, io);
+  try {
+    return await work(client.discovery);
+  } finally {
+    client.close();
+  }
+}
+
+/** Adds the kinds of the directory's own CRDs, which are not served yet. */
+function withDefinitions(discovery: Finder, snapshot: ManifestSnapshot): Finder {
+  const defined = snapshot.objects
+    .filter(({ kind }) => kind === "CustomResourceDefinition")
+    .flatMap(({ body }) => resourcesOf(parseJson(body)));
+  const isSame = (a: GroupVersionKind, b: GroupVersionKind): boolean =>
+    a.group === b.group && a.version === b.version && a.kind === b.kind;
+  return {
+    find: async (gvk, signal) => (await discovery.find(gvk, signal)) ?? defined.find((each) => isSame(each, gvk)),
+  };
+}
+
+function resourcesOf(definition: unknown): readonly ApiResource[] {
+  const spec = fieldOf(definition, "spec");
+  const [group, scope, names] = [fieldOf(spec, "group"), fieldOf(spec, "scope"), fieldOf(spec, "names")];
+  const [plural, kind, versions] = [fieldOf(names, "plural"), fieldOf(names, "kind"), fieldOf(spec, "versions")];
+  if (typeof group !== "string" || typeof plural !== "string" || typeof kind !== "string") return [];
+  if (!Array.isArray(versions)) return [];
+  return versions.filter(isJsonObject).map((version) => ({
+    group,
+    version: String(version.name),
+    kind,
+    resource: plural,
+    namespaced: scope === "Namespaced",
+    verbs: ["get", "list", "watch", "create", "update", "patch", "delete"],
+    subresources: [],
+  }));
+}

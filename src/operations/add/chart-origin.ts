@@ -1,0 +1,67 @@
+// Where a chart was downloaded from. The descriptor records it in an annotation, which no render reads.
+
+import { existsSync } from "node:fs";
+import { type ChartReference, helmRepositories, type RenderSettings, updateRepository } from "../../render/index.ts";
+
+/** `https://HOST/PATH/CHART` or `oci://HOST/PATH/CHART`. Older releases reject unknown annotations of `keelson.dev` itself. */
+export const ORIGIN_ANNOTATION = "source.keelson.dev/chart";
+
+/**
+ * Converts between origins and the arguments of `helm pull`. It lists Helm's repositories once, and updates each once.
+ */
+export class ChartOrigins {
+  readonly #settings: RenderSettings;
+  readonly #signal: AbortSignal;
+  readonly #updates: Map<string, Promise<void>> = new Map();
+  #repositories: Promise<ReadonlyMap<string, string>> | undefined;
+
+  constructor(settings: RenderSettings, signal: AbortSignal) {
+    [this.#settings, this.#signal] = [settings, signal];
+  }
+
+  /** An origin that works on other machines, without credentials. Undefined for a local chart or the URL of one archive. */
+  async originOf({ chart, repo }: ChartReference): Promise<string | undefined> {
+    if (repo !== undefined) return `${plainUrl(repo)}/${chart}`;
+    if (chart.startsWith("oci://")) return plainUrl(chart).replace(/(?::[^/:@]+)?(?:@sha256:\w+)?$/, "");
+    const [alias = "", name, deeper] = chart.split("/");
+    if (name === undefined || deeper !== undefined || existsSync(chart)) return undefined;
+    const url = (await this.#known()).get(alias);
+    return url === undefined ? undefined : `${plainUrl(url)}/${name}`;
+  }
+
+  /** If Helm knows the repository, its name is used, so that its login applies. Undefined if the text is not an origin. */
+  async referenceOf(origin: string, version?: string): Promise<ChartReference | undefined> {
+    if (/^oci:\/\/\S+$/.test(origin)) return { chart: origin, version };
+    const [, repo, chart] = /^([a-z][a-z0-9+]*:\/\/\S+)\/([^\s/]+)$/.exec(origin) ?? [];
+    if (repo === undefined || chart === undefined) return undefined;
+    const [alias] = [...(await this.#known())].find(([, url]) => plainUrl(url) === plainUrl(repo)) ?? [];
+    if (alias === undefined) return { chart, repo, version };
+    const update = this.#updates.get(alias) ?? updateRepository(alias, this.#settings, this.#signal);
+    this.#updates.set(alias, update);
+    await update;
+    return { chart: `${alias}/${chart}`, version };
+  }
+
+  #known(): Promise<ReadonlyMap<string, string>> {
+    this.#repositories ??= helmRepositories(this.#settings, this.#signal);
+    return this.#repositories;
+  }
+}
+
+/** Removes the credentials, and the query, which may contain a token. */
+function plainUrl(url: string): string {
+  return url.replace(/\/\/[^/]*@/, "//").replace(/\/*(?:[?#].*)?$/, "");
+}
+
+/** Whether a version is later than another, by the rules of semantic versioning. */
+export function isLaterVersion(version: string, than: string): boolean {
+  const partsOf = (text: string): { readonly core: readonly number[]; readonly preRelease: string | undefined } => {
+    const [, core = "", preRelease] = /^v?([^-+]*)(?:-([^+]*))?/.exec(text) ?? [];
+    return { core: core.split(".").map(Number), preRelease };
+  };
+  const [a, b] = [partsOf(version), partsOf(than)];
+  const difference = [0, 1, 2].map((at) => (a.core[at] ?? 0) - (b.core[at] ?? 0)).find((each) => each !== 0);
+  if (difference !== undefined) return difference > 0;
+  if (a.preRelease === undefined || b.preRelease === undefined) return b.preRelease !== undefined;
+  return a.preRelease.localeCompare(b.preRelease, "en", { numeric: true }) > 0;
+}

@@ -1,0 +1,75 @@
+import { existsSync, readFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { KeelsonError, messageOf } from "../../errors/index.ts";
+import { readValues } from "../../manifest/index.ts";
+import {
+  type ChartReference,
+  chartVersionOf,
+  packageChart,
+  pullChart,
+  type RenderSettings,
+  readChartArchive,
+} from "../../render/index.ts";
+import { DESCRIPTOR_FILE, ruleFor } from "../../source/index.ts";
+
+/** A file to copy into a package. */
+export interface AddedFile {
+  /** In the package's folder. */
+  readonly path: string;
+  readonly bytes: Buffer;
+}
+
+/** The settings for running Helm. */
+export interface ChartTools {
+  readonly settings: RenderSettings;
+  readonly signal: AbortSignal;
+  /** The package's folder. It may not exist yet. */
+  readonly folder: string;
+}
+
+/** The archive of a chart in a repository, a file or a folder, named after its chart and version. */
+export async function chartArchive(reference: ChartReference, tools: ChartTools): Promise<AddedFile> {
+  const bytes = Buffer.from(await archiveBytes(reference, tools));
+  const files = readChartArchive(bytes, reference.chart);
+  const { name, version } = chartVersionOf(files.get("Chart.yaml"));
+  const path = `${name}-${version}.tgz`.replace(/[^\w.+-]/g, "_");
+  // `helm package` writes times into the archive, so an unchanged chart would look like an upgrade.
+  return { path, bytes: storedArchive(join(tools.folder, path), files) ?? bytes };
+}
+
+/** The archive at `path`, if it has exactly these files. */
+function storedArchive(path: string, files: ReadonlyMap<string, Uint8Array>): Buffer | undefined {
+  try {
+    const bytes = readFileSync(path);
+    return isDeepStrictEqual(readChartArchive(bytes, path), files) ? bytes : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function archiveBytes(reference: ChartReference, { settings, signal }: ChartTools): Promise<Uint8Array> | Uint8Array {
+  const { chart, version, repo } = reference;
+  if (chart.endsWith(".tgz") && existsSync(chart)) return readUserFile(chart);
+  const isFolder = (version ?? repo) === undefined && existsSync(join(chart, "Chart.yaml"));
+  return isFolder ? packageChart(chart, settings, signal) : pullChart(reference, settings, signal);
+}
+
+/** A file of `keelson add --values`. */
+export function valuesFile(file: string): AddedFile {
+  const bytes = readUserFile(file);
+  if (bytes.length === 0)
+    throw new KeelsonError("Unreadable", `${file} is empty: write {} into it to use the chart's defaults`);
+  readValues(bytes, file);
+  const name = basename(file);
+  return { path: ruleFor(name).kind === "manifest" && name !== DESCRIPTOR_FILE ? name : "values.yaml", bytes };
+}
+
+/** The content of a file that the command line names; `-` is standard input. */
+export function readUserFile(file: string): Buffer {
+  try {
+    return readFileSync(file === "-" ? 0 : file);
+  } catch (cause) {
+    throw new KeelsonError("Unreadable", `cannot read ${file}: ${messageOf(cause)}`, { cause, object: file });
+  }
+}

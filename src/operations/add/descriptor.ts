@@ -1,0 +1,34 @@
+import { isDeepStrictEqual } from "node:util";
+import { dump } from "js-yaml";
+import { readDocuments } from "../../manifest/index.ts";
+import { digestOf, fieldOf, isJsonObject } from "../../object/index.ts";
+
+/** The first document of a descriptor, as written: without defaults. */
+export function descriptorTree(text: string): unknown {
+  const [document] = readDocuments(text);
+  return document?.kind === "value" ? document.value : undefined;
+}
+
+/**
+ * A descriptor with one field set. Comments and layout are kept if the field can be edited in place, which is checked by
+ * parsing the result; otherwise the descriptor is formatted again.
+ */
+export function withField(
+  text: string,
+  [section, key]: readonly [string, string],
+  value: string | readonly string[],
+): string {
+  const tree = descriptorTree(text);
+  const fields = fieldOf(tree, section);
+  if (!isJsonObject(tree) || !isJsonObject(fields) || isDeepStrictEqual(fields[key], value)) return text;
+  const wanted = { ...tree, [section]: { ...fields, [key]: value } };
+  const entry = `${key}: ${dump(value, { flowLevel: 0, lineWidth: -1 }).trimEnd()}`;
+  const written = new RegExp(`\\b${key}:(?:\\s*\\[[^\\]]*\\]|(?:(?:\\s*#.*)*\\s+- .*)+| +[^\\s,}]+)`);
+  const edits = [
+    text.replace(written, () => entry),
+    text.replace(new RegExp(`^${section}:.*(\\r?\\n +)`, "m"), (start, indent: string) => `${start}${entry}${indent}`),
+  ];
+  return (
+    edits.find((edit) => digestOf(descriptorTree(edit) ?? null) === digestOf(wanted)) ?? dump(wanted, { lineWidth: -1 })
+  );
+}

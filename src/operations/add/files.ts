@@ -1,0 +1,72 @@
+// How `keelson add` changes the files of a package.
+
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, join, posix } from "node:path";
+import { filesNamedBy, type Variant } from "../offline/environment-files.ts";
+import type { AddedFile } from "./chart.ts";
+
+/** The files that a folder does not have with this content. */
+export function changedFiles(folder: string, files: readonly AddedFile[]): readonly AddedFile[] {
+  return files.filter(
+    ({ path, bytes }) => !existsSync(join(folder, path)) || !bytes.equals(readFileSync(join(folder, path))),
+  );
+}
+
+/** A file of the previous version that was not deleted. */
+export interface KeptFile {
+  readonly file: string;
+  readonly reason: string;
+}
+
+/** Deletes the replaced files of a package, except those that an override names or may name. */
+export function removeUnused(
+  folder: string,
+  replaced: readonly string[],
+  { name, variants }: { readonly name: string; readonly variants: readonly Variant[] },
+): { readonly removed: readonly string[]; readonly kept?: readonly KeptFile[] } {
+  const [unknown] = variants.flatMap((variant) => variant.unknown);
+  const kept = replaced.flatMap((file) => {
+    const users = variants.filter((variant) => filesNamedBy(variant, name).includes(file));
+    if (users.length > 0)
+      return { file, reason: `used by ${users.map((each) => each.environment ?? "--overrides").join(", ")}` };
+    return unknown === undefined ? [] : { file, reason: `${unknown} cannot be read, and may name it` };
+  });
+  const removed = replaced.filter((path) => !kept.some(({ file }) => file === path) && staysInside(folder, path));
+  for (const path of removed) rmSync(join(folder, path), { force: true });
+  return { removed, ...(kept.length > 0 && { kept }) };
+}
+
+/** Whether the folder of a file is in the package, also if links are followed. */
+export function staysInside(folder: string, path: string): boolean {
+  const parent = posix.dirname(path);
+  if (parent === "." || parent === path) return parent === ".";
+  if (!existsSync(join(folder, parent))) return staysInside(folder, parent);
+  return `${realpathSync(join(folder, parent))}/`.startsWith(`${realpathSync(folder)}/`);
+}
+
+/** Files appear complete, and the descriptor last. The daemon does not read names that start with "..". */
+export function install(folder: string, files: readonly AddedFile[], isNew: boolean): void {
+  mkdirSync(dirname(folder), { recursive: true });
+  const staging = mkdtempSync(join(isNew ? dirname(folder) : folder, "..add-"));
+  try {
+    const staged = join(staging, "package");
+    const withParent = (path: string): string => {
+      mkdirSync(dirname(path), { recursive: true });
+      return path;
+    };
+    for (const { path, bytes } of files) writeFileSync(withParent(join(staged, path)), bytes);
+    if (isNew) renameSync(staged, folder);
+    else for (const { path } of files) renameSync(join(staged, path), withParent(join(folder, path)));
+  } finally {
+    rmSync(staging, { recursive: true });
+  }
+}

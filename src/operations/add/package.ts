@@ -1,0 +1,265 @@
+// The output of `keelson add`: a package with its descriptor, or an environment's override of it.
+
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { dirname, join, posix } from "node:path";
+import { dump } from "js-yaml";
+import type { KeelsonError } from "../../errors/index.ts";
+import { loadText, type ManifestObject } from "../../manifest/index.ts";
+import { fieldOf } from "../../object/index.ts";
+import type { ChartReference } from "../../render/index.ts";
+import { DESCRIPTOR_API_VERSION, DESCRIPTOR_FILE, type Descriptor, parseDescriptor } from "../../source/index.ts";
+import { filesNamedBy, type Variant } from "../offline/environment-files.ts";
+import type { AddedFile } from "./chart.ts";
+import { ORIGIN_ANNOTATION } from "./chart-origin.ts";
+import { descriptorTree, withField } from "./descriptor.ts";
+import { changedFiles, install, type KeptFile, removeUnused, staysInside } from "./files.ts";
+import { type Input, isChart, isManifest, rejected } from "./inputs.ts";
+import { type Field, overrideFile, valuesFields } from "./override.ts";
+import { versionOfPackage } from "./version.ts";
+import { withPath } from "./yaml-edit.ts";
+
+/** The arguments of `keelson add`. */
+export interface AddOptions {
+  readonly name: string;
+  /** Manifests, their folders or globs, or one chart; `-` is standard input. Without these and `chart`, the package keeps its own. */
+  readonly files: readonly string[];
+  /** A chart to download. */
+  readonly chart?: ChartReference | undefined;
+  /** Without `chart`: the version to download from the chart's recorded origin, or `latest`. */
+  readonly version?: string | undefined;
+  /** The environment whose override gets the chart and the values. Default: the package itself gets them. */
+  readonly environment?: string | undefined;
+  /** Values files of a chart. They take precedence over those of an existing package, and replace a file of the same name. */
+  readonly values?: readonly string[];
+  /** If `namespace` or `mode` is undefined, an existing descriptor keeps its value. */
+  readonly namespace: string | undefined;
+  readonly mode: string | undefined;
+  /** Also remove a file of the package that has no object in common with the new files. */
+  readonly replace: boolean;
+}
+
+/** The package that was written. */
+export interface AddReport {
+  readonly name: string;
+  readonly namespace: string;
+  readonly folder: string;
+  readonly outcome: "created" | "upgraded" | "unchanged";
+  readonly files: readonly string[];
+  /** All values files of the package, in the order of merging. Absent if there are none. */
+  readonly valuesFiles?: readonly string[];
+  /** Files of the previous version that were deleted. */
+  readonly removed: readonly string[];
+  /** Files of the previous version that were kept because an override uses them. */
+  readonly kept?: readonly KeptFile[];
+  /** The environment that was changed, and the file of its override. */
+  readonly environment?: string;
+  readonly override?: string;
+  /** Present if that environment did not exist: the others. */
+  readonly newBeside?: readonly string[];
+  /** The origin that the package had, if its new chart is from a file. */
+  readonly lostOrigin?: string;
+  /** The environments that have their own chart, and so do not get this one. */
+  readonly pinned?: readonly { readonly environment: string; readonly chart: string }[];
+  /** The chart's version, or the one that the labels or images of the manifests show. Absent if there is none. */
+  readonly version?: string;
+  /** The version of the package that was replaced. */
+  readonly previousVersion?: string;
+}
+
+/** The files to write, and the overrides that must keep working. */
+export interface Content {
+  readonly inputs: readonly Input[];
+  readonly values: readonly AddedFile[];
+  /** The origin of a downloaded chart. */
+  readonly origin: string | undefined;
+  readonly variants: readonly Variant[];
+}
+
+const ORIGIN_PATH: readonly string[] = ["metadata", "annotations", ORIGIN_ANNOTATION];
+
+/** Creates or upgrades a package itself. */
+export function writePackage(
+  folder: string,
+  { inputs, values, origin, variants }: Content,
+  options: AddOptions,
+): AddReport {
+  const files = [...inputs, ...values].map(({ path }) => path);
+  const twice = files.find((path, at) => files.indexOf(path) !== at);
+  if (twice !== undefined) throw rejected(`two files would be stored as ${twice}: rename one`);
+  const before = existingDescriptor(folder, options.name);
+  if (before === undefined && inputs.length === 0) throw missingPackage(options.name, folder);
+  const previousVersion = versionOfPackage(folder, before ?? "");
+  const next = nextDescriptor(before, files.slice(0, inputs.length), options);
+  const described = inputs.length === 0 ? next : withPath(next, ORIGIN_PATH, origin);
+  const listed = [fieldOf(fieldOf(descriptorTree(described), "spec"), "valuesFiles") ?? []]
+    .flat()
+    .map((path) => posix.normalize(String(path)));
+  const text =
+    values.length === 0
+      ? described
+      : withField(
+          described,
+          ["spec", "valuesFiles"],
+          [...listed.filter((path) => !files.includes(path)), ...values.map(({ path }) => path)],
+        );
+  const { metadata, spec } = validDescriptor(text);
+  const replaced = before === undefined || inputs.length === 0 ? [] : listedFiles(before);
+  const previous = replaced.filter((path) => existsSync(join(folder, path)));
+  if (!options.replace) requireSuccessors(folder, previous, inputs);
+  const contents = [...inputs, ...values, { path: DESCRIPTOR_FILE, bytes: Buffer.from(text) }];
+  const changed = changedFiles(folder, contents);
+  const other = changed.find(
+    ({ path }) => ![...previous, ...listed, DESCRIPTOR_FILE].includes(path) && existsSync(join(folder, path)),
+  );
+  if (other !== undefined)
+    throw rejected(`${join(folder, other.path)} exists and is not a manifest of the package: rename one of the two`);
+  const outside = changed.find(({ path }) => !staysInside(folder, path));
+  if (outside !== undefined) throw rejected(`${join(folder, outside.path)} is behind a link that leaves the package`);
+  install(folder, changed, before === undefined);
+  const removal = removeUnused(
+    folder,
+    previous.filter((path) => !files.includes(path)),
+    { name: options.name, variants },
+  );
+  const version = versionOfPackage(folder, text);
+  const outcome = before === undefined ? "created" : changed.length === 0 ? "unchanged" : "upgraded";
+  const { valuesFiles } = spec;
+  const lostOrigin = before && originIn(descriptorTree(text)) === undefined && originIn(descriptorTree(before));
+  return {
+    ...(lostOrigin && { lostOrigin }),
+    name: options.name,
+    namespace: metadata.namespace,
+    folder,
+    outcome,
+    files,
+    ...removal,
+    ...(valuesFiles && { valuesFiles }),
+    ...(version && { version }),
+    ...(previousVersion && { previousVersion }),
+  };
+}
+
+function validDescriptor(text: string): Descriptor {
+  const parsed = parseDescriptor(text);
+  if (parsed.kind === "valid") return parsed.descriptor;
+  throw rejected(`invalid package: ${parsed.kind === "invalid" ? parsed.errors[0]?.message : text}`);
+}
+
+/** Stores a chart in the package's folder, and names it and the values in one environment's override. */
+export function writeForEnvironment(
+  { root, folder, environment }: { readonly root: string; readonly folder: string; readonly environment: string },
+  { inputs, values, origin, variants }: Content,
+  { name, namespace, mode }: AddOptions,
+): AddReport {
+  const descriptor = existingDescriptor(folder, name) ?? "";
+  const parsed = parseDescriptor(descriptor);
+  if (parsed.kind !== "valid")
+    throw rejected(`there is no package ${name} in ${root}: add it without --environment first`);
+  const { metadata, spec } = parsed.descriptor;
+  const [archive, second] = inputs;
+  if (spec.chart === undefined || second !== undefined || (archive !== undefined && !isChart(archive.path)))
+    throw rejected("--environment is for the version and values of a chart: override the objects of other packages");
+  const variant = variants.find((each) => each.environment === environment);
+  const before = (variant === undefined ? [] : filesNamedBy(variant, name)).filter(isChart).at(-1);
+  const inherited = variant?.packages.find((each) => each.name === name);
+  const hasOtherOrigin =
+    origin !== undefined && origin !== originIn(inherited?.kind === "valid" ? inherited.descriptor : parsed.descriptor);
+  const fields: readonly Field[] = [
+    [["metadata", "namespace"], namespace],
+    [ORIGIN_PATH, hasOtherOrigin ? origin : undefined],
+    [["spec", "mode"], mode],
+    [["spec", "chart"], archive?.path],
+    ...values.flatMap(valuesFields),
+  ];
+  const override = overrideFile(
+    { root, name, environment, variant },
+    fields.filter(([, value]) => value !== undefined),
+  );
+  const [archives, overrides] = [changedFiles(folder, inputs), changedFiles(root, [override])];
+  const taken = archives.find(({ path }) => existsSync(join(folder, path)));
+  if (taken !== undefined)
+    throw rejected(`${join(folder, taken.path)} exists with other content: give the chart a new version`);
+  const previousVersion = versionOfPackage(folder, descriptor, before);
+  install(folder, archives, false);
+  install(root, overrides, false);
+  const isReplaced =
+    archive !== undefined && before !== undefined && ![archive.path, ...listedFiles(descriptor)].includes(before);
+  const version = versionOfPackage(folder, descriptor, archive?.path ?? before);
+  return {
+    name,
+    namespace: namespace ?? (inherited?.kind === "valid" ? inherited.descriptor.metadata : metadata).namespace,
+    folder,
+    environment,
+    override: join(root, override.path),
+    ...(variant === undefined && { newBeside: variants.flatMap((each) => each.environment ?? []) }),
+    outcome: archives.length + overrides.length === 0 ? "unchanged" : "upgraded",
+    files: inputs.map(({ path }) => path),
+    ...removeUnused(folder, isReplaced ? [before] : [], {
+      name,
+      variants: variants.filter((each) => each !== variant),
+    }),
+    ...(version && { version }),
+    ...(previousVersion && { previousVersion }),
+  };
+}
+
+/** The origin of a descriptor's chart. */
+export function originIn(descriptor: unknown): string | undefined {
+  const origin = ORIGIN_PATH.reduce(fieldOf, descriptor);
+  return typeof origin === "string" ? origin : undefined;
+}
+
+/** The error for a change to a package that does not exist. */
+export function missingPackage(name: string, folder: string): KeelsonError {
+  return rejected(`there is no package ${name} in ${dirname(folder)}: give its chart too, or check --addon-path`);
+}
+
+/** Undefined if the folder is missing or empty. */
+export function existingDescriptor(folder: string, name: string): string | undefined {
+  if (!existsSync(folder) || readdirSync(folder).length === 0) return undefined;
+  const path = join(folder, DESCRIPTOR_FILE);
+  const text = existsSync(path) ? readFileSync(path, "utf8") : "";
+  const parsed = parseDescriptor(text);
+  if (parsed.kind === "invalid") throw rejected(`${path}:${parsed.errors[0]?.line}: ${parsed.errors[0]?.message}`);
+  if (parsed.kind === "valid" && parsed.descriptor.metadata.name === name) return text;
+  throw rejected(
+    `${folder} exists and is not the package ${name}: choose another name, or write its ${DESCRIPTOR_FILE} by hand`,
+  );
+}
+
+function nextDescriptor(
+  before: string | undefined,
+  files: readonly string[],
+  { name, namespace, mode }: AddOptions,
+): string {
+  const chart = files.find(isChart);
+  if (chart !== undefined && files.length > 1) throw rejected("a package has either one chart or manifests");
+  const [field, value] = chart === undefined ? (["manifests", files] as const) : (["chart", chart] as const);
+  const metadata = { name, namespace: "kube-system" };
+  let text = before ?? dump({ apiVersion: DESCRIPTOR_API_VERSION, kind: "Addon", metadata, spec: { [field]: value } });
+  if (namespace !== undefined) text = withField(text, ["metadata", "namespace"], namespace);
+  if (mode !== undefined) text = withField(text, ["spec", "mode"], mode);
+  return files.length === 0 ? text : withField(text, ["spec", field], value);
+}
+
+/** The manifests or the archive that a descriptor names. */
+function listedFiles(descriptor: string): readonly string[] {
+  const spec = fieldOf(descriptorTree(descriptor), "spec");
+  const paths = [fieldOf(spec, "manifests") ?? fieldOf(spec, "chart")]
+    .flat()
+    .map((path) => posix.normalize(String(path)));
+  return paths.filter((path) => path !== DESCRIPTOR_FILE && (isChart(path) || isManifest(path)));
+}
+
+/** A file that is left out by mistake would have all of its objects pruned. */
+function requireSuccessors(folder: string, previous: readonly string[], inputs: readonly Input[]): void {
+  const idOf = ({ kind, name }: ManifestObject): string => `${kind}/${name}`;
+  const next = new Set(inputs.flatMap(({ objects }) => objects.map(idOf)));
+  for (const path of previous.filter((each) => !isChart(each))) {
+    const objects = loadText(readFileSync(join(folder, path)), path).objects.filter(({ kind }) => kind !== "Namespace");
+    if (objects.length === 0 || objects.some((object) => next.has(idOf(object)))) continue;
+    throw rejected(
+      `the new files have none of the objects of ${join(folder, path)}, which would all be pruned: pass that file too, or use --replace`,
+    );
+  }
+}

@@ -1,0 +1,51 @@
+import type { Place } from "../../controllers/addon/index.ts";
+import { addonAt, isAddonFile } from "../../controllers/addon/index.ts";
+import { addonOf } from "../../manifest/index.ts";
+import { refKey } from "../../object/index.ts";
+import type { PlanReport } from "../reports.ts";
+import { requireAddon } from "../status/addon-name.ts";
+import { heldOfAddon } from "../status/addon-status.ts";
+import type { OpenLoop } from "./open-loop.ts";
+import { isMereCheck, summaryOf } from "./pass-report.ts";
+
+/** The part of a plan that concerns one add-on. Throws `NotFound` if neither the directory nor the plan has it. */
+export function planOfAddon(report: PlanReport, { parts: { engine }, directory }: OpenLoop, text: string): PlanReport {
+  const at = ({ file = "" }: Place): readonly string[] =>
+    isAddonFile(file) ? [addonAt(file, directory.packages)] : [];
+  const desired = [...engine.desired.objects.values()];
+  const names = [
+    ...desired.map(({ manifest }) => addonOf(manifest)),
+    ...report.steps.flatMap((step) => step.addon ?? []),
+    ...[...report.problems, ...report.omitted].flatMap(at),
+  ];
+  const addon = requireAddon(text, names, report.path);
+  const isOwn = (place: Place): boolean => at(place).every((name) => name === addon);
+  // A deletion whose add-on is unknown is shown with every add-on, rather than with none.
+  const steps = report.steps.filter(
+    (step) => step.addon === addon || (step.addon === undefined && step.action === "delete"),
+  );
+  const paused = report.paused?.filter(({ object }) => engine.addonOf(refKey(object)) === addon);
+  const planned = new Set([...steps, ...(paused ?? [])].map(({ object }) => refKey(object)));
+  // A step of the engine that the report lacks was rejected in its dry run, unless it only checks the object.
+  const pending = new Set(
+    engine
+      .plan()
+      .steps.filter((step): boolean => !isMereCheck(step))
+      .map(({ key }) => key),
+  );
+  const others = desired.filter(({ key, manifest }) => addonOf(manifest) === addon && !planned.has(key));
+  const refused = others.filter(({ key }) => pending.has(key)).length;
+  return {
+    ...report,
+    addon,
+    steps,
+    summary: summaryOf(steps, { unchanged: others.length - refused, refused }),
+    held: heldOfAddon(report.held, addon),
+    problems: report.problems.filter(isOwn),
+    omitted: report.omitted.filter(isOwn),
+    ...(paused && { paused }),
+    ...(report.packages && { packages: report.packages.filter(({ name }) => name === addon) }),
+    ...(report.warnings && { warnings: report.warnings.filter((each) => each.addon === addon) }),
+    ...(report.pins && { pins: report.pins.filter((pin) => pin.addon === addon) }),
+  };
+}

@@ -1,0 +1,207 @@
+// `keelson apply`: claims the set, and runs the daemon's loop until it is idle.
+import { linkedController } from "../../async/index.ts";
+import {
+  type AddonStatus,
+  applyAdmissionControls,
+  formerGuard,
+  importFormer,
+  namesOf,
+  type ProblemReport,
+  parseControl,
+  SetClaim,
+  untilIdle,
+  watchControl,
+} from "../../controllers/addon/index.ts";
+import type { Change } from "../../engine/index.ts";
+import { isAborted, messageOf } from "../../errors/index.ts";
+import { ChangeLog } from "../../log/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import type { ApplyReport } from "../reports.ts";
+import { reportApply } from "./apply-result.ts";
+import { admitPlanned, type BoundPlan, stalePlan, whatMoved } from "./bound-plan.ts";
+import {
+  type OpenLoop,
+  type OpenOptions,
+  openLoop,
+  type PassOptions,
+  type PassPorts,
+  readInputs,
+} from "./open-loop.ts";
+import { reportPlan } from "./plan-pass.ts";
+import { requireElection } from "./require-lead.ts";
+
+/** The settings of `keelson apply`. */
+export interface ApplyPassOptions extends PassOptions {
+  /** The limit for each hook, each dependency and the final readiness. Undefined: readiness is not waited for. */
+  readonly waitMs?: number | undefined;
+  /** The uids that a plan has listed, if the user agreed to one. No other object is deleted. */
+  readonly deletable?: ReadonlySet<string> | undefined;
+  /** Called with the state of each add-on while the pass runs, at most four times a second. */
+  readonly onProgress?: ((addons: readonly AddonStatus[]) => void) | undefined;
+}
+
+/** How long a pass waits for each hook or dependency by default, as Helm does. The next pass continues with the same Job. */
+export const DEFAULT_WAIT_MS: number = 5 * 60_000;
+const PROGRESS_EVERY_MS = 250;
+const RELEASE_WITHIN_MS = 2_000;
+
+/**
+ * Applies the admission controls, and then the add-ons.
+ *
+ * @throws KeelsonError `NotLeader` or `AnotherInstance`, with no object written
+ */
+export function applyPass(ports: PassPorts, options: ApplyPassOptions, stop: AbortSignal): Promise<ApplyReport> {
+  const { deletable } = options;
+  return withClaim(ports, options, stop, async (signal) => {
+    const mode = modeOf(options);
+    // With the wrong environment, not even the admission controls are applied. Waiting for them may outdate the inputs.
+    const checked = await readInputs(ports, { ...options, mode }, signal);
+    const inputs = options.admissionWait ? undefined : checked;
+    const refused = await applyControls(ports, options, signal);
+    const admit: OpenOptions["admit"] = (step) =>
+      step.kind !== "delete" || deletable?.has(step.live.uid) ? "execute" : "refuse";
+    const opened = await openLoop(ports, { ...options, mode, inputs, ...(deletable && { admit }) }, signal);
+    const report = await execute(opened, { ports, options, signal });
+    return { ...report, problems: [...refused, ...report.problems] };
+  });
+}
+
+/**
+ * Runs exactly the steps of a saved plan, each only on the planned version of its object. The admission controls are
+ * not part of a plan.
+ *
+ * @throws KeelsonError `PlanStale`, `NotLeader` or `AnotherInstance`, with no object written
+ */
+export function applyPlannedPass(
+  ports: PassPorts,
+  options: ApplyPassOptions & { readonly plan: BoundPlan; readonly planFrom: string },
+  stop: AbortSignal,
+): Promise<ApplyReport> {
+  const { plan, planFrom } = options;
+  return withClaim(ports, options, stop, async (signal) => {
+    const compared = new Set<string>();
+    const bound = { mode: modeOf(options), admit: admitPlanned(plan, compared), isBound: true };
+    const opened = await openLoop(ports, { ...options, ...bound }, signal);
+    const moved = whatMoved(plan, await reportPlan(opened, options, { client: ports.client, signal }));
+    if (moved.length > 0) throw stalePlan(planFrom, moved);
+    for (const { key } of opened.parts.engine.plan().steps) compared.add(key);
+    return execute(opened, { ports, options: { ...options, isBound: true }, signal });
+  });
+}
+
+function modeOf({ waitMs }: ApplyPassOptions): "apply" | "apply --wait" {
+  return waitMs === undefined ? "apply" : "apply --wait";
+}
+
+/** Runs `work` while this process has claimed the set. Its signal aborts if another instance takes the set over. */
+async function withClaim<T>(
+  ports: PassPorts,
+  options: PassOptions,
+  stop: AbortSignal,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  if (!options.isForced && ports.elector !== undefined) await requireElection(ports.elector, stop);
+  const claim = new SetClaim({
+    ...ports,
+    ...options,
+    changeLog: new ChangeLog(ports.log),
+    names: namesOf(options.set),
+    election: undefined,
+  });
+  const { controller, unlink } = linkedController(stop);
+  try {
+    await claim.beginOnce(
+      { isForced: options.isForced, onLost: (error) => controller.abort(error) },
+      controller.signal,
+    );
+    return await work(controller.signal);
+  } catch (error) {
+    throw controller.signal.aborted && !stop.aborted ? controller.signal.reason : error;
+  } finally {
+    controller.abort();
+    unlink();
+    // Also after Ctrl-C: otherwise the next run has to wait for its challenge to expire.
+    await claim.release(AbortSignal.timeout(RELEASE_WITHIN_MS));
+  }
+}
+
+async function applyControls(
+  { client, clock, log, admission, journal }: PassPorts,
+  { admissionWait }: PassOptions,
+  signal: AbortSignal,
+): Promise<readonly ProblemReport[]> {
+  const controls = applyAdmissionControls(
+    { client, clock, log, load: (when) => admission.load(when), note: (entry) => journal?.append(entry) },
+    signal,
+  );
+  // Without --admission-wait, their retries are left to the next pass.
+  controls.done.catch(() => {});
+  const failed = await (admissionWait ? controls.done : controls.firstTry);
+  return failed.map(({ file, error }) => ({ file, line: 0, message: `admission control: ${error.message}` }));
+}
+
+interface Execution {
+  readonly ports: PassPorts;
+  readonly options: ApplyPassOptions & Pick<OpenOptions, "isBound">;
+  readonly signal: AbortSignal;
+}
+
+async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyReport> {
+  const { loop, parts, changes } = opened;
+  const { ports, options, signal } = execution;
+  const { client, clock, log } = ports;
+  const { waitMs, isBound = false, onProgress } = options;
+  const [term, changeLog] = [{ client, signal }, new ChangeLog(log)];
+  if (opened.former !== undefined) {
+    const importing = { ...ports, changeLog, names: parts.names, instance: options.instance };
+    if (!options.isForced) await formerGuard(importing).challenge(signal);
+    await importFormer(importing, opened.former, signal);
+  }
+  if (options.prune.isPartial !== true) await parts.pipeline.storeEnvironment(signal);
+  await (isBound ? loop.endPreview(term) : loop.renderNow(term));
+  await watchIfWaiting(opened, execution);
+  const planned = parts.engine.plan();
+  await loop.begin(term);
+  parts.engine.lead(signal);
+  const idle = {
+    clock,
+    changeLog,
+    limitMs: waitMs ?? DEFAULT_WAIT_MS,
+    awaitsReadiness: waitMs !== undefined,
+    followsApis: !isBound,
+  };
+  const isIdle = untilIdle(parts, term, { ...idle, applied: () => countApplied(changes) });
+  const progress = onProgress && setInterval(() => onProgress(loop.status().addons ?? []), PROGRESS_EVERY_MS);
+  await loop.run(term, signal, isIdle).finally(() => clearInterval(progress));
+  await finish(opened, options, term);
+  return reportApply(opened, { planned, awaitsReadiness: waitMs !== undefined, log });
+}
+
+/** Starts watches only if the pass may have to wait. Otherwise it only lists, which is faster. */
+async function watchIfWaiting({ loop, parts }: OpenLoop, { ports, options, signal }: Execution): Promise<void> {
+  const { engine, packages, dependencies, rollback, versions, names } = parts;
+  const mayWait = packages.steps.length > 0 || dependencies.isUsed || rollback.isUsed || versions.isDue;
+  if (options.waitMs === undefined && !mayWait) return;
+  const onControl: Parameters<typeof watchControl>[1]["onControl"] = (own) =>
+    void loop.onControl(parseControl(own)).catch((error: unknown) => {
+      if (!isAborted(error))
+        ports.log.warn("cannot follow {configMap}: {error}", {
+          configMap: names.controlConfigMap,
+          error: messageOf(error),
+        });
+    });
+  watchControl({ ...ports, names }, { onControl, onUnavailable: () => {} }, signal).catch(() => {});
+  await engine.openWatches(signal);
+}
+
+async function finish({ loop, parts }: OpenLoop, { prune }: PassOptions, term: Term): Promise<void> {
+  await parts.packages.collect(term);
+  if (prune.isPartial !== true) await parts.applySet?.settled();
+  await loop.end(term);
+}
+
+/** Counts each object once, so that reverted drift and retries do not count as progress. */
+function countApplied(changes: readonly Change[]): number {
+  const applied = changes.filter(({ error, step }) => error === undefined && step.reason.kind !== "drifted");
+  return new Set(applied.map(({ key, step }) => `${key} ${"desired" in step ? step.desired.digest : ""}`)).size;
+}

@@ -1,0 +1,135 @@
+// Builds the report of `keelson apply` once its loop is idle. Anything that an error keeps from being applied is a
+// problem.
+import {
+  errorsOf,
+  heldChangesOf,
+  heldReport,
+  type ProblemReport,
+  pinsOf,
+  problemReports,
+  rowsByAddon,
+  type SetParts,
+  unreadyIn,
+  withHeldChanges,
+} from "../../controllers/addon/index.ts";
+import type { EngineStatus, Plan } from "../../engine/index.ts";
+import type { Logger } from "../../log/index.ts";
+import { describeRef, refKey } from "../../object/index.ts";
+import { DESCRIPTOR_FILE } from "../../source/index.ts";
+import type { ApplyReport } from "../reports.ts";
+import type { OpenLoop } from "./open-loop.ts";
+import { applyReport, omittedReport } from "./pass-report.ts";
+
+const NO_PLACE = { file: "", line: 0 } as const;
+
+/** @param planned the plan before the first write */
+export function reportApply(
+  { parts, directory, changes }: OpenLoop,
+  {
+    planned,
+    awaitsReadiness,
+    log,
+  }: { readonly planned: Plan; readonly awaitsReadiness: boolean; readonly log: Logger },
+): ApplyReport {
+  const { engine, rollback } = parts;
+  const status = engine.status();
+  const problems = [
+    ...unfinishedPackages(parts, awaitsReadiness),
+    ...unfinishedWaits(parts),
+    ...(awaitsReadiness ? [...lagging(parts), ...unreadyAddons(parts)] : unservedObjects(parts, status)),
+    ...rolledBack(parts),
+    ...problemReports(directory.snapshot, status, errorsOf(parts)),
+  ];
+  for (const { addon, reason, suspended = "--timeout ended before its rollback time" } of rollback.reports)
+    if (reason !== undefined)
+      log.warn("The upgrade of {addon} is not healthy yet, and is not rolled back: {why}", { addon, why: suspended });
+  // Packages and objects that waited are not in the initial plan, so add their steps.
+  const first = new Map(
+    [...changes.map(({ step }) => step).toReversed(), ...planned.steps].map((step) => [step.key, step]),
+  );
+  const steps = [...new Set([...planned.steps, ...changes.flatMap(({ key }) => first.get(key) ?? [])])];
+  const inSync = [...engine.objects]
+    .filter(({ key, decision }) => decision.kind === "converged" && !first.has(key))
+    .map(({ key }) => key);
+  const held = withHeldChanges(heldReport(status.kept, status.failures, status.waiting), heldChangesOf(parts));
+  const { root } = directory.snapshot;
+  const environment = directory.snapshot.environments?.selected.map(({ name }) => name) ?? [];
+  const omitted = omittedReport(directory.addons);
+  return {
+    ...applyReport({ planned: { ...planned, steps }, inSync, changes, status, problems, held, omitted, root }),
+    ...pinsOf(parts),
+    ...(environment.length > 0 && { environment }),
+  };
+}
+
+/** A lagging node applies the newest revision, so its own files do not run. */
+function lagging({ versions }: SetParts): readonly ProblemReport[] {
+  const { stage, reason } = versions.decisions.of();
+  return stage === "lagging" ? [{ ...NO_PLACE, message: `these files were not applied: ${reason}` }] : [];
+}
+
+function unfinishedPackages({ packages, versions }: SetParts, awaitsReadiness: boolean): readonly ProblemReport[] {
+  const progressing = packages.views
+    .filter(
+      ({ name, state, waitsFor }) =>
+        (state === "progressing" || state === "rendering") &&
+        waitsFor !== "dependency" &&
+        waitsFor !== "rejected" &&
+        versions.isFollowing(name) &&
+        (awaitsReadiness || !packages.isPaused(name)),
+    )
+    .map(({ folder, message = "waiting for its render" }) => ({
+      file: `${folder}/${DESCRIPTOR_FILE}`,
+      line: 0,
+      message: `still ${message}: run keelson apply again`,
+    }));
+  const removing = packages.states.flatMap(({ record: { name, run }, error }) => {
+    if (run?.event.endsWith("-delete") !== true) return [];
+    const why = error ?? run.failure?.message ?? `its ${run.event} hooks have not finished: run keelson apply again`;
+    return [{ ...NO_PLACE, message: `package ${name} is being removed: ${why}` }];
+  });
+  return [...progressing, ...removing];
+}
+
+/** An invalid dependency is a problem of its file already. */
+function unfinishedWaits({ dependencies, pipeline }: SetParts): readonly ProblemReport[] {
+  const errors = new Set(pipeline.current?.rules.dependencies.map(({ error }) => error));
+  return dependencies.reports
+    .filter(({ reason }) => !errors.has(reason))
+    .map(({ addon, object, after, reason, file = "", line = 0 }) => ({
+      file,
+      line,
+      message: `${object === undefined ? `package ${addon}` : describeRef(object)} still waits for ${after.join(", ")}: ${reason}; run keelson apply again when that is resolved`,
+    }));
+}
+
+function unreadyAddons({ engine }: SetParts): readonly ProblemReport[] {
+  return [...rowsByAddon(engine).values()]
+    .flatMap((rows) => unreadyIn(rows) ?? [])
+    .map(({ ref, reason, isTemporary }) => ({
+      ...((ref && engine.object(refKey(ref))?.desired?.origin) ?? NO_PLACE),
+      message: isTemporary ? `timed out: ${reason}` : reason,
+    }));
+}
+
+/** Objects whose CRD is in the set and was never served. Any other missing kind is a problem of its file already. */
+function unservedObjects({ engine }: SetParts, { blocked, remarks }: EngineStatus): readonly ProblemReport[] {
+  const reported = new Set(remarks.filter(({ code }) => code === "NoMatch").map(({ key }) => key));
+  return [...blocked.keys()].flatMap((key) => {
+    const desired = engine.desired.objects.get(key);
+    if (desired === undefined || desired.resource !== undefined || reported.has(key)) return [];
+    const message = `${describeRef(desired.ref)} was not created: the API server does not serve ${desired.apiVersion} ${desired.ref.kind}; check the conditions of its CRD`;
+    return [{ ...desired.origin, message }];
+  });
+}
+
+function rolledBack({ versions, records }: SetParts): readonly ProblemReport[] {
+  return [...versions.decisions.in("rolled-back")].map((addon) => {
+    const cause = records.pins.get(addon)?.pin.reason;
+    return {
+      ...NO_PLACE,
+      addon,
+      message: `add-on ${addon} is ${versions.decisions.of(addon).reason}${cause === undefined ? "" : ` (${cause})`}`,
+    };
+  });
+}

@@ -1,0 +1,178 @@
+import type { DesiredSet, Step } from "../../engine/index.ts";
+import { KeelsonError, messageOf } from "../../errors/index.ts";
+import { type Digest, describeRef, digestOf, fieldOf, isJsonObject, refKey } from "../../object/index.ts";
+import type { PlanReport, StepAction, StepReport } from "../reports.ts";
+import { bareStep, isMereCheck, plannedDigest } from "./pass-report.ts";
+
+/** The parts of a saved plan that are compared with the current state: where it was made, and its steps. */
+export type BoundPlan = Pick<PlanReport, "set" | "path" | "cluster" | "desired" | "steps" | "environment"> & {
+  readonly overridesPaths?: readonly string[];
+};
+
+/** The number of differences that are listed. */
+const SHOWN = 20;
+
+const ACTIONS: ReadonlySet<string> = new Set<StepAction>([
+  "create",
+  "apply",
+  "ensure",
+  "delete",
+  "release",
+  "hold",
+  "keep",
+  "wait",
+]);
+
+/** The digest of a desired set: every declared object with its mode and content, regardless of its file. */
+export function desiredDigest(desired: DesiredSet): Digest {
+  const objects = [...desired.objects.values()].map((each) => [each.key, each.mode, plannedDigest(each)]);
+  // The input of a package also covers its hooks.
+  return digestOf([...objects, ...[...(desired.packages ?? [])].map(([name, { input }]) => [name, input])].sort());
+}
+
+/**
+ * Parses the output of `keelson plan -o json`.
+ *
+ * @throws KeelsonError `InvalidManifest` if the text is not such a plan
+ */
+export function parseBoundPlan(text: string, from: string): BoundPlan {
+  const value = parsed(text, from);
+  if (!isJsonObject(value) || value.version !== 1 || !Array.isArray(value.steps))
+    throw noPlan(from, 'it is not what "keelson plan -o json" prints (version 1)');
+  const { set, path, cluster, desired } = value;
+  if (typeof set !== "string" || typeof path !== "string" || typeof desired !== "string")
+    throw noPlan(from, "it lacks set, path or desired");
+  if (cluster !== undefined && typeof cluster !== "string") throw noPlan(from, "its cluster is not a uid");
+  const steps = value.steps.map((step: unknown, at) => {
+    if (isStep(step)) return step;
+    throw noPlan(from, `step ${at + 1} has no action or no object`);
+  });
+  const textsOf = (field: unknown): readonly string[] => [field].flat().filter((each) => typeof each === "string");
+  const overridesPaths = textsOf(fieldOf(value.overrides, "paths") ?? fieldOf(value.overrides, "path"));
+  return {
+    set,
+    path,
+    desired,
+    steps,
+    ...(overridesPaths.length > 0 && { overridesPaths }),
+    ...(value.environment !== undefined && { environment: textsOf(value.environment) }),
+    ...(cluster === undefined ? {} : { cluster }),
+  };
+}
+
+function parsed(text: string, from: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw noPlan(from, messageOf(error));
+  }
+}
+
+function noPlan(from: string, why: string): KeelsonError {
+  return new KeelsonError("InvalidManifest", `${from} is not a plan: ${why}`, { object: from });
+}
+
+function isStep(value: unknown): value is StepReport {
+  if (!isJsonObject(value) || typeof value.action !== "string" || !ACTIONS.has(value.action)) return false;
+  const { object, takes = [] } = value;
+  const { group, kind, namespace, name } = isJsonObject(object) ? object : {};
+  const isObject = [group, kind, namespace, name].every((part) => typeof part === "string");
+  const texts = [value.uid, value.resourceVersion, value.digest];
+  return isObject && Array.isArray(takes) && texts.every((each) => each === undefined || typeof each === "string");
+}
+
+/** Describes how the current state differs from a saved plan; empty if the plan is still valid. Pure. */
+export function whatMoved(plan: BoundPlan, now: PlanReport): readonly string[] {
+  const moved: string[] = [];
+  if (plan.set !== now.set) moved.push(`it is for ${setName(plan.set)}, and this is ${setName(now.set)}`);
+  if (plan.cluster === undefined || plan.cluster !== now.cluster) moved.push("it was made for another cluster");
+  // In another cluster or set every object differs, so listing them adds nothing.
+  if (moved.length > 0) return moved;
+  const steps = stepsThatMoved(plan, now);
+  if (plan.desired !== now.desired) moved.push(`the directory has changed (${now.desired})`);
+  return [...moved, ...steps];
+}
+
+function setName(set: string): string {
+  return set === "" ? "the default set" : `set "${set}"`;
+}
+
+function stepsThatMoved(plan: BoundPlan, now: PlanReport): readonly string[] {
+  const planned = new Map(plan.steps.map((step) => [refKey(step.object), step]));
+  const present = new Map(now.steps.map((step) => [refKey(step.object), step]));
+  const moved: string[] = [];
+  for (const [key, step] of planned) {
+    if (!isWrite(step.action)) continue;
+    const why = difference(step, present.get(key));
+    if (why !== undefined) moved.push(`${describeRef(step.object)}: ${why}`);
+  }
+  for (const [key, step] of present) {
+    const before = planned.get(key);
+    if (!isWrite(step.action) || (before !== undefined && isWrite(before.action))) continue;
+    moved.push(`${describeRef(step.object)}: it is not planned to ${step.action} it; now it would be: ${step.reason}`);
+  }
+  return moved;
+}
+
+function difference(planned: StepReport, now: StepReport | undefined): string | undefined {
+  if (now === undefined) return `planned to ${planned.action}, and there is nothing to do about it now`;
+  if (now.action !== planned.action) return `planned to ${planned.action}, and now to ${now.action}: ${now.reason}`;
+  if (now.digest !== planned.digest) return "its manifest has changed";
+  if (now.uid !== planned.uid) return `it was recreated (uid ${now.uid ?? "none"}, planned ${planned.uid})`;
+  if (now.resourceVersion !== planned.resourceVersion)
+    return `it changed: resourceVersion ${now.resourceVersion}, planned ${planned.resourceVersion}`;
+  const [takes, before] = [takesOf(now), takesOf(planned)];
+  return takes === before ? undefined : `it would also delete ${takes || "nothing"}, planned ${before || "nothing"}`;
+}
+
+function takesOf({ takes = [] }: StepReport): string {
+  return takes
+    .map(({ kind, count }) => `${count} ${kind}`)
+    .sort()
+    .join(", ");
+}
+
+function isWrite(action: StepAction): boolean {
+  return action !== "hold" && action !== "keep" && action !== "wait";
+}
+
+/** The error for a plan that is out of date. */
+export function stalePlan(from: string, moved: readonly string[]): KeelsonError {
+  const shown = moved.slice(0, SHOWN);
+  const more = moved.length - shown.length;
+  const lines = [...shown, ...(more > 0 ? [`and ${more} more`] : [])].map((line) => `- ${line}`);
+  const message = `${from} is out of date: nothing was written; plan again\n${lines.join("\n")}`;
+  return new KeelsonError("PlanStale", message, { object: from });
+}
+
+/**
+ * Decides which steps of a saved plan may run: the planned ones, each on the planned version, and the creation of
+ * objects that were only waiting (a custom resource for its CRD). Steps that the plan showed as no-ops or as rejected
+ * are skipped. Any other step means that its object changed after the plan was compared.
+ */
+export function admitPlanned(
+  plan: BoundPlan,
+  /** The objects that had a step when the plan was compared. */
+  compared: ReadonlySet<string>,
+): (step: Step) => "execute" | "leave" | "refuse" {
+  const planned = new Map<string, StepReport>(plan.steps.map((step) => [refKey(step.object), step]));
+  return (step) => {
+    const of = planned.get(step.key);
+    if (of === undefined) return compared.has(step.key) ? "leave" : "refuse";
+    if (of.action === "wait") return isCreationOf(of, step) ? "execute" : "refuse";
+    if (!isWrite(of.action)) return "leave";
+    if (isSameStep(of, step)) return "execute";
+    // While the planned version waits for a dependency, the applied one is desired.
+    return isMereCheck(step) ? "leave" : "refuse";
+  };
+}
+
+function isCreationOf(planned: StepReport, step: Step): boolean {
+  return (step.kind === "create" || step.kind === "ensure") && planned.digest === plannedDigest(step.desired);
+}
+
+function isSameStep(planned: StepReport, step: Step): boolean {
+  const { action, digest, uid, resourceVersion } = bareStep(step);
+  const is = [action, digest, uid, resourceVersion];
+  return [planned.action, planned.digest, planned.uid, planned.resourceVersion].every((was, at) => was === is[at]);
+}

@@ -1,0 +1,259 @@
+// Starts the add-on loop for one command. Nothing here writes.
+import { type Clock, systemClock } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
+import {
+  AddonLoop,
+  type AddonSnapshot,
+  environmentConflict,
+  environmentError,
+  type FormerState,
+  isAddonFile,
+  isInUse,
+  KUBE_SYSTEM,
+  type LoopListener,
+  type LoopOptions,
+  namesOf,
+  type OwnConfigMap,
+  overridesReport,
+  parseControl,
+  parseEnvironment,
+  readFormer,
+  readOwn,
+  type SetOptions,
+  type SetParts,
+  STATE_KEY,
+} from "../../controllers/addon/index.ts";
+import type { Change } from "../../engine/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import { type Journal, RevisionStore } from "../../history/index.ts";
+import { fencedClient, type KubeClient } from "../../kube/index.ts";
+import type { LeaderElector } from "../../leader-election/index.ts";
+import { ChangeLog, type Logger, silentLogger } from "../../log/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import {
+  admissionSource,
+  buildElector,
+  commandSource,
+  instanceName,
+  isPackagePath,
+  isSingleFile,
+  type OperationIo,
+  setOptions,
+} from "../../setup/index.ts";
+import type { Source } from "../../source/index.ts";
+import type { PredictedDaemon } from "../reports.ts";
+import { leadingDaemon } from "./leading-daemon.ts";
+
+/** The external dependencies of a single pass. */
+export interface PassPorts {
+  readonly client: KubeClient;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly source: Pick<Source, "load" | "look" | "select">;
+  readonly admission: Pick<Source, "load">;
+  /** Undefined if there is no election. */
+  readonly elector: LeaderElector | undefined;
+  readonly journal?: Pick<Journal, "append" | "flush" | "state">;
+}
+
+/** The settings of a single pass. */
+export interface PassOptions extends SetOptions {
+  /** Writes without being the leader, even if another instance is running. */
+  readonly isForced: boolean;
+  /** A plan predicts this command, even if a daemon leads the set. */
+  readonly isForApply?: boolean;
+}
+
+/** A loop that has read the files and the cluster. */
+export interface OpenLoop {
+  readonly loop: AddonLoop;
+  readonly parts: SetParts;
+  /** The current snapshot. The directory is read again before anything is deleted. */
+  readonly directory: AddonSnapshot;
+  /** The state of an older release, if it is not imported yet. */
+  readonly former: FormerState | undefined;
+  /** The steps that were executed. */
+  readonly changes: readonly Change[];
+}
+
+/** How the loop of a command is run. Default: as a plan. */
+export interface OpenOptions extends Partial<Pick<LoopOptions, "mode" | "admit" | "isBound">> {
+  readonly onChange?: (change: Change) => void;
+  /** Default: they are read now. */
+  readonly inputs?: LoopInputs | undefined;
+}
+
+/** The files and ConfigMaps that a loop starts from. */
+interface LoopInputs {
+  readonly files: ManifestSnapshot;
+  readonly stored: OwnConfigMap | undefined;
+  readonly control: OwnConfigMap | undefined;
+}
+
+/** How long a directory that keeps changing is waited for, before its removals are left to the next pass. */
+const SETTLES_WITHIN_MS = 10_000;
+
+/** The sources and the elector of a single pass. */
+export function passPorts(settings: Settings, io: OperationIo, client: KubeClient): PassPorts {
+  return {
+    client,
+    clock: systemClock,
+    log: io.log,
+    source: commandSource(settings, io),
+    admission: admissionSource(settings, io),
+    elector:
+      settings.leaderElect === "always"
+        ? undefined
+        : buildElector(settings, client, { log: io.log, instance: instanceName(settings) }),
+  };
+}
+
+/** The options of a single pass. One file is only a part of the set: nothing is pruned, and it is not a revision. */
+export function passOptions(settings: Settings, io: OperationIo): PassOptions {
+  const isPartial = isSingleFile(settings);
+  if (isPartial && isPackagePath(settings.addonPath)) {
+    const message = `${settings.addonPath} describes a package: pass the whole add-on directory (keelson plan DIR ADDON shows one add-on)`;
+    throw new KeelsonError("InvalidFlag", message, { object: "DIR" });
+  }
+  const options = setOptions(isPartial ? { ...settings, revisions: 0 } : settings, instanceName(settings), io);
+  const { forceLeader: isForced } = settings;
+  return { ...options, prune: { ...options.prune, isPartial }, isForced, node: isForced ? undefined : options.node };
+}
+
+/**
+ * Reads the set's ConfigMaps, and the source in the cluster's environment.
+ *
+ * @throws KeelsonError `Refused` if the environment is missing or not chosen, or is not the cluster's (except in a plan)
+ */
+export async function readInputs(
+  { client, source }: PassPorts,
+  { set, environment: given, mode = "plan" }: PassOptions & OpenOptions,
+  signal: AbortSignal,
+): Promise<LoopInputs> {
+  const names = namesOf(set);
+  const reading = readOwn(client, names.controlConfigMap, signal);
+  const remembered = reading.then((own) => parseEnvironment(parseControl(own).environment));
+  const load = async (): Promise<ManifestSnapshot> => {
+    source.select?.(given ?? (await remembered) ?? []);
+    return source.load(signal);
+  };
+  const [files, stored, control, environment] = await Promise.all([
+    load(),
+    readOwn(client, names.statusConfigMap, signal),
+    reading,
+    remembered,
+  ]);
+  const facts = { given, stored: environment, isInUse: () => isInUse(stored) };
+  const refusal =
+    environmentError(files, given ?? environment) ?? (mode === "plan" ? undefined : environmentConflict(facts));
+  if (refusal !== undefined)
+    throw new KeelsonError("Refused", `nothing was changed: ${refusal}`, { object: "--environment" });
+  return { files, stored, control };
+}
+
+/**
+ * Like {@link openLoop}, with the settings of the process that would apply the files: the leading daemon, or else
+ * `apply`.
+ */
+export async function openPrediction(
+  ports: PassPorts,
+  options: PassOptions,
+  signal: AbortSignal,
+): Promise<{ readonly opened: OpenLoop; readonly client: KubeClient; readonly daemon?: PredictedDaemon }> {
+  const inputs = await readInputs(ports, options, signal);
+  const daemon = options.isForApply === true ? undefined : leadingDaemon(inputs.stored, options);
+  const defaultNamespace = daemon?.namespace ?? ports.client.defaultNamespace;
+  const client = { ...fencedClient(ports.client, () => {}), defaultNamespace };
+  const opened = await openLoop({ ...ports, client }, { ...(daemon?.options ?? options), inputs }, signal);
+  return { opened, client, ...(daemon && { daemon: daemon.report }) };
+}
+
+/** Reads the files and the cluster, and decides. A plan, also a saved one, shows the result after all hooks and waits. */
+export async function openLoop(
+  ports: PassPorts,
+  options: PassOptions & OpenOptions,
+  signal: AbortSignal,
+): Promise<OpenLoop> {
+  const { client, clock, log } = ports;
+  const { mode = "plan", set } = options;
+  const [names, changeLog] = [namesOf(set), new ChangeLog(log)];
+  const { files, stored, control } = options.inputs ?? (await readInputs(ports, options, signal));
+  const importing = { ...options, client, clock, changeLog: new ChangeLog(silentLogger), names };
+  const former = stored?.data[STATE_KEY] === undefined ? await readFormer(importing, signal) : undefined;
+  const changes: Change[] = [];
+  const listener = quietListener(changeLog, (change) => {
+    changes.push(change);
+    options.onChange?.(change);
+  });
+  const older = former && { state: former.state, store: new RevisionStore({ client, set, namespace: KUBE_SYSTEM }) };
+  const loop = new AddonLoop({ ...ports, changeLog }, { ...options, mode, listener, stored, former: older }, signal);
+  const { parts } = loop;
+  const isPreview = mode === "plan" || options.isBound === true;
+  parts.dependencies.isIgnored = isPreview;
+  await parts.applySet?.open(signal);
+  parts.engine.start(signal, "list");
+  await loop.restore(
+    stored,
+    parseControl({ writers: control?.writers ?? new Map(), data: { ...former?.control, ...control?.data } }),
+  );
+  await parts.pipeline.take(files, signal);
+  const opened = {
+    loop,
+    parts,
+    former,
+    changes,
+    get directory() {
+      return required(parts.pipeline.current);
+    },
+  };
+  for (const { file, line, message } of overridesReport(opened.directory).overrides?.warnings ?? [])
+    log.warn("{file}: {problem}", { file: `${file}:${line}`, problem: message });
+  if (isPreview) await parts.packages.preview({ client, signal });
+  await parts.pipeline.update();
+  await parts.engine.sync(signal);
+  await untilSettled(parts, clock, signal);
+  parts.confirmations.follow();
+  return opened;
+}
+
+/** @throws KeelsonError `Unreadable` if the overrides have an error, and the cluster has no last good version */
+function required(directory: AddonSnapshot | undefined): AddonSnapshot {
+  if (directory?.isBlocked === false) return directory;
+  const errors = directory?.snapshot.problems
+    .filter(({ file }) => !isAddonFile(file))
+    .map(({ file, line, message }) => `${file}${line === undefined ? "" : `:${line}`}: ${message}`);
+  throw new KeelsonError("Unreadable", errors?.join("; ") || "the overrides are still being written: try again");
+}
+
+/** If something was removed from the directory a moment ago, waits for a while until the directory has stopped changing. */
+async function untilSettled({ engine, evidence }: SetParts, clock: Clock, signal: AbortSignal): Promise<void> {
+  const deadline = clock.monotonic() + SETTLES_WITHIN_MS;
+  for (;;) {
+    const now = clock.monotonic();
+    const isRemoving = engine.plan().waiting.some(({ reason }) => reason === undefined);
+    if (!isRemoving || evidence.settlesAt() <= now || now >= deadline) return;
+    await clock.sleep(Math.max(1, Math.min(evidence.settlesAt(), deadline) - now), signal);
+    await evidence.look(signal);
+    await engine.checkRemovals(signal);
+  }
+}
+
+/** A command reports in its result, not in a log. */
+function quietListener(changeLog: ChangeLog, onChange: (change: Change) => void): LoopListener {
+  const ignore = (): void => {};
+  return {
+    engine: {
+      onChange,
+      onAvailability: ({ kind }, error) => {
+        const message = "{kind} cannot be listed: {error}; none is pruned";
+        if (error !== undefined)
+          changeLog.report({ key: kind, level: "warn", message, fields: { kind, error: error.message } });
+      },
+      onStatus: ignore,
+      onReachable: ignore,
+      onFight: ignore,
+      onUnserved: ignore,
+      onSelfCheckMiss: ignore,
+    },
+  };
+}

@@ -1,0 +1,271 @@
+import {
+  type DesiredAddons,
+  failureText,
+  type HeldReport,
+  heldReport,
+  type ProblemReport,
+  type SummaryReport,
+} from "../../controllers/addon/index.ts";
+import type { DesiredObject } from "../../engine/index.ts";
+import {
+  type Change,
+  type DesiredSet,
+  describePause,
+  describeReason,
+  type EngineStatus,
+  failureOrigin,
+  heldChangeOf,
+  isHeld,
+  type Plan,
+  refOfStep,
+  type SetIdentity,
+  type Step,
+} from "../../engine/index.ts";
+import { isAborted, isKeelsonError, type KeelsonError, messageOf } from "../../errors/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import type { Digest } from "../../object/index.ts";
+import { compareRefs, describeRef, parseRefKey, refKey } from "../../object/index.ts";
+import { comparePlaces } from "../offline/compare-places.ts";
+import { placeOfFault } from "../offline/error-place.ts";
+import type { ApplyReport, OmittedReport, OutcomeReport, PlanReport, StepAction, StepReport } from "../reports.ts";
+import { diffOfStep } from "./plan-diff.ts";
+
+/** The input of {@link planReport}. */
+export interface PlanReportInput {
+  readonly client: KubeClient;
+  readonly plan: Plan;
+  readonly desired: DesiredSet;
+  readonly problems: readonly ProblemReport[];
+  readonly omitted: readonly OmittedReport[];
+  readonly identity: SetIdentity;
+  /** The directory, for finding the lines of rejected fields. */
+  readonly root: string;
+  readonly signal: AbortSignal;
+}
+
+/** The part of a {@link PlanReport} that is computed from the plan. The other fields describe its inputs. */
+export type PlannedSteps = Pick<PlanReport, "steps" | "summary" | "held" | "problems" | "omitted" | "paused">;
+
+/** The number of concurrent diffs. Each costs a GET and a dry run. */
+const PARALLEL = 16;
+
+/** The result of a step's server-side dry run. */
+type Judged =
+  | { readonly kind: "step"; readonly report: StepReport }
+  /** It would change nothing. */
+  | { readonly kind: "nothing" }
+  | { readonly kind: "refused"; readonly problem: ProblemReport };
+
+/**
+ * The plan as data: every step with its reason and field diff, in execution order, followed by the kept objects. An
+ * object that the API server rejects is reported as a problem instead of a step, because nothing changes until its file
+ * is fixed.
+ */
+export async function planReport(input: PlanReportInput): Promise<PlannedSteps> {
+  const { plan } = input;
+  const judged: Judged[] = [];
+  for (let at = 0; at < plan.steps.length; at += PARALLEL) {
+    const batch = plan.steps.slice(at, at + PARALLEL);
+    judged.push(...(await Promise.all(batch.map((step) => judge(step, input)))));
+  }
+  const mayHold = plan.steps.some(({ kind }, at) => kind === "create" && judged[at]?.kind === "refused");
+  const noted = (step: StepReport): StepReport =>
+    mayHold && step.action === "delete"
+      ? { ...step, reason: `${step.reason}; apply may hold this, because a new object is rejected` }
+      : step;
+  const steps = judged.flatMap((each) => (each.kind === "step" ? [noted(each.report)] : []));
+  const refused = judged.flatMap((each) => (each.kind === "refused" ? [each.problem] : []));
+  const nothing = judged.length - steps.length - refused.length;
+  steps.push(...keptSteps(plan, input.desired));
+  const summary = summaryOf(steps, { unchanged: plan.converged + nothing, refused: refused.length });
+  const problems = [...input.problems, ...refused.sort(comparePlaces)];
+  return {
+    steps,
+    summary,
+    held: heldReport(plan.kept, undefined, plan.waiting),
+    problems,
+    omitted: input.omitted,
+    ...pausedReport(plan),
+  };
+}
+
+/**
+ * Whether a step only verifies an object, for example because the server normalises a quantity, so that the apply
+ * probably changes nothing. If it indeed changes nothing, it is not reported.
+ */
+export function isMereCheck(step: Step | undefined): step is Step & { readonly kind: "apply" } {
+  if (step?.kind !== "apply" || step.reason.kind !== "unverified") return false;
+  return !step.live.needsTakeover && step.live.isTrackingReliable;
+}
+
+async function judge(step: Step, input: PlanReportInput): Promise<Judged> {
+  const { client, identity, signal, plan } = input;
+  const bare = bareStep(step);
+  try {
+    const held = await heldChangeOf(input, step, signal);
+    if (held !== undefined && "desired" in step)
+      return { kind: "refused", problem: { ...step.desired.origin, message: held.message } };
+    const warnings = new Set<string>();
+    const context = { client, identity, signal, steps: plan.steps, onWarning: (text: string) => warnings.add(text) };
+    const { diff, takes, restarts, recreates, remark } = await diffOfStep(step, context);
+    if (isMereCheck(step) && diff.length === 0) return { kind: "nothing" };
+    const reason = remark === undefined ? bare.reason : `${bare.reason}; ${remark}`;
+    const isAdoption = step.reason.kind === "adopted" && diff.length === 0 && remark === undefined;
+    const more = {
+      ...(takes.length === 0 ? {} : { takes }),
+      ...(restarts === undefined ? {} : { restarts }),
+      ...(recreates === undefined ? {} : { recreates }),
+      ...(warnings.size === 0 ? {} : { warnings: [...warnings] }),
+      ...(isAdoption ? { adopts: true as const } : {}),
+    };
+    return { kind: "step", report: { ...bare, reason, diff: maskGenerated(step, diff), ...more } };
+  } catch (error) {
+    if (isAborted(error)) throw error;
+    if (isKeelsonError(error) && isRefusal(error) && "desired" in step) {
+      const place = placeOfFault(input.root, failureOrigin(step.desired.manifest, error), error);
+      const message = `the API server rejects it: ${describeRef(bare.object)}: ${failureText(bare.object, error)}`;
+      return { kind: "refused", problem: { ...place, message } };
+    }
+    const reason = `${bare.reason}; the server-side dry run failed: ${messageOf(error)}`;
+    return { kind: "step", report: { ...bare, reason } };
+  }
+}
+
+/** Whether an error persists until a user fixes the file, a permission or the namespace. */
+function isRefusal(error: KeelsonError): boolean {
+  return error.disposition === "user" || error.code === "NamespaceNotFound";
+}
+
+/** A step without its diff: the line that plan prints and that apply executes. */
+export function bareStep(step: Step): StepReport {
+  const bare = { action: actionOf(step), object: refOfStep(step), reason: describeReason(step.reason), diff: [] };
+  const live = "live" in step ? { uid: step.live.uid, resourceVersion: step.live.resourceVersion } : {};
+  const desired = "desired" in step ? { ...step.desired.origin, digest: plannedDigest(step.desired) } : {};
+  return { ...bare, ...desired, ...live };
+}
+
+/**
+ * The digest that a saved plan records for an object. It excludes the values that its chart generates in each render.
+ */
+export function plannedDigest({ manifest, digest }: DesiredObject): Digest {
+  return manifest.generated?.digest ?? digest;
+}
+
+/** A generated value is usually a password or key, also outside a Secret. */
+export function maskGenerated(step: Step, diff: StepReport["diff"]): StepReport["diff"] {
+  const fields = ("desired" in step ? step.desired.manifest.generated?.fields : undefined) ?? [];
+  // The server's defaults can change how a list item is named.
+  const general = (path: string): string => `${path.replace(/\[[^"\]][^\]]*\]/g, "").replaceAll("[", ".[")}.`;
+  const overlaps = (path: string): boolean =>
+    fields.map(general).some((field) => field.startsWith(path) || path.startsWith(field));
+  return diff.map((change) =>
+    overlaps(general(change.path))
+      ? {
+          path: change.path,
+          ...(change.before === undefined ? {} : { before: "***" }),
+          ...(change.after === undefined ? {} : { after: "*** (generated)" }),
+        }
+      : change,
+  );
+}
+
+function actionOf(step: Step): StepAction {
+  return step.kind === "relabel" ? "ensure" : step.kind;
+}
+
+function keptSteps(plan: Plan, desired: DesiredSet): readonly StepReport[] {
+  const kept = plan.kept.map(
+    (each): StepReport => ({
+      action: isHeld(each) ? "hold" : "keep",
+      object: each.live.ref,
+      reason: each.reason,
+      diff: [],
+      uid: each.live.uid,
+    }),
+  );
+  const blocked = [...plan.blocked].map(([key, detail]): StepReport => {
+    const of = desired.objects.get(key);
+    const place = of === undefined ? {} : { ...of.origin, digest: plannedDigest(of) };
+    return { action: "wait", object: parseRefKey(key), reason: detail, diff: [], ...place };
+  });
+  const waiting = plan.waiting.flatMap(({ live, reason }): readonly StepReport[] =>
+    reason === undefined ? [] : [{ action: "wait", object: live.ref, reason, diff: [], uid: live.uid }],
+  );
+  return [...kept, ...waiting, ...blocked];
+}
+
+function pausedReport(of: Pick<Plan, "paused">): Pick<PlanReport, "paused"> {
+  const paused = of.paused
+    .filter(({ step }) => !isMereCheck(step))
+    .map(({ step, until }) => ({
+      object: refOfStep(step),
+      reason: `${describePause(until)}: ${describeReason(step.reason)}`,
+    }));
+  return paused.length === 0 ? {} : { paused };
+}
+
+/** The number of steps by action, and of `unchanged` and `refused` objects. */
+export function summaryOf(steps: readonly StepReport[], counts: Readonly<Record<string, number>>): SummaryReport {
+  const summary: Record<string, number> = { unchanged: counts.unchanged ?? 0 };
+  for (const { action } of steps) summary[action] = (summary[action] ?? 0) + 1;
+  if ((counts.refused ?? 0) > 0) summary.refused = counts.refused ?? 0;
+  return summary;
+}
+
+/** The documents that no label selects, with a hint if a label looks like a typo. */
+export function omittedReport({ omitted }: DesiredAddons): readonly OmittedReport[] {
+  return omitted.map(({ manifest, hint }) => {
+    const { apiVersion, kind, name, namespace = "", origin } = manifest;
+    const slash = apiVersion.indexOf("/");
+    const object = { group: slash < 0 ? "" : apiVersion.slice(0, slash), kind, namespace, name };
+    return { ...origin, object, ...(hint === undefined ? {} : { hint }) };
+  });
+}
+
+/** The input of {@link applyReport}. */
+export interface ApplyReportInput {
+  /** The plan as it was before the first write. */
+  readonly planned: Plan;
+  /** The keys of the objects that were in sync then. They may have been written after a wait. */
+  readonly inSync: readonly string[];
+  readonly changes: readonly Change[];
+  readonly status: EngineStatus;
+  readonly problems: readonly ProblemReport[];
+  readonly omitted: readonly OmittedReport[];
+  readonly held: HeldReport;
+  /** The directory, for finding the lines of rejected fields. */
+  readonly root: string;
+}
+
+/** The result of a pass: one outcome for each object that was written or failed, and a count of the others. */
+export function applyReport(input: ApplyReportInput): ApplyReport {
+  const { changes, status, planned, root } = input;
+  const last = new Map<string, Change>();
+  for (const change of changes) last.set(change.key, change);
+  const isNothing = (step: Step): boolean => isMereCheck(step) && last.get(step.key)?.outcome === "unchanged";
+  const reported = [...last.values()].filter(({ step }) => !isNothing(step));
+  const objects: OutcomeReport[] = reported.map((change) => outcomeReport(change, root));
+  for (const [key, detail] of status.blocked) {
+    objects.push({ outcome: "skipped", object: parseRefKey(key), message: detail });
+  }
+  for (const { live, reason } of status.waiting) {
+    if (reason !== undefined) objects.push({ outcome: "skipped", object: live.ref, message: reason });
+  }
+
+  objects.sort((a, b) => compareRefs(a.object, b.object));
+  const steps = planned.steps.filter((step) => !isNothing(step)).map(bareStep);
+  const listed = new Set(objects.map(({ object }) => refKey(object)));
+  const unchanged = input.inSync.filter((key) => !listed.has(key)).length + planned.steps.length - steps.length;
+  const summary: Record<string, number> = { unchanged };
+  for (const { outcome } of objects) summary[outcome] = (summary[outcome] ?? 0) + 1;
+  const { held, problems, omitted } = input;
+  return { steps, objects, summary, held, problems, omitted, ...pausedReport(status) };
+}
+
+function outcomeReport(change: Change, root: string): OutcomeReport {
+  const { ref, outcome, error, reason, origin, remarks } = change;
+  if (error === undefined)
+    return { outcome, object: ref, message: [reason, ...remarks].join("; "), ...(origin === undefined ? {} : origin) };
+  const place = origin === undefined ? {} : placeOfFault(root, origin, error);
+  return { outcome, object: ref, message: failureText(ref, error), ...place };
+}

@@ -1,0 +1,251 @@
+import {
+  type DesiredObject,
+  desiredTree,
+  dropsStoredVersion,
+  initialTree,
+  mayRecreate,
+  previewWrite,
+  refOfStep,
+  type SetIdentity,
+  type Step,
+  storageMigration,
+} from "../../engine/index.ts";
+import { isKeelsonError, type KeelsonError } from "../../errors/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import {
+  fieldDiff,
+  type KubeObject,
+  maskSecretPair,
+  type ObjectRef,
+  replaceParentPatches,
+} from "../../object/index.ts";
+import { readinessOf } from "../../readiness/index.ts";
+import type { FieldChange, TakesReport } from "../reports.ts";
+
+/** The context for computing a diff. */
+export interface DiffContext {
+  readonly client: KubeClient;
+  readonly identity: SetIdentity;
+  readonly signal: AbortSignal;
+  /** The whole plan. An object in a namespace that the plan creates cannot be dry-run yet. */
+  readonly steps: readonly Step[];
+  /** Called with each warning of the dry run. */
+  readonly onWarning?: (text: string) => void;
+}
+
+/** A step's field changes, and the objects that a delete also deletes. */
+export interface StepDiff {
+  readonly diff: readonly FieldChange[];
+  readonly takes: readonly TakesReport[];
+  /** Running Pods are replaced. */
+  readonly restarts?: true;
+  /** The object is deleted and created again. */
+  readonly recreates?: true;
+  /** Describes any extra work that the step does beyond one request. */
+  readonly remark?: string;
+}
+
+const NOTHING: StepDiff = { diff: [], takes: [] };
+
+/**
+ * Computes a step's field diff from a server-side dry run, so that it includes defaults, webhooks and conversions.
+ * Secret values are masked. Rejects with the server's error if the server rejects the object.
+ */
+export async function diffOfStep(step: Step, context: DiffContext): Promise<StepDiff> {
+  switch (step.kind) {
+    case "create":
+    case "apply":
+      return diffOfApply(step.desired, context);
+    case "ensure":
+      return diffOfCreate(step.desired, context);
+    case "delete":
+      return { diff: [], takes: await takenBy(step.live.ref, context) };
+    default:
+      return NOTHING;
+  }
+}
+
+async function diffOfApply(desired: DesiredObject, context: DiffContext): Promise<StepDiff> {
+  const { client, identity, signal } = context;
+  const { resource, ref } = desired;
+  if (resource === undefined) return NOTHING;
+  const target = { namespace: ref.namespace, name: ref.name };
+  const tree = desiredTree(desired, identity);
+  const before = await client.get(resource, target, { signal }).catch(absent);
+  try {
+    const object = await previewWrite(context, { desired, resource, live: before }, signal);
+    const diff = changesOf(before, object);
+    const isRestart = before !== undefined && RESTARTING.has(ref.kind) && diff.some(isOfPodTemplate);
+    return { diff, takes: [], ...(isRestart ? { restarts: true } : {}) };
+  } catch (error) {
+    if (isBeforeItsTime(error, desired, context)) return { diff: changesOf(before, tree), takes: [] };
+    const object = { live: before, tree };
+    const remark = (await migrationOf(error, object, context)) ?? repairOf(error, desired, object);
+    // The other fields cannot be dry-run before the repair is made.
+    if (remark !== undefined)
+      return { ...NOTHING, remark, ...(isRecreated(error, desired, before) && { recreates: true }) };
+    throw error;
+  }
+}
+
+/** The live object (undefined if it does not exist) and the desired one. */
+interface Pair {
+  readonly live: KubeObject | undefined;
+  readonly tree: KubeObject;
+}
+
+/** Describes the storage migration that a CRD needs before it can drop a version. */
+async function migrationOf(error: unknown, { live, tree }: Pair, context: DiffContext): Promise<string | undefined> {
+  const migration = live === undefined || !dropsStoredVersion(error) ? undefined : storageMigration(live, tree);
+  if (migration === undefined) return undefined;
+  const { dropped, storage, resource } = migration;
+  const served = (await context.client.discovery.preferred(resource, context.signal)) ?? resource;
+  const [found] = await count([served], "", context);
+  const objects = `${found?.count ?? 0} ${resource.kind}`;
+  return `it drops ${dropped.join(", ")}: first ${objects} are rewritten in ${storage}, then status.storedVersions is updated`;
+}
+
+/** Describes the repair that an apply makes automatically if the server rejects it; undefined if there is none. */
+function repairOf(error: unknown, desired: DesiredObject, object: Pair): string | undefined {
+  if (object.live === undefined) return undefined;
+  if (isKeelsonError(error) && isRecreated(error, desired, object.live))
+    return `an immutable field changes: it is deleted and recreated${rejectedFields(error)}`;
+  if (isKeelsonError(error, "TrackingUnreliable"))
+    return "managedFields name a version that is no longer served: migrated first";
+  if (!isKeelsonError(error, "Invalid")) return undefined;
+  return replaceParentPatches(object.live, object.tree, error.causes).length === 0
+    ? undefined
+    : `a field that server-side apply cannot change is replaced${rejectedFields(error)}`;
+}
+
+function isRecreated(error: unknown, desired: DesiredObject, live: KubeObject | undefined): boolean {
+  return live !== undefined && isKeelsonError(error, "Immutable") && mayRecreate(desired, readinessOf(live).kind);
+}
+
+/** The server's message is not used: it quotes the whole value, which may be a Pod template. */
+function rejectedFields({ causes }: KeelsonError): string {
+  const fields = new Set(causes.flatMap(({ field }) => field ?? []));
+  return fields.size === 0 ? "" : ` (${[...fields].join(", ")})`;
+}
+
+async function diffOfCreate(desired: DesiredObject, context: DiffContext): Promise<StepDiff> {
+  const { identity, signal } = context;
+  const { resource } = desired;
+  if (resource === undefined) return NOTHING;
+  const tree = initialTree(desired, identity) ?? desiredTree(desired, identity);
+  try {
+    const object = await previewWrite(context, { desired, resource, live: undefined }, signal);
+    return { diff: changesOf(undefined, object), takes: [] };
+  } catch (error) {
+    if (isKeelsonError(error, "AlreadyExists")) return NOTHING;
+    if (isBeforeItsTime(error, desired, context)) return { diff: changesOf(undefined, tree), takes: [] };
+    throw error;
+  }
+}
+
+/** Workloads that replace their Pods when the template changes. */
+const RESTARTING: ReadonlySet<string> = new Set(["Deployment", "DaemonSet", "StatefulSet"]);
+
+function isOfPodTemplate({ path }: FieldChange): boolean {
+  return path === "spec.template" || path.startsWith("spec.template.");
+}
+
+function changesOf(before: KubeObject | undefined, after: KubeObject): readonly FieldChange[] {
+  const was = before === undefined ? undefined : withoutNotes(before);
+  const masked = maskSecretPair(was, withoutNotes(before === undefined ? withoutBookkeeping(after) : after));
+  return fieldDiff(masked.before, masked.after).map(({ path, before: was, after: will }) => ({
+    path,
+    ...(was === undefined ? {} : { before: was }),
+    ...(will === undefined ? {} : { after: will }),
+  }));
+}
+
+/** Bookkeeping annotations of Keelson, kubectl and controllers, which are omitted from diffs. */
+const NOTES: ReadonlySet<string> = new Set([
+  "keelson.dev/applied",
+  "keelson.dev/adopted",
+  "kubectl.kubernetes.io/last-applied-configuration",
+  "deployment.kubernetes.io/revision",
+]);
+
+function withoutNotes(object: KubeObject): KubeObject {
+  const { annotations, ...metadata } = object.metadata;
+  const shown = Object.entries(annotations ?? {}).filter(([name]) => !NOTES.has(name));
+  return shown.length === 0
+    ? { ...object, metadata }
+    : { ...object, metadata: { ...metadata, annotations: Object.fromEntries(shown) } };
+}
+
+/** Removes the metadata that the server generated for this dry run, because a new object is shown in full. */
+function withoutBookkeeping(object: KubeObject): KubeObject {
+  const {
+    managedFields: _1,
+    uid: _2,
+    creationTimestamp: _3,
+    resourceVersion: _4,
+    generation: _5,
+    ...metadata
+  } = object.metadata;
+  return { ...object, metadata };
+}
+
+/**
+ * Whether a dry run failed only because its kind or namespace does not exist yet. The manifest is then shown instead.
+ */
+function isBeforeItsTime(error: unknown, { ref }: DesiredObject, { steps }: DiffContext): boolean {
+  if (isKeelsonError(error, "NoMatch")) return true;
+  if (!isKeelsonError(error, "NamespaceNotFound")) return false;
+  return steps.some((step) => {
+    const { kind, name } = refOfStep(step);
+    return "desired" in step && kind === "Namespace" && name === ref.namespace;
+  });
+}
+
+function absent(error: unknown): undefined {
+  if (isKeelsonError(error, "NotFound", "NamespaceNotFound", "NoMatch")) return undefined;
+  throw error;
+}
+
+/** Kinds that are created automatically in a Namespace. */
+const OF_EVERY_NAMESPACE: ReadonlySet<string> = new Set(["Event", "EndpointSlice", "Lease"]);
+
+/** Counts by kind the objects that are deleted with a Namespace (its contents) or a CRD (its custom resources). */
+async function takenBy(ref: ObjectRef, context: DiffContext): Promise<readonly TakesReport[]> {
+  const { client, signal } = context;
+  const resources = await client.discovery.all(signal);
+  const listable = resources.filter(({ verbs }) => verbs.includes("list"));
+  if (ref.kind === "Namespace" && ref.group === "") {
+    const seen = new Set<string>();
+    const kinds = listable.filter(({ namespaced, kind, group }) => {
+      const isFirst = !seen.has(`${kind}.${group}`);
+      seen.add(`${kind}.${group}`);
+      return namespaced && isFirst && !OF_EVERY_NAMESPACE.has(kind);
+    });
+    return count(kinds, ref.name, context);
+  }
+  if (ref.kind !== "CustomResourceDefinition") return [];
+  const dot = ref.name.indexOf(".");
+  const [plural, group] = [ref.name.slice(0, dot), ref.name.slice(dot + 1)];
+  const kind = listable.find((each) => each.group === group && each.resource === plural);
+  return kind === undefined ? [] : count([kind], "", context);
+}
+
+async function count(
+  kinds: Awaited<ReturnType<KubeClient["discovery"]["all"]>>,
+  namespace: string,
+  { client, signal }: DiffContext,
+): Promise<readonly TakesReport[]> {
+  const counts = await Promise.all(
+    kinds.map(async (resource) => {
+      let total = 0;
+      try {
+        for await (const page of client.list(resource, { namespace, metadataOnly: true, signal }))
+          total += page.objects.length;
+      } catch (error) {
+        if (!isKeelsonError(error) || error.code === "Aborted") throw error;
+      }
+      return { kind: resource.kind, count: total };
+    }),
+  );
+  return counts.filter((each) => each.count > 0);
+}

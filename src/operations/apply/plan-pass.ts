@@ -1,0 +1,111 @@
+import { resolve } from "node:path";
+import {
+  CONFIG_MAPS,
+  errorsOf,
+  heldChangesOf,
+  KUBE_SYSTEM,
+  overridesReport,
+  pinsOf,
+  problemReports,
+  type UpgradeRules,
+  withHeldChanges,
+} from "../../controllers/addon/index.ts";
+import type { ObjectRow } from "../../engine/index.ts";
+import { isKeelsonError } from "../../errors/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import { refKey } from "../../object/index.ts";
+import type { PlanReport } from "../reports.ts";
+import { removedAddons } from "../status/removed-addons.ts";
+import { planOfAddon } from "./addon-plan.ts";
+import { desiredDigest } from "./bound-plan.ts";
+import { type OpenLoop, openPrediction, type PassOptions, type PassPorts } from "./open-loop.ts";
+import { omittedReport, planReport } from "./pass-report.ts";
+import { planWarnings } from "./plan-warnings.ts";
+
+/** Plans the changes to the set or to one add-on. Writes nothing. */
+export async function planPass(
+  ports: PassPorts,
+  options: PassOptions & { readonly addon?: string | undefined },
+  signal: AbortSignal,
+): Promise<PlanReport> {
+  const { opened, client, daemon } = await openPrediction(ports, options, signal);
+  const planned = await reportPlan(opened, options, { client, signal });
+  const warnings = await planWarnings(opened.parts, planned.steps);
+  const report = {
+    ...planned,
+    ...(warnings.length > 0 && { warnings }),
+    ...removedAddons(planned, opened),
+    ...(daemon && { daemon }),
+  };
+  return options.addon === undefined ? report : planOfAddon(report, opened, options.addon);
+}
+
+/** The plan of a loop that has not written yet. */
+export async function reportPlan(
+  { parts, directory }: OpenLoop,
+  { set, path, isRemote }: PassOptions,
+  { client, signal }: { readonly client: KubeClient; readonly signal: AbortSignal },
+): Promise<PlanReport> {
+  const { engine, identity } = parts;
+  const { snapshot, addons, rules } = directory;
+  const [plan, { environment, hasConflict }] = [engine.plan(), parts.pipeline.stored];
+  const problems = problemReports(snapshot, engine.status(plan), errorsOf(parts));
+  const planned = await planReport({
+    client,
+    plan,
+    desired: engine.desired,
+    problems,
+    omitted: omittedReport(addons),
+    identity,
+    root: snapshot.root,
+    signal,
+  });
+  const [packages, cluster] = [parts.packages.plans, await clusterUid(client, signal)];
+  return {
+    version: 1,
+    set,
+    path: isRemote === true ? path : resolve(path),
+    ...(snapshot.artifact && { artifact: snapshot.artifact }),
+    ...(environment.length > 0 && { environment }),
+    ...(hasConflict && { environmentConflict: true }),
+    ...overridesReport(directory),
+    ...(cluster !== undefined && { cluster }),
+    desired: desiredDigest(engine.desired),
+    ...planned,
+    held: withHeldChanges(planned.held, heldChangesOf(parts)),
+    steps: planned.steps.map((step) => {
+      const addon = engine.addonOf(refKey(step.object));
+      const after = awaitedBy(engine.object(refKey(step.object)), rules);
+      const isOnlyValues = packages.some((each) => each.name === addon && each.isOnlyValues);
+      // The file is the template that the object comes from, and that has not changed.
+      const reason = isOnlyValues
+        ? step.reason.replace(`file ${step.file}:${step.line}`, "the chart's values")
+        : step.reason;
+      return addon === undefined ? step : { ...step, reason, addon, ...(after.length > 0 && { after }) };
+    }),
+    ...pinsOf(parts),
+    ...(packages.length > 0 && { packages }),
+  };
+}
+
+/** The add-ons that the installation or upgrade of an object would wait for. */
+function awaitedBy(row: ObjectRow | undefined, { dependencies }: UpgradeRules): readonly string[] {
+  const own = row?.desired?.manifest;
+  if (own === undefined || row?.live?.applied === own.digest) return [];
+  const applying = dependencies.filter(({ addon, manifest }) =>
+    manifest === undefined ? addon === own.package?.name : manifest === own,
+  );
+  return [...new Set(applying.flatMap(({ after }) => after))];
+}
+
+/** The uid of kube-system identifies a cluster. */
+async function clusterUid(client: KubeClient, signal: AbortSignal): Promise<string | undefined> {
+  const namespaces = { ...CONFIG_MAPS, kind: "Namespace", resource: "namespaces", namespaced: false };
+  try {
+    return (await client.get(namespaces, { namespace: "", name: KUBE_SYSTEM }, { metadataOnly: true, signal })).metadata
+      .uid;
+  } catch (error) {
+    if (isKeelsonError(error, "NotFound", "Forbidden")) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,64 @@
+import { systemClock } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import {
+  admissionSource,
+  clientOfServer,
+  commandSource,
+  readSnapshot,
+  startServer,
+  withClient,
+} from "../../setup/index.ts";
+import type { PlanReport } from "../reports.ts";
+import { passOptions, passPorts } from "./open-loop.ts";
+import { planPass } from "./plan-pass.ts";
+
+/**
+ * Plans what the leading daemon would do with these files. Without one, or with `isForApply`, plans a single pass.
+ * Writes nothing.
+ */
+export async function plan(
+  settings: Settings,
+  io: OperationIo,
+  addon?: string,
+  { isForApply = false }: { readonly isForApply?: boolean } = {},
+): Promise<PlanReport> {
+  return withClient(settings, io, async (client, clusterName) => ({
+    ...(await planPass(
+      passPorts(settings, io, client),
+      { ...passOptions(settings, io), addon, isForApply },
+      io.signal,
+    )),
+    clusterName,
+  }));
+}
+
+/**
+ * Plans a pass against a saved cluster state, or against an empty cluster if `snapshot` is undefined. It runs a
+ * temporary API server in this process.
+ */
+export async function planOffline(
+  settings: Settings,
+  snapshot: string | undefined,
+  io: OperationIo,
+  addon?: string,
+): Promise<PlanReport> {
+  const state = snapshot === undefined ? {} : { snapshot: await readSnapshot(snapshot) };
+  // Run no controllers, so that the saved state stays exactly as it is.
+  const server = await startServer({ controllers: false, ...state });
+  const client = clientOfServer(server, settings.kubectl.namespace);
+  const ports = {
+    client,
+    clock: systemClock,
+    log: io.log,
+    source: commandSource(settings, io),
+    admission: admissionSource(settings, io),
+    elector: undefined,
+  };
+  try {
+    return await planPass(ports, { ...passOptions(settings, io), addon }, io.signal);
+  } finally {
+    client.close();
+    await server.close();
+  }
+}

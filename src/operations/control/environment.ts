@@ -1,0 +1,60 @@
+import { systemClock } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
+import {
+  askForAnswer,
+  formatEnvironment,
+  namesOf,
+  olderNodes,
+  parseEnvironment,
+  writeEnvironment,
+} from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import { type OperationIo, withClient } from "../../setup/index.ts";
+import { controlOf, type HistoryPorts, historyPorts } from "../history/history-ports.ts";
+import { findStatus } from "../status/stored-status.ts";
+
+/** A cluster's stored environment. Each environment is written as for `--environment`. */
+export interface EnvironmentReport {
+  /** The kubeconfig's context, and the API server's address. */
+  readonly clusterName: string;
+  /** Absent if none is stored. */
+  readonly environment?: string;
+  /** Present if the command has changed it, and the cluster had one. */
+  readonly previous?: string;
+  readonly isChanged: boolean;
+}
+
+/**
+ * Shows the cluster's environment, or changes it to `wanted`.
+ *
+ * @throws KeelsonError `Refused` if a daemon runs a release that does not know environments
+ */
+export function environment(
+  settings: Settings,
+  wanted: readonly string[] | undefined,
+  io: OperationIo,
+): Promise<EnvironmentReport> {
+  return withClient(settings, io, async (client, clusterName) => {
+    const ports = historyPorts(settings, client, io);
+    const stored = parseEnvironment((await controlOf(ports)).environment);
+    const previous = stored && formatEnvironment(stored);
+    if (wanted === undefined || formatEnvironment(wanted) === previous)
+      return { clusterName, ...(previous && { environment: previous }), isChanged: false };
+    if (wanted.length > 0 && !stored?.length) await rejectOlderRelease(ports);
+    await writeEnvironment(ports, namesOf(settings.set), wanted);
+    return { clusterName, environment: formatEnvironment(wanted), ...(previous && { previous }), isChanged: true };
+  });
+}
+
+/** Such a daemon may lead at any time, and would apply the add-ons without the environment's overrides. */
+async function rejectOlderRelease(ports: HistoryPorts): Promise<void> {
+  const { client, set, signal } = ports;
+  const { names, report } = await findStatus(ports);
+  const isOlder = report?.leader !== undefined && report.environment === undefined;
+  const leads = isOlder && (await askForAnswer({ client, clock: systemClock, names }, signal)) !== false;
+  const older = leads ? [report.instance] : await olderNodes(client, namesOf(set), signal);
+  if (older.length === 0) return;
+  const stale = `; if a node no longer runs Keelson, remove its entry with kubectl edit configmap ${namesOf(set).nodesConfigMap} -n keelson-system`;
+  const message = `nothing was changed: ${older.join(", ")} ${older.length === 1 ? "runs" : "run"} a release of Keelson that does not know environments: upgrade it first${leads ? "" : stale}`;
+  throw new KeelsonError("Refused", message);
+}

@@ -1,0 +1,91 @@
+import { systemClock } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
+import {
+  findReleases,
+  NO_RELEASE,
+  namesOf,
+  packageFoldersOf,
+  readOwn,
+  writePackageRequest,
+} from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import { commandSource, type OperationIo, whoAsks, withClient } from "../../setup/index.ts";
+import { findPackages } from "../../source/index.ts";
+import { findStatus } from "../status/stored-status.ts";
+
+/** A request for the leader or the next `keelson apply`. */
+export interface PackageRequestReport {
+  readonly package: string;
+  /** The Helm release that was accepted; absent if the package's objects have none. */
+  readonly release?: { readonly namespace: string; readonly revision: number };
+}
+
+/** Asks for a new render of a package. */
+export function refresh(settings: Settings, name: string, io: OperationIo): Promise<PackageRequestReport> {
+  const names = namesOf(settings.set);
+  return withClient(settings, io, async (client) => {
+    const known = [...packageFoldersOf(await readOwn(client, names.statusConfigMap, io.signal)).keys()];
+    if (!known.includes(name))
+      throw notFound(`no package ${name} is installed; installed packages: ${known.join(", ") || "none"}`);
+    await writePackageRequest(client, names, { ...(await statement(client, io)), request: "refresh", addon: name });
+    return { package: name };
+  });
+}
+
+/** Accepts the take-over of a package: of the current revision of its Helm release, or of objects that have no release. */
+export function adoptRelease(
+  settings: Settings,
+  { name, isDryRun }: { readonly name: string; readonly isDryRun: boolean },
+  io: OperationIo,
+): Promise<PackageRequestReport> {
+  return withClient(settings, io, async (client) => {
+    const { namespace } = settings.kubectl;
+    const releases = /^[a-z0-9][-.a-z0-9]*$/.test(name)
+      ? await findReleases({ name, namespace }, { client, signal: io.signal })
+      : [];
+    const namespaces = [...new Set(releases.map(({ newest }) => newest.namespace))];
+    if (namespaces.length > 1)
+      throw new KeelsonError(
+        "InvalidFlag",
+        `there are Helm releases ${name} in ${namespaces.join(" and ")}: choose one with -n`,
+      );
+    const [release] = releases;
+    if (release === undefined && !(await mayBeWaiting(name, { client, settings }, io)))
+      throw notFound(
+        `there is no Helm release ${name}, and no package of that name waits; it may be taken over already: see keelson status`,
+      );
+    const request = { request: "adopt", addon: name, release: release?.uid ?? NO_RELEASE } as const;
+    if (!isDryRun)
+      await writePackageRequest(client, namesOf(settings.set), { ...(await statement(client, io)), ...request });
+    const newest = release?.newest;
+    return { package: name, ...(newest && { release: { namespace: newest.namespace, revision: newest.version } }) };
+  });
+}
+
+/** Whether the status reports an error of the add-on. If it does not list the add-on, the source has to have the package. */
+async function mayBeWaiting(
+  name: string,
+  { client, settings }: { readonly client: KubeClient; readonly settings: Settings },
+  io: OperationIo,
+): Promise<boolean> {
+  const { report } = await findStatus({ client, set: settings.set, signal: io.signal });
+  const state = report?.addons?.find((addon) => addon.name === name)?.state;
+  if (state !== undefined) return state === "broken" || state === "failed";
+  return findPackages(await commandSource(settings, io).load(io.signal)).some((found) => found.name === name);
+}
+
+async function statement(
+  client: KubeClient,
+  io: OperationIo,
+): Promise<{ readonly by: string; readonly at: string; readonly signal: AbortSignal }> {
+  return {
+    by: await whoAsks(client, io.environment, io.signal),
+    at: new Date(systemClock.now()).toISOString(),
+    signal: io.signal,
+  };
+}
+
+function notFound(message: string): KeelsonError {
+  return new KeelsonError("NotFound", message, { disposition: "user" });
+}

@@ -1,0 +1,108 @@
+import type { PauseTarget } from "../../controllers/addon/index.ts";
+import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
+import { parseObjectPattern, type Revision, RevisionStore } from "../../history/index.ts";
+import type { ApiResource } from "../../kube/index.ts";
+import { describeRef, type ObjectRef, refKey } from "../../object/index.ts";
+import type { HistoryPorts } from "../history/history-ports.ts";
+import { servedKind } from "../served-kind.ts";
+import { addonsOfRevision, findAddon, requireAddon } from "../status/addon-name.ts";
+import { addonsIn } from "../status/addon-status.ts";
+import { findStatus } from "../status/stored-status.ts";
+
+const MANIFEST_NAME = /\.(?:ya?ml|json)$/i;
+
+/**
+ * Resolves a user's pause target. Rejects with `InvalidFlag` if it cannot be parsed, `NoMatch` if its kind is not
+ * served, and `NotFound` if it does not exist.
+ */
+export async function pauseTarget(ports: HistoryPorts, what: string): Promise<PauseTarget> {
+  if (MANIFEST_NAME.test(what)) return { kind: "file", file: await knownFile(ports, what) };
+  if (/^(?:\.\/)?[^/]+\/?$/.test(what)) return addonTarget(await knownAddon(ports, what));
+  const pattern = parseObjectPattern(what);
+  if (pattern?.kind === undefined) {
+    const message = `"${what}": expected an add-on, an object as KIND/NAMESPACE/NAME or KIND/NAME, or a file of the directory (.yaml, .yml, .json)`;
+    throw new KeelsonError("InvalidFlag", message, { object: "TARGET" });
+  }
+  const { client, signal } = ports;
+  const resource = await servedKind(client, pattern, signal);
+  if (resource === undefined) {
+    const message = `${what}: the API server serves no kind ${pattern.kind}`;
+    throw new KeelsonError("NoMatch", message, { disposition: "user" });
+  }
+  const { group, kind, namespaced } = resource;
+  const namespace = namespaced ? pattern.namespace || client.defaultNamespace : "";
+  const ref = { group, kind, namespace, name: pattern.name };
+  if (await isThere(ports, resource, ref)) return { kind: "object", ref };
+  const message = `${describeRef(ref)}: not found in the cluster or the latest revision: check the name and -n; nothing was paused`;
+  throw new KeelsonError("NotFound", message, { disposition: "user" });
+}
+
+/** An add-on that is one file is paused as that file, which older releases understand too. */
+function addonTarget(addon: string): PauseTarget {
+  return MANIFEST_NAME.test(addon) ? { kind: "file", file: addon } : { kind: "addon", addon };
+}
+
+/** The full name of an add-on of the status or the newest revision. Rejects with `NotFound` if there is none. */
+export async function knownAddon(ports: HistoryPorts, text: string): Promise<string> {
+  const { report } = await findStatus(ports);
+  const names = report === undefined ? [] : addonsIn(report);
+  return (
+    findAddon(text, names) ??
+    requireAddon(text, [...names, ...addonsOfRevision({ contents: await declaredIn(ports) })], "the set")
+  );
+}
+
+/** Converts a path to the daemon's form: relative to the directory in its status. */
+export async function fileOf(ports: HistoryPorts, path: string): Promise<string> {
+  return relativeTo((await findStatus(ports)).report?.path, path);
+}
+
+async function knownFile(ports: HistoryPorts, path: string): Promise<string> {
+  const { report: status } = await findStatus(ports);
+  const file = relativeTo(status?.path, path);
+  const { files, leftOut } = status ?? {};
+  // A truncated status cannot show that the file does not exist.
+  if (files === undefined || leftOut?.files !== undefined || files.some((each) => each.file === file)) return file;
+  // The status may lag behind the directory, so check the newest revision too.
+  if ((await declaredIn(ports)).some(({ manifest }) => manifest.origin.file === file)) return file;
+  const message = `${file}: the daemon's directory ${status?.path} has no such file with objects; nothing was paused`;
+  throw new KeelsonError("NotFound", message, { disposition: "user" });
+}
+
+function relativeTo(directory: string | undefined, path: string): string {
+  if (!path.startsWith("/")) return path.replace(/^(?:\.\/)+/, "");
+  const root = directory === undefined ? "" : `${directory.replace(/\/+$/, "")}/`;
+  if (root !== "" && path.startsWith(root)) return path.slice(root.length);
+  throw new KeelsonError("InvalidFlag", `"${path}": not below the daemon's directory ${root}`, {
+    object: "TARGET",
+  });
+}
+
+/** Whether the object exists or is declared. A user may pause a missing object to keep it from being recreated. */
+async function isThere(ports: HistoryPorts, resource: ApiResource, ref: ObjectRef): Promise<boolean> {
+  const { client, signal } = ports;
+  try {
+    await client.get(resource, ref, { metadataOnly: true, signal });
+    return true;
+  } catch (error) {
+    // A user may pause an object without permission to read it.
+    if (isKeelsonError(error, "Forbidden")) return true;
+    if (!isKeelsonError(error, "NotFound", "NamespaceNotFound")) throw error;
+  }
+  return (await declaredIn(ports)).some((each) => refKey(each.ref) === refKey(ref));
+}
+
+/** A user who may pause need not have permission to read revisions. */
+export function declaredIfReadable(ports: HistoryPorts): Promise<Revision["contents"]> {
+  return declaredIn(ports).catch((error: unknown) => {
+    if (!isKeelsonError(error, "Forbidden", "NotFound", "Unreadable")) throw error;
+    return [];
+  });
+}
+
+/** The objects of the newest revision. */
+async function declaredIn({ client, signal, set, revisionNamespace }: HistoryPorts): Promise<Revision["contents"]> {
+  const store = new RevisionStore({ client, set, namespace: revisionNamespace });
+  const newest = (await store.list(signal)).at(-1);
+  return newest === undefined ? [] : (await store.load(newest.revision, signal)).contents;
+}

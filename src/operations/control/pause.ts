@@ -1,0 +1,54 @@
+import type { Settings } from "../../config/index.ts";
+import { parseDuration } from "../../config/index.ts";
+import type { PauseReport } from "../../controllers/addon/index.ts";
+import { namesOf, objectsOfTarget, pauseReport, removePauses, writePause } from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import { withClient } from "../../setup/index.ts";
+import type { HistoryPorts, Request } from "../history/history-ports.ts";
+import { controlOf, historyPorts, isoOf, requestOf } from "../history/history-ports.ts";
+import { rejectOlderDaemon } from "../status/stored-status.ts";
+import { declaredIfReadable, pauseTarget } from "./pause-target.ts";
+
+/** Pauses an add-on, a file or an object. `lasting` is a duration. */
+export function pause(
+  settings: Settings,
+  asked: { readonly what: string; readonly lasting: string; readonly reason?: string | undefined },
+  io: OperationIo,
+): Promise<PauseReport> {
+  const { what, lasting, reason } = asked;
+  const forMs = durationOf("--for", lasting);
+  return withClient(settings, io, async (client) =>
+    requestPause(historyPorts(settings, client, io), { ...(await requestOf(client, io)), what, forMs, reason }),
+  );
+}
+
+/**
+ * Asks the leader to stop writing to a target for a limited time. `what` is an add-on, an object
+ * (`KIND/NAMESPACE/NAME`, `KIND/NAME`) or a file in the directory. Rejects if it does not exist.
+ */
+async function requestPause(
+  ports: HistoryPorts,
+  request: Request & { readonly what: string; readonly forMs: number },
+): Promise<PauseReport> {
+  const { client, signal, set } = ports;
+  const { what, forMs, by, now, reason } = request;
+  await rejectOlderDaemon(ports);
+  const target = await pauseTarget(ports, what);
+  const until = now + forMs;
+  const { pauses } = await controlOf(ports);
+  const over = pauses.filter((pause) => pause.until <= now).map((pause) => pause.target);
+  if (over.length > 0) await removePauses(client, namesOf(set), { targets: over, signal });
+  const objects = objectsOfTarget(target, target.kind === "object" ? [] : await declaredIfReadable(ports));
+  await writePause(client, namesOf(set), { target, until, by, at: isoOf(now), reason, objects, signal });
+  return pauseReport({ target, until, by, at: now, reason });
+}
+
+function durationOf(flag: string, text: string): number {
+  const parsed = parseDuration(text);
+  if (parsed.kind === "ok" && parsed.value > 0) return parsed.value;
+  const why = parsed.kind === "ok" ? "must be greater than zero" : parsed.why;
+  throw new KeelsonError("InvalidFlag", `${flag}="${text}": ${why}; expected a duration such as 30m, 2h, 1h30m`, {
+    object: flag,
+  });
+}

@@ -1,0 +1,106 @@
+import type { Settings } from "../../config/index.ts";
+import type { Control, Covered, HeldReport, StatusReport } from "../../controllers/addon/index.ts";
+import {
+  confirmationOf,
+  confirmedDigest,
+  fullDigestOf,
+  namesOf,
+  parseControl,
+  readOwn,
+  shortDigestOf,
+  shownIn,
+  staleConfirmation,
+  writeConfirmation,
+} from "../../controllers/addon/index.ts";
+import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import { withClient } from "../../setup/index.ts";
+import { isoOf, requestOf } from "../history/history-ports.ts";
+import type { ConfirmReport } from "../reports.ts";
+import { statusOfAddon } from "../status/addon-status.ts";
+import { readStatus } from "../status/status.ts";
+import { rejectOlderDaemon } from "../status/stored-status.ts";
+
+/** A confirmation with all that it deletes. */
+export type Confirmation = ConfirmReport & Covered;
+
+/** Confirms what `digest` covers: one list of deletions, or held changes. With `addon`, it must be a digest of that add-on. */
+export async function confirmPrune(
+  settings: Settings,
+  digest: string,
+  io: OperationIo,
+  addon?: string,
+): Promise<Confirmation> {
+  return withClient(settings, io, async (client) => {
+    const { signal } = io;
+    await rejectOlderDaemon({ client, set: settings.set, signal });
+    const status = await readStatus(client, settings, io);
+    const { held } = addon === undefined ? status : statusOfAddon(status, addon);
+    const covered = confirmationOf(held, digest);
+    if (covered === undefined)
+      throw isListed(held, digest) ? otherReasons(digest) : staleConfirmation(digest, held.digest);
+    if (covered.change === undefined) rejectUnlisted(status);
+    const { by, now } = await requestOf(client, io);
+    const earlier = await storedConfirmation(client, { set: settings.set, now, signal });
+    // The control ConfigMap has one entry, and without a daemon an earlier confirmation waits there for the next apply.
+    const pending = (earlier?.digest.split(" ") ?? []).filter(
+      (each) => status.held.addons && each !== covered.digest && isListed(status.held, each),
+    );
+    const reasons = [...pending.map((each) => [each, earlier?.shown?.[each]]), [covered.digest, shownIn(covered)]];
+    const confirmed = { digest: [...pending, covered.digest].join(" "), shown: Object.fromEntries(reasons) };
+    await writeConfirmation(client, namesOf(settings.set), { ...confirmed, at: isoOf(now), by, signal });
+    return covered;
+  });
+}
+
+function isListed(held: HeldReport, digest: string): boolean {
+  return confirmationOf(held, shortDigestOf(digest)) !== undefined;
+}
+
+function otherReasons(digest: string): KeelsonError {
+  const message = `prune --confirm ${digest}: the same objects are held, but their reasons have changed; nothing was deleted: review the list with keelson prune`;
+  return new KeelsonError("Refused", message);
+}
+
+/** Earlier releases shortened a long list, but not what its digest covers. */
+function rejectUnlisted({ instance, held, leftOut }: StatusReport): void {
+  if (leftOut?.held === undefined || held.leftOut !== undefined) return;
+  const message = `the status does not list ${leftOut.held} held objects that the digest may cover: upgrade Keelson on ${instance}, or run keelson apply of this release, and review the list again; nothing was deleted`;
+  throw new KeelsonError("Refused", message);
+}
+
+async function storedConfirmation(
+  client: KubeClient,
+  { set, now, signal }: { readonly set: string; readonly now: number; readonly signal: AbortSignal },
+): Promise<Control["confirmation"]> {
+  const own = await readOwn(client, namesOf(set).controlConfigMap, signal).catch((error: unknown): undefined => {
+    // Permission to write the ConfigMap is enough for a confirmation.
+    if (!isKeelsonError(error, "Forbidden")) throw error;
+  });
+  const control = parseControl(own);
+  return confirmedDigest(control, now) === undefined ? undefined : control.confirmation;
+}
+
+/** The confirmations that `keelson prune` asks for in turn: the set's own objects, others' objects, each add-on's changes. They have full digests. Pure. */
+export function confirmationsOf(held: HeldReport): readonly Confirmation[] {
+  const changes = (held.changes ?? []).map(({ digest, addonDigest = digest }) => addonDigest);
+  const digests = new Set([held.digest, held.foreignDigest, ...changes]);
+  const offered = [...digests].flatMap((digest) => (digest === undefined ? [] : (confirmationOf(held, digest) ?? [])));
+  return offered.map((each) => ({ ...each, digest: fullDigestOf(held, each.digest) }));
+}
+
+/**
+ * The digest that `--yes` confirms: the listed deletions, or else all held changes of the named add-on. Pure.
+ *
+ * @throws KeelsonError `Refused` if it could mean either of two losses of data
+ */
+export function unaskedDigest(held: HeldReport, addon: string | undefined): string | undefined {
+  const { digest, addons, changes: [change] = [] } = held;
+  if (change !== undefined && addon !== undefined && addons?.[0]?.data === true) {
+    const message = `--yes could mean the held changes of ${addon}, or the deletion of its CRDs, Namespaces and volumes; nothing was confirmed: run one of the listed commands`;
+    throw new KeelsonError("Refused", message);
+  }
+  if (digest !== undefined) return fullDigestOf(held, digest);
+  return addon === undefined ? undefined : (change?.addonDigest ?? change?.digest);
+}

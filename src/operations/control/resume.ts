@@ -1,0 +1,53 @@
+import type { Settings } from "../../config/index.ts";
+import { isAbout, namesOf, pinReport, targetId, writeResume } from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import { withClient } from "../../setup/index.ts";
+import type { HistoryPorts, Request } from "../history/history-ports.ts";
+import { controlOf, historyPorts, isoOf, requestOf } from "../history/history-ports.ts";
+import type { ResumeReport } from "../reports.ts";
+import { findAddon } from "../status/addon-name.ts";
+import { listedName } from "../status/addon-status.ts";
+import { findStatusIfReadable, rejectOlderDaemon } from "../status/stored-status.ts";
+import { knownAddon } from "./pause-target.ts";
+
+/** Ends the rollback of one add-on, or all rollbacks. */
+export function resume(settings: Settings, io: OperationIo, addon?: string): Promise<ResumeReport> {
+  return withClient(settings, io, async (client) =>
+    requestResume(historyPorts(settings, client, io), await requestOf(client, io), addon),
+  );
+}
+
+/** Asks the leader to follow the directory again. */
+export async function requestResume(ports: HistoryPorts, { by, now }: Request, given?: string): Promise<ResumeReport> {
+  const { client, signal } = ports;
+  await rejectOlderDaemon(ports);
+  const text = given === undefined ? undefined : listedName((await findStatusIfReadable(ports)).report, given);
+  const { suspended, setPin: hold = suspended, pins = [], invalid } = await controlOf(ports);
+  const broken = invalid.filter(({ kind }) => kind === "pin" || kind === "rejected");
+  const named = [...pins.map((pin) => pin.addon), ...broken.map(({ target }) => target && targetId(target))];
+  const addon =
+    text === undefined
+      ? undefined
+      : findAddon(
+          text,
+          named.flatMap((name) => name ?? []),
+        );
+  if (text !== undefined && hold !== undefined && addon === undefined) {
+    const message = `the whole set is pinned to revision ${hold.revision}, not ${text} alone: run keelson resume without an add-on`;
+    throw new KeelsonError("Refused", message);
+  }
+  const name = addon ?? (text === undefined ? undefined : await knownAddon(ports, text));
+  const removed = broken
+    .filter((entry) => name === undefined || isAbout(entry, { kind: "addon", addon: name }))
+    .map(({ key }) => key);
+  const ended = pins.filter((pin) => text === undefined || pin.addon === addon).map(pinReport);
+  const was = text === undefined ? hold : undefined;
+  if (was === undefined && ended.length + removed.length === 0) return {};
+  await writeResume(client, namesOf(ports.set), { addon: name, by, at: isoOf(now), signal });
+  return {
+    ...(was && { was: pinReport(was) }),
+    ...(ended.length > 0 && { pins: ended }),
+    ...(removed.length > 0 && { removed }),
+  };
+}

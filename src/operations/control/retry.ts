@@ -1,0 +1,46 @@
+import type { Settings } from "../../config/index.ts";
+import {
+  namesOf,
+  type PinReport,
+  packageFoldersOf,
+  pinReport,
+  readOwn,
+  writePackageRequest,
+} from "../../controllers/addon/index.ts";
+import { type OperationIo, withClient } from "../../setup/index.ts";
+import {
+  controlOf,
+  type HistoryPorts,
+  historyPorts,
+  isoOf,
+  type Request,
+  requestOf,
+} from "../history/history-ports.ts";
+import { knownAddon } from "./pause-target.ts";
+
+/** A retry request for the leader or the next `keelson apply`. */
+export interface RetryReport {
+  readonly addon: string;
+  /** Its pin, which a retry does not end. Under a user's pin, no hook or render runs until a resume. */
+  readonly pin?: PinReport;
+}
+
+/** Ends the back-off of an add-on's failed render, hook or objects. */
+export function retry(settings: Settings, addon: string, io: OperationIo): Promise<RetryReport> {
+  return withClient(settings, io, async (client) =>
+    requestRetry(historyPorts(settings, client, io), await requestOf(client, io), addon),
+  );
+}
+
+/** See {@link retry}. */
+export async function requestRetry(ports: HistoryPorts, { by, now }: Request, text: string): Promise<RetryReport> {
+  const { client, set, signal } = ports;
+  const names = namesOf(set);
+  // A removed package whose delete hook has failed may have no object left for the status to list.
+  const isStored = packageFoldersOf(await readOwn(client, names.statusConfigMap, signal)).has(text);
+  const addon = isStored ? text : await knownAddon(ports, text);
+  const { pins, setPin } = await controlOf(ports);
+  const pin = pins?.find((each) => each.addon === addon) ?? setPin;
+  await writePackageRequest(client, names, { request: "retry", addon, by, at: isoOf(now), signal });
+  return { addon, ...(pin && { pin: pinReport(pin) }) };
+}

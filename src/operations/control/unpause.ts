@@ -1,0 +1,60 @@
+import { systemClock } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
+import type { PauseTarget } from "../../controllers/addon/index.ts";
+import { currentTarget, namesOf, pauseReport, removePauses, targetId } from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import type { ObjectPattern } from "../../history/index.ts";
+import { matchesPattern, parseObjectPattern } from "../../history/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import { withClient } from "../../setup/index.ts";
+import type { HistoryPorts, Request } from "../history/history-ports.ts";
+import { controlOf, historyPorts } from "../history/history-ports.ts";
+import type { UnpauseReport } from "../reports.ts";
+import { asServed } from "../served-kind.ts";
+import { findAddon } from "../status/addon-name.ts";
+import { rejectOlderDaemon } from "../status/stored-status.ts";
+import { declaredIfReadable, fileOf } from "./pause-target.ts";
+
+/** Ends the pause of `what`, or all pauses if it is undefined. */
+export function unpause(settings: Settings, what: string | undefined, io: OperationIo): Promise<UnpauseReport> {
+  const now = systemClock.now();
+  return withClient(settings, io, (client) => requestUnpause(historyPorts(settings, client, io), { what, now }));
+}
+
+/** Ends one pause early, or all. Rejects with `NotFound` if the named target is not paused. */
+async function requestUnpause(
+  ports: HistoryPorts,
+  request: Pick<Request, "now"> & { readonly what: string | undefined },
+): Promise<UnpauseReport> {
+  const { client, signal, set } = ports;
+  await rejectOlderDaemon(ports);
+  const { pauses, invalid } = await controlOf(ports);
+  const { what, now } = request;
+  const broken = invalid.filter(({ kind }) => kind === "pause");
+  const all = [...pauses, ...broken].flatMap(({ target }) => target ?? []);
+  const declared = pauses.some(({ objects }) => objects !== undefined) ? await declaredIfReadable(ports) : [];
+  const renamed = new Map(pauses.map((pause) => [pause.target, currentTarget(pause, declared)]));
+  const namesOfTarget = (target: PauseTarget): readonly PauseTarget[] => [target, renamed.get(target) ?? target];
+  const paused = all.flatMap(namesOfTarget).flatMap((target) => (target.kind === "object" ? [] : [targetId(target)]));
+  const name = what === undefined ? undefined : findAddon(await fileOf(ports, what), [...new Set(paused)]);
+  const named = what === undefined || name !== undefined ? undefined : parseObjectPattern(what);
+  const pattern = named === undefined ? undefined : await asServed(client, named, signal);
+  const targets =
+    what === undefined
+      ? undefined
+      : all.filter((target) => namesOfTarget(target).some((each) => isMeant(each, { name, pattern })));
+  if (targets?.length === 0)
+    throw new KeelsonError("NotFound", `unpause ${what}: it is not paused`, { disposition: "user" });
+  await removePauses(client, namesOf(set), { targets, signal });
+  const ended = pauses.filter(({ target }) => targets?.includes(target) ?? true);
+  const removed = broken.filter(({ target }) => targets?.some((each) => each === target) ?? true).map(({ key }) => key);
+  return { ended: ended.filter(({ until }) => until > now).map(pauseReport), ...(removed.length > 0 && { removed }) };
+}
+
+function isMeant(
+  target: PauseTarget,
+  what: { readonly name: string | undefined; readonly pattern: ObjectPattern | undefined },
+): boolean {
+  if (target.kind !== "object") return targetId(target) === what.name;
+  return what.pattern !== undefined && matchesPattern(target.ref, what.pattern);
+}

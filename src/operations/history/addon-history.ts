@@ -1,0 +1,110 @@
+import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { isKeelsonError } from "../../errors/index.ts";
+import {
+  describeChange,
+  FIRST_REVISION,
+  type PackageRecord,
+  type RenderDetails,
+  RenderStore,
+  type RevisionSummary,
+} from "../../history/index.ts";
+import type { AddonOutcome, HistoryReport } from "../reports.ts";
+import { versionInRevision } from "../status/addon-name.ts";
+import { findStatusIfReadable } from "../status/stored-status.ts";
+import { type AddonInRevision, readLineage } from "./addon-lineage.ts";
+import { type HistoryPorts, isoOf, storeOf } from "./history-ports.ts";
+import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
+
+type Row = HistoryReport["revisions"][number];
+
+/** The revisions that changed an add-on, and the one that it is pinned to. */
+export async function historyOfAddon(
+  ports: HistoryPorts,
+  all: readonly RevisionSummary[],
+  { text, pinned }: { readonly text: string; readonly pinned: (addon: string) => number | undefined },
+): Promise<HistoryReport> {
+  const { addon, stored } = await readLineage(ports, all, { text });
+  const pin = [addon, ...stored.map(({ name }) => name)].map(pinned).find((revision) => revision !== undefined);
+  const revisions: Row[] = [];
+  for (const [at, each] of stored.entries()) {
+    const isPinned = each.summary.revision === pin;
+    if (each.change === undefined && !isPinned) continue;
+    const version = await readVersion(ports, each);
+    const outcome = isPinned ? "pinned" : outcomeOf(stored, at);
+    revisions.push({ ...rowOf(each, at === 0), outcome, ...(version && { version }) });
+  }
+  return { addon, revisions };
+}
+
+/** The outcome of the version that begins at `stored[at]`. */
+export function outcomeOf(stored: readonly AddonInRevision[], at: number): AddonOutcome {
+  const [own, next] = [stored[at], stored.slice(at + 1).find(({ change }) => change !== undefined)];
+  if (own === undefined || own.members.size === 0) return "removed";
+  const lifetime = stored.slice(at, next && stored.indexOf(next));
+  const hasRun = lifetime.some(({ summary, name }) => summary.unapplied?.includes(name) !== true);
+  if (!hasRun) return next === undefined ? "pending" : "abandoned";
+  if (next === undefined) return "active";
+  const versionOf = ({ name, members }: AddonInRevision): string => storedVersionOf(name, members);
+  const firstSeen = (of: AddonInRevision): number => stored.map(versionOf).indexOf(versionOf(of));
+  // A change to an older version is a rollback, whether a pin or the files caused it.
+  return next.members.size > 0 && firstSeen(next) < firstSeen(own) ? "rolled back" : "superseded";
+}
+
+function rowOf({ summary, members, change, isAlone }: AddonInRevision, isOldest: boolean): Row {
+  const { added = 0, changed = 0, removed = [] } = change ?? {};
+  const isOwnCause =
+    change === undefined || isAlone || summary.rollbackTo !== undefined || summary.cause === FIRST_REVISION;
+  // The revision that really changed the add-on has expired.
+  const isExpired = isOldest && summary.revision > 1 && change !== undefined;
+  const cause = isExpired ? "the oldest stored revision" : isOwnCause ? summary.cause : describeChange(change);
+  return { ...summary, objects: members.size, added, changed, removed: removed.length, cause };
+}
+
+/** A chart's version is in the summary. The version of plain manifests must be read from the revision's objects. */
+async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevision): Promise<string | undefined> {
+  const { revision: number, charts = {} } = summary;
+  if (Object.hasOwn(charts, name)) return charts[name]?.version;
+  const revision = await storeOf(ports).load(number, ports.signal).catch(ifUnreadable);
+  return revision && versionInRevision(revision, name);
+}
+
+/**
+ * The upgrades of an add-on that no revision has, because their objects were not applied. `changedIn` is the last revision that
+ * changed it: a status from before that may still call the upgrade pending.
+ */
+export async function unappliedOfAddon(
+  ports: HistoryPorts,
+  addon: string,
+  changedIn: number,
+): Promise<Pick<HistoryReport, "failure" | "pending" | "attempts">> {
+  const [{ report }, record] = await Promise.all([findStatusIfReadable(ports), readRecord(ports, addon)]);
+  const { stage, message = "", nextChart, pending } = report?.addons?.find(({ name }) => name === addon) ?? {};
+  const isPending = (pending === true && (report?.revision ?? changedIn) >= changedIn) || record?.next !== undefined;
+  const chart = nextChart ?? record?.next?.chart;
+  const upgrade = { message, ...(chart && { version: chart.version }) };
+  const attempts = (record?.attempts ?? []).map(({ at, chart: tried, failure }) => ({
+    time: isoOf(at),
+    outcome: failure === undefined ? ("abandoned" as const) : ("failed" as const),
+    ...(tried && { version: tried.version }),
+    ...(failure !== undefined && { message: failure }),
+  }));
+  return {
+    ...(stage === "failed" && { failure: upgrade }),
+    ...(isPending && { pending: upgrade }),
+    ...(attempts.length > 0 && { attempts }),
+  };
+}
+
+async function readRecord(
+  { client, set, signal }: HistoryPorts,
+  addon: string,
+): Promise<PackageRecord<RenderDetails> | undefined> {
+  try {
+    const records = await new RenderStore({ client, set, namespace: SYSTEM_NAMESPACE }).outlines(signal);
+    return records.find(({ name }) => name === addon);
+  } catch (error) {
+    // The user may have permission only for the revisions' namespace.
+    if (!isKeelsonError(error, "Forbidden")) throw error;
+    return undefined;
+  }
+}

@@ -1,0 +1,99 @@
+// Follows one add-on through the stored revisions, including renames.
+import {
+  type AddonChange,
+  addonOfEntry,
+  addonsOf,
+  changesByAddon,
+  isNewVersion,
+  type Members,
+  type RevisionSummary,
+} from "../../history/index.ts";
+import { requireAddon } from "../status/addon-name.ts";
+import { type HistoryPorts, storeOf } from "./history-ports.ts";
+import { ifUnreadable } from "./stored-version.ts";
+
+/** An add-on in one revision. */
+export interface AddonInRevision {
+  readonly summary: RevisionSummary;
+  /** Its name in this revision. */
+  readonly name: string;
+  /** Its objects. */
+  readonly members: Members;
+  /** The objects of all add-ons. */
+  readonly all: Members;
+  /** Undefined if it is the same version as in the stored revision before. */
+  readonly change: AddonChange | undefined;
+  /** No other add-on has changed since that revision. */
+  readonly isAlone: boolean;
+}
+
+/** The history of an add-on. */
+export interface Lineage {
+  /** Its last name. */
+  readonly addon: string;
+  /** One entry for each readable revision, oldest first. */
+  readonly stored: readonly AddonInRevision[];
+}
+
+/** Reads the index of each revision. Rejects with `NotFound` if none has the add-on; `place` names them in that error. */
+export async function readLineage(
+  ports: HistoryPorts,
+  revisions: readonly RevisionSummary[],
+  { text, place = "the history" }: { readonly text: string; readonly place?: string },
+): Promise<Lineage> {
+  const read: { readonly summary: RevisionSummary; readonly all: Members }[] = [];
+  for (const summary of revisions) {
+    const all = await storeOf(ports).members(summary.revision, ports.signal).catch(ifUnreadable);
+    if (all !== undefined) read.push({ summary, all });
+  }
+  const steps = read.map((each, at) => ({
+    ...each,
+    changes: changesByAddon(read[at - 1]?.all ?? new Map(), each.all),
+  }));
+  const named = requireAddon(
+    text,
+    read.flatMap(({ all }) => [...addonsOf(all)]),
+    place,
+  );
+  let addon = named;
+  for (const { changes } of steps.slice(read.findLastIndex(({ all }) => addonsOf(all).has(named)) + 1))
+    addon = [...changes].find(([, { formerName }]) => formerName === addon)?.[0] ?? addon;
+  const stored: AddonInRevision[] = [];
+  let name = addon;
+  for (const { summary, all, changes } of steps.toReversed()) {
+    const [own, change] = [name, changes.get(name)];
+    const members = new Map([...all].filter(([, entry]) => addonOfEntry(entry) === own));
+    const isAlone = [...changes].every(([other, each]) => other === own || !isNewVersion(each));
+    stored.unshift({ summary, name, members, all, change: isNewVersion(change) ? change : undefined, isAlone });
+    name = change?.formerName ?? name;
+  }
+  return { addon, stored };
+}
+
+/** The names and objects that the rollback of one add-on covers. */
+export interface RollbackScope {
+  /** Its name in that revision. */
+  readonly addon: string;
+  /** The other names that it has had since. */
+  readonly aliases: readonly string[];
+  /** The keys of its objects, then or now, except those that have moved from or to another add-on. */
+  readonly objects: readonly string[];
+}
+
+/** Reads the revisions from `revision` on. Rejects with `NotFound` if that one lacks the add-on. */
+export async function readRollbackScope(ports: HistoryPorts, text: string, revision: number): Promise<RollbackScope> {
+  const place = `revision ${revision}`;
+  const since = (await storeOf(ports).list(ports.signal)).filter((each) => each.revision >= revision);
+  const { stored } = await readLineage(ports, since, { text, place });
+  const [target, newest] = [stored[0], stored.at(-1)];
+  const known = target === undefined ? [] : [...addonsOf(target.all)];
+  const addon = requireAddon(target?.members.size ? target.name : text, known, place);
+  const isOfOther = (key: string, { all, members }: AddonInRevision): boolean => all.has(key) && !members.has(key);
+  // If the whole add-on has moved into another, its name still refers to those objects.
+  const restored = [...(target?.members.keys() ?? [])].filter(
+    (key) => !newest?.members.size || !isOfOther(key, newest),
+  );
+  const undone = [...(newest?.members.keys() ?? [])].filter((key) => !stored.some((each) => isOfOther(key, each)));
+  const aliases = [...new Set(stored.map(({ name }) => name))].filter((name) => name !== addon);
+  return { addon, aliases, objects: [...new Set([...restored, ...undone])].sort() };
+}

@@ -1,0 +1,97 @@
+import type { Settings } from "../../config/index.ts";
+import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { diffRevisions as changesBetween, RenderStore, type Revision } from "../../history/index.ts";
+import { refKey } from "../../object/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import { withClient } from "../../setup/index.ts";
+import type { RevisionDiffReport } from "../reports.ts";
+import { requireServed } from "../served-kind.ts";
+import { addonsOfRevision, requireAddon, revisionOfAddon } from "../status/addon-name.ts";
+import { readRollbackScope } from "./addon-lineage.ts";
+import type { HistoryPorts } from "./history-ports.ts";
+import { historyPorts, storeOf } from "./history-ports.ts";
+
+/** Which revisions to compare. */
+export interface DiffQuery {
+  readonly from: number;
+  /** Default: the newest. */
+  readonly to?: number | undefined;
+  readonly addon?: string | undefined;
+  /** Preview a rollback from `from` to `to`, which leaves the CRDs of packages as they are. */
+  readonly isRollback?: boolean;
+}
+
+/** Compares two revisions. */
+export function diffRevisions(settings: Settings, between: DiffQuery, io: OperationIo): Promise<RevisionDiffReport> {
+  return withClient(settings, io, (client) => readRevisionDiff(historyPorts(settings, client, io), between));
+}
+
+/** The differences from one revision to another (default: the newest), with Secret values masked. */
+export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery): Promise<RevisionDiffReport> {
+  const store = storeOf(ports);
+  const { from } = between;
+  const to = between.to ?? (await store.list(ports.signal)).at(-1)?.revision ?? from;
+  const before = await store.load(from, ports.signal);
+  const after = await store.load(to, ports.signal);
+  const { isRollback = false } = between;
+  const names = (isRollback ? [after] : [before, after]).flatMap(addonsOfRevision);
+  const select = await selection(ports, { ...between, to }, names);
+  if (isRollback) await requireServed(ports, select(after));
+  const all = changesBetween(select(before), select(after));
+  const staying = before.contents.filter(
+    ({ ref, manifest }) => ref.kind === "CustomResourceDefinition" && names.includes(manifest.package?.name ?? ""),
+  );
+  const kept = new Set(isRollback ? staying.map(({ ref }) => refKey(ref)) : []);
+  const keptCrds = all.filter(({ ref }) => kept.has(refKey(ref))).map(({ ref }) => ref.name);
+  const changes = all
+    .filter(({ ref }) => !kept.has(refKey(ref)))
+    .map(({ action, ref, file, line, fields }) => ({
+      action,
+      object: ref,
+      file,
+      line,
+      diff: fields.map(({ path, before: was, after: is }) => ({
+        path,
+        ...(was === undefined ? {} : { before: was }),
+        ...(is === undefined ? {} : { after: is }),
+      })),
+    }));
+  const changed = new Set(changes.map(({ object }) => refKey(object)));
+  const packages = [...before.contents, ...after.contents].flatMap(({ key, manifest }) =>
+    isRollback && changed.has(key) && manifest.package?.isChart ? manifest.package.name : [],
+  );
+  const skippedHooks = await rollbackHooksOf(new Set(packages), ports);
+  return {
+    from,
+    to,
+    changes,
+    ...(keptCrds.length > 0 && { keptCrds }),
+    ...(skippedHooks.length > 0 && { skippedHooks }),
+  };
+}
+
+/**
+ * Reduces a revision to the objects of the requested add-on. A rollback excludes objects that have moved to another
+ * add-on.
+ */
+async function selection(
+  ports: HistoryPorts,
+  { addon, to, isRollback }: DiffQuery & { readonly to: number },
+  names: readonly string[],
+): Promise<(revision: Revision) => Revision> {
+  if (addon === undefined) return (revision) => revision;
+  if (isRollback !== true) return (revision) => revisionOfAddon(revision, requireAddon(addon, names, `revision ${to}`));
+  const covered = new Set((await readRollbackScope(ports, addon, to)).objects);
+  return (revision) => ({ ...revision, contents: revision.contents.filter(({ key }) => covered.has(key)) });
+}
+
+async function rollbackHooksOf(
+  packages: ReadonlySet<string>,
+  { client, set, signal }: HistoryPorts,
+): Promise<readonly string[]> {
+  if (packages.size === 0) return [];
+  const all = await new RenderStore({ client, set, namespace: SYSTEM_NAMESPACE }).outlines(signal);
+  return all
+    .filter(({ name }) => packages.has(name))
+    .flatMap(({ name, active }) => active?.rollbackHooks?.map((hook) => `${hook} of ${name}`) ?? []);
+}

@@ -1,0 +1,36 @@
+import { resolveDesired } from "../../engine/index.ts";
+import type { RevisionObject } from "../../history/index.ts";
+import { APPLIED_ANNOTATION, digestOf, parseJson } from "../../object/index.ts";
+import type { HistoryPorts } from "./history-ports.ts";
+import { storeOf } from "./history-ports.ts";
+
+/**
+ * Whether an imported revision can be pinned without trusting it: Keelson has itself applied or stored each of its
+ * objects, and it lacks no object of the newest revision. This is true for a rollback that was active during the
+ * upgrade.
+ */
+export async function isAlreadyActive(ports: HistoryPorts, contents: readonly RevisionObject[]): Promise<boolean> {
+  const { client, signal } = ports;
+  const store = storeOf(ports);
+  const newest = (await store.list(signal)).at(-1);
+  if (newest === undefined || newest.isImported) return false;
+  const own = await store.members(newest.revision, signal);
+  // The keys and digests of its index are untrusted too: both are derived from the bodies again.
+  const input = { declared: contents, mentioned: [], broken: [], isMissing: false, reduced: new Map() };
+  const { objects } = await resolveDesired(input, {
+    discovery: client.discovery,
+    defaultNamespace: client.defaultNamespace,
+    signal,
+  });
+  if (objects.size !== contents.length || [...own.keys()].some((key) => !objects.has(key))) return false;
+  for (const { key, ref, mode, resource, manifest } of objects.values()) {
+    const digest = digestOf(parseJson(manifest.body));
+    const known = own.get(key);
+    if (resource === undefined || (manifest.package ?? manifest.initial) !== undefined) return false;
+    if (known?.digest === digest && known.mode === mode) continue;
+    const live = await client.get(resource, ref, { metadataOnly: true, signal }).catch(() => undefined);
+    if (mode !== "Reconcile" || live?.metadata.annotations?.[APPLIED_ANNOTATION]?.split("@")[0] !== digest)
+      return false;
+  }
+  return true;
+}

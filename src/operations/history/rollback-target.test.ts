@@ -1,0 +1,59 @@
+import { expect, it } from "vitest";
+import type { IndexEntry, RevisionSummary } from "../../history/index.ts";
+import type { AddonInRevision } from "./addon-lineage.ts";
+import { maySkipVersion, rollbackTarget } from "./rollback-target.ts";
+import { storedVersionOf } from "./stored-version.ts";
+
+function membersOf(version: string): Map<string, IndexEntry> {
+  const of = { name: "db", namespace: "db", mode: "Reconcile", isChart: true } as const;
+  const entry = { mode: "Reconcile", digest: version, line: 1, pack: 0, package: of } as const;
+  if (version === "gone") return new Map();
+  return version === "crds"
+    ? new Map([["CustomResourceDefinition.apiextensions.k8s.io//a", { ...entry, file: "db/chart/crds/a.yaml" }]])
+    : new Map([["ConfigMap/db/a", { ...entry, file: "db/chart/templates/a.yaml" }]]);
+}
+
+/** One word for each revision, from revision 1: the add-on's version there. With `!`, its objects were not applied. */
+function historyOf(text: string): AddonInRevision[] {
+  const versions = text.replaceAll("!", "").split(" ");
+  return text.split(" ").map((word, at) => {
+    const members = membersOf(versions[at]!);
+    const summary = {
+      revision: at + 1,
+      ...(word.endsWith("!") && { unapplied: ["db"] }),
+    } as unknown as RevisionSummary;
+    const change = versions[at] === versions[at - 1] ? undefined : { added: 0, changed: 1, removed: [], files: [] };
+    return { summary, name: "db", members, all: members, change, isAlone: true };
+  });
+}
+
+it.each([
+  { name: "goes to the version before the newest", history: "a b c", target: 2 },
+  { name: "finds nothing before the first version", history: "a a" },
+  { name: "does not count the changes of other add-ons", history: "a b b b", target: 1 },
+  { name: "goes back after a revert", history: "a b a", target: 2 },
+  { name: "stays at the running version if a newer one is not applied", history: "a b", hasNewer: true, target: 2 },
+  { name: "stays at it if the newest was not applied", history: "a b c!", target: 2 },
+  { name: "skips a version that never ran", history: "a b! c", target: 1 },
+  { name: "counts a version that was applied later", history: "a b! b c", target: 2 },
+  { name: "does not go to the version that has run all the time", history: "a b c! b", target: 1 },
+  { name: "skips a rejected version", history: "a b c", rejected: "b", target: 1 },
+  { name: "stays at a rejected version that runs again", history: "a b", rejected: "b", hasNewer: true, target: 2 },
+  { name: "goes further back from a pin", history: "a b c b", latest: 2, target: 1 },
+  { name: "never goes to a chart's CRDs alone", history: "crds a" },
+  { name: "never goes to the time after a removal", history: "a gone b", target: 1 },
+])("keelson rollback ADDON $name", ({ history, hasNewer = false, latest = 99, rejected = "none", target }) => {
+  const isRejected = (name: string, version: string) => version === storedVersionOf(name, membersOf(rejected));
+
+  expect(rollbackTarget(historyOf(history), { latest, hasNewer, isRejected })).toBe(target);
+});
+
+it.each([
+  { name: "not among the last five", history: "a a b c d e", expired: 2, skips: false },
+  { name: "not if every revision is stored", history: "a b c d e f g", expired: 0, skips: false },
+  { name: "if a revision before those has expired", history: "a b c d e f g", expired: 2, skips: true },
+])("a rollback may skip a version: $name", ({ history, expired, skips }) => {
+  const stored = historyOf(history).filter(({ summary }) => summary.revision !== expired);
+
+  expect(maySkipVersion(stored, 1, 3)).toBe(skips);
+});

@@ -1,0 +1,62 @@
+// Which revision `keelson rollback ADDON` goes to. Pure.
+import { type IndexEntry, type Members, VERSIONS_PER_ADDON } from "../../history/index.ts";
+import type { Digest } from "../../object/index.ts";
+import { isFromCrds } from "../../source/index.ts";
+import { outcomeOf } from "./addon-history.ts";
+import type { AddonInRevision } from "./addon-lineage.ts";
+import { storedVersionOf } from "./stored-version.ts";
+
+/** What decides the target, beside the add-on's history. */
+export interface TargetFacts {
+  /** The revision in which its newest stored version begins, or the one that it is pinned to. */
+  readonly latest: number;
+  /** It has a version that no revision has yet. */
+  readonly hasNewer: boolean;
+  /** Whether a version was rolled back automatically, under the name that the add-on had then. */
+  readonly isRejected: (name: string, version: Digest) => boolean;
+}
+
+/** The last version that ran before the newest one; undefined if there is none. */
+export function rollbackTarget(stored: readonly AddonInRevision[], facts: TargetFacts): number | undefined {
+  const { latest, hasNewer, isRejected } = facts;
+  const versions = [...stored.entries()].filter(
+    ([, { change, summary }]) => change !== undefined && summary.revision <= latest,
+  );
+  const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, { name, members }]) => {
+    // A rejected version runs again after a resume.
+    const isRunning = hasNewer && at === versions.at(-1)?.[0];
+    const isAllowed = isRunning || !isRejected(name, storedVersionOf(name, members));
+    return hasRun(members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
+  });
+  return found?.[1].summary.revision;
+}
+
+/** A revision may have only a chart's Namespace and `crds/`, which precede its install hooks. A rollback to it would uninstall. */
+function hasRun(members: Members): boolean {
+  const precedesHooks = (key: string, { file, mode, package: of }: IndexEntry): boolean =>
+    of !== undefined &&
+    (key.startsWith("Namespace/") ? mode === "EnsureExists" : of.isChart === true && isFromCrds({ origin: { file } }));
+  return [...members].some(([key, entry]) => !precedesHooks(key, entry));
+}
+
+/** Whether the files returned to the version at `stored[at]` before any other had run. Then it has never been replaced. */
+function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
+  const later = [...stored.entries()].filter(([index, { change }]) => index > at && change !== undefined);
+  const returned = later.findIndex(([index]) => outcomeOf(stored, index) !== "abandoned");
+  const [before, after] = [stored[at], later[returned]?.[1]].map(
+    (each) => each && storedVersionOf(each.name, each.members),
+  );
+  return returned > 0 && before === after;
+}
+
+/** Whether a version between the target and `latest` may have expired. Older revisions are kept only for other add-ons. */
+export function maySkipVersion(stored: readonly AddonInRevision[], target: number, latest: number): boolean {
+  const since = stored.filter(({ summary }) => summary.revision >= target);
+  const ran = since.filter((each) => each.change !== undefined && isApplied(stored, stored.indexOf(each)));
+  const between = since.filter(({ summary }) => summary.revision <= latest);
+  return ran.length > VERSIONS_PER_ADDON && between.length <= latest - target;
+}
+
+function isApplied(stored: readonly AddonInRevision[], at: number): boolean {
+  return !["pending", "abandoned"].includes(outcomeOf(stored, at));
+}

@@ -1,0 +1,28 @@
+import type { Settings } from "../../config/index.ts";
+import { contentOf } from "../../history/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import { withClient } from "../../setup/index.ts";
+import type { RevisionReport } from "../reports.ts";
+import type { HistoryPorts } from "./history-ports.ts";
+import { historyPorts, storeOf } from "./history-ports.ts";
+
+/** One revision, with its objects. */
+export function showRevision(settings: Settings, revision: number, io: OperationIo): Promise<RevisionReport> {
+  return withClient(settings, io, (client) => readRevision(historyPorts(settings, client, io), revision));
+}
+
+/** A revision with its objects, Secret values masked. Rejects with `NotFound`, listing the stored revisions. */
+async function readRevision(ports: HistoryPorts, revision: number): Promise<RevisionReport> {
+  const { contents, ...summary } = await storeOf(ports).load(revision, ports.signal);
+  return {
+    ...summary,
+    contents: contents.map((object) => ({
+      object: object.ref,
+      mode: object.mode,
+      ...(object.manifest.package && { package: object.manifest.package.name }),
+      digest: object.manifest.digest,
+      ...object.manifest.origin,
+      manifest: contentOf(object),
+    })),
+  };
+}

@@ -1,0 +1,93 @@
+import { isUtf8 } from "node:buffer";
+import { KeelsonError } from "../../errors/index.ts";
+import type { KubeObject } from "../../object/index.ts";
+import type { DirectoryFile } from "../../source/index.ts";
+import { originKey, packBundle, partName, readDirectory } from "../../source/index.ts";
+
+/** The bytes of data in one ConfigMap. The API server's limit is 1 MiB including metadata. */
+const BUDGET = 900_000;
+/**
+ * The number that the Deployment mounts (deploy/base). Empty ones are printed too, so that none keeps removed files.
+ */
+const COUNT = 8;
+const MAX_KEY_LENGTH = 253;
+
+/** The names and namespace of the ConfigMaps. */
+export interface ConfigMapNames {
+  readonly namespace: string;
+  /** The name of the first; the others are `NAME-2`, `NAME-3`, … */
+  readonly name: string;
+  /** Makes a bundle even if one key per file is possible. */
+  readonly isBundle?: boolean;
+}
+
+/**
+ * A directory as the ConfigMaps that a Deployment of Keelson mounts: one key per file if that is possible, else a bundle.
+ * A release that does not know bundles sees an empty directory, and prunes nothing.
+ *
+ * @throws KeelsonError `Refused` if it does not fit, `Unreadable` if a file cannot be read
+ */
+export function configMaps(directory: string, { name, namespace, isBundle }: ConfigMapNames): readonly KubeObject[] {
+  const { files, hasPackages, hasEnvironments } = readDirectory(directory);
+  const contents =
+    (isBundle || hasPackages || hasEnvironments || files.some(refersToAddons) ? undefined : asText(files)) ??
+    asBundle(files);
+  const key = originKey(namespace, name);
+  const origin = key.length > MAX_KEY_LENGTH ? {} : { [key]: "" };
+  return contents.map((content, index) => ({
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name: configMapNames(name)[index] ?? name, namespace },
+    ...content,
+    ...(index === 0 && { data: { ...content.data, ...origin } }),
+  }));
+}
+
+/** The names of a ConfigMap and of those that continue it. */
+export function configMapNames(first: string): readonly string[] {
+  return Array.from({ length: COUNT }, (_, index) => (index === 0 ? first : `${first}-${index + 1}`));
+}
+
+/** These annotations name add-ons or apply to a whole one. Without its folder, each file would be a separate add-on. */
+function refersToAddons({ bytes }: DirectoryFile): boolean {
+  return /keelson\.dev\/(?:rollback-)?after/.test(new TextDecoder().decode(bytes));
+}
+
+interface Content {
+  readonly data: Record<string, string>;
+  readonly binaryData?: Record<string, string>;
+}
+
+/** Undefined if a file is not UTF-8, or if the files do not fit. */
+function asText(files: readonly DirectoryFile[]): readonly Content[] | undefined {
+  const contents = Array.from({ length: COUNT }, (): Content => ({ data: {} }));
+  const keys = new Set<string>();
+  let [index, used] = [0, 0];
+  for (const { path, bytes } of files) {
+    const size = bytes.length + path.length;
+    if (used + size > BUDGET) [index, used] = [index + 1, 0];
+    used += size;
+    const content = contents[index];
+    if (content === undefined || size > BUDGET || !isUtf8(bytes)) return undefined;
+    content.data[keyFor(path, keys)] = new TextDecoder().decode(bytes);
+  }
+  return contents;
+}
+
+function asBundle(files: readonly DirectoryFile[]): readonly Content[] {
+  const parts = packBundle(files, COUNT, BUDGET);
+  if (parts.length > COUNT) {
+    const message = `the compressed directory needs ${parts.length} ConfigMaps, but the Deployment mounts ${COUNT}: split it into sets (--set), or use the static Pod`;
+    throw new KeelsonError("Refused", message);
+  }
+  return parts.map((part, index) => ({ data: {}, binaryData: { [partName(index)]: part.toString("base64") } }));
+}
+
+/** A unique ConfigMap key for a file. Keys cannot contain slashes, so `dns/coredns.yaml` becomes `dns_coredns.yaml`. */
+function keyFor(path: string, taken: Set<string>): string {
+  const plain = path.replace(/[^-._a-zA-Z0-9]/g, "_").slice(-200);
+  let key = plain;
+  for (let count = 2; taken.has(key); count += 1) key = `${count}_${plain}`;
+  taken.add(key);
+  return key;
+}

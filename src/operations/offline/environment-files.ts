@@ -1,0 +1,70 @@
+// Loads a directory's packages under each environment and override directory, for commands that work on all of them.
+
+import { posix } from "node:path";
+import type { Settings } from "../../config/index.ts";
+import { loadOverrides } from "../../controllers/addon/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import { fieldOf } from "../../object/index.ts";
+import { commandSource, type OperationIo } from "../../setup/index.ts";
+import { type FoundPackage, findPackages } from "../../source/index.ts";
+
+/** The packages of a directory as one environment, or one `--overrides` directory, changes them. */
+export interface Variant {
+  /** Undefined for an `--overrides` directory. */
+  readonly environment: string | undefined;
+  readonly packages: readonly FoundPackage[];
+  /** Its overrides, in the order of merging. */
+  readonly overrides: ReturnType<Awaited<ReturnType<typeof loadOverrides>>["readOverrides"]>["overrides"];
+  /** Its files that have an error, or that are encrypted and may name files of a package. */
+  readonly unknown: readonly string[];
+}
+
+/** A directory with all of its environments. */
+export interface Variants {
+  readonly snapshot: ManifestSnapshot;
+  /** Without any override. */
+  readonly packages: readonly FoundPackage[];
+  readonly variants: readonly Variant[];
+}
+
+/** Needs no key: an encrypted file is read as far as it is readable. */
+export async function loadVariants(settings: Settings, io: OperationIo): Promise<Variants> {
+  const locked = new Set<string>();
+  const source = commandSource({ ...settings, settleMs: 0 }, { ...io, onPlaceholders: (file) => locked.add(file) });
+  const first = await source.load(io.signal);
+  const available = first.environments?.available ?? [];
+  source.select?.(available);
+  const snapshot = available.length === 0 ? first : await source.load(io.signal);
+  const packages = findPackages(snapshot);
+  if (available.length === 0 && snapshot.overrides === undefined) return { snapshot, packages, variants: [] };
+  const { layersOf, readOverrides, overrideAddons } = await loadOverrides();
+  const variants = layersOf(snapshot).map((layer, at): Variant => {
+    const { overrides, problems } = readOverrides([layer]);
+    const hidden = overrides.filter(
+      ({ origin, patch }) => filesIn(patch.spec).length > 0 && [...locked].some((file) => origin.file.endsWith(file)),
+    );
+    return {
+      environment: available[at],
+      packages: overrideAddons(snapshot, overrides, { isPartial: true }).found,
+      overrides,
+      unknown: [...new Set([...problems.map(({ file }) => file), ...hidden.map(({ origin }) => origin.file)])],
+    };
+  });
+  return { snapshot, packages, variants };
+}
+
+/** The files of a package that the overrides of a variant name. */
+export function filesNamedBy({ overrides }: Pick<Variant, "overrides">, name: string): readonly string[] {
+  return overrides
+    .filter((each) => each.kind === "Addon" && each.name === name)
+    .flatMap(({ patch }) => filesIn(patch.spec));
+}
+
+/** The paths in a descriptor's `spec`, or in a part of one. */
+export function filesIn(spec: unknown): readonly string[] {
+  const patches = [fieldOf(spec, "patches")].flat().map((patch) => fieldOf(patch, "path"));
+  return [...["chart", "manifests", "valuesFiles"].map((field) => fieldOf(spec, field)), patches]
+    .flat()
+    .filter((path) => typeof path === "string")
+    .map((path) => posix.normalize(path));
+}

@@ -1,0 +1,155 @@
+import type { Settings } from "../../config/index.ts";
+import {
+  contestedFields,
+  describeAbsence,
+  type ProblemReport,
+  treatmentOfObject,
+  withRuleProblems,
+} from "../../controllers/addon/index.ts";
+import { type Declaration, describeDuplicates } from "../../engine/index.ts";
+import type { ManifestObject, ManifestSnapshot } from "../../manifest/index.ts";
+import { namespaceOf } from "../../manifest/index.ts";
+import { compareRefs, type ObjectRef, parseApiVersion, refKey } from "../../object/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import type { LintObject, LintReport } from "../reports.ts";
+import { comparePlaces } from "./compare-places.ts";
+import { filesIn, filesNamedBy, loadVariants, type Variants } from "./environment-files.ts";
+import { loadEachOffline, type OfflinePackage, offlineRules } from "./render-packages.ts";
+
+/** Checks each environment of the directory, or the one that the settings name. Needs no cluster. */
+export async function lint(settings: Settings, io: OperationIo): Promise<LintReport> {
+  const locked = new Set<string>();
+  const loaded = await loadEachOffline(settings, { ...io, onPlaceholders: (file) => locked.add(file) });
+  for (const file of locked)
+    io.log.warn("{path} is encrypted, and sops or its key is missing: only its readable parts were checked", {
+      path: file,
+    });
+  const packages = loaded.flatMap((each) => each.packages);
+  for (const [name, advice] of await adviceFor(packages, () => loadVariants(settings, io)))
+    io.log.warn("Package {package}: {advice}", { package: name, advice });
+  const charts = distinct(packages.flatMap(({ name = "", chart }) => (chart === undefined ? [] : [{ name, chart }])));
+  const reports = loaded.map((each) => lintReport(withRuleProblems(each.snapshot, offlineRules(each))));
+  const environments = loaded.flatMap(
+    ({ snapshot }) => snapshot.environments?.selected.map(({ name }) => name).join(",") || [],
+  );
+  return {
+    ...combined(reports, environments),
+    ...(environments.length > 0 && { environments }),
+    ...(charts.length > 0 && { charts }),
+  };
+}
+
+/** A file is unread only if neither the descriptor nor any environment names it. */
+async function adviceFor(
+  packages: readonly OfflinePackage[],
+  load: () => Promise<Variants>,
+): Promise<readonly (readonly [name: string, advice: string])[]> {
+  const all = packages.some(({ unread }) => unread?.length) ? await load() : undefined;
+  const namedFor = (name: string): readonly string[] => [
+    ...(all?.packages ?? []).flatMap((each) =>
+      each.kind === "valid" && each.name === name ? filesIn(each.descriptor.spec) : [],
+    ),
+    ...(all?.variants ?? []).flatMap((variant) => filesNamedBy(variant, name)),
+  ];
+  return distinct(
+    packages.flatMap(({ name = "", folder, unread = [], advice = [] }) =>
+      [
+        ...unread
+          .filter((path) => !namedFor(name).some((named) => `${path}/`.startsWith(`${named}/`)))
+          .map((path) => `nothing reads ${folder}/${path}: name it in spec.valuesFiles or spec.chart, or remove it`),
+        ...advice,
+      ].map((text) => [name, text] as const),
+    ),
+  );
+}
+
+/** One report for several environments: each entry once. */
+function combined(reports: readonly LintReport[], environments: readonly string[]): LintReport {
+  if (reports.length === 1 && reports[0] !== undefined) return reports[0];
+  const texts = reports.map(({ problems }) => new Set(problems.map((problem) => JSON.stringify(problem))));
+  const problems = distinct(reports.flatMap((report) => report.problems)).map((problem) => {
+    const having = environments.filter((_, at) => texts[at]?.has(JSON.stringify(problem)));
+    return having.length === environments.length ? problem : { ...problem, environments: having };
+  });
+  const ignored = distinct(reports.flatMap((report) => report.ignored ?? []));
+  return {
+    objects: distinct(reports.flatMap(({ objects }) => objects)).toSorted(comparePlaces),
+    problems: problems.toSorted(comparePlaces),
+    ...(ignored.length > 0 && { ignored }),
+  };
+}
+
+function distinct<T>(items: readonly T[]): readonly T[] {
+  return [...new Map(items.map((item) => [JSON.stringify(item), item])).values()];
+}
+
+/**
+ * Checks the files without a cluster: every object with its mode, and every problem and warning with its position.
+ * Pure.
+ */
+export function lintReport(snapshot: ManifestSnapshot): LintReport {
+  const blank = [...snapshot.blank].map((file) => ({ file, reason: "it declares no objects" }));
+  const ignored = [...snapshot.ignored, ...blank];
+  const objects: LintObject[] = [];
+  const problems: ProblemReport[] = [];
+  const absence = describeAbsence(snapshot);
+  if (absence !== undefined) problems.push({ file: "", line: 0, message: absence });
+  for (const manifest of snapshot.objects) {
+    const { origin, warnings } = manifest;
+    const treatment = treatmentOfObject(manifest);
+    const mode = treatment.kind === "declared" ? treatment.mode : "omitted";
+    objects.push({
+      ...origin,
+      mode,
+      ...(treatment.kind === "omitted" && treatment.hint !== undefined && { hint: treatment.hint }),
+      object: refAsWritten(manifest),
+      ...(manifest.package && { package: manifest.package.name }),
+    });
+    for (const { line, message } of warnings) problems.push(problemOf(manifest, message, line));
+    // A package's files are used unmodified, so a skipped hook in one is not an error.
+    const isPackageHook = manifest.package !== undefined && manifest.hooks !== undefined;
+    if (treatment.kind === "omitted" && treatment.hint !== undefined && !isPackageHook)
+      problems.push(problemOf(manifest, treatment.hint));
+  }
+  problems.push(...duplicatesIn(snapshot));
+  for (const { manifest, message } of contestedFields(snapshot)) problems.push(problemOf(manifest, message));
+  for (const { file, line, message } of [...snapshot.problems, ...snapshot.warnings])
+    problems.push({ file, line: line ?? 0, message });
+  objects.sort((a, b) => comparePlaces(a, b) || compareRefs(a.object, b.object));
+  problems.sort(comparePlaces);
+  return ignored.length === 0 ? { objects, problems } : { objects, problems, ignored };
+}
+
+/** Kinds that get no namespace from their package, as far as that is known without a cluster. */
+const CLUSTER_SCOPED =
+  /^(?:Cluster.+|.+Class|(?:Mutating|Validating).+|Namespace|Node|PersistentVolume|CustomResourceDefinition|APIService|CSIDriver|FlowSchema|PriorityLevelConfiguration)$/;
+
+function refAsWritten(manifest: ManifestObject): ObjectRef {
+  const { apiVersion, kind, name } = manifest;
+  const namespace = (CLUSTER_SCOPED.test(kind) ? manifest.namespace : namespaceOf(manifest)) ?? "";
+  return { group: parseApiVersion(apiVersion).group, kind, namespace, name };
+}
+
+function problemOf({ kind, name, origin }: ManifestObject, message: string, line = origin.line): ProblemReport {
+  return { file: origin.file, line, message: `${kind} ${name}: ${message}` };
+}
+
+/**
+ * Objects that are declared more than once, as far as that can be seen without knowing their scope and the default
+ * namespace.
+ */
+function duplicatesIn({ objects }: ManifestSnapshot): readonly ProblemReport[] {
+  const declarations = new Map<string, (Declaration & { readonly manifest: ManifestObject })[]>();
+  for (const manifest of objects) {
+    const treatment = treatmentOfObject(manifest);
+    if (treatment.kind === "omitted") continue;
+    const key = refKey(refAsWritten(manifest));
+    const known = declarations.get(key) ?? [];
+    if (known.length === 0) declarations.set(key, known);
+    known.push({ mode: treatment.mode, origin: manifest.origin, manifest });
+  }
+  return [...declarations.values()]
+    .filter(({ length }) => length > 1)
+    .flatMap((places) => describeDuplicates(places).map(({ message }, at) => [places[at], message] as const))
+    .flatMap(([place, message]) => (place === undefined ? [] : [problemOf(place.manifest, message)]));
+}

@@ -1,0 +1,118 @@
+// Reads the cluster's evidence of a manual change: the live object, the applied manifest, and reverted drift.
+import { systemClock } from "../../async/index.ts";
+import { addonIdentity, namesOf, pausedUntil, type RevertedDrift } from "../../controllers/addon/index.ts";
+import { identityFor } from "../../engine/index.ts";
+import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
+import { parseObjectPattern, type RevisionObject } from "../../history/index.ts";
+import type { ApiResource } from "../../kube/index.ts";
+import { addonOf } from "../../manifest/index.ts";
+import {
+  APPLIED_ANNOTATION,
+  describeRef,
+  entryOf,
+  groupVersionKindOf,
+  type KubeObject,
+  type ObjectRef,
+  PACKAGE_LABEL,
+  refKey,
+} from "../../object/index.ts";
+import { controlOf, type HistoryPorts, storeOf } from "../history/history-ports.ts";
+import { servedKind } from "../served-kind.ts";
+import { findStatus } from "../status/stored-status.ts";
+
+/** The daemon writes the status up to 5 seconds after it reverts drift. */
+const STATUS_DELAY_MS = 8_000;
+const POLL_MS = 250;
+
+/** The inputs of `keelson override`. */
+export interface Evidence {
+  readonly ref: ObjectRef;
+  /** In the API version of the manifest. */
+  readonly live: KubeObject;
+  /** The set's field manager for this object. */
+  readonly manager: string;
+  /** The manifest that was last applied, or why it is unknown. */
+  readonly declared: RevisionObject | KeelsonError;
+  /** The last drift that was reverted to that manifest. */
+  readonly reverted: RevertedDrift | undefined;
+  readonly isPaused: boolean;
+}
+
+/** Reads the evidence for `KIND/NAME` or `KIND/NAMESPACE/NAME`. */
+export async function readEvidence(ports: HistoryPorts, text: string): Promise<Evidence> {
+  const { client, set, signal } = ports;
+  const { ref, resource } = await resolve(ports, text);
+  const found = await client.get(resource, ref, { signal }).catch((cause: unknown) => {
+    if (!isKeelsonError(cause, "NotFound", "NamespaceNotFound")) throw cause;
+    throw new KeelsonError("NotFound", `${describeRef(ref)}: not found; check the name and -n`, {
+      disposition: "user",
+      cause,
+    });
+  });
+  const { annotations, labels } = found.metadata;
+  const { manager } = identityFor(addonIdentity(namesOf(set)), labels?.[PACKAGE_LABEL] !== undefined);
+  const digest = annotations?.[APPLIED_ANNOTATION]?.split("@")[0];
+  const records = await revertedAfter(ports, entryOf(found, manager, "Apply")?.time);
+  const reverted = records.find((each) => refKey(each.object) === refKey(ref) && each.digest === digest);
+  const declared = await appliedManifest(ports, ref, digest);
+  if (declared instanceof KeelsonError) return { ref, live: found, manager, declared, reverted, isPaused: false };
+
+  const { manifest } = declared;
+  const versioned = await client.discovery.find(groupVersionKindOf(manifest), signal);
+  const live =
+    manifest.apiVersion === found.apiVersion ? found : await client.get(versioned ?? resource, ref, { signal });
+  const { pauses } = await controlOf(ports);
+  const until = pausedUntil(pauses)?.(ref, manifest.origin.file, { addon: addonOf(manifest), digest });
+  return { ref, live, manager, declared, reverted, isPaused: (until ?? 0) > systemClock.now() };
+}
+
+async function resolve(
+  { client, signal }: HistoryPorts,
+  text: string,
+): Promise<{ readonly ref: ObjectRef; readonly resource: ApiResource }> {
+  const pattern = parseObjectPattern(text);
+  if (pattern?.kind === undefined)
+    throw new KeelsonError("InvalidFlag", `"${text}": expected KIND/NAME or KIND/NAMESPACE/NAME`, { object: "OBJECT" });
+  const resource = await servedKind(client, pattern, signal);
+  if (resource === undefined)
+    throw new KeelsonError("NoMatch", `${text}: the API server serves no kind ${pattern.kind}`, {
+      disposition: "user",
+    });
+  const namespace = resource.namespaced ? pattern.namespace || client.defaultNamespace : "";
+  return { resource, ref: { group: resource.group, kind: resource.kind, namespace, name: pattern.name } };
+}
+
+/** The reverted drift in the status. Right after an apply, waits for a status that includes it. */
+async function revertedAfter(ports: HistoryPorts, appliedTime: string | undefined): Promise<readonly RevertedDrift[]> {
+  // managedFields round down to seconds.
+  const applied = appliedTime === undefined ? 0 : Date.parse(appliedTime) + 1_000;
+  const deadline = Math.min(applied, systemClock.now()) + STATUS_DELAY_MS;
+  for (;;) {
+    const { report } = await findStatus(ports);
+    const isCurrent = report !== undefined && (report.leader === undefined || Date.parse(report.updated) >= applied);
+    if (isCurrent || systemClock.now() >= deadline) return report?.reverted ?? [];
+    await systemClock.sleep(POLL_MS, ports.signal);
+  }
+}
+
+/** The newest revision may have a manifest that a pause kept from being applied: its changes are not manual. */
+async function appliedManifest(
+  ports: HistoryPorts,
+  ref: ObjectRef,
+  digest: string | undefined,
+): Promise<RevisionObject | KeelsonError> {
+  const store = storeOf(ports);
+  try {
+    for (const { revision } of (await store.list(ports.signal)).toReversed()) {
+      const stored = (await store.load(revision, ports.signal)).contents.find(({ key }) => key === refKey(ref));
+      if (stored === undefined) break;
+      if (digest === undefined || stored.mode === "EnsureExists" || stored.manifest.digest === digest) return stored;
+    }
+  } catch (cause) {
+    if (!isKeelsonError(cause, "Forbidden")) throw cause;
+    const message = `${describeRef(ref)}: reading its manifest needs permission to list and get Secrets in ${ports.revisionNamespace}`;
+    return new KeelsonError("Forbidden", message, { disposition: "user", cause });
+  }
+  const message = `${describeRef(ref)}: no revision has its manifest; check that it belongs to an add-on of this set (--set)`;
+  return new KeelsonError("NotFound", message, { disposition: "user" });
+}

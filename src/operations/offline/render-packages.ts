@@ -1,0 +1,229 @@
+import { existsSync } from "node:fs";
+import { readFile, realpath } from "node:fs/promises";
+import { basename, dirname, join, relative, sep } from "node:path";
+import type { Settings } from "../../config/index.ts";
+import type { UpgradeRules } from "../../controllers/addon/index.ts";
+import { environmentError, loadOverrides, upgradeRules } from "../../controllers/addon/index.ts";
+import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
+import { inPackage, type ManifestObject, type ManifestSnapshot } from "../../manifest/index.ts";
+import { digestOf } from "../../object/index.ts";
+import { type ChartVersion, Renderer, type RenderSettings } from "../../render/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import { commandSource, isSingleFile, renderSettings } from "../../setup/index.ts";
+import type { FoundPackage, PackageContent, SopsOptions, Source, ValuesReference } from "../../source/index.ts";
+import {
+  DESCRIPTOR_FILE,
+  ENVIRONMENTS_FOLDER,
+  findPackages,
+  nodeFileSystem,
+  packageProblem,
+  parseDescriptor,
+  referencesOf,
+  renderManifests,
+  unreadFiles,
+  withOverrides,
+  withPackages,
+} from "../../source/index.ts";
+
+const WITHOUT_CLUSTER = "spec.valuesFrom is not read without a cluster: pass example values with --overrides";
+
+/** A package as it renders without a cluster: `lookup` finds nothing, and `.Capabilities` has Helm's defaults. */
+export interface OfflinePackage extends PackageContent {
+  readonly name: string | undefined;
+  readonly hooks: readonly ManifestObject[];
+  readonly valuesFrom?: readonly ValuesReference[];
+  readonly chart?: ChartVersion | undefined;
+  /** Notes about behaviour that may surprise users but is not an error. */
+  readonly advice?: readonly string[];
+  /** Its values files and chart archives that the descriptor does not name. */
+  readonly unread?: readonly string[];
+  /** The package that was rendered. */
+  readonly found?: FoundPackage;
+}
+
+/** A directory after rendering and overrides. The snapshot has the objects of its packages, but not their hooks. */
+export interface OfflineDirectory {
+  readonly snapshot: ManifestSnapshot;
+  readonly packages: readonly OfflinePackage[];
+}
+
+interface OfflineOptions extends RenderSettings {
+  readonly isPartial: boolean;
+  readonly defaultNamespace?: string | undefined;
+  /** Earlier results, by folder and input. */
+  readonly renders?: Map<string, Promise<OfflinePackage>>;
+}
+
+type OfflineIo = OperationIo & Pick<SopsOptions, "onPlaceholders">;
+
+/** Reads the directory, renders its packages and merges its overrides, without a cluster. */
+export async function loadOffline(settings: Settings, io: OfflineIo): Promise<OfflineDirectory> {
+  const files = await loadEnvironment(commandSource(settings, io), settings.environment, io.signal);
+  if (settings.environment === undefined && files.environments?.available?.length)
+    io.log.warn("No environment's overrides are included: pass --environment with one of {environments}", {
+      environments: files.environments.available.join(", "),
+    });
+  const loaded = await renderOffline(files, offlineOptions(settings, io), io.signal);
+  warnOfCharts([loaded], io);
+  return loaded;
+}
+
+/** As {@link loadOffline}, once for each environment unless the settings name one. Equal inputs are rendered once. */
+export async function loadEachOffline(settings: Settings, io: OfflineIo): Promise<readonly OfflineDirectory[]> {
+  const source = commandSource(settings, io);
+  const options = { ...offlineOptions(settings, io), renders: new Map() };
+  const first = await loadEnvironment(source, settings.environment, io.signal);
+  const names = (settings.environment === undefined && first.environments?.available) || [];
+  const loaded = names.length === 0 ? [await renderOffline(first, options, io.signal)] : [];
+  for (const name of names)
+    loaded.push(await renderOffline(await loadEnvironment(source, [name], io.signal), options, io.signal));
+  warnOfCharts(loaded, io);
+  return loaded;
+}
+
+/** @throws KeelsonError `Refused` if the source does not have the environment */
+export async function loadEnvironment(
+  source: Source,
+  environment: readonly string[] | undefined,
+  signal: AbortSignal,
+): Promise<ManifestSnapshot> {
+  source.select?.(environment ?? []);
+  const files = await source.load(signal);
+  const error = environmentError(files, environment ?? []);
+  if (error !== undefined) throw new KeelsonError("Refused", error, { object: "--environment" });
+  return files;
+}
+
+function offlineOptions(settings: Settings, io: OperationIo): OfflineOptions {
+  return {
+    ...renderSettings(settings, io),
+    isPartial: isSingleFile(settings),
+    defaultNamespace: settings.kubectl.namespace,
+  };
+}
+
+function warnOfCharts(loaded: readonly OfflineDirectory[], { log }: OperationIo): void {
+  if (loaded.some(({ packages }) => packages.some(({ chart }) => chart !== undefined)))
+    log.warn("Charts were rendered without a cluster: lookup finds nothing, and .Capabilities has Helm's defaults");
+}
+
+/** The errors and warnings of a render are problems of its package. */
+async function renderOffline(
+  files: ManifestSnapshot,
+  options: OfflineOptions,
+  signal: AbortSignal,
+): Promise<OfflineDirectory> {
+  const renderer = new Renderer(options);
+  const { renders = new Map<string, Promise<OfflinePackage>>() } = options;
+  const renderOnce = (found: FoundPackage): Promise<OfflinePackage> => {
+    const key = digestOf([found.folder, found.input, found.kind === "valid" && [found.descriptor, found.annotations]]);
+    const rendered = renders.get(key) ?? renderOne(found, renderer, signal);
+    renders.set(key, rendered);
+    return rendered;
+  };
+  const render = async (snapshot: ManifestSnapshot, found: readonly FoundPackage[]): Promise<OfflineDirectory> => {
+    const packages = await Promise.all(found.map(renderOnce));
+    return { snapshot: withPackages(snapshot, packages), packages };
+  };
+  if (files.overrides === undefined && !files.environments?.selected.length) return render(files, findPackages(files));
+  const { layersOf, readOverrides, overrideAddons, overrideObjects } = await loadOverrides();
+  const { isPartial, defaultNamespace } = options;
+  const { overrides, problems } = readOverrides(layersOf(files));
+  const addons = overrideAddons(files, overrides, { isPartial });
+  const { snapshot, packages } = await render(addons.files, addons.found);
+  const merged = overrideObjects(snapshot, overrides, { isPartial, defaultNamespace, hidden: addons.hidden });
+  return { snapshot: { ...merged, problems: [...merged.problems, ...problems] }, packages };
+}
+
+/** How one package is rendered. */
+interface PackageOptions extends RenderSettings {
+  readonly overrides?: readonly string[] | undefined;
+  /** `--environment` */
+  readonly selected?: readonly string[] | undefined;
+}
+
+/** Renders the package that a folder or descriptor names. Undefined if the path is not a package. */
+export async function renderPackage(
+  path: string,
+  { overrides = [], selected = [], ...settings }: PackageOptions,
+  signal: AbortSignal,
+): Promise<OfflinePackage | undefined> {
+  const written = basename(path) === DESCRIPTOR_FILE ? dirname(path) : path;
+  if (parseDescriptor(await readFile(join(written, DESCRIPTOR_FILE)).catch(() => "")).kind === "other")
+    return undefined;
+  const folder = await realpath(written);
+  const root = (selected.length > 0 ? folderWithEnvironments(dirname(folder)) : undefined) ?? dirname(folder);
+  // Only sub-folders are packages, so a folder above is read, without its other add-ons.
+  const list: typeof nodeFileSystem.list = (directory) => {
+    if (!folder.startsWith(join(directory, sep))) return nodeFileSystem.list(directory);
+    const [name = ""] = relative(directory, folder).split(sep);
+    const hasEnvironments = directory === root && selected.length > 0;
+    const environments = hasEnvironments
+      ? nodeFileSystem.list(root).filter((each) => each.name === ENVIRONMENTS_FOLDER)
+      : [];
+    return [{ name, kind: "directory" }, ...environments];
+  };
+  const { environment } = settings;
+  const common = { settleMs: 0, sops: { program: environment.KEELSON_SOPS || undefined, environment } };
+  const options = { root, ...common, fileSystem: { ...nodeFileSystem, list } };
+  const source = withOverrides(
+    options,
+    overrides.map((each) => ({ root: each, ...common })),
+  );
+  const {
+    snapshot,
+    packages: [rendered],
+  } = await renderOffline(await loadEnvironment(source, selected, signal), { ...settings, isPartial: true }, signal);
+  // The snapshot also has the package's Namespace, which is not part of the render.
+  const hasNamespace = (name: string): boolean =>
+    rendered?.objects.some((each) => each.kind === "Namespace" && each.name === name) === true;
+  const objects = snapshot.objects.filter(({ kind, name }) => kind !== "Namespace" || hasNamespace(name));
+  return { name: undefined, folder: basename(folder), hooks: [], ...rendered, objects, problems: snapshot.problems };
+}
+
+function folderWithEnvironments(from: string): string | undefined {
+  if (existsSync(join(from, ENVIRONMENTS_FOLDER))) return from;
+  return dirname(from) === from ? undefined : folderWithEnvironments(dirname(from));
+}
+
+async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortSignal): Promise<OfflinePackage> {
+  const { name, folder } = found;
+  const annotations = found.kind === "valid" ? found.annotations : undefined;
+  const valuesFrom = referencesOf(found);
+  const nothing = { name, folder, found, annotations, valuesFrom, objects: [], hooks: [], problems: [] };
+  if (found.kind === "invalid") return { ...nothing, problems: found.problems };
+  if (found.tree === undefined) return { ...nothing, objects: renderManifests(found) };
+  try {
+    const { objects, hooks, warnings, chart, traits } = await renderer.render(found, {}, signal);
+    const ref = { ...found.descriptor.metadata, mode: "Reconcile" } as const;
+    const problems = warnings.map((message) => packageProblem(folder, { message }));
+    const advice = [
+      ...(valuesFrom.length > 0 ? [WITHOUT_CLUSTER] : []),
+      ...(traits?.usesRevision
+        ? ["the chart uses .Release.Revision, which is always 1: there is no Helm release"]
+        : []),
+    ];
+    return {
+      ...nothing,
+      objects,
+      hooks: found.descriptor.spec.hooks === "Skip" ? [] : hooks.map((hook) => inPackage(hook, ref)),
+      problems,
+      chart,
+      advice,
+      unread: unreadFiles(found.descriptor, found.tree),
+    };
+  } catch (error) {
+    if (isAborted(error)) throw error;
+    const mayLackValues = valuesFrom.length > 0 && isKeelsonError(error, "InvalidTemplate");
+    const message = mayLackValues ? `${messageOf(error)} (${WITHOUT_CLUSTER})` : messageOf(error);
+    return { ...nothing, problems: [packageProblem(folder, { message })] };
+  }
+}
+
+/** The dependencies and rollback times of a directory. */
+export function offlineRules({ snapshot, packages }: OfflineDirectory): UpgradeRules {
+  return upgradeRules(
+    snapshot,
+    packages.map((each) => ({ ...each, name: each.name ?? `${each.folder}/` })),
+  );
+}

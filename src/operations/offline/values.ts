@@ -1,0 +1,69 @@
+import type { Settings } from "../../config/index.ts";
+import { valuesOfAddon } from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import { type OperationIo, withClient } from "../../setup/index.ts";
+import { isInFolder, type ShownValue, shownValues } from "../../source/index.ts";
+import { openPrediction, passOptions, passPorts } from "../apply/open-loop.ts";
+import { requireAddon } from "../status/addon-name.ts";
+import { loadOffline } from "./render-packages.ts";
+
+/** The values that a chart gets from a directory. */
+export interface ValuesReport {
+  readonly addon: string;
+  /** The kubeconfig's context, and the API server's address. Absent without a cluster. */
+  readonly clusterName?: string;
+  readonly environment: readonly string[];
+  /** Masked, and without the chart's own defaults. */
+  readonly values: readonly ShownValue[];
+}
+
+/** The values in the cluster's environment, with those of `valuesFrom`. Writes nothing. */
+export function values(settings: Settings, text: string, io: OperationIo): Promise<ValuesReport> {
+  return withClient(settings, io, async (client, clusterName) => {
+    const { opened } = await openPrediction(passPorts(settings, io, client), passOptions(settings, io), io.signal);
+    const { parts, directory } = opened;
+    const addon = requirePackage(text, directory);
+    const shown = valuesOfAddon(parts, addon, true);
+    if (shown === undefined) throw withoutValues(addon, directory);
+    return { addon, clusterName, environment: parts.pipeline.stored.environment, values: shown };
+  });
+}
+
+/** The values without a cluster, and so without those of `valuesFrom`. */
+export async function valuesOffline(settings: Settings, text: string, io: OperationIo): Promise<ValuesReport> {
+  const directory = await loadOffline(settings, io);
+  const addon = requirePackage(text, directory);
+  const {
+    found,
+    objects = [],
+    hooks = [],
+    valuesFrom = [],
+  } = directory.packages.find(({ name }) => name === addon) ?? {};
+  if (found?.kind !== "valid" || found.descriptor.spec.chart === undefined) throw withoutValues(addon, directory);
+  if (valuesFrom.length > 0) io.log.warn("The values of spec.valuesFrom are missing: they are in the cluster");
+  return { addon, environment: settings.environment ?? [], values: shownValues(found, [...objects, ...hooks]) };
+}
+
+interface Directory {
+  readonly snapshot: ManifestSnapshot;
+  readonly packages: readonly { readonly name: string | undefined; readonly folder: string }[];
+}
+
+function requirePackage(text: string, { snapshot: { root, state }, packages }: Directory): string {
+  if (state.kind === "missing") throw new KeelsonError("Unreadable", `${root}: ${state.message}`);
+  return requireAddon(
+    text,
+    packages.flatMap(({ name }) => name ?? []),
+    `${root}, among its packages,`,
+  );
+}
+
+function withoutValues(addon: string, { snapshot, packages }: Directory): KeelsonError {
+  const { folder = "" } = packages.find(({ name }) => name === addon) ?? {};
+  const problem = snapshot.problems.find(
+    ({ file, message }) => isInFolder(file, folder) || message.includes(`Addon ${addon}:`),
+  );
+  const why = problem === undefined ? `${addon} has no chart, and so no values` : `${problem.file}: ${problem.message}`;
+  return new KeelsonError("Refused", why);
+}

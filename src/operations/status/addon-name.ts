@@ -1,0 +1,46 @@
+import { matchingAddons } from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import type { Revision } from "../../history/index.ts";
+import { addonOf, versionOfObjects } from "../../manifest/index.ts";
+
+/** The number of add-ons that an error lists. */
+const LISTED = 20;
+
+/**
+ * The add-on that a user means: its exact name, or `dns` for `dns/` and `web` for `web.yaml`. Undefined if there is none.
+ *
+ * @throws KeelsonError `InvalidFlag` if several match
+ */
+export function findAddon(text: string, names: Iterable<string>): string | undefined {
+  const found = matchingAddons(text, new Set(names));
+  if (found.length <= 1) return found[0];
+  throw new KeelsonError("InvalidFlag", `ADDON="${text}" is ambiguous: use ${found.join(" or ")}`, {
+    object: "ADDON",
+  });
+}
+
+/** As {@link findAddon}, but throws `NotFound` with the add-ons that `place` has. */
+export function requireAddon(text: string, names: readonly string[], place: string): string {
+  const found = findAddon(text, names);
+  if (found !== undefined) return found;
+  const known = [...new Set(names)].sort();
+  const listed = `${known.slice(0, LISTED).join(", ") || "none"}${known.length > LISTED ? ", …" : ""}`;
+  throw new KeelsonError("NotFound", `${place} has no add-on "${text}"; it has ${listed}`, { disposition: "user" });
+}
+
+/** A revision with only the objects of one add-on; all of them if `addon` is undefined. */
+export function revisionOfAddon(revision: Revision, addon: string | undefined): Revision {
+  if (addon === undefined) return revision;
+  return { ...revision, contents: revision.contents.filter(({ manifest }) => addonOf(manifest) === addon) };
+}
+
+/** The add-ons of a revision, once for each object. */
+export function addonsOfRevision({ contents }: Pick<Revision, "contents">): readonly string[] {
+  return contents.map(({ manifest }) => addonOf(manifest));
+}
+
+/** The version of an add-on's chart in a revision, or the one that its manifests show. */
+export function versionInRevision(revision: Revision, addon: string): string | undefined {
+  const manifests = revisionOfAddon(revision, addon).contents.map(({ manifest }) => manifest);
+  return new Map(Object.entries(revision.charts ?? {})).get(addon)?.version ?? versionOfObjects(manifests);
+}

@@ -1,0 +1,136 @@
+import {
+  type ChangeNote,
+  type FileStatus,
+  type HeldReport,
+  isData,
+  type StatusReport,
+  sizeOf,
+  withFullDigest,
+} from "../../controllers/addon/index.ts";
+import { addonOfFile } from "../../manifest/index.ts";
+import { refKey } from "../../object/index.ts";
+import { findAddon, requireAddon } from "./addon-name.ts";
+
+/** The add-on of an entry of a status. Older releases wrote only the file. */
+export function addonOfItem({ addon, file }: { readonly addon?: string; readonly file?: string }): string | undefined {
+  return addon ?? (file === undefined || file === "" ? undefined : addonOfFile(file));
+}
+
+/** The names of the add-ons in a status. */
+export function addonsIn({ addons = [], files = [], objects, held, pins = [] }: StatusReport): readonly string[] {
+  const items = [...files, ...objects, ...held.objects, ...(held.more ?? []), ...(held.waiting ?? []), ...pins];
+  return [...addons.map(({ name }) => name), ...items.flatMap((item) => addonOfItem(item) ?? [])];
+}
+
+/** The name under which a status lists the add-on that a user means: a pinned one that was renamed keeps its former name. */
+export function listedName(report: StatusReport | undefined, text: string): string {
+  if (report === undefined || findAddon(text, addonsIn(report)) !== undefined) return text;
+  return report.addons?.find(({ renamedTo = [] }) => findAddon(text, renamedTo) !== undefined)?.name ?? text;
+}
+
+/** The held objects of one add-on, with the digest that confirms that add-on alone. */
+export function heldOfAddon(held: HeldReport, addon: string): HeldReport {
+  const { digest, objects, more = [], waiting = [], findings, leftOut, addons } = held;
+  const isOwn = (each: { readonly addon?: string }): boolean => each.addon === addon;
+  const own = {
+    objects: objects.filter(isOwn),
+    ...(more.some(isOwn) && { more: more.filter(isOwn) }),
+    ...(waiting.some(isOwn) && { waiting: waiting.filter(isOwn) }),
+    ...(findings !== undefined && [...objects, ...more, ...waiting].some(isOwn) && { findings }),
+  };
+  const listed = addons?.find(isOwn);
+  if (listed !== undefined) return withFullDigest({ ...own, digest: listed.digest, addons: [listed] });
+  // Earlier releases stored only the digest of the whole list, and a plan may not know the add-on of a removed file.
+  const covered = objects.filter(({ confirmable, foreign }) => confirmable && foreign !== true);
+  const isSame = covered.length > 0 && covered.every((each) => isOwn(each) && !isData(each));
+  return withFullDigest({ ...own, ...(digest !== undefined && leftOut === undefined && isSame && { digest }) });
+}
+
+/** A status as if the set had only this add-on. Throws `NotFound` if it has no such add-on. Pure. */
+export function statusOfAddon(report: StatusReport, text: string): StatusReport {
+  const name = requireAddon(listedName(report, text), addonsIn(report), "the status");
+  const { lastChange: _, lastDrift: __, reverted: _reverted, ...rest } = report;
+  const isOwn = (item: Parameters<typeof addonOfItem>[0]): boolean => addonOfItem(item) === name;
+  const files = (report.files ?? []).filter(isOwn);
+  const objects = report.objects.filter(isOwn);
+  const keys = new Set(objects.map(({ object }) => refKey(object)));
+  // Earlier releases did not name the add-on of a change.
+  const changes = report.held.changes?.filter(({ addon, object }) =>
+    addon === undefined ? keys.has(refKey(object)) : addon === name,
+  );
+  const held = heldOfAddon(report.held, name);
+  const listed = sizeOf([...held.objects, ...(held.more ?? [])]);
+  const unlisted = report.held.leftOut ? (report.addons?.find((each) => each.name === name)?.held ?? 0) - listed : 0;
+  const own: StatusReport = {
+    ...rest,
+    ...latestNotes(files),
+    addons: (report.addons ?? []).filter((each) => each.name === name),
+    files,
+    objects,
+    held: { ...held, ...(unlisted > 0 && { leftOut: unlisted }), ...(changes && { changes }) },
+    problems: report.problems.filter((problem) => isOwn(problem) || addonOfItem(problem) === undefined),
+    pins: (report.pins ?? []).filter(isOwn),
+    ...(report.upgrades && { upgrades: report.upgrades.filter(isOwn) }),
+    ...(report.dependencies && { dependencies: report.dependencies.filter(isOwn) }),
+    pauses: (report.pauses ?? []).filter((pause) =>
+      pause.object === undefined
+        ? isOwn(pause) || files.some(({ file }) => file === pause.file)
+        : keys.has(refKey(pause.object)),
+    ),
+  };
+  return { ...own, ...verdictOf(own) };
+}
+
+/** The last change and the last drift of several files. */
+export function latestNotes(files: readonly FileStatus[]): Pick<FileStatus, "lastChange" | "lastDrift"> {
+  const latest = (key: "lastChange" | "lastDrift"): ChangeNote | undefined =>
+    files.flatMap((file) => file[key] ?? []).sort((a, b) => (a.at < b.at ? 1 : -1))[0];
+  const [lastChange, lastDrift] = [latest("lastChange"), latest("lastDrift")];
+  return { ...(lastChange && { lastChange }), ...(lastDrift && { lastDrift }) };
+}
+
+function verdictOf(own: StatusReport): Pick<StatusReport, "summary" | "phase" | "asDeclared" | "healthy" | "message"> {
+  const { files = [], objects, held, problems, addons: [addon] = [] } = own;
+  const sum = (key: "objects" | "converged" | "ready"): number =>
+    addon?.[key] ?? files.reduce((total, file) => total + file[key], 0);
+  const count = (state: string): number => objects.filter((each) => each.state === state).length;
+  const counted = (held.more ?? []).flatMap((group) =>
+    Array.from({ length: group.count }, () => ({ ...group, confirmable: true })),
+  );
+  const kept = [...held.objects, ...counted];
+  const summary = {
+    desired: sum("objects"),
+    converged: sum("converged"),
+    ready: sum("ready"),
+    failed: count("failed"),
+    blocked: count("waiting"),
+    fighting: count("fighting"),
+    paused: count("paused"),
+    omitted: count("omitted"),
+    kept: kept.length,
+    held: kept.filter(({ confirmable, leftOver }) => confirmable && leftOver !== true).length,
+    leftOver: kept.filter(({ leftOver }) => leftOver).length,
+    problems: problems.filter(({ file }) => file !== "").length,
+  };
+  // The files of an add-on that the status had no room for do not show a version that waits.
+  const isKnown = own.leftOut?.addons === undefined || own.asDeclared;
+  const asDeclared =
+    addon?.asDeclared ??
+    (isKnown &&
+      summary.desired > 0 &&
+      summary.converged === summary.desired &&
+      summary.problems + summary.paused === 0);
+  const healthy = addon?.healthy ?? (summary.desired > 0 && summary.ready === summary.desired);
+  const hasFailed = (addon === undefined ? files : [addon]).some(
+    ({ state }) => state === "broken" || state === "failed",
+  );
+  const phases = {
+    starting: own.phase === "starting",
+    converged: asDeclared && healthy,
+    unhealthy: asDeclared,
+    degraded: hasFailed || (summary.desired === 0 && summary.omitted > 0),
+    paused: summary.paused > 0,
+  };
+  const phase = Object.entries(phases).find(([, applies]) => applies)?.[0] ?? "progressing";
+  return { summary, phase, asDeclared, healthy, ...(addon?.message !== undefined && { message: addon.message }) };
+}

@@ -1,0 +1,111 @@
+// Checks whether a status reflects the files that a user has delivered. A kubelet takes up to two minutes to update a
+// volume.
+import type { Settings } from "../../config/index.ts";
+import { CONFIG_MAPS, type StatusReport } from "../../controllers/addon/index.ts";
+import { isKeelsonError } from "../../errors/index.ts";
+import type { KubeReader } from "../../kube/index.ts";
+import { isJsonObject, type KubeObject } from "../../object/index.ts";
+import { type OperationIo, withClient } from "../../setup/index.ts";
+import { digestOfDirectory, digestOfVolume } from "../../source/index.ts";
+import { configMapNames, configMaps } from "../offline/config-maps.ts";
+
+/** The result of a comparison; empty if the status is that of the delivered files. */
+export interface Delivery {
+  /** What is missing. */
+  readonly lack?: string | undefined;
+  /** Why nothing could be compared. */
+  readonly warning?: string | undefined;
+}
+
+type SourceReport = NonNullable<StatusReport["sources"]>[number];
+type Scope = Parameters<typeof digestOfVolume>[1];
+
+/**
+ * Compares the source of a status with a local directory, and its volumes with their ConfigMaps. The directory takes the
+ * place of the add-ons' ConfigMaps.
+ *
+ * @throws KeelsonError `Unreadable` if the directory cannot be read, also if there is no status yet
+ */
+export async function delivery(
+  settings: Settings,
+  { report, directory }: { readonly report: StatusReport | undefined; readonly directory: string | undefined },
+  io: OperationIo,
+): Promise<Delivery> {
+  const environments = report?.environment ?? [];
+  const lack = directory === undefined ? undefined : await lackOfDirectory(directory, report, io.signal);
+  const volumes = (report?.sources ?? [])
+    .map((source, at) => ({ source, scope: at === 0 ? { environments } : { role: "overrides" as const } }))
+    .filter(({ source }, at) => source.configMaps !== undefined && (at > 0 || directory === undefined));
+  if (lack !== undefined || volumes.length === 0) return { lack };
+  return withClient(settings, io, async (client) => {
+    const all = await Promise.all(volumes.map((volume) => compareVolume(client, volume, io.signal)));
+    return { lack: all.find((each) => each.lack)?.lack, warning: all.find((each) => each.warning)?.warning };
+  });
+}
+
+async function lackOfDirectory(
+  directory: string,
+  report: StatusReport | undefined,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const scope = { environments: report?.environment ?? [] };
+  const digest = await digestOfDirectory(directory, scope, signal);
+  if (report === undefined) return undefined;
+  if (report.sources === undefined)
+    return `${report.instance} runs a release of Keelson that does not report which files it has read: upgrade it`;
+  const [source] = report.sources;
+  if (source?.digest === digest) return undefined;
+  if (source?.configMaps !== undefined && source.digest === (await digestAsConfigMaps(directory, scope, signal)))
+    return undefined;
+  return `the files that ${report.instance} has read from ${report.path} are not those of ${directory}`;
+}
+
+/** With one key per file, the files have other names. Undefined if the directory does not fit into ConfigMaps. */
+async function digestAsConfigMaps(directory: string, scope: Scope, signal: AbortSignal): Promise<string | undefined> {
+  try {
+    return await digestOfVolume(keysOf(configMaps(directory, { namespace: "any", name: "any" })), scope, signal);
+  } catch (error) {
+    if (isKeelsonError(error, "Refused", "Unreadable")) return undefined;
+    throw error;
+  }
+}
+
+async function compareVolume(
+  client: KubeReader,
+  { source: { configMaps: named = [], digest, path }, scope }: { readonly source: SourceReport; readonly scope: Scope },
+  signal: AbortSignal,
+): Promise<Delivery> {
+  const subject = `the ConfigMaps ${named.join(", ")}`;
+  const unchecked = (why: string): Delivery => ({
+    warning: `cannot check that the daemon has read the current content of ${subject}: ${why}`,
+  });
+  try {
+    const found = await Promise.all(named.flatMap(configMapNames).map((name) => readConfigMap(client, name, signal)));
+    if (found.flat().length === 0) return unchecked("they are not in this cluster; use --for-source DIR");
+    if (digest === (await digestOfVolume(keysOf(found.flat()), scope, signal))) return {};
+    return {
+      lack: `the daemon has not read the current content of ${subject}: the kubelet can take two minutes to update ${path}`,
+    };
+  } catch (error) {
+    if (isKeelsonError(error, "Forbidden")) return unchecked("get permission to read them, or use --for-source DIR");
+    if (isKeelsonError(error, "Unreadable")) return { lack: `${subject} are incomplete: ${error.message}` };
+    throw error;
+  }
+}
+
+async function readConfigMap(client: KubeReader, path: string, signal: AbortSignal): Promise<readonly KubeObject[]> {
+  const [namespace = "", name = ""] = path.split("/");
+  try {
+    return [await client.get(CONFIG_MAPS, { namespace, name }, { signal })];
+  } catch (error) {
+    if (isKeelsonError(error, "NotFound", "NamespaceNotFound")) return [];
+    throw error;
+  }
+}
+
+/** As in a projected volume, the last of two equal keys counts. */
+function keysOf(maps: readonly KubeObject[]): ReadonlyMap<string, Uint8Array> {
+  const decoded = (data: unknown, encoding: BufferEncoding): readonly (readonly [string, Uint8Array])[] =>
+    Object.entries(isJsonObject(data) ? data : {}).map(([key, text]) => [key, Buffer.from(String(text), encoding)]);
+  return new Map(maps.flatMap(({ data, binaryData }) => [...decoded(data, "utf8"), ...decoded(binaryData, "base64")]));
+}

@@ -1,0 +1,172 @@
+import { type Clock, systemClock } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
+import type { SetNames } from "../../controllers/addon/index.ts";
+import {
+  askForAnswer,
+  type DaemonReport,
+  namesOf,
+  STATUS_KEY,
+  type StatusReport,
+  type StatusView,
+  SYSTEM_NAMESPACE,
+  watchStatusText,
+} from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import { kubeLease, type StoredLease } from "../../leader-election/index.ts";
+import type { OperationIo } from "../../setup/index.ts";
+import { withClient } from "../../setup/index.ts";
+import { findAddon } from "./addon-name.ts";
+import { addonsIn, listedName, statusOfAddon } from "./addon-status.ts";
+import { withKeptFailures } from "./kept-failures.ts";
+import type { StoredStatus } from "./stored-status.ts";
+import { findStatus, parseStatus } from "./stored-status.ts";
+import { explainUnready } from "./why-unready.ts";
+
+/** A status that is newer than this shows that its daemon is running. */
+const FRESH_MS = 2_000;
+/** Keelson renews its own Lease every two seconds. */
+const RENEWED_WITHIN_MS = 5_000;
+
+/** The status that the daemon stored in the cluster, and whether the daemon is still running. */
+export async function status(settings: Settings, io: OperationIo, addon?: string): Promise<StatusView> {
+  return withClient(settings, io, async (client, clusterName) => {
+    const stored = await findStatus({ client, set: settings.set, signal: io.signal });
+    const report = addon === undefined ? required(stored) : statusOfAddon(required(stored), addon);
+    const [explained, daemon] = await Promise.all([
+      explain(client, report, io.signal),
+      daemonReport(client, { names: stored.names, report, signal: io.signal }),
+    ]);
+    return { ...explained, daemon, clusterName };
+  });
+}
+
+/** Adds the reasons why Pods do not start to a status. */
+export function explainStatus(settings: Settings, report: StatusReport, io: OperationIo): Promise<StatusReport> {
+  return withClient(settings, io, (client) => explain(client, report, io.signal));
+}
+
+async function explain(client: KubeClient, report: StatusReport, signal: AbortSignal): Promise<StatusReport> {
+  return explainUnready(client, await withKeptFailures(client, report, signal), signal);
+}
+
+/** Only the stored status. Throws `NotFound` if there is none. */
+export async function readStatus(
+  client: KubeClient,
+  { set }: Settings,
+  { signal }: OperationIo,
+): Promise<StatusReport> {
+  return required(await findStatus({ client, set, signal }));
+}
+
+function required({ names, report }: StoredStatus): StatusReport {
+  if (report !== undefined) return report;
+  const message = `ConfigMap ${SYSTEM_NAMESPACE}/${names.statusConfigMap} not found: no daemon has written a status for this set yet: start keelson run (for the SR-IOV operator, use keelson sriov status)`;
+  throw new KeelsonError("NotFound", message);
+}
+
+/**
+ * Calls `onStatus` with the status (undefined if there is none), now and after each change, until it returns true or
+ * `io.signal` aborts. Resolves to whether it returned true.
+ */
+export async function watchStatus(
+  settings: Settings,
+  onStatus: (report: StatusReport | undefined) => boolean,
+  io: OperationIo,
+  addon?: string,
+): Promise<boolean> {
+  return withClient(settings, io, async (client) => {
+    const end = new AbortController();
+    const signal = AbortSignal.any([io.signal, end.signal]);
+    // Read first, which fails immediately without permission or a server. A watch would retry forever.
+    const found = await findStatus({ client, set: settings.set, signal });
+    const current = namesOf(settings.set);
+    let failure: unknown;
+    let shown = found.isOlder ? found.names : current;
+    const follow = (names: SetNames): Promise<void> =>
+      watchStatusText(
+        { client, clock: systemClock, names },
+        (own) => {
+          const text = own?.data[STATUS_KEY];
+          // An older daemon may be upgraded while it is watched.
+          if (names === current && text !== undefined) shown = current;
+          try {
+            if (names === shown && onStatus(text === undefined ? undefined : selected(parseStatus(text, names), addon)))
+              end.abort();
+          } catch (error) {
+            failure = error;
+            end.abort();
+          }
+        },
+        signal,
+      );
+    await Promise.all([...new Set([shown, current])].map(follow)).catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+    });
+    if (failure !== undefined) throw failure;
+    return end.signal.aborted;
+  });
+}
+
+/** An add-on that was just added may not be in the status yet. */
+function selected(report: StatusReport, addon: string | undefined): StatusReport | undefined {
+  if (addon === undefined) return report;
+  return findAddon(listedName(report, addon), addonsIn(report)) === undefined
+    ? undefined
+    : statusOfAddon(report, addon);
+}
+
+interface Asked {
+  readonly names: SetNames;
+  readonly report: StatusReport;
+  readonly signal: AbortSignal;
+}
+
+async function daemonReport(client: KubeClient, { names, report, signal }: Asked): Promise<DaemonReport> {
+  const clock = systemClock;
+  const { leader, updated, instance } = report;
+  const age = clock.now() - Date.parse(updated);
+  if (leader === undefined) return { state: "unknown", message: "no daemon has written since" };
+  if (age >= 0 && age < FRESH_MS) return { state: "running", message: `${instance} wrote this just now` };
+  if (leader.election === "lease" && leader.lease !== undefined)
+    return leaseReport(client, { name: leader.lease, instance, clock, signal });
+  const answer = await askForAnswer({ client, clock, names }, signal);
+  if (answer === undefined)
+    return { state: "unknown", message: "checking requires permission to patch the status ConfigMap" };
+  return answer
+    ? { state: "running", message: "it responds" }
+    : { state: "stopped", message: `no daemon responds: this is the last status from ${instance} and may be outdated` };
+}
+
+/** Waits to see a renewal instead of comparing timestamps, because the clocks of two machines may differ. */
+async function leaseReport(
+  client: KubeClient,
+  of: { readonly name: string; readonly instance: string; readonly clock: Clock; readonly signal: AbortSignal },
+): Promise<DaemonReport> {
+  const { clock, signal, name, instance } = of;
+  const lease = kubeLease({ client, clock, name: name.slice(name.indexOf("/") + 1) });
+  const first = await lease.get(signal);
+  if (!isHeld(first))
+    return {
+      state: "stopped",
+      message: `no instance holds the Lease ${name}: this is the last status from ${instance}`,
+    };
+  const deadline = clock.monotonic() + RENEWED_WITHIN_MS;
+  while (clock.monotonic() < deadline) {
+    await clock.sleep(250, signal);
+    const now = await lease.get(signal);
+    if (now?.renewTime === first.renewTime) continue;
+    const holder = now?.holderIdentity ?? "nobody";
+    const message =
+      holder === instance ? "it renews its Lease" : `${holder} is the leader now and has had nothing to write`;
+    return isHeld(now)
+      ? { state: "running", message }
+      : { state: "stopped", message: `the Lease ${name} was released` };
+  }
+  const message = `${first.holderIdentity} does not renew the Lease ${name} any more: this may be outdated`;
+  return { state: "stopped", message };
+}
+
+function isHeld(lease: StoredLease | undefined): lease is StoredLease {
+  return lease !== undefined && lease.holderIdentity !== "";
+}

@@ -1,0 +1,78 @@
+import { systemClock } from "../../async/index.ts";
+import type { SetNames, StatusReport } from "../../controllers/addon/index.ts";
+import {
+  askForAnswer,
+  KUBE_SYSTEM,
+  namesOf,
+  readOwn,
+  STATUS_KEY,
+  withGroupedAddons,
+} from "../../controllers/addon/index.ts";
+import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
+import type { HistoryPorts } from "../history/history-ports.ts";
+
+type SetPorts = Pick<HistoryPorts, "client" | "set" | "signal">;
+
+/** A set's status, and the names of the ConfigMaps that it was found under. */
+export interface StoredStatus {
+  readonly names: SetNames;
+  /** Undefined if none has been written. */
+  readonly report: StatusReport | undefined;
+  /** It is in kube-system, where the first release kept it. */
+  readonly isOlder: boolean;
+}
+
+/** Reads a set's status. kube-system counts only until a current release has run: many users may write there. */
+export async function findStatus({ client, set, signal }: SetPorts): Promise<StoredStatus> {
+  const names = namesOf(set);
+  const own = (await readOwn(client, names.statusConfigMap, signal))?.data[STATUS_KEY];
+  if (own !== undefined) return { names, report: parseStatus(own, names), isOlder: false };
+  const older = { ...names, statusConfigMap: `${KUBE_SYSTEM}/${names.statusConfigMap}` };
+  try {
+    const text = (await readOwn(client, older.statusConfigMap, signal))?.data[STATUS_KEY];
+    if (text !== undefined) return { names: older, report: parseStatus(text, older), isOlder: true };
+  } catch (error) {
+    if (!isKeelsonError(error, "Forbidden", "InvalidManifest")) throw error;
+  }
+  return { names, report: undefined, isOlder: false };
+}
+
+/** Treats a forbidden or invalid status as absent, for commands that must work without permission to read it. */
+export async function findStatusIfReadable(ports: SetPorts): Promise<StoredStatus> {
+  try {
+    return await findStatus(ports);
+  } catch (error) {
+    if (!isKeelsonError(error, "Forbidden", "InvalidManifest")) throw error;
+    return { names: namesOf(ports.set), report: undefined, isOlder: false };
+  }
+}
+
+/** Parses a status of any release. The first had neither `asDeclared` nor `healthy`. */
+export function parseStatus(text: string, { statusConfigMap }: SetNames): StatusReport {
+  try {
+    const report = withGroupedAddons(JSON.parse(text) as StatusReport);
+    const {
+      asDeclared = report.phase === "converged",
+      healthy = (report.files ?? []).every(({ ready, objects }) => ready === objects),
+    } = report;
+    return { ...report, asDeclared, healthy };
+  } catch (cause) {
+    throw new KeelsonError("InvalidManifest", `ConfigMap ${statusConfigMap}: ${STATUS_KEY} is not a valid status`, {
+      cause,
+    });
+  }
+}
+
+/** Throws `AnotherInstance` if a daemon of the first release runs: it would not see anything that this release writes for it. */
+export async function rejectOlderDaemon(ports: SetPorts): Promise<void> {
+  const { client, signal } = ports;
+  const { names, report, isOlder } = await findStatusIfReadable(ports);
+  if (
+    !isOlder ||
+    report?.leader === undefined ||
+    (await askForAnswer({ client, clock: systemClock, names }, signal)) === false
+  )
+    return;
+  const message = `${report.instance} runs an older release of Keelson on this set: upgrade it, or use the keelson command of that release; nothing was changed`;
+  throw new KeelsonError("AnotherInstance", message);
+}

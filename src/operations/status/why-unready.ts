@@ -1,0 +1,42 @@
+import { throwIfAborted, withTimeout } from "../../async/index.ts";
+import type { StatusReport, UnreadyReport } from "../../controllers/addon/index.ts";
+import { readUnreadyCause, workloadResource } from "../../controllers/addon/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
+
+/** The number of workloads that are diagnosed. Each costs at most four requests. */
+const MAX_WORKLOADS = 10;
+const WITHIN_MS = 5_000;
+
+/**
+ * Adds to each unready workload and running hook why its Pods do not start, as far as `client` may read that. Sends no
+ * request if everything is healthy, and a bounded number otherwise.
+ */
+export async function explainUnready<T extends StatusReport>(
+  client: KubeClient,
+  report: T,
+  signal: AbortSignal,
+): Promise<T> {
+  const unready = (report.files ?? []).flatMap((file) => file.unready ?? []).map(({ object }) => object);
+  const hooks = (report.addons ?? []).flatMap(({ hook }) => hook ?? []);
+  const suspects = [...hooks, ...(report.healthy ? [] : unready)];
+  const workloads = suspects.filter((ref) => workloadResource(ref) !== undefined).slice(0, MAX_WORKLOADS);
+  if (workloads.length === 0) return report;
+  const soon = withTimeout(signal, WITHIN_MS);
+  const found = await Promise.all(
+    workloads.map((ref) => readUnreadyCause(client, ref, { signal: soon, readsEventsAndLogs: true })),
+  );
+  throwIfAborted(signal);
+  const reasons = new Map(workloads.map((ref, at) => [ref, found[at]]));
+  const explained = (each: UnreadyReport): UnreadyReport => {
+    const why = reasons.get(each.object);
+    return why === undefined ? each : { ...each, why };
+  };
+  const files = (report.files ?? []).map((file) =>
+    file.unready === undefined ? file : { ...file, unready: file.unready.map(explained) },
+  );
+  const addons = report.addons?.map((addon) => {
+    const why = addon.hook && reasons.get(addon.hook);
+    return why === undefined ? addon : { ...addon, message: `${addon.message}: ${why}` };
+  });
+  return { ...report, files, ...(addons && { addons }) };
+}
