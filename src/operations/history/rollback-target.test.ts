@@ -42,6 +42,8 @@ it.each([
   { name: "goes further back from a pin", history: "a b c b", latest: 2, target: 1 },
   { name: "never goes to a chart's CRDs alone", history: "crds a" },
   { name: "never goes to the time after a removal", history: "a gone b", target: 1 },
+  { name: "does not count a folder that was away as a version", history: "a b gone b", target: 1 },
+  { name: "brings a removed add-on back", history: "a b gone", target: 2 },
 ])("keelson rollback ADDON $name", ({ history, hasNewer = false, latest = 99, rejected = "none", target }) => {
   const isRejected = (name: string, version: string) => version === storedVersionOf(name, membersOf(rejected));
 

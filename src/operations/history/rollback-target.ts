@@ -42,7 +42,9 @@ function hasRun(members: Members): boolean {
 /** Whether the files returned to the version at `stored[at]` before any other had run. Then it has never been replaced. */
 function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
   const later = [...stored.entries()].filter(([index, { change }]) => index > at && change !== undefined);
-  const returned = later.findIndex(([index]) => outcomeOf(stored, index) !== "abandoned");
+  const returned = later.findIndex(
+    ([index, { members }]) => hasRun(members) && outcomeOf(stored, index) !== "abandoned",
+  );
   const [before, after] = [stored[at], later[returned]?.[1]].map(
     (each) => each && storedVersionOf(each.name, each.members),
   );
