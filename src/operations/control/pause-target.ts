@@ -6,7 +6,7 @@ import { describeRef, type ObjectRef, refKey } from "../../object/index.ts";
 import type { HistoryPorts } from "../history/history-ports.ts";
 import { servedKind } from "../served-kind.ts";
 import { addonsOfRevision, findAddon, requireAddon } from "../status/addon-name.ts";
-import { addonsIn } from "../status/addon-status.ts";
+import { addonsIn, listedName } from "../status/addon-status.ts";
 import { findStatus } from "../status/stored-status.ts";
 
 const MANIFEST_NAME = /\.(?:ya?ml|json)$/i;
@@ -47,7 +47,7 @@ export async function knownAddon(ports: HistoryPorts, text: string): Promise<str
   const { report } = await findStatus(ports);
   const names = report === undefined ? [] : addonsIn(report);
   return (
-    findAddon(text, names) ??
+    findAddon(listedName(report, text), names) ??
     requireAddon(text, [...names, ...addonsOfRevision({ contents: await declaredIn(ports) })], "the set")
   );
 }
@@ -59,7 +59,7 @@ export async function fileOf(ports: HistoryPorts, path: string): Promise<string>
 
 async function knownFile(ports: HistoryPorts, path: string): Promise<string> {
   const { report: status } = await findStatus(ports);
-  const file = relativeTo(status?.path, path);
+  const file = listedName(status, relativeTo(status?.path, path));
   const { files, leftOut } = status ?? {};
   // A truncated status cannot show that the file does not exist.
   if (files === undefined || leftOut?.files !== undefined || files.some((each) => each.file === file)) return file;

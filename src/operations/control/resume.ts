@@ -7,8 +7,8 @@ import type { HistoryPorts, Request } from "../history/history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf } from "../history/history-ports.ts";
 import type { ResumeReport } from "../reports.ts";
 import { findAddon } from "../status/addon-name.ts";
-import { listedName } from "../status/addon-status.ts";
-import { findStatusIfReadable, rejectOlderDaemon } from "../status/stored-status.ts";
+import { readListedName } from "../status/listed-addon.ts";
+import { rejectOlderDaemon } from "../status/stored-status.ts";
 import { knownAddon } from "./pause-target.ts";
 
 /** Ends the rollback of one add-on, or all rollbacks. */
@@ -22,7 +22,7 @@ export function resume(settings: Settings, io: OperationIo, addon?: string): Pro
 export async function requestResume(ports: HistoryPorts, { by, now }: Request, given?: string): Promise<ResumeReport> {
   const { client, signal } = ports;
   await rejectOlderDaemon(ports);
-  const text = given === undefined ? undefined : listedName((await findStatusIfReadable(ports)).report, given);
+  const text = given === undefined ? undefined : await readListedName(ports, given);
   const { suspended, setPin: hold = suspended, pins = [], invalid } = await controlOf(ports);
   const broken = invalid.filter(({ kind }) => kind === "pin" || kind === "rejected");
   const named = [...pins.map((pin) => pin.addon), ...broken.map(({ target }) => target && targetId(target))];

@@ -12,6 +12,7 @@ import { controlOf, historyPorts } from "../history/history-ports.ts";
 import type { UnpauseReport } from "../reports.ts";
 import { asServed } from "../served-kind.ts";
 import { findAddon } from "../status/addon-name.ts";
+import { readListedName } from "../status/listed-addon.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
 import { declaredIfReadable, fileOf } from "./pause-target.ts";
 
@@ -36,7 +37,7 @@ async function requestUnpause(
   const renamed = new Map(pauses.map((pause) => [pause.target, currentTarget(pause, declared)]));
   const namesOfTarget = (target: PauseTarget): readonly PauseTarget[] => [target, renamed.get(target) ?? target];
   const paused = all.flatMap(namesOfTarget).flatMap((target) => (target.kind === "object" ? [] : [targetId(target)]));
-  const name = what === undefined ? undefined : findAddon(await fileOf(ports, what), [...new Set(paused)]);
+  const name = what === undefined ? undefined : await findPaused(ports, await fileOf(ports, what), paused);
   const named = what === undefined || name !== undefined ? undefined : parseObjectPattern(what);
   const pattern = named === undefined ? undefined : await asServed(client, named, signal);
   const targets =
@@ -49,6 +50,10 @@ async function requestUnpause(
   const ended = pauses.filter(({ target }) => targets?.includes(target) ?? true);
   const removed = broken.filter(({ target }) => targets?.some((each) => each === target) ?? true).map(({ key }) => key);
   return { ended: ended.filter(({ until }) => until > now).map(pauseReport), ...(removed.length > 0 && { removed }) };
+}
+
+async function findPaused(ports: HistoryPorts, text: string, paused: readonly string[]): Promise<string | undefined> {
+  return findAddon(text, paused) ?? findAddon(await readListedName(ports, text), paused);
 }
 
 function isMeant(

@@ -8,7 +8,8 @@ import {
   type Members,
   type RevisionSummary,
 } from "../../history/index.ts";
-import { requireAddon } from "../status/addon-name.ts";
+import { findAddon, requireAddon } from "../status/addon-name.ts";
+import { readListedName } from "../status/listed-addon.ts";
 import { type HistoryPorts, storeOf } from "./history-ports.ts";
 import { ifUnreadable } from "./stored-version.ts";
 
@@ -50,11 +51,8 @@ export async function readLineage(
     ...each,
     changes: changesByAddon(read[at - 1]?.all ?? new Map(), each.all),
   }));
-  const named = requireAddon(
-    text,
-    read.flatMap(({ all }) => [...addonsOf(all)]),
-    place,
-  );
+  const names = read.flatMap(({ all }) => [...addonsOf(all)]);
+  const named = findAddon(text, names) ?? requireAddon(await readListedName(ports, text), names, place);
   let addon = named;
   for (const { changes } of steps.slice(read.findLastIndex(({ all }) => addonsOf(all).has(named)) + 1))
     addon = [...changes].find(([, { formerName }]) => formerName === addon)?.[0] ?? addon;

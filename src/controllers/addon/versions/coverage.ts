@@ -92,15 +92,20 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     if (moved?.isKept !== true && !isInRevision) return undefined;
     const ran = running.get(key);
     if (ran === undefined) return isInRevision ? each : undefined;
-    // Without a list, only its former add-on shows that it moved in.
     const { version } = decisions.of(moved?.addon ?? addon);
+    // Without a list, only its former add-on shows that it moved in.
     const isListed = version.kind === "revision" && version.covers !== undefined;
-    return ran.manifest.digest === each.manifest.digest && (isListed || isInRevision) ? each : ran;
+    return (isListed || isInRevision) && hasOnlyMoved(ran, each, moved) ? each : ran;
   };
   const following = source.flatMap((each) => versionOf(each) ?? []);
   // An object that had moved to another add-on before the rollback follows that add-on.
   const taken = byKey(following, objects);
   return [...following, ...withNewestCrds(stored, objects).filter((each) => !taken.has(keysOf(each, objects)[0]))];
+}
+
+/** Whether an object has moved unchanged. In a pinned add-on that was renamed, it stays under the former name. */
+function hasOnlyMoved(ran: Declared, declared: Declared, moved: Move | undefined): boolean {
+  return ran.manifest.digest === declared.manifest.digest && addonOf(ran.manifest) !== moved?.addon;
 }
 
 /** A package's CRDs stay as its active render has them: users' objects may have the newer fields. */
