@@ -337,10 +337,11 @@ export class SetParts {
   }
 
   #buildPackages(): Packages {
-    const { intervalMs, render = { environment: {} }, prune } = this.#options;
+    const { intervalMs, render = { environment: {} }, prune, revisions } = this.#options;
     return new Packages({
       ...this.#ports,
       store: this.renders,
+      revisions: revisions?.limit ? this.store : undefined,
       signal: this.#context.signal,
       note: this.#context.note,
       failures: this.#failures,

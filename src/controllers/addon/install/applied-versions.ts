@@ -1,5 +1,12 @@
 // Finds out from a package's live objects which of its versions is running.
-import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
+import { isKeelsonError } from "../../../errors/index.ts";
+import {
+  addonOfEntry,
+  type PackageRecord,
+  type Render,
+  type Revision,
+  type RevisionStore,
+} from "../../../history/index.ts";
 import { APPLIED_ANNOTATION, type KubeObject, MODE_LABEL, PACKAGE_LABEL } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
@@ -13,7 +20,7 @@ import { locate, mapInParallel } from "./take-over-managers.ts";
 export async function isContradicted(
   { name, active, next }: PackageRecord,
   running: Revision | undefined,
-  context: DryRunContext,
+  context: DryRunContext & { readonly revisions: RevisionReader | undefined },
 ): Promise<boolean> {
   if (active === undefined) return false;
   const objects = context.overridden([...active.objects, ...(next?.objects ?? [])]);
@@ -21,10 +28,30 @@ export async function isContradicted(
     [...objects, ...(running?.contents.map(({ manifest }) => manifest) ?? [])].map(({ digest }) => digest),
   );
   const reconciled = objects.filter(({ labels }) => labels[MODE_LABEL] === "Reconcile");
-  return (await mapInParallel(reconciled, (object) => locate(object, context))).some(({ live }) => {
-    const applied = appliedOf(live);
-    return applied !== undefined && live?.metadata.labels?.[PACKAGE_LABEL] === name && !known.has(applied);
-  });
+  const others = (await mapInParallel(reconciled, (object) => locate(object, context)))
+    .flatMap(({ live }) => (live?.metadata.labels?.[PACKAGE_LABEL] === name ? (appliedOf(live) ?? []) : []))
+    .filter((applied) => !known.has(applied));
+  if (others.length === 0 || context.revisions === undefined) return others.length > 0;
+  const older = await notYetReplaced(name, context.revisions, context.signal);
+  return others.some((applied) => !older.has(applied));
+}
+
+/** Reads the indexes of revisions. */
+export type RevisionReader = Pick<RevisionStore, "list" | "members">;
+
+/** The digests of a package's objects that may still have run at the time of a backup, because a pause or an error kept them. */
+async function notYetReplaced(name: string, store: RevisionReader, signal: AbortSignal): Promise<ReadonlySet<string>> {
+  const digests = new Set<string>();
+  try {
+    for (const { revision, failed, unapplied } of (await store.list(signal)).toReversed()) {
+      for (const entry of (await store.members(revision, signal)).values())
+        if (addonOfEntry(entry) === name) digests.add(entry.digest);
+      if (failed === 0 && unapplied?.includes(name) !== true) break;
+    }
+  } catch (error) {
+    if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
+  }
+  return digests;
 }
 
 /**

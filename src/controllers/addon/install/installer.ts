@@ -4,7 +4,7 @@ import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { PackageRecord, Render, RenderStore } from "../../../history/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
-import { isContradicted, stillRuns } from "./applied-versions.ts";
+import { isContradicted, type RevisionReader, stillRuns } from "./applied-versions.ts";
 import { takeRelease } from "./helm-release.ts";
 import { advanceHooks, forget, type HookPorts } from "./hook-steps.ts";
 import { continuingNext, continuingWith, withHistory } from "./kept-versions.ts";
@@ -35,6 +35,8 @@ export interface InstallerPorts extends HookPorts {
   readonly isSinglePass: boolean;
   readonly overridden: TakeOverContext["overridden"];
   readonly store: Pick<RenderStore, "open" | "asEarlier">;
+  /** Undefined if no revisions are kept. */
+  readonly revisions: RevisionReader | undefined;
   readonly programs: () => Promise<ProgramRenders>;
   /** Stores a record, or deletes the package's record. */
   readonly save: (record: PackageRecord | undefined, term: Term) => Promise<void>;
@@ -213,10 +215,10 @@ export class Installer {
 
   /** A restored record that the objects contradict counts as lost, so that the take-over compares the files with what runs. */
   async #verified(term: Term): Promise<PackageRecord> {
-    const { situation, overridden, clock } = this.#ports;
+    const { situation, overridden, revisions, clock } = this.#ports;
     const { name } = this.#record;
     const { running, requests } = situation();
-    if (await isContradicted(this.#record, running, { ...term, overridden }))
+    if (await isContradicted(this.#record, running, { ...term, overridden, revisions }))
       return { name, isInstalled: true, refreshed: requests.refresh };
     return { ...this.#record, isRestored: undefined, verifiedAt: clock.now() };
   }

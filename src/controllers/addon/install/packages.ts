@@ -35,6 +35,7 @@ const RETRY = { baseMs: 1_000, maxMs: 60_000 } as const;
 /** The dependencies of {@link Packages}. */
 export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "signal"> {
   readonly store: RenderStore;
+  readonly revisions: InstallerPorts["revisions"];
   readonly names: SetNames;
   readonly clock: Clock;
   readonly log: Logger;

@@ -308,11 +308,13 @@ export class RevisionRecorder {
     const hidden = kept.filter(
       ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),
     );
+    // The objects of a package whose render is lost still run while its next render waits.
+    const unknown = waiting.filter(({ live }) => live.package && engine.desired.policies?.of(live.package).unknown);
     // A rollout that never finishes must not prevent the revision, because a rollback starts from it.
     const isSettling = waiting.some(({ reason }) => reason === undefined);
     // At the end of a term, unfinished work will not be finished by this process.
     const isApplied = isSynced && (isLast || (!isSettling && unsettled === 0));
-    return isApplied ? new Set(hidden.map(({ live }) => live.key)) : undefined;
+    return isApplied ? new Set([...hidden, ...unknown].map(({ live }) => live.key)) : undefined;
   }
 
   /**
