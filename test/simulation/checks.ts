@@ -12,7 +12,9 @@ type Statuses = readonly (StatusReport | undefined)[];
 /** A pinned add-on is listed under the name that it had in that revision. */
 function entryOf(status: StatusReport | undefined, world: World, addon: Addon) {
   const isIt = (name: string): boolean => name.replace(/\/$|\.yaml$/, "") === world.nameOf(addon);
-  const isFormer = (name: string): boolean => status?.hold !== undefined && name.split(/[-./]/)[0] === addon.id;
+  const isPinned = (name: string): boolean =>
+    status?.hold !== undefined || status?.pins?.some((pin) => pin.addon === name) === true;
+  const isFormer = (name: string): boolean => isPinned(name) && name.split(/[-./]/)[0] === addon.id;
   const all = status?.addons ?? [];
   return all.find(({ renamedTo }) => renamedTo?.some(isIt)) ?? all.find(({ name }) => isIt(name) || isFormer(name));
 }
@@ -45,9 +47,12 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
     const [first, second] = simulation.worlds.map((world, at) => {
       const entry = entryOf(statuses[at], world, addon);
       // Keelson may need an apply to find out whether an object is in sync, and a pause forbids that.
-      const state = simulation.beliefs.paused.has(addon.id) ? "paused" : entry?.state;
+      // Nor does a new leader render a paused chart, so it does not know that the render fails.
+      const isPaused = simulation.beliefs.paused.has(addon.id);
+      const state = isPaused ? "paused" : entry?.state;
+      const own = isPaused && entry?.stage === "failed" ? "paused" : entry?.stage;
       // Nothing shows that an unreadable file is the renamed one of a pinned add-on.
-      const stage = simulation.source.addons[addon.id]!.hasTypo && !isPackage(addon) ? "unreadable" : entry?.stage;
+      const stage = simulation.source.addons[addon.id]!.hasTypo && !isPackage(addon) ? "unreadable" : own;
       return entry === undefined ? "not listed" : `${state} (${stage})`;
     });
     simulation.require(

@@ -82,7 +82,9 @@ async function checkRetry(simulation: Simulation, addon: Addon, how: string): Pr
 async function followAdvice(simulation: Simulation, addon: Addon, pick: number): Promise<void> {
   const advice = await simulation.both(async (world) => {
     const { out } = await world.keelson(["status", world.nameOf(addon)]);
-    return [...out.matchAll(/^ *(To [^:\n]+): +keelson (.+)$/gm)].map(([, purpose = "", line = ""]) => ({
+    // The operator would not confirm a deletion against this warning.
+    const text = out.includes("Fix the source first") ? out.replace(/^.*keelson prune.*$/gm, "") : out;
+    return [...text.matchAll(/^ *(To [^:\n]+): +keelson (.+)$/gm)].map(([, purpose = "", line = ""]) => ({
       purpose,
       args: line
         .split(/ +/)
