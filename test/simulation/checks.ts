@@ -1,5 +1,6 @@
 // What must be true after every step.
 import type { StatusReport } from "../../src/controllers/addon/index.ts";
+import { shortAddonName } from "../../src/controllers/addon/state/addon.ts";
 import { awaitsAdoption } from "./deletions.ts";
 import { DETOUR } from "./disturbances.ts";
 import { describeEffect, type Effect } from "./effects.ts";
@@ -11,7 +12,7 @@ type Statuses = readonly (StatusReport | undefined)[];
 
 /** A pinned add-on is listed under the name that it had in that revision. */
 function entryOf(status: StatusReport | undefined, world: World, addon: Addon) {
-  const isIt = (name: string): boolean => name.replace(/\/$|\.yaml$/, "") === world.nameOf(addon);
+  const isIt = (name: string): boolean => shortAddonName(name) === world.nameOf(addon);
   const isPinned = (name: string): boolean =>
     status?.hold !== undefined || status?.pins?.some((pin) => pin.addon === name) === true;
   const isFormer = (name: string): boolean => isPinned(name) && name.split(/[-./]/)[0] === addon.id;
@@ -173,7 +174,13 @@ export function checkEffects(simulation: Simulation): void {
 export async function observe(simulation: Simulation): Promise<void> {
   const { addons, beliefs, source, calm } = simulation;
   const statuses = await simulation.both((world) => world.status());
-  for (const [at, world] of simulation.worlds.entries()) simulation.deletions.note(world, statuses[at]?.held);
+  for (const [at, world] of simulation.worlds.entries()) {
+    simulation.deletions.note(world, statuses[at]?.held);
+    for (const addon of addons.filter(({ id }) => source.addons[id]!.isRemoved)) {
+      const name = entryOf(statuses[at], world, addon)?.name;
+      if (name !== undefined) world.removedAs.set(addon.id, shortAddonName(name));
+    }
+  }
   const revisions = statuses.map((status) => status?.revision ?? 0);
   if (revisions[0] !== beliefs.revisions.at(-1)?.[0]) beliefs.revisions.push(revisions);
   for (const addon of addons) {

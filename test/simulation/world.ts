@@ -39,6 +39,8 @@ export class World {
   readonly nodes: readonly Node[];
   readonly checkout: Node = { name: "checkout", files: {}, isDown: false };
   readonly layouts: Map<string, Layout> = new Map();
+  /** The name under which the status lists an add-on that has no files. A rollback may have restored a former one. */
+  readonly removedAs: Map<string, string> = new Map();
   /** The add-ons that only this run has, by any key. */
   readonly neighbours: Map<string, Delivery["files"]> = new Map();
   /** Daemons that ended by themselves. */
@@ -81,7 +83,7 @@ export class World {
 
   /** What commands call an add-on. Plain files are named by their path. */
   nameOf(addon: Addon): string {
-    return isPackage(addon) ? addon.id : this.layoutOf(addon).folder;
+    return this.removedAs.get(addon.id) ?? (isPackage(addon) ? addon.id : this.layoutOf(addon).folder);
   }
 
   directoryOf(node: Node, folder = "addons"): string {
@@ -94,6 +96,7 @@ export class World {
       if (!this.#encrypted.has(text)) this.#encrypted.set(text, this.#options.machine.encrypt(text));
       return this.#encrypted.get(text)!;
     };
+    for (const { id } of addons) if (!source.addons[id]!.isRemoved) this.removedAs.delete(id);
     const deliveries = addons.map((addon) => deliveryOf(addon, source, this.layoutOf(addon), encrypt));
     // Keelson takes an empty directory for a missing mount.
     const always = { "addons/base.yaml": tinyAddon("base", "1"), "overrides/base.yaml": BASE_OVERRIDE };

@@ -144,7 +144,7 @@ export class LostState {
   }
 }
 
-/** Undefined if the entry names no revision. */
+/** Undefined if the entry names no revision. Unlike `parseControl`, it accepts {@link NO_REVISION}. */
 function parsedPin(text: string): { readonly revision: number } | undefined {
   const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), v.looseObject({ revision: v.number() })), text);
   return parsed.success ? parsed.output : undefined;
