@@ -1,8 +1,8 @@
 // Measures `keelson apply` and `kubectl apply --server-side` on one directory, and the idle daemon's memory.
 import { pause } from "../test/control-plane/eventually.ts";
-import { type Bed, untilQuiet, withBed } from "./bed.ts";
 import { kubectlOfThePlane } from "./contenders.ts";
 import { BenchError } from "./errors.ts";
+import { type Fixture, untilQuiet, withFixture } from "./fixture.ts";
 import { Daemon, keelsonApply } from "./keelson.ts";
 import type { Settings } from "./options.ts";
 import { cpuSecondsOf } from "./process-tree.ts";
@@ -38,11 +38,11 @@ const OPENAPI_MS = 5_000;
 /** In each round, each program gets a new control plane. */
 export async function measureBesideKubectl(load: Workload, rounds: number, settings: Settings): Promise<Outcome> {
   const { directory, megabytes } = load;
-  const measure = async (bed: Bed, command: Command): Promise<Passes> => {
+  const measure = async (fixture: Fixture, command: Command): Promise<Passes> => {
     const first = await costOfPass(command);
     // Fails if an object is missing.
-    await bed.plane.kubectl("get", "--recursive", "-f", directory);
-    await untilQuiet(bed);
+    await fixture.plane.kubectl("get", "--recursive", "-f", directory);
+    await untilQuiet(fixture);
     if (!settings.isQuick) await pause(OPENAPI_MS);
     return { first, unchanged: await costOfPass(command) };
   };
@@ -51,11 +51,11 @@ export async function measureBesideKubectl(load: Workload, rounds: number, setti
   let daemonMegabytes = 0;
   for (let round = 1; round <= rounds; round += 1) {
     settings.progress(`${megabytes.toFixed(1)} MB beside kubectl: round ${round} of ${rounds}`);
-    await withBed(async (bed) => {
-      keelson.push(await measure(bed, keelsonApply(bed, directory)));
-      if (round === rounds) daemonMegabytes = await idleMegabytes(bed, load, settings.isQuick ? 0 : IDLE_MS);
+    await withFixture(async (fixture) => {
+      keelson.push(await measure(fixture, keelsonApply(fixture, directory)));
+      if (round === rounds) daemonMegabytes = await idleMegabytes(fixture, load, settings.isQuick ? 0 : IDLE_MS);
     });
-    kubectl.push(await withBed((bed) => measure(bed, kubectlApply(bed, load))));
+    kubectl.push(await withFixture((fixture) => measure(fixture, kubectlApply(fixture, load))));
   }
   return { load, keelson: { ...medianOf(keelson), daemonMegabytes }, kubectl: medianOf(kubectl) };
 }
@@ -101,13 +101,13 @@ export function kubectlPath(): string {
   return kubectl.path;
 }
 
-function kubectlApply(bed: Bed, { directory }: Workload): Command {
-  const environment = { ...process.env, HOME: bed.home, KUBECONFIG: bed.kubeconfigPath };
+function kubectlApply(fixture: Fixture, { directory }: Workload): Command {
+  const environment = { ...process.env, HOME: fixture.home, KUBECONFIG: fixture.kubeconfigPath };
   return { program: kubectlPath(), args: ["apply", "--server-side", "--recursive", "-f", directory], environment };
 }
 
-async function idleMegabytes(bed: Bed, { directory }: Workload, idleMs: number): Promise<number> {
-  const daemon = await Daemon.start({ bed, directory });
+async function idleMegabytes(fixture: Fixture, { directory }: Workload, idleMs: number): Promise<number> {
+  const daemon = await Daemon.start({ fixture, directory });
   try {
     await daemon.untilReady();
     await pause(idleMs);

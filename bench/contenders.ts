@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { findBinaries } from "../test/control-plane/binaries.ts";
-import type { Bed } from "./bed.ts";
 import { buildPeer, type PeerModule, type Program } from "./build-peer.ts";
+import type { Fixture } from "./fixture.ts";
 import { keelsonApply } from "./keelson.ts";
 import { MODE_LABEL } from "./load.ts";
 import type { Command } from "./run-pass.ts";
@@ -24,7 +24,7 @@ export interface Contender {
   readonly isSlow?: boolean;
   /** Whether it is the baseline that the others are measured against. */
   readonly isFloor?: boolean;
-  readonly onePass: (bed: Bed, input: Input, program: string) => readonly Command[];
+  readonly onePass: (fixture: Fixture, input: Input, program: string) => readonly Command[];
 }
 
 /** Keelson first, then the baseline, then the peers. Builds them if needed. */
@@ -42,35 +42,35 @@ function declareContenders(): readonly (Omit<Contender, "program"> & { readonly 
       id: "keelson",
       name: "keelson apply",
       find: () => ({ kind: "ready", path: "" }),
-      onePass: (bed, { directory }) => [keelsonApply(bed, directory)],
+      onePass: (fixture, { directory }) => [keelsonApply(fixture, directory)],
     },
     {
       id: "floor",
       name: "baseline",
       isFloor: true,
       find: () => built("floor"),
-      onePass: (bed, { directory }, program) => [command(bed, program, [directory])],
+      onePass: (fixture, { directory }, program) => [command(fixture, program, [directory])],
     },
     {
       id: "kubectl",
       name: "kubectl 1.37 apply --server-side",
       find: kubectlOfThePlane,
-      onePass: (bed, { directory }, program) => [
-        command(bed, program, ["apply", "--server-side", "--force-conflicts", "--recursive", "-f", directory]),
+      onePass: (fixture, { directory }, program) => [
+        command(fixture, program, ["apply", "--server-side", "--force-conflicts", "--recursive", "-f", directory]),
       ],
     },
     {
       id: "flux",
       name: "Flux ssa library, 4 workers",
       find: () => built("flux"),
-      onePass: (bed, { directory }, program) => [command(bed, program, [directory])],
+      onePass: (fixture, { directory }, program) => [command(fixture, program, [directory])],
     },
     {
       id: "helm",
       name: "Helm 4 upgrade --install --server-side",
       find: () => built("helm"),
-      onePass: (bed, { chart }, program) => [
-        command(bed, program, [
+      onePass: (fixture, { chart }, program) => [
+        command(fixture, program, [
           ...["upgrade", "--install", "bench", chart, "--namespace=kube-system"],
           ...["--server-side=true", "--force-conflicts"],
         ]),
@@ -109,7 +109,7 @@ function core(kind: string): string {
  * The commands that kube-addons.sh runs each minute: create, then apply twice with prune. A failure does not stop it.
  */
 export function originalPass(
-  bed: Pick<Bed, "home" | "kubeconfigPath">,
+  fixture: Pick<Fixture, "home" | "kubeconfigPath">,
   { directory }: Pick<Input, "directory">,
   program: string,
 ): readonly Command[] {
@@ -121,11 +121,11 @@ export function originalPass(
     ["apply", ...from, "--selector", `${clusterService}=true,${MODE_LABEL}!=EnsureExists`, ...prune],
     ["apply", ...from, "--selector", `${clusterService}!=true,${MODE_LABEL}=Reconcile`, ...prune],
   ];
-  return passes.map((args) => ({ ...command(bed, program, args), mayFail: true }));
+  return passes.map((args) => ({ ...command(fixture, program, args), mayFail: true }));
 }
 
-function command(bed: Pick<Bed, "home" | "kubeconfigPath">, program: string, args: readonly string[]): Command {
-  return { program, args, environment: { ...process.env, HOME: bed.home, KUBECONFIG: bed.kubeconfigPath } };
+function command(fixture: Pick<Fixture, "home" | "kubeconfigPath">, program: string, args: readonly string[]): Command {
+  return { program, args, environment: { ...process.env, HOME: fixture.home, KUBECONFIG: fixture.kubeconfigPath } };
 }
 
 function built(module: PeerModule): Program {

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { repositoryRoot } from "../test/control-plane/binaries.ts";
 import { eventually, pause } from "../test/control-plane/eventually.ts";
 import { findFreePorts } from "../test/control-plane/ports.ts";
-import type { Access } from "./bed.ts";
 import { BenchError } from "./errors.ts";
+import type { Access } from "./fixture.ts";
 import { cpuSecondsOf, peakMegabytesOf, residentMegabytesOf } from "./process-tree.ts";
 import type { Command } from "./run-pass.ts";
 
@@ -14,26 +14,26 @@ import type { Command } from "./run-pass.ts";
 export const keelsonProgram: string = process.env.KEELSON_BENCH_PROGRAM ?? join(repositoryRoot, "bin/keelson");
 
 /** kube-addon-manager's environment as a static Pod would set it, with leader election disabled. */
-export function keelsonEnvironment(bed: Access, directory: string): NodeJS.ProcessEnv {
+export function keelsonEnvironment(fixture: Access, directory: string): NodeJS.ProcessEnv {
   const { KUBECONFIG: _, ...inherited } = process.env;
   return {
     ...inherited,
-    HOME: bed.home,
+    HOME: fixture.home,
     HOSTNAME: "bench",
     ADDON_PATH: directory,
     ADDON_MANAGER_LEADER_ELECTION: "false",
-    ADMISSION_CONTROLS_PATH: join(bed.home, "no-admission-controls"),
-    KUBECTL_OPTS: `--kubeconfig=${bed.kubeconfigPath}`,
-    KEELSON_STATE_DIR: join(bed.home, "state"),
+    ADMISSION_CONTROLS_PATH: join(fixture.home, "no-admission-controls"),
+    KUBECTL_OPTS: `--kubeconfig=${fixture.kubeconfigPath}`,
+    KEELSON_STATE_DIR: join(fixture.home, "state"),
   };
 }
 
-export function keelsonApply(bed: Access, directory: string): Command {
-  return { program: keelsonProgram, args: ["apply", directory], environment: keelsonEnvironment(bed, directory) };
+export function keelsonApply(fixture: Access, directory: string): Command {
+  return { program: keelsonProgram, args: ["apply", directory], environment: keelsonEnvironment(fixture, directory) };
 }
 
 export interface DaemonOptions {
-  readonly bed: Access;
+  readonly fixture: Access;
   readonly directory: string;
   /** Default: {@link keelsonProgram}. */
   readonly program?: string;
@@ -58,16 +58,16 @@ export class Daemon {
   readonly #logPath: string;
 
   static async start(options: DaemonOptions): Promise<Daemon> {
-    const { bed, directory, intervalSeconds, isServing = true, program = keelsonProgram } = options;
+    const { fixture, directory, intervalSeconds, isServing = true, program = keelsonProgram } = options;
     const [port = 0] = await findFreePorts(1);
-    mkdirSync(join(bed.home, "state"), { recursive: true });
+    mkdirSync(join(fixture.home, "state"), { recursive: true });
     const environment = {
-      ...keelsonEnvironment(bed, directory),
+      ...keelsonEnvironment(fixture, directory),
       KEELSON_HTTP_ADDRESS: isServing ? `127.0.0.1:${port}` : "off",
       ...(intervalSeconds === undefined ? {} : { TEST_ADDON_CHECK_INTERVAL_SEC: String(intervalSeconds) }),
       ...options.environment,
     };
-    return new Daemon(environment, { program, port, logPath: join(bed.home, "daemon.log") });
+    return new Daemon(environment, { program, port, logPath: join(fixture.home, "daemon.log") });
   }
 
   private constructor(

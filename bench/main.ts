@@ -29,6 +29,7 @@ import { measureOverrides } from "./parts/overrides.ts";
 import { measurePasses } from "./parts/passes.ts";
 import { measurePlatform } from "./parts/platform.ts";
 import { measureProgram } from "./parts/program.ts";
+import { measureRecovery } from "./parts/recovery.ts";
 import { measureReleases } from "./parts/releases.ts";
 import { measureRemoval } from "./parts/removal.ts";
 import { measureSandbox } from "./parts/sandbox.ts";
@@ -37,7 +38,6 @@ import { measureSriov } from "./parts/sriov.ts";
 import { measureSriovDrain } from "./parts/sriov-drain.ts";
 import { measureSriovNodes } from "./parts/sriov-nodes.ts";
 import { measureStorage } from "./parts/storage.ts";
-import { measureTrouble } from "./parts/trouble.ts";
 import { type PartName, renderSection, type Section } from "./results.ts";
 
 const GROUPS: readonly {
@@ -62,7 +62,7 @@ const GROUPS: readonly {
   { parts: ["removal"], measure: measureRemoval },
   { parts: ["earlier"], measure: measureEarlier },
   { parts: ["delivery"], measure: measureDelivery },
-  { parts: ["trouble"], measure: measureTrouble },
+  { parts: ["trouble"], measure: measureRecovery },
   { parts: ["sandbox"], measure: measureSandbox },
   { parts: ["sriov"], measure: measureSriov },
   { parts: ["sriov-nodes"], measure: measureSriovNodes },

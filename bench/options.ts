@@ -30,7 +30,7 @@ export interface Settings {
   /** The number of passes, a second apart, over which memory is measured. 60 correspond to an hour. */
   readonly memoryPasses: number;
   /** How many of the injected faults to run. */
-  readonly troubles: number;
+  readonly disruptions: number;
   /** Simulated SR-IOV nodes. */
   readonly nodes: number;
   /** A smoke test. */
@@ -85,7 +85,7 @@ const FULL = {
   fileChanges: 20,
   restarts: 3,
   memoryPasses: 60,
-  troubles: Number.POSITIVE_INFINITY,
+  disruptions: Number.POSITIVE_INFINITY,
 } as const;
 
 const QUICK = {
@@ -101,7 +101,7 @@ const QUICK = {
   fileChanges: 5,
   restarts: 1,
   memoryPasses: 3,
-  troubles: 1,
+  disruptions: 1,
 } as const;
 
 /** @returns undefined for --help. @throws BenchError for unknown options. */

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ControlPlane } from "../test/control-plane/index.ts";
+import { declareTen, type Subject } from "../test/faults/disruptions/index.ts";
 import type { Admin } from "../test/faults/fixture/index.ts";
-import { declareTen, type Subject } from "../test/faults/trouble/index.ts";
 import { kubectlOfThePlane, originalPass } from "./contenders.ts";
 import { BenchError } from "./errors.ts";
 
@@ -32,8 +32,8 @@ export async function startOriginal(plane: ControlPlane, admin: Admin, delaySeco
   mkdirSync(directory);
   const declared = await declareTen(admin, directory, `original-${delaySeconds}`);
   const proxy = await plane.startFaultProxy({ name: "localhost" });
-  const bed = { home, kubeconfigPath: plane.kubeconfigThrough(proxy, "keelson") };
-  const commands = originalPass(bed, { directory }, kubectl.path);
+  const fixture = { home, kubeconfigPath: plane.kubeconfigThrough(proxy, "keelson") };
+  const commands = originalPass(fixture, { directory }, kubectl.path);
   const pass = commands.map(({ program, args }) => [program, ...args].map(quoted).join(" ")).join("; ");
   const loop = spawn("bash", ["-c", LOOP, "loop", String(delaySeconds), pass], {
     env: commands[0]?.environment,

@@ -26,7 +26,7 @@ export function reportRatios(ratios: readonly Ratio[]): Pick<Section, "figures" 
         each.peer,
         spread(each.other, digitsOf(each)),
         `${ratioOf(each).toFixed(2)}${isNoise(each) ? ", within the noise" : ""}`,
-        `${barOf(each)}: ${verdictOf(each)}`,
+        `${targetOf(each)}: ${verdictOf(each)}`,
       ]),
     },
   };
@@ -40,7 +40,7 @@ function figureOf(ratio: Ratio): Figure {
   // Only the first form counts as a win or a loss.
   const measured =
     caveat === undefined ? `${text(own)}; ${peer} ${text(other)}` : `${text(own)} against ${text(other)}, ${caveat}`;
-  return { name, bar: `${barOf(ratio)} times ${peer}`, measured, isMet: ratioOf(ratio) <= limit, isMinor: true };
+  return { name, bar: `${targetOf(ratio)} times ${peer}`, measured, isMet: ratioOf(ratio) <= limit, isMinor: true };
 }
 
 function verdictOf(ratio: Ratio): string {
@@ -65,7 +65,7 @@ function ratioOf({ own, other }: Ratio): number {
   return median(own) === median(other) ? 1 : median(own) / median(other);
 }
 
-function barOf({ limit }: Ratio): string {
+function targetOf({ limit }: Ratio): string {
   return `≤ ${Number(limit.toFixed(2))}`;
 }
 

@@ -103,7 +103,7 @@ const outputs = {
     "src/cli/command-list.ts": 'import { runCommand } from "./commands/run.ts"; export const COMMANDS = [runCommand];',
     "src/cli/operations.ts": 'export { run } from "../daemon/run.ts";',
     "src/daemon/sriov.ts": "module.exports = {};",
-    "src/dashboard/views/sriov-look.ts": "module.exports = {};",
+    "src/dashboard/views/sriov-reader.ts": "module.exports = {};",
   }),
   ...Object.fromEntries(
     Object.entries(APART).map(([path, name]) => [name, { ...commonJs, entryPoints: [join(root, path)] }]),

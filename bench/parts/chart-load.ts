@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { repositoryRoot } from "../../test/control-plane/binaries.ts";
-import type { Access } from "../bed.ts";
+import type { Access } from "../fixture.ts";
 import { keelsonApply } from "../keelson.ts";
 import type { Settings } from "../options.ts";
 import type { Command } from "../run-pass.ts";
@@ -86,14 +86,14 @@ export function writeValues({ directory, charts, probed }: Charts, name: string,
 }
 
 /** `keelson apply` of all charts. */
-export function applyCharts(bed: Access, { directory, helm }: Charts, ...flags: readonly string[]): Command {
-  const apply = keelsonApply(bed, directory);
+export function applyCharts(fixture: Access, { directory, helm }: Charts, ...flags: readonly string[]): Command {
+  const apply = keelsonApply(fixture, directory);
   return { ...apply, args: [...apply.args, "--helm", helm, ...flags] };
 }
 
 /** `helm upgrade --install` with the same values. */
 export function helmUpgrade(
-  bed: Access,
+  fixture: Access,
   { helm, charts, probed }: Charts,
   [name, benchProbe]: readonly [string, number],
 ): Command {
@@ -111,7 +111,7 @@ export function helmUpgrade(
       "--force-conflicts",
       ...values,
     ],
-    environment: { HOME: bed.home, KUBECONFIG: bed.kubeconfigPath },
+    environment: { HOME: fixture.home, KUBECONFIG: fixture.kubeconfigPath },
   };
 }
 

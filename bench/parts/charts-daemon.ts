@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
-import { type Bed, markRequests, untilQuiet, withBed } from "../bed.ts";
+import { type Fixture, markRequests, untilQuiet, withFixture } from "../fixture.ts";
 import { type Daemon, keelsonProgram } from "../keelson.ts";
 import { MODE_LABEL } from "../load.ts";
 import type { Settings } from "../options.ts";
@@ -17,11 +17,11 @@ export async function measureChartsDaemon(settings: Settings): Promise<readonly 
   const load = writeCharts(settings);
   settings.progress("charts: daemons");
   const files = { ...load, directory: writePlain(load) };
-  const plain = await withBed((bed) => withDaemon(bed, files, (daemon) => idle(bed, daemon, load)));
-  const packaged = await withBed((bed) =>
-    withDaemon(bed, load, async (daemon) => ({
-      ...(await idle(bed, daemon, load)),
-      p99: await driftDuringRenders(bed, load),
+  const plain = await withFixture((fixture) => withDaemon(fixture, files, (daemon) => idle(fixture, daemon, load)));
+  const packaged = await withFixture((fixture) =>
+    withDaemon(fixture, load, async (daemon) => ({
+      ...(await idle(fixture, daemon, load)),
+      p99: await driftDuringRenders(fixture, load),
     })),
   );
   const memory = `${packaged.megabytes.toFixed(1)} MB; plain files ${plain.megabytes.toFixed(1)} MB`;
@@ -64,11 +64,15 @@ function writePlain({ helm, charts, directory, settings }: Charts): string {
   return plain;
 }
 
-async function idle(bed: Bed, daemon: Daemon, { settings }: Charts): Promise<Record<"requests" | "megabytes", number>> {
+async function idle(
+  fixture: Fixture,
+  daemon: Daemon,
+  { settings }: Charts,
+): Promise<Record<"requests" | "megabytes", number>> {
   // A chart that asks for the CRDs of another is rendered once more.
   await pause(15_000);
-  await untilQuiet(bed);
-  const since = await markRequests(bed);
+  await untilQuiet(fixture);
+  const since = await markRequests(fixture);
   await pause(settings.steadySeconds * 1000);
   const { total, watches } = countRequests(await since());
   return { requests: total - watches, megabytes: daemon.residentMegabytes() };
@@ -77,10 +81,10 @@ async function idle(bed: Bed, daemon: Daemon, { settings }: Charts): Promise<Rec
 /**
  * New values trigger renders of the smallest and largest chart. Each object drifts once: repeated drift is a conflict.
  */
-async function driftDuringRenders(bed: Bed, load: Charts): Promise<number> {
+async function driftDuringRenders(fixture: Fixture, load: Charts): Promise<number> {
   const { directory, settings } = load;
   const configMaps = "/api/v1/namespaces/default/configmaps";
-  const { client } = bed;
+  const { client } = fixture;
   const items = Array.from({ length: settings.drifts }, (_, at) => ({
     apiVersion: "v1",
     kind: "ConfigMap",
@@ -89,7 +93,7 @@ async function driftDuringRenders(bed: Bed, load: Charts): Promise<number> {
   }));
   writeFileSync(join(directory, "probes.json"), JSON.stringify({ apiVersion: "v1", kind: "List", items }));
   await eventually("the probes are applied", () => client.send({ method: "GET", path: `${configMaps}/probe-0` }));
-  await untilQuiet(bed);
+  await untilQuiet(fixture);
   const repairs: number[] = [];
   await client.watch(`${configMaps}?watch=1`, ({ type, object, seenAt }) => {
     if (type === "MODIFIED" && JSON.stringify(object).includes('"declared"')) repairs.push(seenAt);

@@ -1,6 +1,6 @@
 // "charts": charts as packages, beside `helm upgrade --install`.
 import { eventually } from "../../test/control-plane/eventually.ts";
-import { type Bed, markRequests, untilQuiet, withBed } from "../bed.ts";
+import { type Fixture, markRequests, untilQuiet, withFixture } from "../fixture.ts";
 import { Daemon, keelsonApply, keelsonEnvironment, keelsonProgram } from "../keelson.ts";
 import type { Settings } from "../options.ts";
 import { countRequests } from "../requests.ts";
@@ -28,9 +28,9 @@ interface Needless {
 export async function measureCharts(settings: Settings): Promise<readonly Section[]> {
   const load = writeCharts(settings);
   settings.progress("charts: Helm");
-  const helm = await withBed((bed) => measureHelm(bed, load));
+  const helm = await withFixture((fixture) => measureHelm(fixture, load));
   settings.progress("charts: Keelson");
-  const keelson = await withBed((bed) => measureKeelson(bed, load));
+  const keelson = await withFixture((fixture) => measureKeelson(fixture, load));
   const beside = (own = 0, other = 0): string => `${own.toFixed(2)} s; Helm ${other.toFixed(2)} s`;
   const faster = (name: string, factor: number, [own = 0, other = 0]: readonly (number | undefined)[]) => ({
     name,
@@ -75,71 +75,75 @@ export async function measureCharts(settings: Settings): Promise<readonly Sectio
   return [{ part: "charts", title: "Helm charts", method, figures, tables: [], notes }];
 }
 
-async function measureHelm(bed: Bed, load: Charts): Promise<Times> {
-  const loop = [...load.charts.keys()].map((name) => helmUpgrade(bed, load, [name, 0]));
+async function measureHelm(fixture: Fixture, load: Charts): Promise<Times> {
+  const loop = [...load.charts.keys()].map((name) => helmUpgrade(fixture, load, [name, 0]));
   const first = await runPass(loop);
   // Helm writes every object again, which a webhook without a backend rejects. The pass recreates the webhooks.
-  await bed.client.send({
+  await fixture.client.send({
     method: "DELETE",
     path: "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
   });
-  await untilQuiet(bed);
+  await untilQuiet(fixture);
   const unchanged = await runPass(loop);
   const edits: number[] = [];
-  for (const name of load.probed) edits.push((await runPass([helmUpgrade(bed, load, [name, 1])])).wallSeconds);
+  for (const name of load.probed) edits.push((await runPass([helmUpgrade(fixture, load, [name, 1])])).wallSeconds);
   return { first, unchanged, edits };
 }
 
-async function measureKeelson(bed: Bed, load: Charts) {
-  const apply = keelsonApply(bed, load.directory);
+async function measureKeelson(fixture: Fixture, load: Charts) {
+  const apply = keelsonApply(fixture, load.directory);
   const pass = [{ ...apply, args: [...apply.args, "--helm", load.countedHelm] }];
   const first = await runPass(pass);
   const renders = takeHelmRuns(load).filter((command) => command === "template").length;
-  await untilQuiet(bed);
-  const duringPass = await markWork(bed, load);
+  await untilQuiet(fixture);
+  const duringPass = await markWork(fixture, load);
   const unchanged = await runPass(pass);
   const needless = await duringPass();
-  const duringRestart = await markWork(bed, load);
-  return withDaemon(bed, load, async (daemon) => {
-    await untilQuiet(bed);
+  const duringRestart = await markWork(fixture, load);
+  return withDaemon(fixture, load, async (daemon) => {
+    await untilQuiet(fixture);
     const [restart, megabytes] = [await duringRestart(), daemon.residentMegabytes()];
     const edits: number[] = [];
-    for (const name of load.probed) edits.push(await editValues(bed, load, [name, 1]));
+    for (const name of load.probed) edits.push(await editValues(fixture, load, [name, 1]));
     return { first, renders, unchanged, needless, restart, megabytes, edits };
   });
 }
 
-async function markWork(bed: Bed, load: Charts): Promise<() => Promise<Needless>> {
-  const since = await markRequests(bed);
+async function markWork(fixture: Fixture, load: Charts): Promise<() => Promise<Needless>> {
+  const since = await markRequests(fixture);
   return async () => ({ writes: countRequests(await since()).writes, children: takeHelmRuns(load).length });
 }
 
 /** @returns the seconds until a daemon has applied a new value of a probed chart. */
-export async function editValues(bed: Bed, load: Charts, [name, value]: readonly [string, number]): Promise<number> {
+export async function editValues(
+  fixture: Fixture,
+  load: Charts,
+  [name, value]: readonly [string, number],
+): Promise<number> {
   let appliedAt: number | undefined;
   const path = `/api/v1/namespaces/kube-system/configmaps?watch=1&fieldSelector=metadata.name=probe-${name}`;
-  await bed.client.watch(path, ({ object, seenAt }) => {
+  await fixture.client.watch(path, ({ object, seenAt }) => {
     if (JSON.stringify(object).includes(`"v":"v${value}"`)) appliedAt ??= seenAt;
   });
   const editedAt = performance.now();
   writeValues(load, name, value);
   const seconds =
     ((await eventually("the edit is applied", () => appliedAt, { timeoutMs: 120_000 })) - editedAt) / 1000;
-  await untilQuiet(bed);
+  await untilQuiet(fixture);
   return seconds - SETTLE_SECONDS;
 }
 
 /** Runs `measure` once a daemon on the directory has converged. */
 export async function withDaemon<T>(
-  bed: Bed,
+  fixture: Fixture,
   { directory, countedHelm }: Charts,
   measure: (daemon: Daemon) => Promise<T>,
 ): Promise<T> {
-  const daemon = await Daemon.start({ bed, directory, environment: { KEELSON_HELM: countedHelm } });
+  const daemon = await Daemon.start({ fixture, directory, environment: { KEELSON_HELM: countedHelm } });
   try {
     await daemon.untilReady();
     const wait = ["wait", "--for", "converged"];
-    await runPass([{ program: keelsonProgram, args: wait, environment: keelsonEnvironment(bed, directory) }]);
+    await runPass([{ program: keelsonProgram, args: wait, environment: keelsonEnvironment(fixture, directory) }]);
     return await measure(daemon);
   } finally {
     await daemon.stop();

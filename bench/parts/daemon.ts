@@ -1,6 +1,6 @@
 // "steady", "drift", "file" and "restart": one running daemon after the other, at each size.
 import { join } from "node:path";
-import { untilQuiet, withBed } from "../bed.ts";
+import { untilQuiet, withFixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { writeLoad } from "../load.ts";
@@ -23,7 +23,7 @@ export async function measureDaemonParts(settings: Settings): Promise<readonly S
   const samples: Samples = { steady: [], drift: [], file: [], restart: [] };
   for (const size of settings.daemonSizes) {
     const load = writeLoad(join(settings.workspace, `daemon-${size}`), size);
-    await withBed((bed) => measureSize({ bed, load, settings }, samples));
+    await withFixture((fixture) => measureSize({ fixture, load, settings }, samples));
   }
   const sections = [
     steadySection(samples.steady, settings.steadySeconds),
@@ -35,23 +35,23 @@ export async function measureDaemonParts(settings: Settings): Promise<readonly S
 }
 
 async function measureSize(start: Omit<Session, "daemon" | "view">, samples: Samples): Promise<void> {
-  const { bed, load, settings } = start;
+  const { fixture, load, settings } = start;
   const size = load.objects.length;
   const wants = (part: PartName): boolean => settings.parts.includes(part);
   settings.progress(`daemon, N=${size}: first convergence`);
-  const view = await LiveView.open(bed.client);
-  const daemon = await Daemon.start({ bed, directory: load.directory });
+  const view = await LiveView.open(fixture.client);
+  const daemon = await Daemon.start({ fixture, directory: load.directory });
   const session: Session = { ...start, daemon, view };
   try {
     await view.untilCount(size);
     await daemon.untilReady();
-    await untilQuiet(bed);
+    await untilQuiet(fixture);
     settings.progress(`daemon, N=${size}: has converged`);
     if (wants("steady")) samples.steady.push(await measureSteady(session));
     if (wants("drift")) samples.drift.push(await measureDrift(session));
-    await untilQuiet(bed);
+    await untilQuiet(fixture);
     if (wants("file")) samples.file.push(await measureFileChanges(session));
-    await untilQuiet(bed);
+    await untilQuiet(fixture);
   } catch (error) {
     await daemon.stop();
     throw error;

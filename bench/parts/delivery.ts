@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
 import { Workstation } from "../../test/delivery/programs.ts";
 import { startCrane } from "../../test/delivery/registry.ts";
-import { type Bed, markRequests, withBed } from "../bed.ts";
+import { type Fixture, markRequests, withFixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";
 import { collections, MODE_LABEL, NAMESPACE, writeLoad } from "../load.ts";
 import type { Settings } from "../options.ts";
@@ -49,9 +49,9 @@ export async function measureDelivery(settings: Settings): Promise<readonly Sect
     await release("0");
     const reference = `oci://127.0.0.1:${(proxy.address() as AddressInfo).port}/addons:stable`;
     const environment = { KEELSON_VERIFY_KEY: await station.cosignKey("bench") };
-    return await withBed(async (bed) => {
+    return await withFixture(async (fixture) => {
       const start = (path: string, more = {}) =>
-        Daemon.start({ bed, directory: path, intervalSeconds: 1, environment: more });
+        Daemon.start({ fixture, directory: path, intervalSeconds: 1, environment: more });
       settings.progress("delivery: installing, and restarting with the directory");
       // Both measured daemons find the objects installed, under the same name of their source.
       await idle(await start(directory, { KEELSON_SOURCE: "bench" }), 2).then(({ daemon }) => daemon.stop());
@@ -59,10 +59,10 @@ export async function measureDelivery(settings: Settings): Promise<readonly Sect
       await onDisk.daemon.stop();
       settings.progress("delivery: following the artifact");
       const { daemon } = await idle(await start(reference, { ...environment, KEELSON_SOURCE: "bench" }), 3);
-      const [since, before] = [await markRequests(bed), asked.length];
+      const [since, before] = [await markRequests(fixture), asked.length];
       const { megabytes } = await idle(daemon, IDLE - 3);
       const [checks, api] = [asked.slice(before), countRequests(await since())];
-      const changes = await measureChanges(bed, release, asked);
+      const changes = await measureChanges(fixture, release, asked);
       await daemon.stop();
       return [section({ load, checks, api: api.total - api.watches, extra: megabytes - onDisk.megabytes, ...changes })];
     });
@@ -112,7 +112,7 @@ async function idle(daemon: Daemon, seconds: number): Promise<{ readonly daemon:
 }
 
 async function measureChanges(
-  { client }: Bed,
+  { client }: Fixture,
   release: (value: string) => Promise<string>,
   asked: readonly Asked[],
 ): Promise<{ readonly milliseconds: readonly number[]; readonly pull: readonly Asked[] }> {

@@ -8,13 +8,13 @@ const ELSE = "someone else's";
  * The baseline: a bare watch that responds to an edit with an immediate apply. Returns the milliseconds from the edit's
  * response until the object is seen restored. Use it on ConfigMaps whose edits the daemon ignores.
  */
-export async function measureFloor({ bed, view }: Session, object: LoadObject): Promise<number | undefined> {
+export async function measureFloor({ fixture, view }: Session, object: LoadObject): Promise<number | undefined> {
   const desired = settingOf(object);
   const drifted = view.untilChanged({ object, isRestored: (live) => settingIn(live) === ELSE });
-  const { answeredAt } = await bed.client.send(edit(object));
+  const { answeredAt } = await fixture.client.send(edit(object));
   if ((await drifted) === undefined) return undefined;
   const restored = view.untilChanged({ object, isRestored: (live) => settingIn(live) === desired });
-  await bed.client.send(apply(object));
+  await fixture.client.send(apply(object));
   const seenAt = await restored;
   return seenAt === undefined ? undefined : Math.max(0, seenAt - answeredAt);
 }

@@ -1,6 +1,6 @@
 import { pause } from "../../test/control-plane/eventually.ts";
-import { markRequests } from "../bed.ts";
 import { type DriftEdit, pickEdits } from "../drift-edits.ts";
+import { markRequests } from "../fixture.ts";
 import { countRequests, describeRequests, type RequestCounts, writesByObject } from "../requests.ts";
 import { atMost, type Section } from "../results.ts";
 import { quantile, seededRandom } from "../statistics.ts";
@@ -30,7 +30,7 @@ const TARGET_FLOOR = 1.5;
 
 /** Edits and deletes objects one at a time, as another client would, and waits for each repair. */
 export async function measureDrift(session: Session): Promise<DriftSample> {
-  const { bed, load, settings } = session;
+  const { fixture, load, settings } = session;
   const size = load.objects.length;
   settings.progress(`daemon, N=${size}: ${settings.drifts} edits and deletes`);
   const random = seededRandom(size);
@@ -38,7 +38,7 @@ export async function measureDrift(session: Session): Promise<DriftSample> {
   const spared = load.objects.filter(
     (object) => object.mode === "EnsureExists" && !edits.some((edit) => edit.object === object),
   );
-  const since = await markRequests(bed);
+  const since = await markRequests(fixture);
   const repairs: Repair[] = [];
   const floor: number[] = [];
   for (const [index, edit] of edits.entries()) {
@@ -56,9 +56,9 @@ export async function measureDrift(session: Session): Promise<DriftSample> {
   return { size, repairs, floor, requests: countRequests(requests), notOnce: objectsNotWrittenOnce(edits, writes) };
 }
 
-async function measureRepair({ bed, view }: Session, edit: DriftEdit): Promise<Repair> {
+async function measureRepair({ fixture, view }: Session, edit: DriftEdit): Promise<Repair> {
   const restored = view.untilRestored(edit);
-  const { answeredAt } = await bed.client.send(edit.request);
+  const { answeredAt } = await fixture.client.send(edit.request);
   const seenAt = await restored;
   // The repair may be seen before the edit's own response.
   return { edit, milliseconds: seenAt === undefined ? undefined : Math.max(0, seenAt - answeredAt) };

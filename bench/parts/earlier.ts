@@ -1,8 +1,8 @@
 // "earlier": the default workload beside an earlier release.
 import { join } from "node:path";
-import { type Bed, emptyCluster, untilQuiet, withBed } from "../bed.ts";
 import { alternate } from "../earlier-release.ts";
 import { BenchError } from "../errors.ts";
+import { emptyCluster, type Fixture, untilQuiet, withFixture } from "../fixture.ts";
 import { Daemon, keelsonApply } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { writeLoad } from "../load.ts";
@@ -32,11 +32,11 @@ type Sample = Readonly<Record<keyof typeof MEASUREMENTS, number>>;
 export async function measureEarlier(given: Settings): Promise<readonly Section[]> {
   const settings = { ...given, steadySeconds: IDLE_PASSES, drifts: Math.min(given.drifts, MAX_DRIFTS) };
   const load = writeLoad(join(settings.workspace, "earlier"), settings.mainSize);
-  const samples = await withBed(async (bed) => {
-    const view = await LiveView.open(bed.client);
+  const samples = await withFixture(async (fixture) => {
+    const view = await LiveView.open(fixture.client);
     // The first writes of each kind are slow in a new API server.
-    await runPass([keelsonApply(bed, load.directory)]);
-    return alternate(settings, (program) => measure({ bed, view, load, settings }, program));
+    await runPass([keelsonApply(fixture, load.directory)]);
+    return alternate(settings, (program) => measure({ fixture, view, load, settings }, program));
   });
   const ratios = Object.entries(MEASUREMENTS).map(
     ([field, [name, unit]]): Ratio => ({
@@ -53,17 +53,17 @@ export async function measureEarlier(given: Settings): Promise<readonly Section[
   return [{ part: "earlier", title, method, ...reportRatios(ratios), tables: [], notes: [] }];
 }
 
-async function measure(fixture: Omit<Session, "daemon">, program: string): Promise<Sample> {
-  const { bed, load } = fixture;
-  await emptyCluster(bed);
-  const passes = await measurePasses(bed, load.directory, program);
-  const daemon = await Daemon.start({ bed, directory: load.directory, program, intervalSeconds: 1 });
+async function measure(session: Omit<Session, "daemon">, program: string): Promise<Sample> {
+  const { fixture, load } = session;
+  await emptyCluster(fixture);
+  const passes = await measurePasses(fixture, load.directory, program);
+  const daemon = await Daemon.start({ fixture, directory: load.directory, program, intervalSeconds: 1 });
   try {
     await daemon.untilReady();
-    await untilQuiet(bed);
-    const { requests } = await measureSteady({ ...fixture, daemon });
+    await untilQuiet(fixture);
+    const { requests } = await measureSteady({ ...session, daemon });
     const megabytes = daemon.residentMegabytes();
-    const { repairs } = await measureDrift({ ...fixture, daemon });
+    const { repairs } = await measureDrift({ ...session, daemon });
     const times = repairs.flatMap(({ milliseconds }) => milliseconds ?? []);
     if (times.length < repairs.length) throw new BenchError(`${program} has not reverted every drift`);
     const idleRequests = requests.total + requests.own - requests.watches;
@@ -74,13 +74,13 @@ async function measure(fixture: Omit<Session, "daemon">, program: string): Promi
 }
 
 async function measurePasses(
-  bed: Bed,
+  fixture: Fixture,
   directory: string,
   program: string,
 ): Promise<Pick<Sample, "first" | "firstCpu" | "unchanged" | "unchangedCpu">> {
-  const apply = [{ ...keelsonApply(bed, directory), program }];
+  const apply = [{ ...keelsonApply(fixture, directory), program }];
   const first = await runPass(apply);
-  await untilQuiet(bed);
+  await untilQuiet(fixture);
   const again = [await runPass(apply), await runPass(apply), await runPass(apply)];
   return {
     first: first.wallSeconds,

@@ -1,7 +1,7 @@
 // "environment": what selecting an environment adds to an unchanged apply.
 import { join } from "node:path";
-import { type Bed, emptyCluster, markRequests, untilQuiet, withBed } from "../bed.ts";
 import { BenchError } from "../errors.ts";
+import { emptyCluster, type Fixture, markRequests, untilQuiet, withFixture } from "../fixture.ts";
 import { keelsonApply } from "../keelson.ts";
 import { writeLoad } from "../load.ts";
 import type { Settings } from "../options.ts";
@@ -22,22 +22,22 @@ export async function measureEnvironment(settings: Settings): Promise<readonly S
   const load = writeLoad(join(workspace, "environments"), mainSize);
   writeOverrides(join(load.directory, "_environments/staging"), load);
   const overrides = writeOverrides(join(load.directory, "_environments/production"), load);
-  const commandOf = (bed: Bed, variant: Variant): Command => {
-    const apply = keelsonApply(bed, (variant === "environment" ? load : plain).directory);
+  const commandOf = (fixture: Fixture, variant: Variant): Command => {
+    const apply = keelsonApply(fixture, (variant === "environment" ? load : plain).directory);
     const flags = { environment: ["--environment=production"], "--overrides": [`--overrides=${overrides.directory}`] };
     return { ...apply, args: [...apply.args, ...(variant === "no overrides" ? [] : flags[variant])] };
   };
   const samples: Record<Variant, Sample[]> = { environment: [], "--overrides": [], "no overrides": [] };
-  await withBed(async (bed) => {
+  await withFixture(async (fixture) => {
     for (let round = 1; round <= rounds; round += 1)
       for (const variant of round % 2 === 0 ? VARIANTS.toReversed() : VARIANTS) {
         settings.progress(`environment, round ${round}: ${variant}`);
-        const apply = commandOf(bed, variant);
+        const apply = commandOf(fixture, variant);
         await runPass([apply]);
-        await requireOverridden(bed, variant === "no overrides" ? 0 : overrides.count);
-        await untilQuiet(bed);
-        for (let pass = 0; pass < passes; pass += 1) samples[variant].push(await unchanged(bed, apply));
-        await emptyCluster(bed);
+        await requireOverridden(fixture, variant === "no overrides" ? 0 : overrides.count);
+        await untilQuiet(fixture);
+        for (let pass = 0; pass < passes; pass += 1) samples[variant].push(await unchanged(fixture, apply));
+        await emptyCluster(fixture);
       }
   });
   const ratios = VARIANTS.slice(1).flatMap((peer): readonly Ratio[] => {
@@ -55,8 +55,8 @@ export async function measureEnvironment(settings: Settings): Promise<readonly S
   return [{ part: "environment", title: "Environments", method, ...reportRatios(ratios), tables: [], notes: [] }];
 }
 
-async function unchanged(bed: Bed, apply: Command): Promise<Sample> {
-  const since = await markRequests(bed);
+async function unchanged(fixture: Fixture, apply: Command): Promise<Sample> {
+  const since = await markRequests(fixture);
   const { cpuSeconds } = await runPass([apply]);
   const requests = await since();
   if (countRequests(requests).writes > 0) throw new BenchError("an unchanged apply has written objects");

@@ -1,7 +1,7 @@
 // "hanging-render": how long a render that never ends delays the change of another chart.
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { eventually } from "../../test/control-plane/eventually.ts";
-import { withBed } from "../bed.ts";
+import { withFixture } from "../fixture.ts";
 import type { Settings } from "../options.ts";
 import { atMost, type Section } from "../results.ts";
 import { median, spread } from "../statistics.ts";
@@ -16,15 +16,15 @@ export async function measureHangingRender(settings: Settings): Promise<readonly
   const [hanging = "", other = ""] = load.probed;
   const [hold, hangs] = [`${load.countedHelm}.hold`, `${load.countedHelm}.hangs`];
   const seconds = { alone: [] as number[], beside: [] as number[] };
-  await withBed((bed) =>
-    withDaemon(bed, load, async (daemon) => {
+  await withFixture((fixture) =>
+    withDaemon(fixture, load, async (daemon) => {
       for (let round = 1; round <= settings.rounds; round += 1) {
         await daemon.untilIdle();
-        seconds.alone.push(await editValues(bed, load, [other, 2 * round]));
+        seconds.alone.push(await editValues(fixture, load, [other, 2 * round]));
         writeFileSync(hold, "");
         writeValues(load, hanging, round);
         await eventually("the render hangs", () => existsSync(hangs), { timeoutMs: 60_000, intervalMs: 10 });
-        seconds.beside.push(await editValues(bed, load, [other, 2 * round + 1]));
+        seconds.beside.push(await editValues(fixture, load, [other, 2 * round + 1]));
         for (const file of [hold, hangs]) rmSync(file);
       }
     }),

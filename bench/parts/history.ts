@@ -1,6 +1,6 @@
 // "history": what revisions and journal add to the first convergence.
 import { join } from "node:path";
-import { withBed } from "../bed.ts";
+import { withFixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { type Load, writeLoad } from "../load.ts";
@@ -30,9 +30,9 @@ interface Sample {
 }
 
 function converge(load: Load, environment: Readonly<Record<string, string>>): Promise<Sample> {
-  return withBed(async (bed) => {
-    const view = await LiveView.open(bed.client);
-    const daemon = await Daemon.start({ bed, directory: load.directory, environment });
+  return withFixture(async (fixture) => {
+    const view = await LiveView.open(fixture.client);
+    const daemon = await Daemon.start({ fixture, directory: load.directory, environment });
     try {
       const doneAt = await view.untilCount(load.objects.length);
       return { wallSeconds: (doneAt - daemon.startedAt) / 1000, cpuSeconds: daemon.cpuSeconds() };

@@ -1,7 +1,7 @@
 // "rss": the memory of a daemon that has converged by itself, over as many passes as an hour has.
 import { join } from "node:path";
 import { pause } from "../../test/control-plane/eventually.ts";
-import { untilQuiet, withBed } from "../bed.ts";
+import { untilQuiet, withFixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { writeLoad } from "../load.ts";
@@ -30,14 +30,14 @@ export async function measureMemory(settings: Settings): Promise<readonly Sectio
 
 function measureSize(size: number, settings: Settings): Promise<MemorySample> {
   const load = writeLoad(join(settings.workspace, `memory-${size}`), size);
-  return withBed(async (bed) => {
+  return withFixture(async (fixture) => {
     settings.progress(`memory, N=${size}: first convergence`);
-    const view = await LiveView.open(bed.client);
-    const daemon = await Daemon.start({ bed, directory: load.directory, intervalSeconds: 1 });
+    const view = await LiveView.open(fixture.client);
+    const daemon = await Daemon.start({ fixture, directory: load.directory, intervalSeconds: 1 });
     try {
       await view.untilCount(size);
       await daemon.untilReady();
-      await untilQuiet(bed);
+      await untilQuiet(fixture);
       settings.progress(`memory, N=${size}: ${settings.memoryPasses} passes`);
       const cpuBefore = daemon.cpuSeconds();
       const startedAt = performance.now();

@@ -1,8 +1,8 @@
 // "overrides": the cost of overriding every tenth object, in the first convergence and when idle.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Bed, emptyCluster, untilQuiet, withBed } from "../bed.ts";
 import { BenchError } from "../errors.ts";
+import { emptyCluster, type Fixture, untilQuiet, withFixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { collections, type Load, NAMESPACE, writeLoad } from "../load.ts";
@@ -16,7 +16,7 @@ const IMAGE = "mirror.example/server:overridden";
 const PAIRS = 10;
 const IDLE_PASSES = 10;
 
-interface Fixture extends Omit<Session, "daemon"> {
+interface OverridesSession extends Omit<Session, "daemon"> {
   readonly overrides: { readonly directory: string; readonly count: number };
 }
 
@@ -31,16 +31,16 @@ export function measureOverrides(settings: Settings): Promise<readonly Section[]
   const load = writeLoad(join(settings.workspace, "overridden"), settings.mainSize);
   const overrides = writeOverrides(join(settings.workspace, "overrides"), load);
   // One control plane for all samples: two new ones differ by more than the 5 % in question.
-  return withBed(async (bed) => {
-    const fixture = { bed, load, settings, overrides, view: await LiveView.open(bed.client) };
+  return withFixture(async (fixture) => {
+    const session = { fixture, load, settings, overrides, view: await LiveView.open(fixture.client) };
     // First, because it also warms up the API server.
-    const idle = await measureIdle(fixture);
+    const idle = await measureIdle(session);
     const samples: Samples = { with: [], without: [] };
     for (let pair = 0; pair < (settings.isQuick ? 1 : PAIRS); pair += 1) {
       settings.progress(`overrides, pair ${pair + 1}`);
       for (const isOverridden of pair % 2 === 0 ? [true, false] : [false, true]) {
-        await emptyCluster(bed);
-        samples[isOverridden ? "with" : "without"].push(await converge(fixture, isOverridden));
+        await emptyCluster(fixture);
+        samples[isOverridden ? "with" : "without"].push(await converge(session, isOverridden));
       }
     }
     return [sectionOf(samples, idle, overrides.count)];
@@ -48,7 +48,7 @@ export function measureOverrides(settings: Settings): Promise<readonly Section[]
 }
 
 /** One file for every second Deployment, with a list item that merges by key. */
-export function writeOverrides(directory: string, { objects }: Load): Fixture["overrides"] {
+export function writeOverrides(directory: string, { objects }: Load): OverridesSession["overrides"] {
   mkdirSync(directory, { recursive: true });
   const targets = objects.filter(({ kind, index }) => kind === "Deployment" && index % 2 === 0);
   for (const { name } of targets) {
@@ -69,27 +69,27 @@ spec:
   return { directory, count: targets.length };
 }
 
-async function measureIdle(fixture: Fixture): Promise<SteadySample> {
-  const { bed, load, view, overrides, settings } = fixture;
+async function measureIdle(session: OverridesSession): Promise<SteadySample> {
+  const { fixture, load, view, overrides, settings } = session;
   const environment = { KEELSON_OVERRIDES: overrides.directory };
-  const daemon = await Daemon.start({ bed, directory: load.directory, environment, intervalSeconds: 1 });
+  const daemon = await Daemon.start({ fixture, directory: load.directory, environment, intervalSeconds: 1 });
   try {
     await view.untilCount(load.objects.length);
     await daemon.untilReady();
-    await untilQuiet(bed);
-    return await measureSteady({ ...fixture, daemon, settings: { ...settings, steadySeconds: IDLE_PASSES } });
+    await untilQuiet(fixture);
+    return await measureSteady({ ...session, daemon, settings: { ...settings, steadySeconds: IDLE_PASSES } });
   } finally {
     await daemon.stop();
   }
 }
 
-async function converge({ bed, load, view, overrides }: Fixture, isOverridden: boolean): Promise<Sample> {
+async function converge({ fixture, load, view, overrides }: OverridesSession, isOverridden: boolean): Promise<Sample> {
   const environment = isOverridden ? { KEELSON_OVERRIDES: overrides.directory } : {};
-  const daemon = await Daemon.start({ bed, directory: load.directory, environment });
+  const daemon = await Daemon.start({ fixture, directory: load.directory, environment });
   try {
     const doneAt = await view.untilCount(load.objects.length);
     const sample = { wallSeconds: (doneAt - daemon.startedAt) / 1000, cpuSeconds: daemon.cpuSeconds() };
-    await requireOverridden(bed, isOverridden ? overrides.count : 0);
+    await requireOverridden(fixture, isOverridden ? overrides.count : 0);
     return sample;
   } finally {
     await daemon.stop();
@@ -97,7 +97,7 @@ async function converge({ bed, load, view, overrides }: Fixture, isOverridden: b
 }
 
 /** @throws BenchError unless this many Deployments have the image of {@link writeOverrides}. */
-export async function requireOverridden({ client }: Bed, expected: number): Promise<void> {
+export async function requireOverridden({ client }: Fixture, expected: number): Promise<void> {
   const { body } = await client.send({ method: "GET", path: collections.Deployment });
   const found = body.split(`"image":"${IMAGE}"`).length - 1;
   if (found !== expected) throw new BenchError(`${found} Deployments are overridden, expected ${expected}`);

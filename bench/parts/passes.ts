@@ -1,8 +1,8 @@
 // "apply": what a single pass takes, of Keelson and of the peers, on fresh control planes in turn.
 import { join } from "node:path";
-import { type Bed, countLive, markRequests, untilQuiet, withBed } from "../bed.ts";
 import { type Contender, findContenders, type Input } from "../contenders.ts";
 import { BenchError, messageOf } from "../errors.ts";
+import { countLive, type Fixture, markRequests, untilQuiet, withFixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { type Load, writeChart, writeLoad } from "../load.ts";
@@ -66,29 +66,29 @@ async function measureJob(job: Job, { unchangedPasses }: Settings): Promise<void
   const { contender, outcome, input, load } = job;
   if (contender.program.kind === "missing") return;
   const { path } = contender.program;
-  await withBed(async (bed) => {
-    outcome.first.push(await measurePass(bed, contender.onePass(bed, input, path)));
-    const live = await countLive(bed);
+  await withFixture(async (fixture) => {
+    outcome.first.push(await measurePass(fixture, contender.onePass(fixture, input, path)));
+    const live = await countLive(fixture);
     if (live !== load.objects.length) throw new BenchError(`${live} of ${load.objects.length} objects are there`);
-    await untilQuiet(bed);
+    await untilQuiet(fixture);
     for (let pass = 1; pass <= (contender.isSlow ? 1 : unchangedPasses); pass += 1) {
-      outcome.unchanged.push(await measurePass(bed, contender.onePass(bed, input, path)));
+      outcome.unchanged.push(await measurePass(fixture, contender.onePass(fixture, input, path)));
     }
   });
 }
 
-async function measurePass(bed: Bed, commands: readonly Command[]): Promise<PassSample> {
-  const since = await markRequests(bed);
+async function measurePass(fixture: Fixture, commands: readonly Command[]): Promise<PassSample> {
+  const since = await markRequests(fixture);
   const cost = await runPass(commands);
   const requests = await since();
   return { ...cost, requests: countRequests(requests) };
 }
 
 async function measureDaemon(outcome: Outcome, load: Load): Promise<void> {
-  await withBed(async (bed) => {
-    const view = await LiveView.open(bed.client);
-    const since = await markRequests(bed);
-    const daemon = await Daemon.start({ bed, directory: load.directory });
+  await withFixture(async (fixture) => {
+    const view = await LiveView.open(fixture.client);
+    const since = await markRequests(fixture);
+    const daemon = await Daemon.start({ fixture, directory: load.directory });
     try {
       const doneAt = await view.untilCount(load.objects.length);
       const requests = await since();

@@ -1,9 +1,9 @@
 // "platform": charts with many CRDs. The first installation beside Helm, and the daemon beside an earlier release.
 import { join } from "node:path";
-import { type Access, type Bed, withBed } from "../bed.ts";
 import { alternate } from "../earlier-release.ts";
-import { kubectl, withEmbeddedServer } from "../embedded-bed.ts";
+import { kubectl, withEmbeddedServer } from "../embedded-fixture.ts";
 import { BenchError } from "../errors.ts";
+import { type Access, type Fixture, withFixture } from "../fixture.ts";
 import { Daemon, keelsonProgram } from "../keelson.ts";
 import type { Settings } from "../options.ts";
 import { type Platform, writePlatform } from "../platform-load.ts";
@@ -39,7 +39,7 @@ export async function measurePlatform(settings: Settings): Promise<readonly Sect
   return [
     ...(settings.parts.includes("platform") ? [await measureInstallation(load, platform)] : []),
     ...(settings.parts.includes("platform-daemon")
-      ? [await withEmbeddedServer((bed) => measureDaemons(bed, load))]
+      ? [await withEmbeddedServer((fixture) => measureDaemons(fixture, load))]
       : []),
   ];
 }
@@ -50,10 +50,10 @@ async function measureInstallation(load: Charts, { charts, definitions, megabyte
   for (let round = 1; round <= peerRounds; round += 1)
     for (const tool of round % 2 === 0 ? (["Keelson", "Helm"] as const) : (["Helm", "Keelson"] as const)) {
       progress(`platform, round ${round}: ${tool}`);
-      await withBed(async (bed) => {
-        const loop = [...load.charts.keys()].map((name) => helmUpgrade(bed, load, [name, 0]));
-        samples[tool].push(await runPass(tool === "Helm" ? loop : [applyCharts(bed, load)]));
-        await requireDefinitions(bed, definitions);
+      await withFixture(async (fixture) => {
+        const loop = [...load.charts.keys()].map((name) => helmUpgrade(fixture, load, [name, 0]));
+        samples[tool].push(await runPass(tool === "Helm" ? loop : [applyCharts(fixture, load)]));
+        await requireDefinitions(fixture, definitions);
       });
     }
   const ratio = (name: string, field: keyof PassCost, limit: number): Ratio => ({
@@ -69,15 +69,15 @@ async function measureInstallation(load: Charts, { charts, definitions, megabyte
   return { part: "platform", title: TITLE, method, ...reportRatios(ratios), tables: [], notes: [] };
 }
 
-async function requireDefinitions({ client }: Bed, expected: number): Promise<void> {
+async function requireDefinitions({ client }: Fixture, expected: number): Promise<void> {
   const path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions?limit=1";
   const found = 1 + JSON.parse((await client.send({ method: "GET", path })).body).metadata.remainingItemCount;
   if (found !== expected) throw new BenchError(`${found} CRDs are installed, expected ${expected}`);
 }
 
-async function measureDaemons(bed: Access, load: Charts): Promise<Section> {
+async function measureDaemons(fixture: Access, load: Charts): Promise<Section> {
   const { settings } = load;
-  await runPass([applyCharts(bed, load)]);
+  await runPass([applyCharts(fixture, load)]);
   let [edits, lastProgram] = [0, keelsonProgram];
   const samples = await alternate(settings, async (program): Promise<DaemonSample> => {
     const edit = async (daemon: Daemon): Promise<number> => {
@@ -85,14 +85,14 @@ async function measureDaemons(bed: Access, load: Charts): Promise<Section> {
       const before = daemon.cpuSeconds();
       writeValues(load, LARGEST, edits);
       const applied = `--for=jsonpath={.data.v}=v${edits}`;
-      await kubectl(bed, "wait", "-n", "kube-system", `configmap/probe-${LARGEST}`, applied, "--timeout=3m");
+      await kubectl(fixture, "wait", "-n", "kube-system", `configmap/probe-${LARGEST}`, applied, "--timeout=3m");
       await daemon.untilIdle();
       return daemon.cpuSeconds() - before;
     };
     // Each build starts from what it has stored itself.
-    if (program !== lastProgram) await withIdleDaemon(bed, { load, program }, edit);
+    if (program !== lastProgram) await withIdleDaemon(fixture, { load, program }, edit);
     lastProgram = program;
-    return withIdleDaemon(bed, { load, program }, async (daemon) => ({
+    return withIdleDaemon(fixture, { load, program }, async (daemon) => ({
       restart: daemon.cpuSeconds(),
       megabytes: daemon.residentMegabytes(),
       edit: await edit(daemon),
@@ -124,11 +124,11 @@ async function measureDaemons(bed: Access, load: Charts): Promise<Section> {
 }
 
 async function withIdleDaemon<T>(
-  bed: Access,
+  fixture: Access,
   { load: { directory, helm }, program }: { readonly load: Charts; readonly program: string },
   measure: (daemon: Daemon) => Promise<T>,
 ): Promise<T> {
-  const daemon = await Daemon.start({ bed, directory, program, environment: { KEELSON_HELM: helm } });
+  const daemon = await Daemon.start({ fixture, directory, program, environment: { KEELSON_HELM: helm } });
   try {
     await daemon.untilReady();
     await daemon.untilIdle();

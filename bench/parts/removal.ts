@@ -1,9 +1,9 @@
 // "removal": a daemon deletes 20 add-ons at once, beside an earlier release.
 import { mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { type Bed, emptyCluster, markRequests, untilQuiet, withBed } from "../bed.ts";
 import { alternate } from "../earlier-release.ts";
 import { BenchError, messageOf } from "../errors.ts";
+import { emptyCluster, type Fixture, markRequests, untilQuiet, withFixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { writeLoad } from "../load.ts";
@@ -19,9 +19,9 @@ type Sample = Readonly<Record<"wallSeconds" | "cpuSeconds" | "requests", number>
 
 export async function measureRemoval(settings: Settings): Promise<readonly Section[]> {
   const size = settings.isQuick ? 100 : 800;
-  const samples = await withBed(async (bed) => {
-    const view = await LiveView.open(bed.client);
-    return alternate(settings, (program) => remove(bed, { view, size, program }));
+  const samples = await withFixture(async (fixture) => {
+    const view = await LiveView.open(fixture.client);
+    return alternate(settings, (program) => remove(fixture, { view, size, program }));
   });
   const ratio = (name: string, unit: Ratio["unit"], field: keyof Sample): Ratio => ({
     name,
@@ -48,19 +48,19 @@ export async function measureRemoval(settings: Settings): Promise<readonly Secti
 }
 
 async function remove(
-  bed: Bed,
+  fixture: Fixture,
   { view, size, program }: { readonly view: LiveView; readonly size: number; readonly program: string },
 ): Promise<Sample> {
-  const directory = join(bed.home, "addons");
+  const directory = join(fixture.home, "addons");
   const folders = writeAddons(directory, size);
   const environment = { KEELSON_PRUNE_LIMIT: "off", KEELSON_PRUNE_ALL_KINDS: "true" };
-  const daemon = await Daemon.start({ bed, directory, program, environment });
+  const daemon = await Daemon.start({ fixture, directory, program, environment });
   try {
     await view.untilCount(size + STAYING);
     await daemon.untilReady();
-    await untilQuiet(bed);
+    await untilQuiet(fixture);
     await daemon.untilIdle();
-    const [since, cpuBefore, removedAt] = [await markRequests(bed), daemon.cpuSeconds(), performance.now()];
+    const [since, cpuBefore, removedAt] = [await markRequests(fixture), daemon.cpuSeconds(), performance.now()];
     for (const folder of folders) rmSync(folder, { recursive: true });
     const wallSeconds = ((await view.untilOnly(STAYING)) - removedAt) / 1000;
     await daemon.untilIdle();
@@ -69,7 +69,7 @@ async function remove(
     throw new BenchError(`${messageOf(error)}; the daemon's log ends with: ${daemon.lastLog()}`);
   } finally {
     await daemon.stop();
-    await emptyCluster(bed);
+    await emptyCluster(fixture);
   }
 }
 

@@ -1,5 +1,5 @@
 import type { AuditedRequest } from "../../test/control-plane/audit-log.ts";
-import { markRequests, untilQuiet } from "../bed.ts";
+import { markRequests, untilQuiet } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";
 import { countRequests, describeRequests, listOf, listsPerKind, type RequestCounts, withoutOwn } from "../requests.ts";
 import { atMost, type Section } from "../results.ts";
@@ -22,19 +22,19 @@ const TARGET_LISTS = 2;
 
 /** Stops the session's daemon gracefully and starts another, several times. Leaves no daemon running. */
 export async function measureRestart(session: Session): Promise<RestartSample> {
-  const { bed, load, settings } = session;
+  const { fixture, load, settings } = session;
   settings.progress(`daemon, N=${load.objects.length}: ${settings.restarts} restarts`);
   const stopSeconds: number[] = [];
   const readySeconds: number[] = [];
   let { daemon } = session;
-  let since = await markRequests(bed);
+  let since = await markRequests(fixture);
   for (let restart = 0; restart < settings.restarts; restart += 1) {
     stopSeconds.push(await daemon.stop());
-    await untilQuiet(bed);
-    since = await markRequests(bed);
-    daemon = await Daemon.start({ bed, directory: load.directory });
+    await untilQuiet(fixture);
+    since = await markRequests(fixture);
+    daemon = await Daemon.start({ fixture, directory: load.directory });
     const ready = await daemon.untilReady();
-    await untilQuiet(bed);
+    await untilQuiet(fixture);
     readySeconds.push(Math.max(ready, lastRequestSeconds(await since(), daemon)));
   }
   const requests = await since();

@@ -3,9 +3,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { withBed } from "../bed.ts";
 import { buildPeer } from "../build-peer.ts";
 import { BenchError } from "../errors.ts";
+import { withFixture } from "../fixture.ts";
 import { keelsonProgram } from "../keelson.ts";
 import { writeLoad } from "../load.ts";
 import type { Settings } from "../options.ts";
@@ -18,7 +18,7 @@ const SIZE = 500;
 const ROUNDS = 5;
 const LARGE_SIZE = 10_000;
 const READY_WITHIN_MS = 120_000;
-const BAR = { readyMs: 300, ratio: 3, megabytes: 150 };
+const TARGET = { readyMs: 300, ratio: 3, megabytes: 150 };
 
 export async function measureSandbox(settings: Settings): Promise<readonly Section[]> {
   const floor = buildPeer("floor");
@@ -34,7 +34,7 @@ export async function measureSandbox(settings: Settings): Promise<readonly Secti
   const ready: number[] = [];
   for (let round = 1; round <= ROUNDS; round += 1) {
     settings.progress(`sandbox, round ${round}: applies a second`);
-    real.push(await withBed(({ kubeconfigPath, home }) => apply(kubeconfigPath, home)));
+    real.push(await withFixture(({ kubeconfigPath, home }) => apply(kubeconfigPath, home)));
     await withSandbox([], async (sandbox) => {
       ready.push(sandbox.readyMs);
       ours.push(await apply(sandbox.kubeconfig, sandbox.home));
@@ -62,21 +62,21 @@ function section({ real, ours, ready, megabytes }: Samples): Section {
     figures: [
       {
         name: "sandbox, server-side applies a second",
-        bar: `≥ ${BAR.ratio} × the real one`,
+        bar: `≥ ${TARGET.ratio} × the real one`,
         measured: `${ratio.toFixed(1)} ×`,
-        isMet: ratio >= BAR.ratio,
+        isMet: ratio >= TARGET.ratio,
       },
       {
         name: "sandbox, ready",
-        bar: `≤ ${BAR.readyMs} ms`,
+        bar: `≤ ${TARGET.readyMs} ms`,
         measured: `${median(ready).toFixed(0)} ms`,
-        isMet: median(ready) <= BAR.readyMs,
+        isMet: median(ready) <= TARGET.readyMs,
       },
       {
         name: `sandbox, ${LARGE_SIZE} objects`,
-        bar: `≤ ${BAR.megabytes} MB`,
+        bar: `≤ ${TARGET.megabytes} MB`,
         measured: `${megabytes.toFixed(0)} MB`,
-        isMet: megabytes <= BAR.megabytes,
+        isMet: megabytes <= TARGET.megabytes,
       },
     ],
     tables: [

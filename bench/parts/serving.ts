@@ -2,8 +2,8 @@
 import { get } from "node:http";
 import { join } from "node:path";
 import { pause } from "../../test/control-plane/eventually.ts";
-import { markRequests, untilQuiet, withBed } from "../bed.ts";
 import { BenchError, messageOf } from "../errors.ts";
+import { markRequests, untilQuiet, withFixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { writeLoad } from "../load.ts";
@@ -34,20 +34,20 @@ export async function measureServing(settings: Settings): Promise<readonly Secti
   const [size = 500] = settings.memorySizes;
   const load = writeLoad(join(settings.workspace, `serving-${size}`), size);
   try {
-    const samples = await withBed(async (bed) => {
-      const view = await LiveView.open(bed.client);
+    const samples = await withFixture(async (fixture) => {
+      const view = await LiveView.open(fixture.client);
       const taken: ServingSample[] = [];
       for (let turn = 0; turn < TURNS; turn++) {
         for (const isServing of [false, true]) {
           settings.progress(`serving, N=${size}: turn ${turn + 1} of ${TURNS}, ${isServing ? "served" : "off"}`);
-          const daemon = await Daemon.start({ bed, directory: load.directory, isServing });
+          const daemon = await Daemon.start({ fixture, directory: load.directory, isServing });
           try {
             await view.untilCount(size);
             // A daemon without HTTP cannot report readiness, so both get the same time to settle.
             if (isServing) await daemon.untilReady();
             await pause(SETTLE_MS);
-            await untilQuiet(bed);
-            const since = await markRequests(bed);
+            await untilQuiet(fixture);
+            const since = await markRequests(fixture);
             const sample = await leaveAlone(daemon, isServing, settings.memoryPasses * 1000);
             const { total, watches, dryRuns } = countRequests(await since());
             taken.push({ ...sample, requests: total - watches - dryRuns });

@@ -1,4 +1,4 @@
-import type { Bed } from "../bed.ts";
+import type { Fixture } from "../fixture.ts";
 import type { Daemon } from "../keelson.ts";
 import type { LiveView } from "../live-view.ts";
 import type { Load } from "../load.ts";
@@ -6,7 +6,7 @@ import type { Settings } from "../options.ts";
 
 /** A daemon that has converged, and its fixture. */
 export interface Session {
-  readonly bed: Bed;
+  readonly fixture: Fixture;
   readonly daemon: Daemon;
   readonly view: LiveView;
   readonly load: Load;

@@ -12,7 +12,7 @@ import type { Settings } from "../options.ts";
 import { cpuSecondsOf, peakMegabytesOf } from "../process-tree.ts";
 import { listOf } from "../requests.ts";
 import { atMost, type Section } from "../results.ts";
-import { NAMESPACE, SriovBed } from "../sriov-bed.ts";
+import { NAMESPACE, SriovBenchFixture } from "../sriov-fixture.ts";
 import { quantile } from "../statistics.ts";
 
 const AT_ONCE = 10;
@@ -87,7 +87,7 @@ function sectionOf(
 
 class DrainBench {
   readonly #plane: ControlPlane;
-  readonly #bed: SriovBed;
+  readonly #fixture: SriovBenchFixture;
   readonly #nodes: ReadonlyMap<string, DrainedNode>;
   readonly #over: AbortController = new AbortController();
   readonly #answers: Map<string, string | undefined> = new Map();
@@ -99,19 +99,19 @@ class DrainBench {
   constructor(plane: ControlPlane, admin: Admin, nodes: number) {
     const names = Array.from({ length: nodes }, (_, at) => `n${at}`);
     this.#plane = plane;
-    this.#bed = new SriovBed(plane);
+    this.#fixture = new SriovBenchFixture(plane);
     this.#nodes = new Map(names.map((name) => [name, new DrainedNode(admin, NAMESPACE, name)]));
   }
 
   stop(): void {
     this.#over.abort();
-    this.#bed.killAll();
+    this.#fixture.killAll();
   }
 
   async measure(): Promise<Outcome> {
     await this.#prepare();
     await this.#follow();
-    const child = await this.#bed.start(["sriov"]);
+    const child = await this.#fixture.start(["sriov"]);
     await eventually("all are idle", () => this.#count("Idle") === this.#nodes.size, TIMEOUT);
     const single: number[] = [];
     for (const name of [...this.#nodes.keys()].slice(0, SINGLE)) single.push(await this.#drainOne(name));
@@ -141,7 +141,7 @@ class DrainBench {
   }
 
   async #prepare(): Promise<void> {
-    await this.#bed.prepare();
+    await this.#fixture.prepare();
     await this.#plane.kubectl("create", "serviceaccount", "--namespace", NAMESPACE, "default");
     await this.#plane.kubectl("apply", "-f", "-", { input: JSON.stringify(POOL) });
     for (const [name, node] of this.#nodes) {

@@ -7,7 +7,7 @@ import { Admin } from "../../test/integration/addon-fixture/admin.ts";
 import type { Settings } from "../options.ts";
 import { cpuSecondsOf, residentMegabytesOf } from "../process-tree.ts";
 import { atMost, type Section } from "../results.ts";
-import { at, NAMESPACE, SriovBed } from "../sriov-bed.ts";
+import { at, NAMESPACE, SriovBenchFixture } from "../sriov-fixture.ts";
 import { quantile } from "../statistics.ts";
 
 const POLICIES = 12;
@@ -35,11 +35,11 @@ export async function measureSriovNodes({ progress, nodes }: Settings): Promise<
   progress(`SR-IOV policies on ${nodes} nodes`);
   const plane = await startControlPlane({ auditLog: true, suite: "bench-sriov-nodes" });
   const admin = await Admin.of(plane);
-  const bed = new SriovBed(plane);
+  const fixture = new SriovBenchFixture(plane);
   try {
-    return [sectionOf(await new NodesBench(plane, bed, admin).measure(nodes), nodes)];
+    return [sectionOf(await new NodesBench(plane, fixture, admin).measure(nodes), nodes)];
   } finally {
-    bed.killAll();
+    fixture.killAll();
     admin.close();
     await plane.stop();
   }
@@ -70,27 +70,27 @@ function sectionOf({ edits, megabytes, restartWrites }: Outcome, nodes: number):
 
 class NodesBench {
   readonly #plane: ControlPlane;
-  readonly #bed: SriovBed;
+  readonly #fixture: SriovBenchFixture;
   readonly #admin: Admin;
   #pid = 0;
 
-  constructor(plane: ControlPlane, bed: SriovBed, admin: Admin) {
+  constructor(plane: ControlPlane, fixture: SriovBenchFixture, admin: Admin) {
     this.#plane = plane;
-    this.#bed = bed;
+    this.#fixture = fixture;
     this.#admin = admin;
   }
 
   async measure(nodes: number): Promise<Outcome> {
-    await this.#bed.prepare();
+    await this.#fixture.prepare();
     await this.#createNodes(nodes);
-    const keelson = await this.#bed.start(["sriov"]);
+    const keelson = await this.#fixture.start(["sriov"]);
     this.#pid = keelson.pid ?? 0;
     await this.#untilQuiet();
     const policies = `${OWN}/sriovnetworknodepolicies`;
     const edit = (round: number): object => ({ spec: { mtu: 2000 + round } });
     const one = await this.#measureEdits(`${policies}/one`, edit, 1);
     const all = await this.#measureEdits(`${policies}/p0`, edit, nodes);
-    const report = (round: number): object => ({ status: { interfaces: cardsAt(`0000:87:0${round}`) } });
+    const report = (round: number): object => ({ status: { interfaces: nicsAt(`0000:87:0${round}`) } });
     const reported = await this.#measureEdits(`${OWN}/sriovnetworknodestates/n0/status`, report, 1);
     const megabytes = residentMegabytesOf(this.#pid);
     return { edits: { one, all, reported }, megabytes, restartWrites: await this.#measureRestart(keelson) };
@@ -104,48 +104,48 @@ class NodesBench {
       await this.#admin.create("/api/v1/nodes", { apiVersion: "v1", kind: "Node", metadata: { name, labels } });
       const states = `${OWN}/sriovnetworknodestates`;
       await this.#admin.create(states, object("SriovNetworkNodeState", name, { spec: {} }));
-      await this.#admin.patch(`${states}/${name}/status`, { status: { interfaces: cardsAt("0000:86:00") } });
+      await this.#admin.patch(`${states}/${name}/status`, { status: { interfaces: nicsAt("0000:86:00") } });
     }
     for (let each = 0; each < POLICIES; each += 1) await this.#createPolicy(`p${each}`, {}, `ens0#${each}-${each}`);
     await this.#createPolicy("one", { "kubernetes.io/hostname": "n0" }, "ens1");
   }
 
-  async #createPolicy(name: string, nodeSelector: object, card: string): Promise<void> {
-    const spec = { resourceName: name, nodeSelector, numVfs: POLICIES, nicSelector: { pfNames: [card] } };
+  async #createPolicy(name: string, nodeSelector: object, nic: string): Promise<void> {
+    const spec = { resourceName: name, nodeSelector, numVfs: POLICIES, nicSelector: { pfNames: [nic] } };
     await this.#admin.create(`${OWN}/sriovnetworknodepolicies`, object("SriovNetworkNodePolicy", name, { spec }));
   }
 
   async #measureEdits(path: string, edit: (round: number) => object, nodes: number): Promise<Edits> {
-    const [cpuBefore, requestsBefore] = [cpuSecondsOf(this.#pid), (await this.#bed.requests()).length];
+    const [cpuBefore, requestsBefore] = [cpuSecondsOf(this.#pid), (await this.#fixture.requests()).length];
     const times: number[] = [];
     for (let round = 0; round < ROUNDS; round += 1) {
-      const before = (await this.#bed.requests()).length;
+      const before = (await this.#fixture.requests()).length;
       await this.#admin.patch(path, edit(round));
-      const told = await eventually(
+      const reportedText = await eventually(
         `${nodes} nodes are told`,
         async () => {
-          const writes = (await this.#bed.requests()).slice(before).filter(isNodeState);
+          const writes = (await this.#fixture.requests()).slice(before).filter(isNodeState);
           return writes.length >= nodes && writes;
         },
         { timeoutMs: 60_000 },
       );
-      times.push(Math.max(...told.map(at)) - (await this.#bed.lastOf("patch", path)));
+      times.push(Math.max(...reportedText.map(at)) - (await this.#fixture.lastOf("patch", path)));
     }
     // The watch events of the last writes cause one more pass.
     await pause(500);
     return {
       ms: quantile(times, 0.5),
       cpuMs: ((cpuSecondsOf(this.#pid) - cpuBefore) * 1000) / ROUNDS,
-      requests: ((await this.#bed.requests()).length - requestsBefore) / ROUNDS,
+      requests: ((await this.#fixture.requests()).length - requestsBefore) / ROUNDS,
     };
   }
 
   async #measureRestart(keelson: ChildProcess): Promise<number> {
-    await this.#bed.stop(keelson);
-    const before = (await this.#bed.requests()).length;
-    await this.#bed.start(["sriov"]);
+    await this.#fixture.stop(keelson);
+    const before = (await this.#fixture.requests()).length;
+    await this.#fixture.start(["sriov"]);
     await this.#untilQuiet();
-    return (await this.#bed.requests()).slice(before).filter(isNodeState).length;
+    return (await this.#fixture.requests()).slice(before).filter(isNodeState).length;
   }
 
   async #untilQuiet(): Promise<void> {
@@ -159,7 +159,7 @@ class NodesBench {
   }
 }
 
-function cardsAt(bus: string): readonly object[] {
+function nicsAt(bus: string): readonly object[] {
   return ["ens0", "ens1"].map((name, at) => ({ name, pciAddress: `${bus}.${at}` }));
 }
 

@@ -15,7 +15,7 @@ import { BenchError } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import { residentMegabytesOf } from "../process-tree.ts";
 import { atMost, type Figure, type Section } from "../results.ts";
-import { at, NAMESPACE, SriovBed } from "../sriov-bed.ts";
+import { at, NAMESPACE, SriovBenchFixture } from "../sriov-fixture.ts";
 import { quantile } from "../statistics.ts";
 
 const CONFIG = pathTo("Config", "default", NAMESPACE);
@@ -33,45 +33,45 @@ export async function measureSriov({ progress, steadySeconds }: Settings): Promi
     apiServerFlags: ["--disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook"],
   });
   const admin = await Admin.of(plane);
-  const bed = new SriovBed(plane);
-  const bench = new SriovBench(bed, admin);
+  const fixture = new SriovBenchFixture(plane);
+  const bench = new SriovBench(fixture, admin);
   try {
     const figures = await bench.measure(Math.min(steadySeconds, 10));
     const method = "One SriovOperatorConfig enables both webhooks; no operand Pods run.";
     return [{ part: "sriov", title: "SR-IOV operator", method, figures, tables: [], notes: [] }];
   } finally {
-    bed.killAll();
+    fixture.killAll();
     admin.close();
     await plane.stop();
   }
 }
 
 class SriovBench {
-  readonly #bed: SriovBed;
+  readonly #fixture: SriovBenchFixture;
   readonly #admin: Admin;
   readonly #figures: Figure[] = [];
 
-  constructor(bed: SriovBed, admin: Admin) {
-    this.#bed = bed;
+  constructor(fixture: SriovBenchFixture, admin: Admin) {
+    this.#fixture = fixture;
     this.#admin = admin;
   }
 
   async measure(steadySeconds: number): Promise<readonly Figure[]> {
-    await this.#bed.prepare();
-    let keelson = await this.#bed.start(["sriov-operator-config"]);
+    await this.#fixture.prepare();
+    let keelson = await this.#fixture.start(["sriov-operator-config"]);
     await this.#measureCreation();
     await this.#measureChange();
     await this.#measureBurst();
     await this.#measureDrift();
     await this.#measureQuiet(steadySeconds);
     this.#addMemory("memory, config controller only", keelson, 75);
-    await this.#bed.stop(keelson);
+    await this.#fixture.stop(keelson);
     keelson = await this.#measureRestart();
-    await this.#bed.stop(keelson);
-    keelson = await this.#bed.start(["addon", "sriov-operator-config"]);
+    await this.#fixture.stop(keelson);
+    keelson = await this.#fixture.start(["addon", "sriov-operator-config"]);
     await this.#ready();
     this.#addMemory("memory, config and add-on controllers", keelson, 90);
-    await this.#bed.stop(keelson);
+    await this.#fixture.stop(keelson);
     this.#measureRender();
     return this.#figures;
   }
@@ -90,7 +90,7 @@ class SriovBench {
 
   async #measureCreation(): Promise<void> {
     await this.#untilIdle();
-    const before = (await this.#bed.requests()).length;
+    const before = (await this.#fixture.requests()).length;
     await this.#admin.create(collection("Config", NAMESPACE), {
       apiVersion: "sriovnetwork.openshift.io/v1",
       kind: "SriovOperatorConfig",
@@ -98,8 +98,8 @@ class SriovBench {
       spec: { enableInjector: true, enableOperatorWebhook: true },
     });
     await this.#ready();
-    const sent = (await this.#bed.requests()).slice(before).filter(({ verb }) => verb !== "watch");
-    const created = await this.#bed.lastOf("create", collection("Config", NAMESPACE));
+    const sent = (await this.#fixture.requests()).slice(before).filter(({ verb }) => verb !== "watch");
+    const created = await this.#fixture.lastOf("create", collection("Config", NAMESPACE));
     const last = Math.max(...sent.filter(isOperand).map(at));
     this.#figures.push(
       atMost("config created until all operands are applied", last - created, { limit: 400, unit: "ms" }),
@@ -112,18 +112,18 @@ class SriovBench {
     for (let before = -1, now = 0; now !== before; ) {
       before = now;
       await pause(2_000);
-      now = (await this.#bed.requests()).length;
+      now = (await this.#fixture.requests()).length;
     }
   }
 
   async #measureChange(): Promise<void> {
     const times: number[] = [];
     for (let round = 0; round < ROUNDS; round += 1) {
-      const before = (await this.#bed.requests()).length;
+      const before = (await this.#fixture.requests()).length;
       await this.#admin.patch(CONFIG, { spec: { disablePlugins: round % 2 === 0 ? ["mellanox"] : [] } });
       await this.#ready();
-      const changed = await this.#bed.lastOf("patch", CONFIG);
-      const written = (await this.#bed.requests()).slice(before).filter(isOperand).map(at);
+      const changed = await this.#fixture.lastOf("patch", CONFIG);
+      const written = (await this.#fixture.requests()).slice(before).filter(isOperand).map(at);
       times.push(Math.max(...written) - changed);
     }
     this.#figures.push(
@@ -136,13 +136,13 @@ class SriovBench {
   }
 
   async #measureBurst(): Promise<void> {
-    const before = (await this.#bed.requests()).length;
+    const before = (await this.#fixture.requests()).length;
     for (let change = 0; change < 20; change += 1) {
       await this.#admin.patch(CONFIG, { spec: { disablePlugins: change % 2 === 0 ? [] : ["mellanox"] } });
       await pause(40);
     }
     await this.#ready();
-    const sent = (await this.#bed.requests()).slice(before).filter(({ verb }) => verb !== "watch");
+    const sent = (await this.#fixture.requests()).slice(before).filter(({ verb }) => verb !== "watch");
     this.#figures.push(atMost("20 config edits in a second: requests", sent.length, { limit: 60, isMinor: true }));
   }
 
@@ -161,8 +161,8 @@ class SriovBench {
           },
           { intervalMs: 5 },
         );
-        const deleted = await this.#bed.lastOf("delete", path);
-        const repaired = (await this.#bed.requests())
+        const deleted = await this.#fixture.lastOf("delete", path);
+        const repaired = (await this.#fixture.requests())
           .filter(({ uri, verb }) => verb === "patch" && uri.startsWith(`${path}?`))
           .at(-1);
         if (repaired !== undefined) times.push(at(repaired) - deleted);
@@ -176,23 +176,23 @@ class SriovBench {
 
   async #measureQuiet(seconds: number): Promise<void> {
     await this.#ready();
-    const before = (await this.#bed.requests()).length;
+    const before = (await this.#fixture.requests()).length;
     await pause(seconds * 1000);
-    const sent = (await this.#bed.requests()).slice(before).filter(({ verb }) => verb !== "watch");
+    const sent = (await this.#fixture.requests()).slice(before).filter(({ verb }) => verb !== "watch");
     this.#figures.push(atMost(`requests in ${seconds} idle seconds`, sent.length, { limit: 0, isMinor: true }));
   }
 
   async #measureRestart(): Promise<ChildProcess> {
-    const before = (await this.#bed.requests()).length;
+    const before = (await this.#fixture.requests()).length;
     const from = Date.now();
-    const child = await this.#bed.start(["sriov-operator-config"]);
+    const child = await this.#fixture.start(["sriov-operator-config"]);
     await eventually("Fail is back", async () => {
       const live = await this.#admin.find(pathTo("Validating", "sriov-operator-webhook-config", NAMESPACE));
       return live.webhooks[0].failurePolicy === "Fail";
     });
     await this.#ready();
     await pause(1_000);
-    const writes = (await this.#bed.requests()).slice(before).filter(({ verb }) => WRITES.includes(verb));
+    const writes = (await this.#fixture.requests()).slice(before).filter(({ verb }) => WRITES.includes(verb));
     this.#figures.push(
       atMost("restart", Math.max(...writes.map(at)) - from, { limit: 800, unit: "ms", isMinor: true }),
     );

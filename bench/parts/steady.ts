@@ -1,5 +1,5 @@
 import { pause } from "../../test/control-plane/eventually.ts";
-import { markRequests } from "../bed.ts";
+import { markRequests } from "../fixture.ts";
 import { countRequests, listOf, type RequestCounts } from "../requests.ts";
 import { atMost, type Section } from "../results.ts";
 import type { Session } from "./session.ts";
@@ -14,9 +14,9 @@ export interface SteadySample {
 const TARGET_CPU_SECONDS = 0.3;
 
 /** The daemon's requests and CPU time while idle. */
-export async function measureSteady({ bed, daemon, load, settings }: Session): Promise<SteadySample> {
+export async function measureSteady({ fixture, daemon, load, settings }: Session): Promise<SteadySample> {
   settings.progress(`daemon, N=${load.objects.length}: ${settings.steadySeconds} s idle`);
-  const since = await markRequests(bed);
+  const since = await markRequests(fixture);
   const cpuBefore = daemon.cpuSeconds();
   await pause(settings.steadySeconds * 1000);
   const cpuSeconds = daemon.cpuSeconds() - cpuBefore;

@@ -1,8 +1,8 @@
 // "storage": what Keelson keeps in the cluster for charts and their upgrades, beside Helm.
 
 import { join } from "node:path";
-import type { Access } from "../bed.ts";
-import { kubectl, withEmbeddedServer } from "../embedded-bed.ts";
+import { kubectl, withEmbeddedServer } from "../embedded-fixture.ts";
+import type { Access } from "../fixture.ts";
 import type { Settings } from "../options.ts";
 import { writePlatform } from "../platform-load.ts";
 import { type Ratio, reportRatios } from "../ratios.ts";
@@ -23,22 +23,22 @@ export async function measureStorage(settings: Settings): Promise<readonly Secti
   const store = (
     tool: string,
     collections: readonly string[],
-    pass: (bed: Access, load: Charts) => readonly Command[],
+    pass: (fixture: Access, load: Charts) => readonly Command[],
   ) =>
-    withEmbeddedServer(async (bed) => {
+    withEmbeddedServer(async (fixture) => {
       const sizes: number[] = [];
       for (const [version, load] of versions.entries()) {
         settings.progress(`storage, version ${version}: ${tool}`);
-        await runPass(pass(bed, load));
-        sizes.push(await megabytesIn(bed, collections));
+        await runPass(pass(fixture, load));
+        sizes.push(await megabytesIn(fixture, collections));
       }
       return sizes;
     });
-  const own = await store("Keelson", ["keelson-system/configmaps", "keelson-system/secrets"], (bed, load) => [
-    applyCharts(bed, load, "--source=bench"),
+  const own = await store("Keelson", ["keelson-system/configmaps", "keelson-system/secrets"], (fixture, load) => [
+    applyCharts(fixture, load, "--source=bench"),
   ]);
-  const helm = await store("Helm", ["kube-system/secrets?labelSelector=owner%3Dhelm"], (bed, load) =>
-    [...load.charts.keys()].map((name) => helmUpgrade(bed, load, [name, 0])),
+  const helm = await store("Helm", ["kube-system/secrets?labelSelector=owner%3Dhelm"], (fixture, load) =>
+    [...load.charts.keys()].map((name) => helmUpgrade(fixture, load, [name, 0])),
   );
   const ratio: Ratio = {
     name: `after ${UPGRADES} upgrades`,

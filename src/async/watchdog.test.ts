@@ -6,17 +6,17 @@ async function pass(clock: ManualClock, ms: number): Promise<void> {
   for (let left = ms; left > 0; left -= 1_000) await clock.advance(1_000);
 }
 
-function start(): { clock: ManualClock; watchdog: Watchdog; told: LoopState[] } {
+function start(): { clock: ManualClock; watchdog: Watchdog; reported: LoopState[] } {
   const clock = new ManualClock();
-  const told: LoopState[] = [];
-  const watchdog = new Watchdog(clock, (loop) => told.push(loop));
+  const reported: LoopState[] = [];
+  const watchdog = new Watchdog(clock, (loop) => reported.push(loop));
   watchdog.run(new AbortController().signal).catch(() => {});
-  return { clock, watchdog, told };
+  return { clock, watchdog, reported };
 }
 
 describe("Watchdog", () => {
   it("detects a loop that misses its deadline, and reports it once", async () => {
-    const { clock, watchdog, told } = start();
+    const { clock, watchdog, reported } = start();
     const heartbeat = watchdog.heart("source");
     heartbeat.expect("reading", 20_000);
     await pass(clock, 19_000);
@@ -26,11 +26,11 @@ describe("Watchdog", () => {
 
     const stuck = { name: "source", stuck: "reading, for too long" };
     expect(watchdog.loops()).toEqual([stuck]);
-    expect(told).toEqual([stuck]);
+    expect(reported).toEqual([stuck]);
   });
 
   it("accepts a loop that keeps making progress", async () => {
-    const { clock, watchdog, told } = start();
+    const { clock, watchdog, reported } = start();
     const heartbeat = watchdog.heart("passes");
     for (let turn = 0; turn < 20; turn++) {
       heartbeat.expect("a pass", 10_000);
@@ -38,7 +38,7 @@ describe("Watchdog", () => {
     }
 
     expect(watchdog.loops()).toEqual([{ name: "passes", stuck: undefined }]);
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
   });
 
   it("lets a loop without a deadline wait indefinitely", async () => {

@@ -66,7 +66,7 @@ export interface Example {
 /** Groups of commands, in the order of the help, with their headings. */
 export const COMMAND_GROUPS = {
   keep: "Manage add-ons:",
-  look: "Inspect:",
+  inspect: "Inspect:",
   act: "Roll back, pause and prune:",
   sriov: "SR-IOV Network Operator:",
   try: "Try it without a cluster:",

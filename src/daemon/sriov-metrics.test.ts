@@ -11,13 +11,13 @@ const policy = (name: string, vendor: string, node = {}): NodePolicy =>
   });
 
 it("counts nodes by drain state, requested and created VFs, and policies that match no NIC", () => {
-  const card = { name: "ens1", pciAddress: "0000:3b:00.0", vendor: "8086", numVfs: 4 };
+  const nic = { name: "ens1", pciAddress: "0000:3b:00.0", vendor: "8086", numVfs: 4 };
   const state = {
     apiVersion: "v1",
     kind: "SriovNetworkNodeState",
     metadata: {},
     spec: { interfaces: [{ numVfs: 8 }] },
-    status: { interfaces: [card], syncStatus: "InProgress" },
+    status: { interfaces: [nic], syncStatus: "InProgress" },
   };
   const answers = new Map([
     ["a", "Idle"],
@@ -34,7 +34,7 @@ it("counts nodes by drain state, requested and created VFs, and policies that ma
     })),
     state: (name) =>
       answers.has(name)
-        ? { ...countFunctions(state), current: answers.get(name), cards: [parseInterface(card)] }
+        ? { ...countFunctions(state), current: answers.get(name), nodeNics: [parseInterface(nic)] }
         : undefined,
     policies: [
       policy("matches", "8086", { node: "b" }),

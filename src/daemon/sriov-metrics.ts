@@ -35,15 +35,15 @@ export interface SriovRecords {
   readonly state: (
     name: string,
   ) =>
-    | (Functions & { readonly current: string | undefined; readonly cards: readonly NodeInterface[] | undefined })
+    | (Functions & { readonly current: string | undefined; readonly nodeNics: readonly NodeInterface[] | undefined })
     | undefined;
   readonly policies: Iterable<NodePolicy>;
 }
 
 export function countFunctions(state: KubeObject): Functions {
   const interfaces = fieldOf(state.spec, "interfaces");
-  const sum = (cards: readonly unknown[]): number =>
-    cards.reduce<number>((all, card) => all + numberOf(card, "numVfs"), 0);
+  const sum = (nodeNics: readonly unknown[]): number =>
+    nodeNics.reduce<number>((all, nodeNic) => all + numberOf(nodeNic, "numVfs"), 0);
   return {
     asked: sum(Array.isArray(interfaces) ? interfaces : []),
     made: sum(interfacesOf(state)),
@@ -70,7 +70,7 @@ export function sriovMetrics({ nodes, state, policies }: SriovRecords): SriovMet
     if (problem !== undefined && !isExpected) problems.set(problem, (problems.get(problem) ?? 0) + 1);
     functions.asked += record.asked;
     functions.made += record.made;
-    for (const policy of unmatched) if (matches(policy, labels, record.cards)) unmatched.delete(policy);
+    for (const policy of unmatched) if (matches(policy, labels, record.nodeNics)) unmatched.delete(policy);
   }
   return {
     nodes: [...drains].map(([drain, count]) => ({ labels: { drain }, count })),
@@ -83,9 +83,9 @@ export function sriovMetrics({ nodes, state, policies }: SriovRecords): SriovMet
 function matches(
   policy: NodePolicy,
   labels: Readonly<Record<string, string>>,
-  cards: readonly NodeInterface[] = [],
+  nodeNics: readonly NodeInterface[] = [],
 ): boolean {
-  return selectsNode(policy.nodeSelector, labels) && cards.some((card) => selectsInterface(policy, card));
+  return selectsNode(policy.nodeSelector, labels) && nodeNics.some((nodeNic) => selectsInterface(policy, nodeNic));
 }
 
 function drainOf(current: string | undefined, request = IDLE): string {

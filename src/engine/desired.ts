@@ -18,7 +18,7 @@ import {
   stringifyJson,
 } from "../object/index.ts";
 import type { DeprecatedAddons } from "./deprecated-policies.ts";
-import { declarationInForce, describeDuplicates } from "./duplicates.ts";
+import { activeDeclaration, describeDuplicates } from "./duplicates.ts";
 import { withHelmMarks } from "./helm-marks.ts";
 import { type ApplyPhase, phaseOf } from "./phase.ts";
 import type { RemovalPolicies } from "./removal-policy.ts";
@@ -154,7 +154,7 @@ export const NOTHING_DESIRED: DesiredSet = {
 
 /**
  * Resolves each declared object's resource and namespace, and detects duplicates. Among duplicates, {@link
- * declarationInForce} picks one, and all are errors unless packages share the object. Unchanged objects are reused from
+ * activeDeclaration} picks one, and all are errors unless packages share the object. Unchanged objects are reused from
  * `previous`, so callers can detect changes by reference.
  */
 export async function resolveDesired(
@@ -179,7 +179,7 @@ export async function resolveDesired(
     remarks.push({ severity: "error", code: "OtherApplySet", message, origin: manifest.origin, key });
   }
   const isEmpty = input.isMissing || (input.declared.length === 0 && input.isEmptyMeant !== true);
-  const told = remarks.filter(({ code, key }) => code !== "NoMatch" || !isDefinedIn(objects, key));
+  const reported = remarks.filter(({ code, key }) => code !== "NoMatch" || !isDefinedIn(objects, key));
   const { snapshot, broken, reduced, isHeld = false, cause, policies, releases, packages, pinned, rolledBack } = input;
   return {
     snapshot,
@@ -195,7 +195,7 @@ export async function resolveDesired(
     packages,
     pinned,
     rolledBack,
-    remarks: told,
+    remarks: reported,
   };
 }
 
@@ -230,7 +230,7 @@ function placeObjects(
   for (const [key, declarations] of repeated) {
     // A declaration whose version is not served must not win over one that can be applied.
     const served = declarations.filter(({ resource }) => resource !== undefined);
-    const used = declarationInForce(served.length > 0 ? served : declarations);
+    const used = activeDeclaration(served.length > 0 ? served : declarations);
     if (used !== undefined) objects.set(key, used);
     for (const duplicate of describeDuplicates(declarations, used))
       remarks.push({ severity: "error", code: "DuplicateObject", key, ...duplicate });

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { declarationInForce, describeDuplicates } from "./duplicates.ts";
+import { activeDeclaration, describeDuplicates } from "./duplicates.ts";
 import { manifest } from "./samples.case.ts";
 
 const crdIn = (file: string, isChart: boolean) => {
@@ -21,7 +21,7 @@ it("lets a chart's crds/ yield to an ordinary declaration, but not to another ch
     crdIn("c/c/crds/a.yaml", true),
   ];
 
-  expect(declarationInForce([ordinary, bundled])).toBe(ordinary);
+  expect(activeDeclaration([ordinary, bundled])).toBe(ordinary);
   expect(describeDuplicates([ordinary, bundled])).toEqual([]);
   expect(describeDuplicates([bundled, other])).toHaveLength(2);
 });

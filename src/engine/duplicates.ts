@@ -17,7 +17,7 @@ const SHOWN = 3;
  * a migration changes nothing: the last Reconcile declaration wins because they are applied in order, and otherwise the
  * first EnsureExists one.
  */
-export function declarationInForce<T extends Declaration>(declarations: readonly T[]): T | undefined {
+export function activeDeclaration<T extends Declaration>(declarations: readonly T[]): T | undefined {
   const rivals = withoutYielding(declarations);
   return rivals.findLast(({ mode }) => mode !== "EnsureExists") ?? rivals[0];
 }
@@ -34,7 +34,7 @@ function withoutYielding<T extends Declaration>(declarations: readonly T[]): rea
  */
 export function describeDuplicates(
   all: readonly Declaration[],
-  used: Declaration | undefined = declarationInForce(all),
+  used: Declaration | undefined = activeDeclaration(all),
 ): readonly { readonly origin: Origin; readonly message: string }[] {
   const declarations = withoutYielding(all);
   if (used === undefined || declarations.length === 1 || isShared(declarations)) return [];

@@ -5,9 +5,9 @@ import type { Change } from "./change-set.ts";
 import type { DeprecatedHolds } from "./deprecated-policies.ts";
 import type { DesiredInput, DesiredSet, SetRemark } from "./desired.ts";
 import type { Failure } from "./failures.ts";
-import type { Fight } from "./fights.ts";
 import type { FinishedJob } from "./live/finished-jobs.ts";
 import type { PruneScope } from "./live/scope.ts";
+import type { ManagerConflict } from "./manager-conflicts.ts";
 import type { ChangesState } from "./prune/changes.ts";
 import type { ConfirmedFindings } from "./prune/confirmations.ts";
 import type { PruneLimit, RemovalOrder } from "./prune/facts.ts";
@@ -73,7 +73,7 @@ export interface EngineListener {
   /** The API server cannot be reached, or can be again. */
   onReachable(isReachable: boolean, error: KeelsonError | undefined): void;
   /** Another field manager keeps undoing Keelson's changes. */
-  onFight(key: string, fight: Fight, step: Step): void;
+  onConflict(key: string, conflict: ManagerConflict, step: Step): void;
   /** A Job failed and its TTL removed it; `detail` says when it runs again. Default: not reported. */
   onJobFailed?(key: string, detail: string): void;
   /** An entry of the prune list is not served. */
@@ -131,7 +131,9 @@ export interface EngineStatus {
   readonly unsettled: number;
   readonly blocked: ReadonlyMap<string, string>;
   readonly failures: ReadonlyMap<string, Failure>;
-  readonly fights: ReadonlyMap<string, Fight>;
+  readonly conflicts: ReadonlyMap<string, ManagerConflict>;
+  /** @deprecated Use {@link conflicts}. */
+  readonly fights: ReadonlyMap<string, ManagerConflict>;
   readonly kept: readonly Kept[];
   readonly waiting: readonly Waiting[];
   readonly paused: readonly Paused[];

@@ -6,6 +6,7 @@ import { groupKindKey, parseRefKey } from "../object/index.ts";
 import { HeldChange } from "./actions/held-change.ts";
 import type { Change } from "./change-set.ts";
 import type { Cluster } from "./cluster.ts";
+import { type AcceptedOptions, withCurrentNames } from "./deprecated-names.ts";
 import { type DesiredInput, type DesiredSet, resolveDesired } from "./desired.ts";
 import type { EngineOptions, EngineState, EngineStatus } from "./engine-types.ts";
 import { watchDefinitions } from "./live/discovery-watch.ts";
@@ -27,7 +28,7 @@ import type { PausedUntil } from "./prune/facts.ts";
 import { clusterRequests } from "./prune/reads.ts";
 import { RemovalJudge, type RemovalJudgePorts } from "./prune/removal-judge.ts";
 import { engineStatus } from "./status.ts";
-import { lookAgainAt } from "./step.ts";
+import { recheckAt } from "./step.ts";
 import { Worker } from "./worker.ts";
 
 /** A one-shot run waits for retries that are due within this time: the first steps of a back-off. */
@@ -71,7 +72,8 @@ export class Engine {
   #isSearching = false;
   #hasOpenedWatches = false;
 
-  constructor(given: Cluster, options: EngineOptions, state?: EngineState) {
+  constructor(given: Cluster, givenOptions: AcceptedOptions, state?: EngineState) {
+    const options = withCurrentNames(givenOptions);
     const cluster = { ...given, maxRetryMs: options.maxRetryMs };
     const { clock, watchdog } = cluster;
     const { listener, prune, source, unwatched = [], isEager = false, concurrency = 16 } = options;
@@ -102,14 +104,14 @@ export class Engine {
     this.#jobs = jobs;
     this.#watches = watches;
     this.#lookups = new Lookups(cluster, watches, objects, { unwatched, isEager });
-    const isFirstLook = options.isSearching === true && state?.isSearched !== true;
+    const isInitialSearch = options.isSearching === true && state?.isSearched !== true;
     const judgePorts: RemovalJudgePorts = {
       clock,
       prune,
       objects,
       source,
       inventory: options.inventory,
-      isFirstLook,
+      isInitialSearch,
       requests: clusterRequests(cluster, objects, source !== undefined),
       isExecuting: () => this.#worker.isLeading,
       onChange: () => this.#askForAll(),
@@ -140,7 +142,7 @@ export class Engine {
     this.#reachability.start(signal);
     signal.addEventListener("abort", () => this.#queue.close(), { once: true });
     if (mode === "list") return;
-    const onListed = (): void => this.#unserved.lookForUnserved();
+    const onListed = (): void => this.#unserved.checkUnserved();
     const onUnavailable = (resource: ApiResource, error: KeelsonError): void =>
       this.#options.listener.onDefinitionsUnwatched?.(resource, error);
     watchDefinitions(this.#cluster, { onChange: () => this.#onDefinitionChange(), onListed, onUnavailable }, signal);
@@ -218,18 +220,19 @@ export class Engine {
     // Skip the status update if everything was in sync and still is.
     if (!isQuiet || !this.#wasQuiet) this.#options.listener.onStatus();
     this.#wasQuiet = isQuiet;
-    if (this.#judge.isFirstLook && this.#isSynced && this.#worker.isLeading) this.#searchLater(signal).catch(() => {});
-    const asked = await Promise.allSettled([this.#unserved.lookOnce(), this.#lookups.runAll(signal)]);
+    if (this.#judge.isInitialSearch && this.#isSynced && this.#worker.isLeading)
+      this.#searchLater(signal).catch(() => {});
+    const asked = await Promise.allSettled([this.#unserved.checkOnce(), this.#lookups.runAll(signal)]);
     this.#options.listener.onPass?.(clock.monotonic() - started);
     for (const answer of asked) if (answer.status === "rejected") throw answer.reason;
   }
 
   /** List mode: lists all kinds once, and looks up the desired objects that no selector finds. */
   async sync(signal: AbortSignal): Promise<void> {
-    const found = this.#judge.isFirstLook ? await this.#search(signal) : [];
+    const found = this.#judge.isInitialSearch ? await this.#search(signal) : [];
     await this.#watches.list(this.#scope.kinds, signal);
     this.#isListed = true;
-    this.#judge.endFirstLook(found);
+    this.#judge.endInitialSearch(found);
     await this.#lookups.run(signal);
     await this.checkRemovals(signal);
   }
@@ -245,7 +248,7 @@ export class Engine {
 
   /** Checks the cluster for obstacles to the planned deletions. */
   checkRemovals(signal: AbortSignal): Promise<void> {
-    return this.#judge.lookInside(signal);
+    return this.#judge.checkContents(signal);
   }
 
   /** The steps that would be executed now. */
@@ -345,7 +348,7 @@ export class Engine {
       );
     const kinds = new Set(this.#kinds.all);
     for (const { key } of missing.missing) kinds.add(groupKindKey(parseRefKey(key)));
-    const isSearched = this.#options.isSearching === true && !this.#judge.isFirstLook;
+    const isSearched = this.#options.isSearching === true && !this.#judge.isInitialSearch;
     const verified = this.#objects.verified(this.#isSynced);
     const state = {
       missing,
@@ -375,8 +378,8 @@ export class Engine {
 
   /** A summary. Its cost depends on the number of pending or reported objects, not on the size of the set. */
   status(plan: Plan = this.plan()): EngineStatus {
-    const troubled = [...this.#watches.unavailable].filter(([kind]) => this.#kinds.matters(kind, this.desired));
-    const unavailable = new Map(troubled);
+    const relevant = [...this.#watches.unavailable].filter(([kind]) => this.#kinds.matters(kind, this.desired));
+    const unavailable = new Map(relevant);
     const now = this.#cluster.clock.monotonic();
     return engineStatus(plan, { ...this.health, unavailable, objects: this.#objects, now });
   }
@@ -391,7 +394,7 @@ export class Engine {
     const desired = (signal && (await this.#options.gate?.(resolved, signal))) ?? resolved;
     const changed = [...desired.objects.values()].filter((object) => previous.objects.get(object.key) !== object);
     this.#kinds.add(changed.map(({ ref }) => groupKindKey(ref)));
-    const isComplete = this.#mode === "list" && this.#options.isSearching === true && !this.#judge.isFirstLook;
+    const isComplete = this.#mode === "list" && this.#options.isSearching === true && !this.#judge.isInitialSearch;
     const scope = await this.#kinds.scopeOf(desired, isComplete);
     await this.#options.beforeDeclared?.(desired, input);
     this.#judge.take(desired);
@@ -424,7 +427,7 @@ export class Engine {
     this.#isSearching = true;
     try {
       await this.whenIdle();
-      this.#judge.endFirstLook(await this.#search(signal));
+      this.#judge.endInitialSearch(await this.#search(signal));
       this.#options.listener.onStatus();
     } finally {
       this.#isSearching = false;
@@ -441,7 +444,7 @@ export class Engine {
       if (decision.kind === "step" || jobBackoff !== undefined) this.#ask(key);
     if (!this.#watches.isSynced) return;
     for (const [key, removal] of this.#judge.judge()) {
-      const at = lookAgainAt(removal);
+      const at = recheckAt(removal);
       if (removal.kind === "step" || at !== undefined) this.#ask(key, at);
     }
     const { unexplained } = this.#judge;
@@ -469,6 +472,6 @@ export class Engine {
   /** A CRD or APIService changed, so objects with schema errors or unserved kinds may succeed now. */
   #onDefinitionChange(): void {
     this.#objects.retry((error) => error.code === "SchemaError" || error.code === "NoMatch");
-    this.#unserved.look();
+    this.#unserved.check();
   }
 }

@@ -31,6 +31,11 @@ export type { ChangedField } from "./changed-fields.ts";
 export type { Cluster } from "./cluster.ts";
 export { readinessIn } from "./decide.ts";
 export type {
+  EngineListener as LibraryEngineListener,
+  EngineOptions as LibraryEngineOptions,
+  EngineStatus as LibraryEngineStatus,
+} from "./deprecated-names.ts";
+export type {
   Declared,
   DesiredInput,
   DesiredObject,
@@ -46,8 +51,8 @@ export { Engine } from "./engine.ts";
 export type { EngineListener, EngineOptions, EngineState, EngineStatus, PrunePolicy } from "./engine-types.ts";
 export { failureOrigin } from "./failure-origin.ts";
 export type { Failure } from "./failures.ts";
-export { describeFight, type Fight } from "./fights.ts";
 export type { LiveRecord } from "./live/record.ts";
+export { describeConflict, type ManagerConflict } from "./manager-conflicts.ts";
 export { meteredListener } from "./metered-listener.ts";
 export type { EngineMetrics } from "./metric-values.ts";
 export type { ObjectStatus } from "./object-status.ts";

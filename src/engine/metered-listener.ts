@@ -16,9 +16,9 @@ export function meteredListener(listener: EngineListener, meter: EngineMeter | u
     onAvailability: (resource, error) => listener.onAvailability(resource, error),
     onDefinitionsUnwatched: (resource, error) => listener.onDefinitionsUnwatched?.(resource, error),
     onReachable: (isReachable, error) => listener.onReachable(isReachable, error),
-    onFight: (key, fight, step) => {
-      meter.fightBegan();
-      listener.onFight(key, fight, step);
+    onConflict: (key, conflict, step) => {
+      meter.conflictBegan();
+      listener.onConflict(key, conflict, step);
     },
     onJobFailed: (key, detail) => listener.onJobFailed?.(key, detail),
     onUnserved: (kinds) => listener.onUnserved(kinds),

@@ -8,6 +8,8 @@ import { isHeld } from "./step.ts";
 /** An engine's metrics. */
 export interface EngineMetrics extends SetMetrics {
   readonly isReachable: boolean;
+  /** @deprecated Use {@link conflicts}. */
+  readonly fights: number;
 }
 
 /** Computes an engine's metrics. Pure. */
@@ -31,7 +33,8 @@ export function engineMetrics(of: {
     steps: countBy("action", plan.steps, ({ kind }) => kind),
     held: countBy("reason", held, ({ filter }) => filter),
     leftOver: plan.kept.filter(({ isLeftOver }) => isLeftOver).length,
-    fights: status.fights.size,
+    conflicts: status.conflicts.size,
+    fights: status.conflicts.size,
     unavailableKinds: status.unavailable.size,
   };
 }

@@ -1,5 +1,5 @@
 import type { Failure } from "./failures.ts";
-import { type Fight, fightOf } from "./fights.ts";
+import { conflictOf, type ManagerConflict } from "./manager-conflicts.ts";
 import type { ObjectRow } from "./objects.ts";
 import type { Kept, Paused, Removal, Step, Waiting } from "./step.ts";
 
@@ -8,7 +8,12 @@ export type ObjectStatus =
   /** Its last step failed. */
   | { readonly kind: "failed"; readonly failure: Failure }
   /** Another field manager keeps reverting it. */
-  | { readonly kind: "fighting"; readonly fight: Fight }
+  | {
+      readonly kind: "fighting";
+      readonly conflict: ManagerConflict;
+      /** @deprecated Use `conflict`. */
+      readonly fight: ManagerConflict;
+    }
   /** It waits for something else. */
   | { readonly kind: "blocked"; readonly detail: string }
   | Paused
@@ -30,8 +35,8 @@ export function statusOfObject(row: ObjectRow | undefined, removal: Removal | un
   if (row === undefined) return { kind: "ignored" };
   const { failure, contest, decision } = row;
   if (failure !== undefined) return { kind: "failed", failure };
-  const fight = fightOf(contest, now);
-  if (fight !== undefined) return { kind: "fighting", fight };
+  const conflict = conflictOf(contest, now);
+  if (conflict !== undefined) return { kind: "fighting", conflict, fight: conflict };
   if (decision.kind === "candidate") return statusOfRemoval(removal);
   if (decision.kind === "step") return { kind: "pending", step: decision.step };
   return decision.kind === "unknown" ? { kind: "pending", step: undefined } : decision;

@@ -74,15 +74,15 @@ const operation = fc.oneof(
 );
 type Operation = typeof operation extends fc.Arbitrary<infer T> ? T : never;
 
-class Bed {
+class Fixture {
   readonly clock: ManualClock = new ManualClock();
   readonly asked: string[] = [];
   /** How often `onStatus` was called. */
-  told = 0;
+  reportedText = 0;
   readonly objects: Objects = new Objects({
     queue: { add: (key) => this.asked.push(key) },
     onStatus: () => {
-      this.told += 1;
+      this.reportedText += 1;
     },
     jobs: new FinishedJobs(this.clock),
   });
@@ -126,22 +126,22 @@ class Bed {
   }
 }
 
-async function apply(bed: Bed, step: Operation): Promise<void> {
-  const { objects, judge, clock } = bed;
+async function apply(fixture: Fixture, step: Operation): Promise<void> {
+  const { objects, judge, clock } = fixture;
   if ("as" in step) objects.put(live({ name: step.name }, step.as), { source: "w", isSettled: step.isSettled });
   else if ("objects" in step) {
     const mentioned = new Set(step.mentioned.map((each) => desired({ name: each }).key));
     const declared = Object.entries(step.objects).map(([each, as]) => desired({ name: each }, as));
-    bed.declare(declared, { mentioned, isHeld: step.isHeld });
+    fixture.declare(declared, { mentioned, isHeld: step.isHeld });
   } else if ("isOn" in step) judge.setPrune(step.isOn);
-  else if ("names" in step) bed.pause(step.names);
+  else if ("names" in step) fixture.pause(step.names);
   else if ("ms" in step) await clock.advance(step.ms);
   else if (step.kind === "listed") objects.settle();
   else if (step.kind === "unwatched") objects.forget("w");
-  else if ("name" in step) applyTo(bed, step.kind, desired({ name: step.name }).key);
+  else if ("name" in step) applyTo(fixture, step.kind, desired({ name: step.name }).key);
 }
 
-function applyTo({ objects, judge, clock }: Bed, kind: string, key: string): void {
+function applyTo({ objects, judge, clock }: Fixture, kind: string, key: string): void {
   const record = objects.get(key)?.live;
   if (kind === "gone") objects.drop(key);
   else if (kind === "known") objects.know([key]);
@@ -159,13 +159,13 @@ describe("the table of objects", () => {
   it("holds, after whatever has happened, the decision that fresh facts lead to, and no row too many", async () => {
     await fc.assert(
       fc.asyncProperty(operations, async (steps) => {
-        const bed = new Bed();
+        const fixture = new Fixture();
         for (const step of steps) {
-          await apply(bed, step);
-          const { objects } = bed;
+          await apply(fixture, step);
+          const { objects } = fixture;
 
           for (const { key, desired: wanted, live: record, decision, ...facts } of objects.all) {
-            const pausedUntil = wanted === undefined ? undefined : bed.untilOf(wanted.ref.name);
+            const pausedUntil = wanted === undefined ? undefined : fixture.untilOf(wanted.ref.name);
             expect(wanted).toBe(objects.desired.objects.get(key));
             expect(wanted ?? record).toBeDefined();
             expect(decision).toEqual(decide({ ...facts, desired: wanted, live: record, pausedUntil }));
@@ -180,17 +180,17 @@ describe("the table of objects", () => {
   it("plans, from what it has kept, exactly what a look at everything plans", async () => {
     await fc.assert(
       fc.asyncProperty(operations, async (steps) => {
-        const bed = new Bed();
+        const fixture = new Fixture();
         for (const step of steps) {
-          await apply(bed, step);
-          const kept = bed.plan();
-          const all = [...bed.objects.all];
+          await apply(fixture, step);
+          const kept = fixture.plan();
+          const all = [...fixture.objects.all];
           const open = all.filter(
             ({ desired: wanted, decision: { kind } }) =>
               kind === "blocked" || (wanted !== undefined && kind !== "converged"),
           );
-          const removals = bed.judge.judge().values();
-          expect(kept).toEqual(planOf({ open, removals, desired: bed.objects.desired.objects.size }));
+          const removals = fixture.judge.judge().values();
+          expect(kept).toEqual(planOf({ open, removals, desired: fixture.objects.desired.objects.size }));
         }
       }),
       { numRuns: 1_000 },
@@ -200,16 +200,16 @@ describe("the table of objects", () => {
   it("asks for work on whatever there is to do about, and for nothing else", async () => {
     await fc.assert(
       fc.asyncProperty(operations, operation, async (steps, last) => {
-        const bed = new Bed();
-        for (const step of steps) await apply(bed, step);
-        const before = new Map([...bed.objects.all].map(({ key, decision }) => [key, decision]));
-        bed.asked.length = 0;
-        await apply(bed, last);
+        const fixture = new Fixture();
+        for (const step of steps) await apply(fixture, step);
+        const before = new Map([...fixture.objects.all].map(({ key, decision }) => [key, decision]));
+        fixture.asked.length = 0;
+        await apply(fixture, last);
 
-        for (const { key, decision } of bed.objects.all) {
+        for (const { key, decision } of fixture.objects.all) {
           const isDue = decision.kind === "step" || decision.kind === "candidate";
-          if (isDue && decision !== before.get(key)) expect(bed.asked).toContain(key);
-          if (!isDue) expect(bed.asked).not.toContain(key);
+          if (isDue && decision !== before.get(key)) expect(fixture.asked).toContain(key);
+          if (!isDue) expect(fixture.asked).not.toContain(key);
         }
       }),
       { numRuns: 300 },
@@ -217,62 +217,62 @@ describe("the table of objects", () => {
   });
 
   it("has as many rows as there are desired and live objects after thousands came and went", () => {
-    const bed = new Bed();
+    const fixture = new Fixture();
     const kept = desired({ name: "kept" });
-    bed.declare([kept]);
+    fixture.declare([kept]);
     for (let n = 0; n < 3_000; n += 1) {
       const passing = desired({ name: `passing-${n}` });
-      bed.declare([kept, passing]);
-      bed.objects.put(live(passing.ref), { source: "w" });
-      bed.declare([kept]);
-      bed.objects.drop(passing.key);
+      fixture.declare([kept, passing]);
+      fixture.objects.put(live(passing.ref), { source: "w" });
+      fixture.declare([kept]);
+      fixture.objects.drop(passing.key);
     }
 
-    expect([...bed.objects.all].map(({ key }) => key)).toEqual([kept.key]);
-    expect(bed.judge.state(true, () => false).missing.missing).toEqual([]);
+    expect([...fixture.objects.all].map(({ key }) => key)).toEqual([kept.key]);
+    expect(fixture.judge.state(true, () => false).missing.missing).toEqual([]);
   });
 
   it("has nobody judge Endpoints that have the labels of their Service and nothing else of ours", () => {
-    const bed = new Bed();
+    const fixture = new Fixture();
     const copied = { hasApplyEntry: false, isProven: false, ownsModeLabel: false, applied: undefined };
 
-    bed.objects.put(live({ kind: "Endpoints" }, copied));
+    fixture.objects.put(live({ kind: "Endpoints" }, copied));
 
-    expect([...bed.objects.candidates]).toEqual([]);
-    expect(bed.asked).toEqual([]);
-    expect(bed.plan()).toMatchObject({ steps: [], kept: [], waiting: [] });
+    expect([...fixture.objects.candidates]).toEqual([]);
+    expect(fixture.asked).toEqual([]);
+    expect(fixture.plan()).toMatchObject({ steps: [], kept: [], waiting: [] });
   });
 
   it("tells that something is gone which hung in its deletion", () => {
-    const bed = new Bed();
+    const fixture = new Fixture();
     const left = live({}, { terminating: ["example.dev/wait"] });
-    bed.objects.put(left);
-    bed.told = 0;
+    fixture.objects.put(left);
+    fixture.reportedText = 0;
 
-    bed.objects.drop(left.key);
+    fixture.objects.drop(left.key);
 
-    expect(bed.told).toBe(1);
+    expect(fixture.reportedText).toBe(1);
   });
 
   it("does not make a Job again that the leader before has seen finish", () => {
-    const bed = new Bed();
+    const fixture = new Fixture();
     const job = desired({ group: "batch", kind: "Job" });
-    bed.declare([job]);
-    bed.objects.know([job.key]);
-    expect(bed.objects.get(job.key)?.decision.kind).toBe("step");
+    fixture.declare([job]);
+    fixture.objects.know([job.key]);
+    expect(fixture.objects.get(job.key)?.decision.kind).toBe("step");
 
-    bed.objects.remember([{ key: job.key, digest: job.digest, expires: 0 }]);
+    fixture.objects.remember([{ key: job.key, digest: job.digest, expires: 0 }]);
 
-    expect(bed.objects.get(job.key)?.decision.kind).toBe("converged");
+    expect(fixture.objects.get(job.key)?.decision.kind).toBe("converged");
   });
 
   it("has no failed object that is as desired, whichever is told first", async () => {
     await fc.assert(
       fc.asyncProperty(operations, async (all) => {
-        const bed = new Bed();
+        const fixture = new Fixture();
         for (const each of all) {
-          await apply(bed, each);
-          expect([...bed.objects.failed].filter(({ decision }) => decision.kind === "converged")).toEqual([]);
+          await apply(fixture, each);
+          expect([...fixture.objects.failed].filter(({ decision }) => decision.kind === "converged")).toEqual([]);
         }
       }),
       { numRuns: 300 },
@@ -280,68 +280,69 @@ describe("the table of objects", () => {
   });
 
   it("tries failed objects again that waited for what is gone now", () => {
-    const bed = new Bed();
+    const fixture = new Fixture();
     const taken = desired({ name: "a" });
-    bed.declare([taken, desired({ name: "b" })]);
-    bed.objects.put(live({ name: "b" }));
-    bed.objects.know([taken.key]);
-    const at = { clock: bed.clock, digest: undefined, live: undefined, atLeastMs: 0 };
-    bed.objects.setFailure(taken.key, noteFailure(undefined, new KeelsonError("Invalid", "port taken"), at));
-    bed.asked.length = 0;
+    fixture.declare([taken, desired({ name: "b" })]);
+    fixture.objects.put(live({ name: "b" }));
+    fixture.objects.know([taken.key]);
+    const at = { clock: fixture.clock, digest: undefined, live: undefined, atLeastMs: 0 };
+    fixture.objects.setFailure(taken.key, noteFailure(undefined, new KeelsonError("Invalid", "port taken"), at));
+    fixture.asked.length = 0;
 
-    bed.objects.drop("ConfigMap/default/b");
+    fixture.objects.drop("ConfigMap/default/b");
 
-    expect(bed.asked).toContain(taken.key);
-    expect(bed.objects.get(taken.key)?.failure).toBeUndefined();
+    expect(fixture.asked).toContain(taken.key);
+    expect(fixture.objects.get(taken.key)?.failure).toBeUndefined();
   });
 });
 
 describe("the judge of removals", () => {
   it("judges an object again that was ignored only for its uid, once no desired object has that uid", async () => {
-    const bed = new Bed();
+    const fixture = new Fixture();
     const alike = { uid: "uid-a", isProven: false, hasLastApplied: true, isPruneDisabled: true };
-    bed.declare([desired({ name: "a" })]);
-    bed.objects.put(live({ name: "a" }));
-    bed.objects.put(live({ name: "b" }, alike));
-    await bed.clock.advance(2_000);
-    expect(bed.plan().kept).toEqual([]);
+    fixture.declare([desired({ name: "a" })]);
+    fixture.objects.put(live({ name: "a" }));
+    fixture.objects.put(live({ name: "b" }, alike));
+    await fixture.clock.advance(2_000);
+    expect(fixture.plan().kept).toEqual([]);
 
-    bed.objects.put(live({ name: "a" }, { uid: "uid-new" }));
-    expect(bed.plan().kept).toMatchObject([{ filter: "prune-disabled" }]);
+    fixture.objects.put(live({ name: "a" }, { uid: "uid-new" }));
+    expect(fixture.plan().kept).toMatchObject([{ filter: "prune-disabled" }]);
   });
 
   it("forgets a confirmation once its object is gone or desired again", () => {
-    const bed = new Bed();
-    bed.declare([]);
-    bed.objects.put(live({ name: "a" }, { isProven: false, hasLastApplied: true }));
-    expect(bed.plan().kept).toHaveLength(1);
+    const fixture = new Fixture();
+    fixture.declare([]);
+    fixture.objects.put(live({ name: "a" }, { isProven: false, hasLastApplied: true }));
+    expect(fixture.plan().kept).toHaveLength(1);
 
-    bed.judge.confirm(["uid-a"]);
-    expect(bed.judge.state(true, () => false).confirmed).toEqual(["uid-a"]);
+    fixture.judge.confirm(["uid-a"]);
+    expect(fixture.judge.state(true, () => false).confirmed).toEqual(["uid-a"]);
 
-    bed.declare([desired({ name: "a" })]);
-    bed.declare([]);
-    expect([bed.plan().kept.length, bed.judge.state(true, () => false).confirmed]).toEqual([1, []]);
+    fixture.declare([desired({ name: "a" })]);
+    fixture.declare([]);
+    expect([fixture.plan().kept.length, fixture.judge.state(true, () => false).confirmed]).toEqual([1, []]);
   });
 
   it("looks at each of thousands of held objects once a pass, however many are asked about", () => {
-    const bed = new Bed({ limit: { kind: "count", count: 10 }, settleMs: 0 });
-    bed.declare([desired({ name: "other" })]);
-    let looks = 0;
+    const fixture = new Fixture({ limit: { kind: "count", count: 10 }, settleMs: 0 });
+    fixture.declare([desired({ name: "other" })]);
+    let reads = 0;
     for (let n = 0; n < 2_000; n += 1) {
       const record = live({ name: `left-${n}` });
       const counting = Object.defineProperty({ ...record }, "isPruneDisabled", {
         get: () => {
-          looks += 1;
+          reads += 1;
           return false;
         },
       });
-      bed.objects.put(counting);
+      fixture.objects.put(counting);
     }
 
-    for (const { key } of bed.objects.candidates) expect(bed.judge.removalOf(key)).toMatchObject({ kind: "kept" });
+    for (const { key } of fixture.objects.candidates)
+      expect(fixture.judge.removalOf(key)).toMatchObject({ kind: "kept" });
 
-    expect(looks).toBe(2_000);
+    expect(reads).toBe(2_000);
   });
 });
 

@@ -4,9 +4,9 @@ import { addonOf } from "../manifest/index.ts";
 import { decide, isLeavingJob, type ObjectFacts } from "./decide.ts";
 import { type DesiredObject, type DesiredSet, NOTHING_DESIRED } from "./desired.ts";
 import type { NotedFailure } from "./failures.ts";
-import type { Contest } from "./fights.ts";
 import type { FinishedJob, FinishedJobs } from "./live/finished-jobs.ts";
 import { type Baseline, baselineOf, type LiveRecord } from "./live/record.ts";
+import type { RepairHistory } from "./manager-conflicts.ts";
 import type { PausedUntil } from "./prune/facts.ts";
 import { secretsMaskOf } from "./set-secrets.ts";
 import type { Decision } from "./step.ts";
@@ -19,7 +19,7 @@ export interface ObjectRow extends ObjectFacts {
   /** The last applied manifest, if the desired one differs from it. Used to report the changed fields. */
   readonly former: string | undefined;
   readonly failure: NotedFailure | undefined;
-  readonly contest: Contest | undefined;
+  readonly contest: RepairHistory | undefined;
   /** {@link decide} of this row, made when the row changed. */
   readonly decision: Decision;
 }
@@ -230,7 +230,7 @@ export class Objects {
     this.#ports.onStatus();
   }
 
-  setContest(key: string, contest: Contest | undefined): void {
+  setRepairHistory(key: string, contest: RepairHistory | undefined): void {
     const row = this.#rows.get(key);
     if (row === undefined) return;
     row.contest = contest;
@@ -280,7 +280,7 @@ export class Objects {
       baseline: desired?.mode === "Reconcile" ? baseline : undefined,
     });
     this.setFailure(key, undefined);
-    this.setContest(key, undefined);
+    this.setRepairHistory(key, undefined);
   }
 
   /** The only place that changes a row's facts and recomputes its decision. */
@@ -328,9 +328,9 @@ export class Objects {
     const of = desired?.manifest.package;
     const release = of?.isChart === true ? this.#desired.releases?.get(of.name) : undefined;
     if (desired !== undefined && live !== undefined) jobs.seen(desired, live, release);
-    const isGoing = desired !== undefined && row.isKnown && (live === undefined || isLeavingJob(live));
-    row.isDone = isGoing && jobs.isDone(desired, release);
-    row.jobBackoff = isGoing ? jobs.backoffOf(desired) : undefined;
+    const isAbsent = desired !== undefined && row.isKnown && (live === undefined || isLeavingJob(live));
+    row.isDone = isAbsent && jobs.isDone(desired, release);
+    row.jobBackoff = isAbsent ? jobs.backoffOf(desired) : undefined;
     if (row.jobBackoff === undefined) return;
     queue.add(row.key, row.jobBackoff.untilMs);
     if (row.jobBackoff.detail !== before?.detail) onJobFailed?.(row.key, row.jobBackoff.detail);

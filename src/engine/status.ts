@@ -1,7 +1,7 @@
 import type { KeelsonError } from "../errors/index.ts";
 import type { EngineStatus } from "./engine-types.ts";
 import type { Failure } from "./failures.ts";
-import { type Fight, fightOf } from "./fights.ts";
+import { conflictOf, type ManagerConflict } from "./manager-conflicts.ts";
 import type { Objects } from "./objects.ts";
 import type { Plan } from "./plan.ts";
 
@@ -21,10 +21,10 @@ export function engineStatus(
   const { steps, kept, waiting, paused, blocked, converged, unknown } = plan;
   const failures = new Map<string, Failure>();
   for (const { key, failure } of objects.failed) if (failure !== undefined) failures.set(key, failure);
-  const fights = new Map<string, Fight>();
+  const conflicts = new Map<string, ManagerConflict>();
   for (const { key, contest } of objects.contested) {
-    const fight = fightOf(contest, now);
-    if (fight !== undefined) fights.set(key, fight);
+    const conflict = conflictOf(contest, now);
+    if (conflict !== undefined) conflicts.set(key, conflict);
   }
   return {
     isSynced,
@@ -32,10 +32,11 @@ export function engineStatus(
     desired: objects.desired.objects.size,
     converged,
     pending: steps.length + unknown,
-    unsettled: unknown + steps.filter(({ key }) => !failures.has(key) && !fights.has(key)).length,
+    unsettled: unknown + steps.filter(({ key }) => !failures.has(key) && !conflicts.has(key)).length,
     blocked,
     failures,
-    fights,
+    conflicts,
+    fights: conflicts,
     kept,
     waiting,
     paused,

@@ -187,13 +187,13 @@ export function isConfirmable(removal: Removal | undefined): removal is Kept & {
 }
 
 /** The object of a removal, if it is deleted now or after a wait. */
-export function goingObject(removal: Removal | undefined): LiveRecord | undefined {
+export function objectToRemove(removal: Removal | undefined): LiveRecord | undefined {
   if (removal?.kind === "waiting") return removal.live;
   return removal?.kind === "step" && removal.step.kind === "delete" ? removal.step.live : undefined;
 }
 
 /** When (monotonic) to judge a kept or waiting object again even if nothing changes; undefined for never. */
-export function lookAgainAt(removal: Removal | undefined): number | undefined {
+export function recheckAt(removal: Removal | undefined): number | undefined {
   return removal?.kind === "waiting" || removal?.kind === "kept" ? removal.untilMs : undefined;
 }
 

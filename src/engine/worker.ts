@@ -13,13 +13,13 @@ import { ignoresFields } from "./desired.ts";
 import type { EngineOptions } from "./engine-types.ts";
 import { failureOrigin } from "./failure-origin.ts";
 import { LONGEST_WAIT_MS, mustWait, noteFailure, quickDelayOf } from "./failures.ts";
-import { type Contest, fightOf, noteRepair, type Repaired } from "./fights.ts";
 import type { Reachability } from "./live/reachability.ts";
 import type { Watches } from "./live/watches.ts";
+import { conflictOf, noteRepair, type Repaired, type RepairHistory } from "./manager-conflicts.ts";
 import type { ObjectRow, Objects } from "./objects.ts";
 import { isNeeded, type RemovalJudge } from "./prune/removal-judge.ts";
 import { identityFor } from "./set.ts";
-import { boundStep, describeReason, isConfirmable, lookAgainAt, refOfStep, type Step } from "./step.ts";
+import { boundStep, describeReason, isConfirmable, recheckAt, refOfStep, type Step } from "./step.ts";
 
 /** The dependencies of a {@link Worker}. */
 export interface WorkerPorts {
@@ -90,7 +90,7 @@ export class Worker {
     const step = this.#admitted(due);
     if (step === undefined) return;
     const started = this.#cluster.clock.monotonic();
-    if (step.kind === "create" || step.kind === "ensure") this.#ports.watches.making(key);
+    if (step.kind === "create" || step.kind === "ensure") this.#ports.watches.clearTombstone(key);
     try {
       const held = await heldChangeOf(this.#led, step, term);
       if (held !== undefined && !this.#ports.judge.isConfirmed(held.digest)) throw held;
@@ -118,7 +118,7 @@ export class Worker {
     if (removal?.kind === "step" || isNeeded(removal)) removal = await judge.lastWordOn(key, term);
     // Not awaited: a slow list must not occupy the workers that revert drift.
     if (isConfirmable(removal)) void judge.explainHold(key, term).catch(whenStopped);
-    const again = lookAgainAt(removal);
+    const again = recheckAt(removal);
     if (again !== undefined) queue.add(key, again);
     // A wait that has a reason is reported, and no longer delays the revision.
     if (removal?.kind === "kept" || (removal?.kind === "waiting" && removal.reason !== undefined))
@@ -147,7 +147,7 @@ export class Worker {
    */
   async #isStillThere({ key, contest }: ObjectRow, step: Step, term: AbortSignal): Promise<boolean> {
     if (step.reason.kind !== "deleted" || contest === undefined) return false;
-    await this.#lookAgain(step, term);
+    await this.#recheck(step, term);
     return this.#ports.objects.get(key)?.live !== undefined;
   }
 
@@ -195,9 +195,9 @@ export class Worker {
     const now = this.#cluster.clock.monotonic();
     const before = objects.get(step.key)?.contest;
     const contest = noteRepair(before, repaired, now);
-    objects.setContest(step.key, contest);
-    if (contest.worst.delayMs > 0 && fightOf(before, now) === undefined)
-      this.#options.listener.onFight(step.key, contest.worst, step);
+    objects.setRepairHistory(step.key, contest);
+    if (contest.worst.delayMs > 0 && conflictOf(before, now) === undefined)
+      this.#options.listener.onConflict(step.key, contest.worst, step);
   }
 
   async #onFailure(
@@ -213,7 +213,7 @@ export class Worker {
       // that rejects its size, for example) must not pause all the others repeatedly.
       const isNew = objects.get(key)?.failure?.error.code !== error.code;
       if (requeue.kind === "when-reachable" && isNew) reachability.lost(error);
-      if (requeue.kind === "look-again") await this.#lookAgain(step, term);
+      if (requeue.kind === "look-again") await this.#recheck(step, term);
       const atLeastMs =
         requeue.kind === "on-change" ? LONGEST_WAIT_MS : requeue.kind === "back-off" ? requeue.atLeastMs : 0;
       const namespace = { group: "", kind: "Namespace", namespace: "", name: refOfStep(step).namespace };
@@ -243,7 +243,7 @@ export class Worker {
   }
 
   /** Rereads an object that changed concurrently, so that the next decision uses its current state. */
-  async #lookAgain(step: Step, signal: AbortSignal): Promise<void> {
+  async #recheck(step: Step, signal: AbortSignal): Promise<void> {
     const { client, clock } = this.#cluster;
     const { watches, objects } = this.#ports;
     const ref = refOfStep(step);
@@ -291,7 +291,7 @@ function whenStopped(error: unknown): undefined {
 }
 
 /** Whether a step repairs a conflict. A conflict over a field does not delay recreating a deleted object. */
-function isContested({ reason }: Step, { worst }: Contest): boolean {
+function isContested({ reason }: Step, { worst }: RepairHistory): boolean {
   return reason.kind === "drifted" || (reason.kind === "deleted" && worst.over.kind === "object");
 }
 

@@ -33,7 +33,7 @@ export type { JournalEntry, JournalField, JournalLine, JournalTail } from "./jou
 export {
   followJournal,
   type JournalCheck,
-  type JournalFault,
+  type JournalError,
   type JournalPlace,
   type JournalQuery,
   searchJournal,

@@ -56,7 +56,7 @@ function filterOf({ since, object }: JournalQuery): (text: string) => JournalLin
 }
 
 /** An integrity error in a journal. */
-export interface JournalFault {
+export interface JournalError {
   readonly file: string;
   /** 1-based. */
   readonly line: number;
@@ -75,7 +75,7 @@ export interface JournalCheck {
   readonly gaps: number;
   readonly lost: number;
   /** Empty if no line is altered or missing. */
-  readonly faults: readonly JournalFault[];
+  readonly faults: readonly JournalError[];
 }
 
 /** Checks each line's hash, its link to the previous line, and that the journal's end was not truncated. */
@@ -91,13 +91,13 @@ export async function verifyJournal(place: JournalPlace): Promise<JournalCheck> 
     if (end < text.length) Object.assign(chain.sum, { gaps: chain.sum.gaps + 1, lost: chain.sum.lost + 1 });
   }
   const { sum, tail } = chain;
-  const faults = [...chain.faults, ...(await faultsOfHead(place, { path, chain }))];
+  const faults = [...chain.faults, ...(await errorsOfHead(place, { path, chain }))];
   return { path, ...sum, last: tail?.sequence ?? 0, faults };
 }
 
 /** Verifies a journal's lines in order. */
 class Chain {
-  readonly faults: JournalFault[] = [];
+  readonly faults: JournalError[] = [];
   readonly hashes: Map<number, string> = new Map();
   readonly sum: { lines: number; first: number; gaps: number; lost: number } = { lines: 0, first: 0, gaps: 0, lost: 0 };
   tail: JournalTail | undefined;
@@ -134,10 +134,10 @@ function breakOf(
 }
 
 /** The head is written after the line that it names, so a journal without that line was truncated. */
-async function faultsOfHead(
+async function errorsOfHead(
   place: JournalPlace,
   read: { readonly path: string; readonly chain: Chain },
-): Promise<readonly JournalFault[]> {
+): Promise<readonly JournalError[]> {
   const head = await readHead(place);
   if (head === undefined) return [];
   const { tail, hashes, sum } = read.chain;

@@ -9,9 +9,9 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { ManualClock, systemClock } from "../async/index.ts";
 import { CertificateFiles, SelfSignedCertificate } from "./certificate.ts";
 import { type KeyPair, selfSigned } from "./self-signed.ts";
-import { ServerBed, until } from "./server-bed.case.ts";
+import { ServerFixture, until } from "./server-fixture.case.ts";
 
-const bed = new ServerBed();
+const fixture = new ServerFixture();
 let folder = "";
 
 beforeEach(() => {
@@ -19,7 +19,7 @@ beforeEach(() => {
 });
 
 afterEach(async () => {
-  await bed.close();
+  await fixture.close();
   rmSync(folder, { recursive: true });
 });
 
@@ -108,7 +108,7 @@ describe("a server with a certificate", () => {
   it("speaks TLS alone, with its probes open", async () => {
     const certificate = new SelfSignedCertificate(["localhost"], systemClock);
     const routes = [{ path: "/livez", access: "open", respond: () => ({ status: 200, body: "ok" }) } as const];
-    const { port, lines } = await bed.serve({ certificate, routes });
+    const { port, lines } = await fixture.serve({ certificate, routes });
 
     const body = await new Promise<string>((resolve, reject) => {
       const { cert } = certificate.current();
@@ -123,7 +123,7 @@ describe("a server with a certificate", () => {
 
     expect(body).toBe("200 ok");
     expect(lines.at(-1)).toContain("Serving HTTPS");
-    const plain = await bed.open(port);
+    const plain = await fixture.open(port);
     const answer: Buffer[] = [];
     plain.on("data", (part: Buffer) => answer.push(part));
     plain.on("error", () => {});
@@ -136,7 +136,7 @@ describe("a server with a certificate", () => {
     const clock = new ManualClock();
     const [before, after] = [pairFor("localhost", "before.example"), pairFor("localhost", "after.example")];
     const certificate = write(before);
-    const { port, lines } = await bed.serve({ certificate, clock });
+    const { port, lines } = await fixture.serve({ certificate, clock });
     expect(await shown(port, before.cert)).toMatchObject({ isTrusted: true });
 
     write({ cert: after.cert });
@@ -152,7 +152,7 @@ describe("a server with a certificate", () => {
   it("warns of a certificate that is not there, and serves when it is", async () => {
     const clock = new ManualClock();
     const certificate = write({});
-    const serving = bed.serve({ certificate, clock });
+    const serving = fixture.serve({ certificate, clock });
     await clock.advance(1_000);
     const pair = pairFor("localhost");
     write(pair);
@@ -166,9 +166,9 @@ describe("a server with a certificate", () => {
 
   it("counts TLS connections that say nothing among those that make room", async () => {
     const certificate = new SelfSignedCertificate(["localhost"], systemClock);
-    const { port } = await bed.serve({ certificate, maxConnections: 4 });
+    const { port } = await fixture.serve({ certificate, maxConnections: 4 });
     const idle: Socket[] = [];
-    for (let i = 0; i < 10; i++) idle.push(await bed.open(port));
+    for (let i = 0; i < 10; i++) idle.push(await fixture.open(port));
     for (const socket of idle) socket.on("error", () => {}).resume();
 
     expect((await shown(port, certificate.current().cert)).isTrusted).toBe(true);

@@ -66,6 +66,6 @@ function reportOne(name: string, checks: readonly HealthComponent[], { path, que
 
 /** An empty `user` is an anonymous caller, who does not get the message. */
 function lineOf({ name, ok, message }: HealthComponent, user: string): string {
-  const told = user === "" ? "" : `: ${message}`;
-  return ok ? `[+]${name} ok${told}` : `[-]${name} failed${user === "" ? ": reason withheld" : told}`;
+  const reported = user === "" ? "" : `: ${message}`;
+  return ok ? `[+]${name} ok${reported}` : `[-]${name} failed${user === "" ? ": reason withheld" : reported}`;
 }

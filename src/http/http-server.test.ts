@@ -4,20 +4,20 @@ import { createLogger } from "../log/index.ts";
 import { LOCAL_ACCESS } from "./access.ts";
 import { type HealthComponent, healthRoutes } from "./health.ts";
 import { HttpServer, type HttpServerOptions } from "./http-server.ts";
-import { ask, closed, type Running, ServerBed, until } from "./server-bed.case.ts";
+import { ask, closed, type Running, ServerFixture, until } from "./server-fixture.case.ts";
 
-const bed = new ServerBed();
+const fixture = new ServerFixture();
 let loops: readonly HealthComponent[] = [];
 
 afterEach(() => {
   loops = [];
-  return bed.close();
+  return fixture.close();
 });
 
 const serve = (
   components: () => readonly HealthComponent[] = () => [],
   options: Partial<HttpServerOptions> = {},
-): Promise<Running> => bed.serve({ routes: healthRoutes({ components, loops: () => loops }), ...options });
+): Promise<Running> => fixture.serve({ routes: healthRoutes({ components, loops: () => loops }), ...options });
 
 const fine: HealthComponent = { name: "files", ok: true, message: "12 objects" };
 const broken: HealthComponent = { name: "leader", ok: false, message: "waiting for the Lease" };
@@ -154,7 +154,7 @@ describe("HttpServer", () => {
 
   it("rejects large headers", async () => {
     const { port } = await serve();
-    const socket = await bed.open(port);
+    const socket = await fixture.open(port);
     const answer = new Promise<string>((resolve) => socket.on("data", (part: Buffer) => resolve(part.toString())));
 
     socket.write(`GET /livez HTTP/1.1\r\nHost: x\r\nX: ${"x".repeat(20_000)}\r\n\r\n`);
@@ -164,7 +164,7 @@ describe("HttpServer", () => {
 
   it("cuts off a client that sends its request too slowly", async () => {
     const { port } = await serve(undefined, { clientTimeoutMs: 200 });
-    const socket = await bed.open(port);
+    const socket = await fixture.open(port);
     socket.write("GET /livez HTTP/1.1\r\n");
 
     await closed(socket);
@@ -174,7 +174,7 @@ describe("HttpServer", () => {
 
   it("cuts off a client that says nothing", async () => {
     const { port } = await serve(undefined, { clientTimeoutMs: 200 });
-    const socket = await bed.open(port);
+    const socket = await fixture.open(port);
 
     await closed(socket);
 
@@ -229,8 +229,8 @@ describe("HttpServer", () => {
 
   it("closes idle and half-open connections when stopped, without waiting for their timeout", async () => {
     const { port, stop } = await serve(undefined, { clientTimeoutMs: 3_600_000 });
-    const idle = await bed.open(port);
-    const half = await bed.open(port);
+    const idle = await fixture.open(port);
+    const half = await fixture.open(port);
     half.write("GET /livez HT");
     const gone = Promise.all([closed(idle), closed(half)]);
 

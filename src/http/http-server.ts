@@ -138,7 +138,7 @@ export class HttpServer {
   ): TlsServer {
     let pair = certificate.current();
     const server = createTlsServer({ ...limits, ...pair, minVersion: "TLSv1.2" }, onRequest);
-    const look = (): void => {
+    const check = (): void => {
       try {
         const now = certificate.current();
         if (now !== pair) {
@@ -151,10 +151,10 @@ export class HttpServer {
         const message = "The certificate for HTTPS cannot be renewed: {error}; the previous one stays in use";
         this.#changeLog.report({ key: "certificate", level: "warn", message, fields: { error: messageOf(error) } });
       }
-      cancel = clock.after(CERTIFICATE_MS, look);
+      cancel = clock.after(CERTIFICATE_MS, check);
     };
     const { clock = systemClock } = this.#options;
-    let cancel = clock.after(CERTIFICATE_MS, look);
+    let cancel = clock.after(CERTIFICATE_MS, check);
     server.on("close", () => cancel());
     return server;
   }

@@ -4,7 +4,7 @@ import { KeelsonError } from "../errors/index.ts";
 import { createLogger } from "../log/index.ts";
 import { ReviewAccess } from "./review-access.ts";
 import type { Route } from "./route.ts";
-import { type Answer, ask, ServerBed } from "./server-bed.case.ts";
+import { type Answer, ask, ServerFixture } from "./server-fixture.case.ts";
 
 /** A fake of the API server's reviews, in which `TOKEN-NAME` is the token of the user NAME. */
 class Reviews {
@@ -36,7 +36,7 @@ class Reviews {
   }
 }
 
-const bed = new ServerBed();
+const fixture = new ServerFixture();
 let reviews: Reviews;
 let clock: ManualClock;
 let lines: string[];
@@ -47,7 +47,7 @@ beforeEach(() => {
   lines = [];
 });
 
-afterEach(() => bed.close());
+afterEach(() => fixture.close());
 
 const routes: readonly Route[] = [
   { path: "/metrics", respond: ({ user }) => ({ status: 200, body: `secret of ${user}` }) },
@@ -62,7 +62,7 @@ const routes: readonly Route[] = [
 async function serve(): Promise<(path: string, authorization?: string, method?: string) => Promise<Answer>> {
   const log = createLogger({ sink: { write: (line) => lines.push(line) > 0, close: () => {} } });
   const access = new ReviewAccess({ api: reviews, clock, log });
-  const { port } = await bed.serve({ routes, access });
+  const { port } = await fixture.serve({ routes, access });
   return (path, authorization, method = "GET") => {
     const headers = { ...(authorization !== undefined && { authorization }), "content-type": "application/json" };
     return ask(port, path, { method, headers });

@@ -1,15 +1,15 @@
 import type { Socket } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Reply, ReplyStream, Route, RouteRequest } from "./route.ts";
-import { ask, closed, ServerBed, until } from "./server-bed.case.ts";
+import { ask, closed, ServerFixture, until } from "./server-fixture.case.ts";
 
 function jsonReply(value: unknown, status: number = 200): Reply {
   return { status, contentType: "application/json; charset=utf-8", body: `${JSON.stringify(value)}\n` };
 }
 
-const bed = new ServerBed();
+const fixture = new ServerFixture();
 
-afterEach(() => bed.close());
+afterEach(() => fixture.close());
 
 const echo: Route = {
   method: "POST",
@@ -30,7 +30,7 @@ describe("routes", () => {
       { path: "/assets/*", respond: ({ path }) => ({ status: 200, body: `asset ${path}` }) },
       { path: "/assets/app.js", respond: text("exact") },
     ];
-    const { port } = await bed.serve({ routes });
+    const { port } = await fixture.serve({ routes });
 
     expect((await ask(port, "/assets/app.js")).body).toBe("exact");
     expect((await ask(port, "/assets/../x")).body).toBe("asset /assets/../x");
@@ -38,7 +38,7 @@ describe("routes", () => {
   });
 
   it("has a route for each method of a path, and names the methods that there are", async () => {
-    const { port } = await bed.serve({ routes: [echo, { path: "/api/act", respond: text("got") }] });
+    const { port } = await fixture.serve({ routes: [echo, { path: "/api/act", respond: text("got") }] });
 
     expect((await ask(port, "/api/act")).body).toBe("got");
     expect(await ask(port, "/api/act", { method: "PUT" })).toMatchObject({
@@ -48,7 +48,7 @@ describe("routes", () => {
   });
 
   it("hands a POST its JSON, its query and the local user", async () => {
-    const { port } = await bed.serve({ routes: [echo] });
+    const { port } = await fixture.serve({ routes: [echo] });
 
     const answer = await ask(port, "/api/act?a=1", { method: "POST", headers: JSON_TYPE, body: '{"rev":3}' });
 
@@ -62,7 +62,7 @@ describe("routes", () => {
   });
 
   it("sends strict headers with every reply, whatever it is", async () => {
-    const { port } = await bed.serve({ routes: [echo] });
+    const { port } = await fixture.serve({ routes: [echo] });
 
     for (const answer of [await ask(port, "/nowhere"), await ask(port, "/api/act")]) {
       expect(answer.headers).toMatchObject({ "x-content-type-options": "nosniff", "cache-control": "no-store" });
@@ -80,14 +80,14 @@ describe("bodies", () => {
     ["one that is too large", { headers: JSON_TYPE, body: JSON.stringify("x".repeat(100)) }, 413],
     ["a compressed one", { headers: { ...JSON_TYPE, "content-encoding": "gzip" }, body: "{}" }, 415],
   ])("rejects %s", async (_, options, status) => {
-    const { port } = await bed.serve({ routes: [echo] });
+    const { port } = await fixture.serve({ routes: [echo] });
 
     expect((await ask(port, "/api/act", { method: "POST", ...options })).status).toBe(status);
   });
 
   it("rejects one that exceeds the limit while it is received", async () => {
-    const { port } = await bed.serve({ routes: [echo] });
-    const socket = await bed.open(port);
+    const { port } = await fixture.serve({ routes: [echo] });
+    const socket = await fixture.open(port);
     const answer = new Promise<string>((resolve) => socket.once("data", (part: Buffer) => resolve(part.toString())));
 
     socket.write("POST /api/act HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n");
@@ -97,8 +97,8 @@ describe("bodies", () => {
   });
 
   it("cuts off a client whose body comes too slowly", async () => {
-    const { port } = await bed.serve({ routes: [echo], clientTimeoutMs: 200 });
-    const socket = await bed.open(port);
+    const { port } = await fixture.serve({ routes: [echo], clientTimeoutMs: 200 });
+    const socket = await fixture.open(port);
 
     socket.write("POST /api/act HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n");
     socket.write("Content-Length: 50\r\n\r\n{");
@@ -112,7 +112,7 @@ describe("requests of foreign pages", () => {
   it.each(["evil.example", "evil.example:10270", "localhost.evil.example", "127.0.0.1.evil.example", "10.0.0.1"])(
     "are rejected on loopback: host %s",
     async (host) => {
-      const { port } = await bed.serve({ routes: [{ path: "/metrics", respond: text("secret") }] });
+      const { port } = await fixture.serve({ routes: [{ path: "/metrics", respond: text("secret") }] });
 
       expect(await ask(port, "/metrics", { headers: { host } })).toMatchObject({
         status: 421,
@@ -124,7 +124,7 @@ describe("requests of foreign pages", () => {
   it.each(["localhost", "localhost:8080", "127.0.0.1:1", "127.9.9.9", "[::1]:80", "LOCALHOST"])(
     "are distinguished from those for this machine: host %s",
     async (host) => {
-      const { port } = await bed.serve({ routes: [{ path: "/metrics", respond: text("ok") }] });
+      const { port } = await fixture.serve({ routes: [{ path: "/metrics", respond: text("ok") }] });
 
       expect((await ask(port, "/metrics", { headers: { host } })).status).toBe(200);
     },
@@ -137,7 +137,7 @@ describe("requests of foreign pages", () => {
     ["the browser's word", { "sec-fetch-site": "cross-site" }],
     ["the browser's word on another port", { "sec-fetch-site": "same-site" }],
   ])("cannot act, detected by %s", async (_, headers) => {
-    const { port } = await bed.serve({ routes: [echo] });
+    const { port } = await fixture.serve({ routes: [echo] });
     const host = `localhost:${port}`;
 
     const options = { method: "POST", headers: { ...JSON_TYPE, host, ...headers }, body: "{}" };
@@ -145,7 +145,7 @@ describe("requests of foreign pages", () => {
   });
 
   it("are distinguished from our own", async () => {
-    const { port } = await bed.serve({ routes: [echo] });
+    const { port } = await fixture.serve({ routes: [echo] });
     const host = `localhost:${port}`;
     const headers = { ...JSON_TYPE, host, origin: `http://${host}`, "sec-fetch-site": "same-origin" };
 
@@ -169,8 +169,8 @@ describe("streams", () => {
 
   it("send each part at once, outlast the idle time, and learn that the client has gone", async () => {
     let stream: ReplyStream | undefined;
-    const { port } = await bed.serve({ routes: [ticking((out) => (stream = out))], clientTimeoutMs: 100 });
-    const socket = await bed.open(port);
+    const { port } = await fixture.serve({ routes: [ticking((out) => (stream = out))], clientTimeoutMs: 100 });
+    const socket = await fixture.open(port);
     let received = "";
     socket.on("data", (part: Buffer) => {
       received += part.toString();
@@ -189,15 +189,15 @@ describe("streams", () => {
   });
 
   it("end at their time limit, so that permissions are checked again", async () => {
-    const { port } = await bed.serve({ routes: [ticking(() => {})], maxStreamMs: 100 });
+    const { port } = await fixture.serve({ routes: [ticking(() => {})], maxStreamMs: 100 });
 
     expect(await ask(port, "/events")).toMatchObject({ status: 200, body: "data: first\n\n" });
   });
 
   it("are bounded in number, and keep no other request out", async () => {
     const routes = [ticking(() => {}), { path: "/ok", respond: text("ok") } as const];
-    const { port } = await bed.serve({ routes, maxStreams: 2 });
-    for (const socket of [await bed.open(port), await bed.open(port)]) {
+    const { port } = await fixture.serve({ routes, maxStreams: 2 });
+    for (const socket of [await fixture.open(port), await fixture.open(port)]) {
       socket.write("GET /events HTTP/1.1\r\nHost: localhost\r\n\r\n");
       await new Promise((resolve) => socket.once("data", resolve));
     }
@@ -223,8 +223,8 @@ describe("streams", () => {
         },
       }),
     };
-    const { port, lines } = await bed.serve({ routes: [flood], clientTimeoutMs: 200 });
-    const socket = await bed.open(port);
+    const { port, lines } = await fixture.serve({ routes: [flood], clientTimeoutMs: 200 });
+    const socket = await fixture.open(port);
     socket.pause();
 
     socket.write("GET /flood HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -237,13 +237,13 @@ describe("streams", () => {
 
 describe("too many connections", () => {
   it("close the oldest idle ones and keep no probe out", async () => {
-    const { port } = await bed.serve({
+    const { port } = await fixture.serve({
       routes: [{ path: "/livez", access: "open", respond: text("ok") }],
       maxConnections: 4,
     });
     const idle: Socket[] = [];
     for (let i = 0; i < 20; i++) {
-      const socket = await bed.open(port);
+      const socket = await fixture.open(port);
       socket.on("error", () => {});
       socket.write("GET /livez HTTP/1.1\r\nHost:");
       idle.push(socket);

@@ -25,9 +25,9 @@ export function classify(received: ApiStatus, asked: Asked, retryAfterMs?: numbe
   const wait = retryAfterMs ?? (retryAfterSeconds === undefined ? undefined : retryAfterSeconds * 1000);
   const isSecret = asked.resource === "secrets";
   const message = isSecret ? withoutValues(status.message) : status.message;
-  const told =
+  const reported =
     status.details.causes.length === 0 && code === "SchemaError" ? schemaCauses(message) : status.details.causes;
-  const causes = isSecret ? told.map(withoutValue) : told;
+  const causes = isSecret ? reported.map(withoutValue) : reported;
   return new KeelsonError(code, `${asked.object}: ${asked.verb}: ${message}${HINTS[code] ?? ""}`, {
     object: asked.object,
     httpStatus: status.code,

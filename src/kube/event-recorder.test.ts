@@ -3,14 +3,14 @@ import { ManualClock } from "../async/index.ts";
 import { createEventRecorder, type EventRecorder, type RecordedEvent } from "./event-recorder.ts";
 import { clientFor, type Received, respond, startServer, status, type TestServer, until } from "./test-server.case.ts";
 
-interface Bed {
+interface Fixture {
   readonly clock: ManualClock;
   readonly recorder: EventRecorder;
   readonly server: TestServer;
   readonly bodies: () => readonly Record<string, unknown>[];
 }
 
-async function startBed(codeOf: (request: Received) => number = () => 201): Promise<Bed> {
+async function startFixture(codeOf: (request: Received) => number = () => 201): Promise<Fixture> {
   const server = await startServer((request, response) => {
     const code = codeOf(request);
     const answer =
@@ -37,7 +37,7 @@ function event(overrides: Partial<RecordedEvent> & { name?: string; namespace?: 
 
 describe("EventRecorder", () => {
   test("writes an events.k8s.io Event about the object", async () => {
-    const { recorder, server, bodies } = await startBed();
+    const { recorder, server, bodies } = await startFixture();
 
     recorder.record(event());
     await recorder.flush();
@@ -63,7 +63,7 @@ describe("EventRecorder", () => {
   });
 
   test("puts Events about cluster-scoped objects into default, under a name that an Event may have", async () => {
-    const { recorder, server, bodies } = await startBed();
+    const { recorder, server, bodies } = await startFixture();
 
     recorder.record(event({ namespace: "", name: "system:Node..x", note: "y".repeat(5_000) }));
     await recorder.flush();
@@ -74,7 +74,7 @@ describe("EventRecorder", () => {
   });
 
   test("counts repetitions in one Event, and writes the count at most once a minute", async () => {
-    const { recorder, server, bodies, clock } = await startBed();
+    const { recorder, server, bodies, clock } = await startFixture();
     recorder.record(event());
     await until("it is written", () => server.requests.length === 1);
 
@@ -98,7 +98,7 @@ describe("EventRecorder", () => {
   });
 
   test("begins a new Event after ten quiet minutes, and for another reason, note or object", async () => {
-    const { recorder, server, clock } = await startBed();
+    const { recorder, server, clock } = await startFixture();
 
     recorder.record(event());
     recorder.record(event({ reason: "Pruned" }));
@@ -113,7 +113,7 @@ describe("EventRecorder", () => {
   });
 
   test("recreates the Event if it has expired on the server", async () => {
-    const { recorder, server, bodies, clock } = await startBed(({ method }) => (method === "PATCH" ? 404 : 201));
+    const { recorder, server, bodies, clock } = await startFixture(({ method }) => (method === "PATCH" ? 404 : 201));
     recorder.record(event());
     recorder.record(event());
     await until("the first is written", () => server.requests.length === 1);
@@ -126,7 +126,7 @@ describe("EventRecorder", () => {
   });
 
   test("drops and counts one object's Events beyond its burst", async () => {
-    const { recorder, server, clock } = await startBed();
+    const { recorder, server, clock } = await startFixture();
 
     for (let i = 0; i < 30; i += 1) recorder.record(event({ note: `note ${i}` }));
     recorder.record(event({ name: "other" }));
@@ -141,7 +141,7 @@ describe("EventRecorder", () => {
   });
 
   test("merges Events with the same `about`, regardless of their notes", async () => {
-    const { recorder, server } = await startBed();
+    const { recorder, server } = await startFixture();
 
     recorder.record(event({ note: "spec.replicas 1→5", about: "spec.replicas" }));
     recorder.record(event({ note: "spec.replicas 1→7", about: "spec.replicas" }));
@@ -151,7 +151,7 @@ describe("EventRecorder", () => {
   });
 
   test("writes few of the minor ones of many objects, and all others", async () => {
-    const { recorder, server, clock } = await startBed();
+    const { recorder, server, clock } = await startFixture();
 
     for (let i = 0; i < 100; i += 1) recorder.record(event({ name: `o${i}`, isMinor: true }));
     recorder.record(event({ name: "grave" }));
@@ -165,7 +165,7 @@ describe("EventRecorder", () => {
   });
 
   test("writes minor ones when half a second went by without another, and others at once", async () => {
-    const { recorder, server, clock, bodies } = await startBed();
+    const { recorder, server, clock, bodies } = await startFixture();
     const names = () => bodies().map(({ regarding }) => (regarding as { name: string }).name);
 
     recorder.record(event({ name: "first", isMinor: true }));
@@ -182,7 +182,7 @@ describe("EventRecorder", () => {
   });
 
   test("lets minor ones wait half a minute at most", async () => {
-    const { recorder, server, clock } = await startBed();
+    const { recorder, server, clock } = await startFixture();
 
     for (let i = 0; i < 75; i += 1) {
       recorder.record(event({ name: `o${i}`, isMinor: true }));
@@ -194,7 +194,7 @@ describe("EventRecorder", () => {
   });
 
   test("silently drops Events that the server rejects", async () => {
-    const { recorder } = await startBed(() => 403);
+    const { recorder } = await startFixture(() => 403);
 
     recorder.record(event());
     await recorder.flush();
@@ -203,7 +203,7 @@ describe("EventRecorder", () => {
   });
 
   test("never lets a queue grow without bound", async () => {
-    const { recorder, server } = await startBed();
+    const { recorder, server } = await startFixture();
 
     for (let i = 0; i < 1_000; i += 1) recorder.record(event({ name: `o-${i}` }));
     await recorder.flush();
@@ -213,7 +213,7 @@ describe("EventRecorder", () => {
   });
 
   test("writes nothing once closed", async () => {
-    const { recorder, server, clock } = await startBed();
+    const { recorder, server, clock } = await startFixture();
     recorder.record(event());
     recorder.record(event());
     await until("the first is written", () => server.requests.length === 1);
@@ -232,9 +232,9 @@ describe("EventRecorder", () => {
       respond(response, code, status(code, { reason: code === 403 ? "Forbidden" : "NotFound" }));
     });
     const clock = new ManualClock(0);
-    const told: string[] = [];
+    const reported: string[] = [];
     const client = clientFor(server.url, { clock });
-    const onForbidden = (error: { readonly code: string }): number => told.push(error.code);
+    const onForbidden = (error: { readonly code: string }): number => reported.push(error.code);
     const recorder = createEventRecorder({ client, clock, instance: "cp-1", onForbidden });
 
     recorder.record(event());
@@ -243,7 +243,7 @@ describe("EventRecorder", () => {
     recorder.record(event({ name: "other" }));
     await recorder.flush();
 
-    expect(told).toEqual(["Forbidden"]);
+    expect(reported).toEqual(["Forbidden"]);
     expect(recorder.dropped).toBe(2);
   });
 });

@@ -9,7 +9,7 @@ import { configFor, configMap, configMaps, respond, startServer, status, type Te
 
 const x = { namespace: "default", name: "x" };
 
-interface Bed {
+interface Fixture {
   readonly clock: ManualClock;
   readonly client: KubeClient;
   readonly server: TestServer;
@@ -23,7 +23,7 @@ async function clientOf(
   config: Partial<ClusterConfig>,
   renewed: () => Partial<ClusterConfig>,
   accepts: (authorization: string | undefined) => boolean,
-): Promise<Bed> {
+): Promise<Fixture> {
   const server = await startServer(({ headers }, response) =>
     accepts(headers.authorization)
       ? respond(response, 200, configMap("x"))
@@ -46,31 +46,31 @@ const token = (value: string): Partial<ClusterConfig> => ({ authentication: { ki
 
 describe("a configuration that is renewed while a client runs", () => {
   test("is reloaded on a 401, and the request is retried with the new credentials", async () => {
-    const bed = await clientOf(
+    const fixture = await clientOf(
       token("old"),
       () => token("new"),
       (sent) => sent === "Bearer new",
     );
 
-    await bed.client.get(configMaps, x);
+    await fixture.client.get(configMaps, x);
 
-    expect(bed.sent()).toEqual(["Bearer old", "Bearer new"]);
+    expect(fixture.sent()).toEqual(["Bearer old", "Bearer new"]);
   });
 
   test("is read again every minute, and not with each request", async () => {
-    const bed = await clientOf(
+    const fixture = await clientOf(
       token("old"),
       () => token("new"),
       () => true,
     );
 
-    await bed.client.get(configMaps, x);
-    await bed.clock.advance(60_000);
-    await bed.client.get(configMaps, x);
-    await bed.client.get(configMaps, x);
+    await fixture.client.get(configMaps, x);
+    await fixture.clock.advance(60_000);
+    await fixture.client.get(configMaps, x);
+    await fixture.client.get(configMaps, x);
 
-    expect(bed.sent()).toEqual(["Bearer old", "Bearer new", "Bearer new"]);
-    expect(bed.reads()).toBe(1);
+    expect(fixture.sent()).toEqual(["Bearer old", "Bearer new", "Bearer new"]);
+    expect(fixture.reads()).toBe(1);
   });
 
   test("keeps the 401 if nothing has changed or the file is temporarily missing", async () => {
@@ -94,15 +94,15 @@ describe("a configuration that is renewed while a client runs", () => {
   });
 
   test("never sends another server's credentials", async () => {
-    const bed = await clientOf(
+    const fixture = await clientOf(
       token("old"),
       () => ({ ...token("other"), server: "https://elsewhere.example" }),
       () => false,
     );
 
-    await expect(bed.client.get(configMaps, x)).rejects.toMatchObject({ code: "Unauthorized" });
+    await expect(fixture.client.get(configMaps, x)).rejects.toMatchObject({ code: "Unauthorized" });
 
-    expect(bed.sent()).toEqual(["Bearer old"]);
+    expect(fixture.sent()).toEqual(["Bearer old"]);
   });
 
   test("brings a new authority, when the server has a certificate that the old one did not sign", async () => {

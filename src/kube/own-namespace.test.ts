@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from "vitest";
 import { KeelsonError } from "../errors/index.ts";
-import { embeddedClient } from "../runtime/frame-bed.case.ts";
+import { embeddedClient } from "../runtime/runtime-fixture.case.ts";
 import { type ApiResource, inOwnNamespace, type KubeClient } from "./index.ts";
 
 const CONFIG_MAPS: ApiResource = {

@@ -13,7 +13,7 @@ import {
   stream,
   streamAndCut,
   streamAndEnd,
-} from "./reflector-bed.case.ts";
+} from "./reflector-fixture.case.ts";
 import { configFor, configMap, respond, startServer, status, until } from "./test-server.case.ts";
 
 describe("a reflector falls back to a list if WatchList", () => {
@@ -30,11 +30,11 @@ describe("a reflector falls back to a list if WatchList", () => {
       else if (query.has("watch")) stream(line("ADDED", configMap("b", "11")))(response);
       else respond(response, 200, { metadata: { resourceVersion: "10" }, items: [configMap("a")] });
     });
-    const bed = reflect(server);
+    const fixture = reflect(server);
 
-    await advanceUntil(bed, "it watches", () => bed.story().includes("event b@11"));
+    await advanceUntil(fixture, "it watches", () => fixture.story().includes("event b@11"));
 
-    expect(bed.story()).toEqual(["list a@1", "synced", "event b@11"]);
+    expect(fixture.story()).toEqual(["list a@1", "synced", "event b@11"]);
   });
 });
 
@@ -51,15 +51,15 @@ test("behind an idle timeout a reflector resumes without lists, and still detect
       return version;
     },
   );
-  const bed = reflect(server);
+  const fixture = reflect(server);
   const endAfter = async (ms: number, how: "destroy" | "end"): Promise<URLSearchParams | undefined> => {
-    const seen = bed.events.length;
-    await bed.clock.advance(ms);
+    const seen = fixture.events.length;
+    await fixture.clock.advance(ms);
     streams.at(-1)?.[how]();
-    await advanceUntil(bed, "the next watch is open", () => bed.events.length > seen, 2);
+    await advanceUntil(fixture, "the next watch is open", () => fixture.events.length > seen, 2);
     return server.requests.at(-1)?.query;
   };
-  await until("it is synced", () => bed.reflector.synced);
+  await until("it is synced", () => fixture.reflector.synced);
 
   await endAfter(20_000, "destroy");
   const seconds = Number((await endAfter(20_000, "destroy"))?.get("timeoutSeconds"));
@@ -83,9 +83,9 @@ test.each([403, 429, 503])("after HTTP %d a reflector never waits longer than th
     if (what === "waiting to try again") waits.push(ms - 120_000);
   };
   const heartbeat = { expect: note, rest: () => {}, stop: () => {}, fail: () => {} };
-  const bed = reflect(server, { client: fencedClient(client, () => {}), heartbeat });
+  const fixture = reflect(server, { client: fencedClient(client, () => {}), heartbeat });
 
-  await advanceUntil(bed, "it has retried", () => waits.length > 10, 1_000);
+  await advanceUntil(fixture, "it has retried", () => waits.length > 10, 1_000);
 
   expect(Math.max(...waits)).toBe(1_000);
 });

@@ -12,7 +12,7 @@ import {
   stream,
   streamAndCut,
   streamAndEnd,
-} from "./reflector-bed.case.ts";
+} from "./reflector-fixture.case.ts";
 import { clientFor, configMap, respond, startServer, status, until } from "./test-server.case.ts";
 
 describe("Reflector", () => {
@@ -24,15 +24,15 @@ describe("Reflector", () => {
       response.write(line("DELETED", configMap("b", "12")));
       response.write(line("ADDED", configMap("c", "13")));
     });
-    const bed = reflect(server, { labelSelector: "k=v" });
-    await until("all events have come", () => bed.events.length === 6);
+    const fixture = reflect(server, { labelSelector: "k=v" });
+    await until("all events have come", () => fixture.events.length === 6);
 
-    expect(bed.story()).toEqual(["list a@1", "list b@2", "synced", "event a@11", "delete b@12", "event c@13"]);
-    expect(bed.events[4]).toMatchObject({ uid: "uid-b", record: "none", terminalState: "deleted-or-unselected" });
-    expect(bed.reflector.synced).toBe(true);
-    expect(bed.reflector.size).toBe(2);
-    expect(bed.reflector.get({ namespace: "default", name: "a" })).toEqual({ k: "w" });
-    expect([...bed.reflector.entries()]).toEqual([
+    expect(fixture.story()).toEqual(["list a@1", "list b@2", "synced", "event a@11", "delete b@12", "event c@13"]);
+    expect(fixture.events[4]).toMatchObject({ uid: "uid-b", record: "none", terminalState: "deleted-or-unselected" });
+    expect(fixture.reflector.synced).toBe(true);
+    expect(fixture.reflector.size).toBe(2);
+    expect(fixture.reflector.get({ namespace: "default", name: "a" })).toEqual({ k: "w" });
+    expect([...fixture.reflector.entries()]).toEqual([
       [{ namespace: "default", name: "a" }, { k: "w" }],
       [{ namespace: "default", name: "c" }, "none"],
     ]);
@@ -41,10 +41,10 @@ describe("Reflector", () => {
 
   test("is not synced before the list has ended", async () => {
     const server = await script(stream(line("ADDED", configMap("a"))));
-    const bed = reflect(server);
-    await until("the object has come", () => bed.events.length === 1);
+    const fixture = reflect(server);
+    await until("the object has come", () => fixture.events.length === 1);
 
-    expect(bed.reflector.synced).toBe(false);
+    expect(fixture.reflector.synced).toBe(false);
   });
 
   test("resumes a broken stream at the last version, bookmarks included", async () => {
@@ -52,10 +52,10 @@ describe("Reflector", () => {
       streamAndCut(listed("10", configMap("a")) + line("MODIFIED", configMap("a", "11")) + bookmark("20")),
       stream(line("MODIFIED", configMap("a", "21"))),
     );
-    const bed = reflect(server);
-    await advanceUntil(bed, "the resumed stream's event has come", () => bed.events.length === 4);
+    const fixture = reflect(server);
+    await advanceUntil(fixture, "the resumed stream's event has come", () => fixture.events.length === 4);
 
-    expect(bed.story()).toEqual(["list a@1", "synced", "event a@11", "event a@21"]);
+    expect(fixture.story()).toEqual(["list a@1", "synced", "event a@11", "event a@21"]);
     expect(server.requests.map(({ query }) => [query.get("resourceVersion"), query.get("sendInitialEvents")])).toEqual([
       ["", "true"],
       ["20", null],
@@ -74,14 +74,14 @@ describe("Reflector", () => {
       expired,
       stream(listed("30", configMap("same", "1"), configMap("changed", "25"), configMap("new", "26"))),
     );
-    const bed = reflect(server);
+    const fixture = reflect(server);
     await advanceUntil(
-      bed,
+      fixture,
       "the second list has ended",
-      () => bed.story().filter((event) => event === "synced").length === 2,
+      () => fixture.story().filter((event) => event === "synced").length === 2,
     );
 
-    expect(bed.story().slice(4)).toEqual(["list changed@25", "list new@26", "delete gone@3", "synced"]);
+    expect(fixture.story().slice(4)).toEqual(["list changed@25", "list new@26", "delete gone@3", "synced"]);
     expect(server.requests[2]?.query.get("sendInitialEvents")).toBe("true");
   });
 
@@ -95,10 +95,10 @@ describe("Reflector", () => {
       streamAndEnd(line("ERROR", status(410))),
       stream(listed("30", again)),
     );
-    const bed = reflect(server);
-    await advanceUntil(bed, "the second list has ended", () => bed.events.length === 4);
+    const fixture = reflect(server);
+    await advanceUntil(fixture, "the second list has ended", () => fixture.events.length === 4);
 
-    expect(bed.events[2]).toMatchObject({ kind: "upsert", uid: "second" });
+    expect(fixture.events[2]).toMatchObject({ kind: "upsert", uid: "second" });
   });
 
   test("a list that breaks off deletes nothing", async () => {
@@ -108,14 +108,14 @@ describe("Reflector", () => {
       streamAndCut(line("ADDED", configMap("a"))),
       stream(listed("30", configMap("b", "2"))),
     );
-    const bed = reflect(server);
+    const fixture = reflect(server);
     await advanceUntil(
-      bed,
+      fixture,
       "the last list has ended",
-      () => bed.story().filter((event) => event === "synced").length === 2,
+      () => fixture.story().filter((event) => event === "synced").length === 2,
     );
 
-    expect(bed.story().slice(3)).toEqual(["delete a@1", "synced"]);
+    expect(fixture.story().slice(3)).toEqual(["delete a@1", "synced"]);
   });
 
   test("treats a stream as dead when bookmarks stop, and relists", async () => {
@@ -123,13 +123,13 @@ describe("Reflector", () => {
       stream(listed("10", configMap("a")) + bookmark("20")),
       stream(listed("30", configMap("a"))),
     );
-    const bed = reflect(server);
-    await until("the list has ended", () => bed.events.length === 2);
-    await until("the bookmark has been read", () => bed.clock.pending > 0);
+    const fixture = reflect(server);
+    await until("the list has ended", () => fixture.events.length === 2);
+    await until("the bookmark has been read", () => fixture.clock.pending > 0);
 
-    await bed.clock.advance(140_000);
+    await fixture.clock.advance(140_000);
     const early = server.requests.length;
-    await advanceUntil(bed, "it has relisted", () => bed.events.length === 3);
+    await advanceUntil(fixture, "it has relisted", () => fixture.events.length === 3);
 
     expect(early).toBe(1);
     expect(server.requests[1]?.query.get("sendInitialEvents")).toBe("true");
@@ -137,12 +137,12 @@ describe("Reflector", () => {
 
   test("allows the full timeout if bookmarks were never seen", async () => {
     const server = await script(stream(listed("10", configMap("a"))));
-    const bed = reflect(server);
-    await until("the list has ended", () => bed.events.length === 2);
+    const fixture = reflect(server);
+    await until("the list has ended", () => fixture.events.length === 2);
 
-    await bed.clock.advance(400_000);
+    await fixture.clock.advance(400_000);
     const early = server.requests.length;
-    await advanceUntil(bed, "it has tried again", () => server.requests.length === 2, 10_000);
+    await advanceUntil(fixture, "it has tried again", () => server.requests.length === 2, 10_000);
 
     expect(early).toBe(1);
   });
@@ -157,12 +157,12 @@ describe("Reflector", () => {
       },
       stream(listed("30", configMap("a"))),
     );
-    const bed = reflect(server);
-    await advanceUntil(bed, "the watch was resumed", () => server.requests.length === 2);
-    await bed.clock.advance(60_000);
+    const fixture = reflect(server);
+    await advanceUntil(fixture, "the watch was resumed", () => server.requests.length === 2);
+    await fixture.clock.advance(60_000);
 
     end();
-    await advanceUntil(bed, "it has relisted", () => server.requests.length === 3);
+    await advanceUntil(fixture, "it has relisted", () => server.requests.length === 3);
 
     expect(server.requests.map(({ query }) => query.get("sendInitialEvents"))).toEqual(["true", null, "true"]);
   });
@@ -174,13 +174,17 @@ describe("Reflector", () => {
       streamAndCut(listed("20", configMap("same", "5"), configMap("changed", "15"), configMap("made since", "19"))),
       stream(listed("18", configMap("same", "5"), configMap("changed", "7"), configMap("deleted since", "9"))),
     );
-    const bed = reflect(server);
-    await until("the first list has ended", () => bed.story().includes("synced"));
+    const fixture = reflect(server);
+    await until("the first list has ended", () => fixture.story().includes("synced"));
     version = "18";
-    await advanceUntil(bed, "it has relisted", () => bed.story().filter((each) => each === "synced").length === 2);
+    await advanceUntil(
+      fixture,
+      "it has relisted",
+      () => fixture.story().filter((each) => each === "synced").length === 2,
+    );
 
     // Every object is reported again, because the same versions may now mean different states.
-    expect(bed.story().slice(4)).toEqual([
+    expect(fixture.story().slice(4)).toEqual([
       "list same@5",
       "list changed@7",
       "list deleted since@9",
@@ -197,10 +201,14 @@ describe("Reflector", () => {
       streamAndCut(listed("20", configMap("same", "5"), configMap("changed", "15"))),
       stream(listed("99", configMap("same", "5"), configMap("changed", "7"))),
     );
-    const bed = reflect(server);
-    await advanceUntil(bed, "it has relisted", () => bed.story().filter((each) => each === "synced").length === 2);
+    const fixture = reflect(server);
+    await advanceUntil(
+      fixture,
+      "it has relisted",
+      () => fixture.story().filter((each) => each === "synced").length === 2,
+    );
 
-    expect(bed.story().slice(3)).toEqual(["list same@5", "list changed@7", "synced"]);
+    expect(fixture.story().slice(3)).toEqual(["list same@5", "list changed@7", "synced"]);
   });
 
   test("resumes after a stream that ended in order", async () => {
@@ -208,10 +216,10 @@ describe("Reflector", () => {
       streamAndEnd(listed("10", configMap("a")) + bookmark("20")),
       stream(line("ADDED", configMap("b", "21"))),
     );
-    const bed = reflect(server);
-    await advanceUntil(bed, "the resumed stream's event has come", () => bed.events.length === 3);
+    const fixture = reflect(server);
+    await advanceUntil(fixture, "the resumed stream's event has come", () => fixture.events.length === 3);
 
-    expect(bed.story()).toEqual(["list a@1", "synced", "event b@21"]);
+    expect(fixture.story()).toEqual(["list a@1", "synced", "event b@21"]);
     expect(server.requests[1]?.query.get("resourceVersion")).toBe("20");
   });
 
@@ -225,10 +233,10 @@ describe("Reflector", () => {
       (response) => respond(response, 200, { metadata: { resourceVersion: "20" }, items: items("b") }),
       stream(line("ADDED", configMap("c", "21"))),
     );
-    const bed = reflect(server, { pageSize: 1 });
-    await advanceUntil(bed, "the last event has come", () => bed.story().includes("event c@21"));
+    const fixture = reflect(server, { pageSize: 1 });
+    await advanceUntil(fixture, "the last event has come", () => fixture.story().includes("event c@21"));
 
-    expect(bed.story()).toEqual(["list a@1", "list b@1", "synced", "delete a@1", "synced", "event c@21"]);
+    expect(fixture.story()).toEqual(["list a@1", "list b@1", "synced", "delete a@1", "synced", "event c@21"]);
     expect(
       server.requests.map(({ query }) => [query.get("watch"), query.get("limit"), query.get("resourceVersion")]),
     ).toEqual([
@@ -248,10 +256,10 @@ describe("Reflector", () => {
   ])("reports once that the kind is unavailable after %d, and keeps retrying", async (code, expected) => {
     const refuse = (response: ServerResponse): void => respond(response, code, status(code));
     const server = await script(refuse, refuse, refuse, stream(listed("10", configMap("a"))));
-    const bed = reflect(server);
-    await advanceUntil(bed, "it is available", () => bed.reflector.synced);
+    const fixture = reflect(server);
+    await advanceUntil(fixture, "it is available", () => fixture.reflector.synced);
 
-    expect(bed.story()).toEqual([`unavailable ${expected}`, "list a@1", "synced"]);
+    expect(fixture.story()).toEqual([`unavailable ${expected}`, "list a@1", "synced"]);
     expect(server.requests.length).toBe(4);
   });
 
@@ -264,10 +272,10 @@ describe("Reflector", () => {
       if (what === "waiting to try again") waits.push(ms - 120_000);
     };
     const heartbeat = { expect: expectation, rest: () => {}, stop: () => {}, fail: () => {} };
-    const bed = reflect(await serve((_, response) => respond(response, code, status(code))), { heartbeat });
+    const fixture = reflect(await serve((_, response) => respond(response, code, status(code))), { heartbeat });
 
     const isLongest = (ms: number): boolean => ms === longest;
-    await advanceUntil(bed, "it waits no longer", () => waits.filter(isLongest).length > 2, 10_000);
+    await advanceUntil(fixture, "it waits no longer", () => waits.filter(isLongest).length > 2, 10_000);
 
     expect(Math.max(...waits)).toBe(longest);
   });
@@ -280,13 +288,13 @@ describe("Reflector", () => {
       else if (query.has("watch")) respond(response, 429, status(429, { message: "storage is (re)initializing" }));
       else respond(response, 500, status(500, { reason: "InternalError", message: dead }));
     });
-    const bed = reflect(server);
-    await advanceUntil(bed, "it is told", () => bed.events.length === 1, 500);
+    const fixture = reflect(server);
+    await advanceUntil(fixture, "it is told", () => fixture.events.length === 1, 500);
     isDead = false;
-    await advanceUntil(bed, "it is available", () => bed.reflector.synced, 1_000);
+    await advanceUntil(fixture, "it is available", () => fixture.reflector.synced, 1_000);
 
-    expect(bed.story()).toEqual(["unavailable ServerError", "list a@1", "synced"]);
-    expect(bed.events[0]).toMatchObject({ error: { message: expect.stringContaining(dead) as string } });
+    expect(fixture.story()).toEqual(["unavailable ServerError", "list a@1", "synced"]);
+    expect(fixture.events[0]).toMatchObject({ error: { message: expect.stringContaining(dead) as string } });
   });
 
   test("retries an unserved kind every minute, and immediately on request", async () => {
@@ -295,30 +303,30 @@ describe("Reflector", () => {
       if (isServed) stream(listed("10", configMap("a")))(response);
       else response.writeHead(404).end("404 page not found\n");
     });
-    const bed = reflect(server);
-    await advanceUntil(bed, "several tries have failed", () => server.requests.length === 12, 10_000);
+    const fixture = reflect(server);
+    await advanceUntil(fixture, "several tries have failed", () => server.requests.length === 12, 10_000);
     const tries = server.requests.length;
-    await bed.clock.advance(40_000);
+    await fixture.clock.advance(40_000);
     const later = server.requests.length;
     isServed = true;
 
-    bed.reflector.retryNow();
-    await until("it is available", () => bed.reflector.synced);
+    fixture.reflector.retryNow();
+    await until("it is available", () => fixture.reflector.synced);
 
     expect(later).toBe(tries);
-    expect(bed.story()).toEqual(["unavailable NoMatch", "list a@1", "synced"]);
+    expect(fixture.story()).toEqual(["unavailable NoMatch", "list a@1", "synced"]);
   });
 
   test("keeps its cache while the kind is unavailable, and is not synced", async () => {
     const server = await script(streamAndCut(listed("10", configMap("a"))), (response) =>
       respond(response, 403, status(403)),
     );
-    const bed = reflect(server);
-    await advanceUntil(bed, "it is unavailable", () => bed.story().includes("unavailable Forbidden"));
+    const fixture = reflect(server);
+    await advanceUntil(fixture, "it is unavailable", () => fixture.story().includes("unavailable Forbidden"));
 
-    expect(bed.reflector.synced).toBe(false);
-    expect(bed.reflector.size).toBe(1);
-    expect(bed.story()).toEqual(["list a@1", "synced", "unavailable Forbidden"]);
+    expect(fixture.reflector.synced).toBe(false);
+    expect(fixture.reflector.size).toBe(1);
+    expect(fixture.story()).toEqual(["list a@1", "synced", "unavailable Forbidden"]);
   });
 
   test("honours the server's wish when throttled", async () => {
@@ -326,37 +334,37 @@ describe("Reflector", () => {
       (response) => respond(response, 429, status(429), { "retry-after": "30" }),
       stream(listed("10", configMap("a"))),
     );
-    const bed = reflect(server);
-    await until("the first try is answered", () => server.requests.length === 1 && bed.clock.pending > 0);
-    await bed.clock.advance(29_000);
+    const fixture = reflect(server);
+    await until("the first try is answered", () => server.requests.length === 1 && fixture.clock.pending > 0);
+    await fixture.clock.advance(29_000);
     const early = server.requests.length;
 
-    await advanceUntil(bed, "it is synced", () => bed.reflector.synced);
+    await advanceUntil(fixture, "it is synced", () => fixture.reflector.synced);
 
     expect(early).toBe(1);
-    expect(bed.story()).toEqual(["list a@1", "synced"]);
+    expect(fixture.story()).toEqual(["list a@1", "synced"]);
   });
 
   test("survives a projection that throws, and reports it", async () => {
     let isBroken = true;
     const server = await serve((_, response) => stream(listed("10", configMap("a")))(response));
-    const bed = reflect(server, {
+    const fixture = reflect(server, {
       project: () => {
         if (isBroken) throw new TypeError("mine");
         return "fine";
       },
     });
-    await until("it is told", () => bed.events.length === 1);
+    await until("it is told", () => fixture.events.length === 1);
     isBroken = false;
-    await advanceUntil(bed, "it is synced", () => bed.reflector.synced);
+    await advanceUntil(fixture, "it is synced", () => fixture.reflector.synced);
 
-    expect(bed.story()).toEqual(["unavailable Internal", "list a@1", "synced"]);
+    expect(fixture.story()).toEqual(["unavailable Internal", "list a@1", "synced"]);
   });
 
   test("backs off from a server that ends every stream at once", async () => {
     const server = await serve((_, response) => streamAndEnd("")(response));
-    const bed = reflect(server);
-    await advanceUntil(bed, "a minute has passed", () => bed.clock.monotonic() >= 60_000, 500);
+    const fixture = reflect(server);
+    await advanceUntil(fixture, "a minute has passed", () => fixture.clock.monotonic() >= 60_000, 500);
 
     expect(server.requests.length).toBeLessThan(30);
   });
@@ -376,12 +384,12 @@ describe("Reflector", () => {
   test("ends with Aborted when its client is closed", async () => {
     const server = await script(stream(listed("10")));
     const client = clientFor(server.url);
-    const bed = reflect(server, { client });
-    await until("it is synced", () => bed.reflector.synced);
+    const fixture = reflect(server, { client });
+    await until("it is synced", () => fixture.reflector.synced);
 
     client.close();
 
-    expect(await bed.ended).toMatchObject({ code: "Aborted" });
+    expect(await fixture.ended).toMatchObject({ code: "Aborted" });
   });
 });
 

@@ -297,10 +297,10 @@ export class Reflector<R> {
     const last = this.#store.delete(target);
     if (last === undefined) return;
     const resourceVersion = object.metadata.resourceVersion ?? last.resourceVersion;
-    this.#tellDelete(target, { ...last, resourceVersion });
+    this.#reportDelete(target, { ...last, resourceVersion });
   }
 
-  #tellDelete(
+  #reportDelete(
     target: Target,
     last: { readonly uid: string; readonly resourceVersion: string; readonly record: R },
   ): void {
@@ -310,7 +310,7 @@ export class Reflector<R> {
   }
 
   #finishList(resourceVersion: string): void {
-    for (const [target, last] of this.#store.endList()) this.#tellDelete(target, last);
+    for (const [target, last] of this.#store.endList()) this.#reportDelete(target, last);
     this.#isListing = false;
     this.#resourceVersion = resourceVersion;
     this.#unfinishedLists = 0;

@@ -7,7 +7,7 @@ import { configMaps } from "./test-server.case.ts";
 
 const MINUTE_MS = 60_000;
 
-interface Bed {
+interface Fixture {
   readonly watchdog: Watchdog;
   readonly stop: AbortController;
   readonly ended: Promise<unknown>;
@@ -18,7 +18,7 @@ interface Bed {
 function reflect(
   watch: (options: WatchOptions, clock: ManualClock) => Promise<void>,
   onEvent: () => void = () => {},
-): Bed {
+): Fixture {
   const clock = new ManualClock();
   const stop = new AbortController();
   const watchdog = new Watchdog(clock);

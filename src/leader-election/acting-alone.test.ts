@@ -104,7 +104,7 @@ describe("LeaseFollower without a Lease", () => {
     const elector = await follow();
     await clock.advance(20_000);
     lease.failure = new KeelsonError("Unreachable", "connection refused");
-    lease.tell({ kind: "unavailable", why: "connection refused" });
+    lease.emit({ kind: "unavailable", why: "connection refused" });
     await clock.advance(20_000);
     lease.failure = undefined;
     lease.remove();

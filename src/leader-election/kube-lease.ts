@@ -64,8 +64,8 @@ export function kubeLease(options: KubeLeaseOptions): LeaseStore & LeaseWatch {
         fieldSelector: `metadata.name=${name}`,
         project: storedLease,
         onEvent: (event) => {
-          const told = leaseEvent(event, () => reflector.get(target));
-          if (told !== undefined) listener(told);
+          const reported = leaseEvent(event, () => reflector.get(target));
+          if (reported !== undefined) listener(reported);
         },
       });
       return reflector.run(signal);

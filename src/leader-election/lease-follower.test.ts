@@ -137,7 +137,7 @@ describe("LeaseFollower", () => {
     lease.put({ holderIdentity: "cp-1_a" });
     const { elector } = await follow();
     lease.failure = new KeelsonError("Unreachable", "connection refused");
-    lease.tell({ kind: "unavailable", why: "connection refused" });
+    lease.emit({ kind: "unavailable", why: "connection refused" });
     expect(elector.state.kind).toBe("leading");
 
     await clock.advance(14_000);

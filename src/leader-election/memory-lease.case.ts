@@ -46,17 +46,17 @@ export class MemoryLease implements LeaseStore, LeaseWatch {
     this.#version += 1;
     const resourceVersion = String(this.#version);
     this.stored = { ...EMPTY, uid: `uid-${resourceVersion}`, ...this.stored, ...lease, resourceVersion };
-    this.tell({ kind: "seen", lease: this.stored });
+    this.emit({ kind: "seen", lease: this.stored });
     return this.stored;
   }
 
   remove(): void {
     this.stored = undefined;
-    this.tell({ kind: "seen", lease: undefined });
+    this.emit({ kind: "seen", lease: undefined });
   }
 
   /** Sends an event to the watchers. */
-  tell(event: LeaseEvent): void {
+  emit(event: LeaseEvent): void {
     for (const listener of this.#listeners) listener(event);
   }
 

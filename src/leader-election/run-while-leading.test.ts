@@ -13,7 +13,7 @@ const leading = (term: string): LeaderState => ({ kind: "leading", holder: "a", 
 const following: LeaderState = { kind: "following", holder: "b", reason: "b holds the Lease" };
 
 /** An elector whose state the test sets. */
-function toldElector(first: LeaderState): LeaderElector & { readonly cell: StateCell } {
+function manualElector(first: LeaderState): LeaderElector & { readonly cell: StateCell } {
   const cell = new StateCell(first);
   return {
     cell,
@@ -30,7 +30,7 @@ const untilAborted = ({ signal }: LeadingTerm): Promise<void> => waitFor(new Pro
 
 describe("runWhileLeading", () => {
   it("runs the work in each term and fires its signal within the losing change", async () => {
-    const elector = toldElector(following);
+    const elector = manualElector(following);
     const stop = new AbortController();
     const terms: LeadingTerm[] = [];
     const run = runWhileLeading({
@@ -58,7 +58,7 @@ describe("runWhileLeading", () => {
   });
 
   it("starts no term before the last one's work has ended", async () => {
-    const elector = toldElector(leading("1"));
+    const elector = manualElector(leading("1"));
     const stop = new AbortController();
     const started: string[] = [];
     let finish = (): void => {};
@@ -84,7 +84,7 @@ describe("runWhileLeading", () => {
   });
 
   it("does not start the work if leadership was lost again immediately", async () => {
-    const elector = toldElector(following);
+    const elector = manualElector(following);
     const stop = new AbortController();
     const started: string[] = [];
     const run = runWhileLeading({
@@ -199,7 +199,7 @@ describe("runWhileLeading", () => {
 
 describe("waitUntilDecided", () => {
   it("gives the first known state", async () => {
-    const elector = toldElector({ kind: "unknown", reason: "not read" });
+    const elector = manualElector({ kind: "unknown", reason: "not read" });
     const decided = waitUntilDecided(elector, new AbortController().signal);
 
     elector.cell.set(following);
@@ -208,7 +208,7 @@ describe("waitUntilDecided", () => {
   });
 
   it("ends with the signal", async () => {
-    const elector = toldElector({ kind: "unknown", reason: "not read" });
+    const elector = manualElector({ kind: "unknown", reason: "not read" });
 
     const decided = waitUntilDecided(elector, AbortSignal.abort());
 

@@ -64,20 +64,20 @@ async function runOneTerm(options: RunWhileLeadingOptions, stop: AbortSignal): P
   const { controller, unlink } = linkedController(stop);
   const lost = new AbortController();
   const id = state.term;
-  const look = (now: LeaderState): void => {
+  const recheck = (now: LeaderState): void => {
     if (now.kind === "leading" && now.term === id) return;
     const loss = lossOf(now);
     lost.abort(loss);
     controller.abort(loss);
   };
-  const unsubscribe = elector.onChange(look);
+  const unsubscribe = elector.onChange(recheck);
   const check = (): void => {
-    look(elector.state);
+    recheck(elector.state);
     throwIfAborted(lost.signal);
   };
   try {
     // Leadership may have been lost again since the wait ended.
-    look(elector.state);
+    recheck(elector.state);
     if (controller.signal.aborted) return false;
     await work({ id, signal: controller.signal, lost: lost.signal, check });
     return !controller.signal.aborted;

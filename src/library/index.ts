@@ -26,10 +26,10 @@ export {
   type DesiredObject,
   describeReason,
   Engine,
-  type EngineListener,
-  type EngineOptions,
   type EngineState,
-  type EngineStatus,
+  type LibraryEngineListener as EngineListener,
+  type LibraryEngineOptions as EngineOptions,
+  type LibraryEngineStatus as EngineStatus,
   type Mode,
   type Outcome,
   type Plan,
@@ -142,9 +142,9 @@ export {
   loadDirectoryOnce,
   type RenderedFolder,
   type RenderOptions,
-  type Source,
   type SourceListener,
   TemplateFolder,
 } from "../source/index.ts";
 export { clientOfApiServer } from "./api-server-client.ts";
 export { engineListener, prunePolicy } from "./engine-defaults.ts";
+export type { Source } from "./source.ts";

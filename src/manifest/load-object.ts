@@ -47,7 +47,7 @@ export class DocumentContext {
 }
 
 /** An error in an object, before its file and line are added. */
-type Fault = Pick<ProblemParts, "message" | "identity"> & {
+type LoadError = Pick<ProblemParts, "message" | "identity"> & {
   readonly code?: ProblemParts["code"];
   readonly path?: FieldPath;
 };
@@ -79,7 +79,7 @@ class ObjectLoader {
     if ("message" in identity) return () => this.#problem(identity);
     const normalised = normalise(object);
     const placeholder = this.#context.mayHoldPlaceholder ? findPlaceholder(normalised.object) : undefined;
-    const fault = faultOfMetadata(normalised.object, identity) ?? faultOfPlaceholder(placeholder);
+    const fault = errorOfMetadata(normalised.object, identity) ?? errorOfPlaceholder(placeholder);
     if (fault !== undefined) return () => this.#problem(fault);
     const { fault: lossy } = normalised;
     if (lossy !== undefined) return () => this.#problem({ ...lossy, identity });
@@ -113,7 +113,7 @@ class ObjectLoader {
     };
   }
 
-  #problem({ code = "InvalidManifest", message, identity, path }: Fault): Problem {
+  #problem({ code = "InvalidManifest", message, identity, path }: LoadError): Problem {
     const place = this.#item.path.length === 0 ? "" : `#${this.#item.path.join(".")}`;
     return buildProblem({
       code,
@@ -147,9 +147,9 @@ function withCanonicalKeys(value: JsonObject): { readonly object: JsonObject; re
   return { object, findings };
 }
 
-function identityOf(object: JsonObject): ManifestIdentity | Fault {
+function identityOf(object: JsonObject): ManifestIdentity | LoadError {
   for (const name of ["apiVersion", "kind"]) {
-    const fault = faultOfText(object[name], [name]);
+    const fault = errorOfText(object[name], [name]);
     if (fault !== undefined) return fault;
   }
   const { metadata } = object;
@@ -161,8 +161,8 @@ function identityOf(object: JsonObject): ManifestIdentity | Fault {
   const { apiVersion, kind } = object;
   const namespace = isAbsent(metadata.namespace) ? undefined : metadata.namespace;
   const fault =
-    faultOfText(metadata.name, ["metadata", "name"]) ??
-    (namespace === undefined ? undefined : faultOfText(namespace, ["metadata", "namespace"]));
+    errorOfText(metadata.name, ["metadata", "name"]) ??
+    (namespace === undefined ? undefined : errorOfText(namespace, ["metadata", "namespace"]));
   if (fault !== undefined) return fault;
   return {
     apiVersion: String(apiVersion),
@@ -185,28 +185,28 @@ function isAbsent(value: unknown): boolean {
   return value === undefined || value === null || value === "";
 }
 
-function faultOfText(value: unknown, path: FieldPath): Fault | undefined {
+function errorOfText(value: unknown, path: FieldPath): LoadError | undefined {
   if (isAbsent(value)) return { message: `${formatPath(path)} is missing`, path };
   if (typeof value === "string") return undefined;
   return { message: `${formatPath(path)} is ${nameOf(value)}: quote it`, path };
 }
 
 /** Label and annotation values must be strings. */
-function faultOfMetadata(object: JsonObject, identity: ManifestIdentity): Fault | undefined {
+function errorOfMetadata(object: JsonObject, identity: ManifestIdentity): LoadError | undefined {
   const metadata = isJsonObject(object.metadata) ? object.metadata : {};
   for (const field of ["labels", "annotations"]) {
-    const fault = faultOfTexts(metadata[field], ["metadata", field]);
+    const fault = errorOfTexts(metadata[field], ["metadata", field]);
     if (fault !== undefined) return { ...fault, identity };
   }
   // The server would reject this too, but its message would quote the secret value.
   if (identity.kind !== "Secret" || identity.apiVersion !== "v1") return undefined;
-  const fault = faultOfTexts(object.data, ["data"]) ?? faultOfTexts(object.stringData, ["stringData"]);
+  const fault = errorOfTexts(object.data, ["data"]) ?? errorOfTexts(object.stringData, ["stringData"]);
   if (fault === undefined) return undefined;
   const { path = [] } = fault;
   return { message: `${formatPath(path)} is not a string: quote it`, path, identity };
 }
 
-function faultOfPlaceholder(placeholder: Placeholder | undefined): Fault | undefined {
+function errorOfPlaceholder(placeholder: Placeholder | undefined): LoadError | undefined {
   if (placeholder === undefined || !IDENTITY_PATHS.has(formatPath(placeholder.path))) return undefined;
   return { code: "UnrenderedTemplate", message: placeholderMessage(placeholder), path: placeholder.path };
 }
@@ -218,7 +218,7 @@ function placeholderMessage({ text, path }: Placeholder): string {
 /** A placeholder in these fields makes the object's identity unknown. */
 const IDENTITY_PATHS = new Set(["apiVersion", "kind", "metadata.name", "metadata.namespace"]);
 
-function faultOfTexts(value: unknown, path: FieldPath): Fault | undefined {
+function errorOfTexts(value: unknown, path: FieldPath): LoadError | undefined {
   if (value === undefined) return undefined;
   if (!isJsonObject(value)) return { message: `${formatPath(path)} is ${nameOf(value)}, not a mapping`, path };
   for (const [name, text] of Object.entries(value)) {

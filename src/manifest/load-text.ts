@@ -5,7 +5,7 @@ import { describeLfsPointer } from "./lfs-pointer.ts";
 import { DocumentContext, loadObject } from "./load-object.ts";
 import { buildProblem, contentDigest } from "./problem.ts";
 import type { ManifestObject, Problem } from "./snapshot.ts";
-import { type Document, type FaultDocument, lineAt, readDocuments } from "./yaml/index.ts";
+import { type Document, type InvalidDocument, lineAt, readDocuments } from "./yaml/index.ts";
 
 /** The maximum file size in bytes. The API server accepts objects of at most 3 MiB. */
 export const MAX_FILE_BYTES: number = 20 * 1024 * 1024;
@@ -86,7 +86,7 @@ function* loadDocuments(
   interner: Interner,
 ): Generator<ManifestObject | (() => Problem) | "kustomization", void> {
   for (const document of documents) {
-    if (document.kind === "fault") yield () => faultProblem(document, file);
+    if (document.kind === "fault") yield () => documentProblem(document, file);
     else if (isOfKustomize(document.value, file)) yield "kustomization";
     else {
       const context = new DocumentContext(document, file, interner);
@@ -104,7 +104,7 @@ function isOfKustomize(value: unknown, file: string): boolean {
 
 const KUSTOMIZATION_FILE = /(?:^|\/)kustomization\.ya?ml$/;
 
-function faultProblem(document: FaultDocument, file: string): Problem {
+function documentProblem(document: InvalidDocument, file: string): Problem {
   const { code, message } = document;
   const line = lineAt(document, document.start);
   return buildProblem({ code, message, file, line, holds: true, digest: contentDigest(document.text) });

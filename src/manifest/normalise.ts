@@ -65,10 +65,10 @@ export function normalise(input: JsonObject): Normalised {
   }
   object = withoutIgnoredFields(unique, paths);
   const initial = object === unique ? undefined : stripEmptyContainers(unique);
-  return { object: stripEmptyContainers(object), initial, findings, fault: faultOf(duplicates) };
+  return { object: stripEmptyContainers(object), initial, findings, fault: errorOf(duplicates) };
 }
 
-function faultOf(duplicates: readonly DuplicateKeys[]): Finding | undefined {
+function errorOf(duplicates: readonly DuplicateKeys[]): Finding | undefined {
   const found = duplicates.find(({ lossy }) => lossy !== undefined);
   if (found === undefined) return undefined;
   const message = `${formatPath(found.path)}: several items have the key ${found.lossy}; server-side apply accepts only one, and dropping the others would change the object: merge them`;

@@ -6,7 +6,7 @@ export interface EngineMeter {
   repaired(kind: string, managers: Iterable<string>): void;
   /** A pass over all objects finished. */
   passed(ms: number): void;
-  fightBegan(): void;
+  conflictBegan(): void;
   selfCheckMissed(): void;
 }
 

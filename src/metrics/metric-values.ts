@@ -62,7 +62,7 @@ export interface SetMetrics {
   readonly held: readonly Count<"reason">[];
   /** Objects that were removed from the source but stay until a user deletes them. */
   readonly leftOver: number;
-  readonly fights: number;
+  readonly conflicts: number;
   readonly unavailableKinds: number;
 }
 

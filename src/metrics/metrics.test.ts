@@ -20,7 +20,7 @@ const addon: ControllerMetrics = {
   steps: [],
   held: [],
   leftOver: 0,
-  fights: 0,
+  conflicts: 0,
   unavailableKinds: 0,
   problems: 0,
 };

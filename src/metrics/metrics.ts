@@ -61,7 +61,7 @@ export class Metrics {
         }
       },
       passed: (ms) => store.observe("keelson_pass_duration_seconds", labels, ms / 1000),
-      fightBegan: () => store.count("keelson_fights_total", labels),
+      conflictBegan: () => store.count("keelson_fights_total", labels),
       selfCheckMissed: () => store.count("keelson_self_check_misses_total", labels),
     };
   }
@@ -109,7 +109,7 @@ export class Metrics {
     setAll("keelson_plan_steps", metricValues.steps);
     setAll("keelson_prunes_held", metricValues.held);
     set("keelson_objects_left_over", metricValues.leftOver);
-    set("keelson_objects_contested", metricValues.fights);
+    set("keelson_objects_contested", metricValues.conflicts);
     set("keelson_unavailable_kinds", metricValues.unavailableKinds);
     set("keelson_problems", metricValues.problems);
     for (const addon of metricValues.rolledBack ?? [])

@@ -15,7 +15,7 @@ import type { JournalLine, RevisionMode, RevisionSummary } from "../history/inde
 import type { IgnoredFile } from "../manifest/index.ts";
 import type { KubeObject, ObjectRef } from "../object/index.ts";
 import type { ChartVersion } from "../render/index.ts";
-import type { Right } from "./access/permissions.ts";
+import type { Permission } from "./access/permissions.ts";
 
 /**
  * The results of operations, as plain data. They are printed as tables, or unchanged with `-o json|yaml`, so field
@@ -265,7 +265,7 @@ export interface LintReport {
 
 /** The least-privilege permissions that a directory needs. */
 export interface RbacReport {
-  readonly rights: readonly Right[];
+  readonly rights: readonly Permission[];
   /** The permissions as Kubernetes objects, in the order in which they are applied. */
   readonly objects: readonly KubeObject[];
   /** The prune list reduced to the kinds in the directory, such as `core/v1/ConfigMap`. */

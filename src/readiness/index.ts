@@ -22,7 +22,7 @@ export {
   type WorkloadFacts,
   workloadFacts,
 } from "./pod-facts.ts";
-export { type PodTrouble, podTrouble } from "./pod-trouble.ts";
+export { type PodProblem, podProblem } from "./pod-problem.ts";
 export { rolloutProgress } from "./progress.ts";
 export { readinessOf } from "./readiness.ts";
 export type { Readiness, ReadinessKind } from "./verdict.ts";

@@ -1,6 +1,6 @@
 import { type KubeObject, maskedValuesOf, maskText } from "../object/index.ts";
 import { conditionOf, pathOf, textOf } from "./fields.ts";
-import { type PodTrouble, podTrouble } from "./pod-trouble.ts";
+import { type PodProblem, podProblem } from "./pod-problem.ts";
 import { readinessOf } from "./readiness.ts";
 
 /** The evidence about a workload that is not ready. Parts that could not be read are omitted. */
@@ -36,10 +36,10 @@ export function whyUnready({
   const refused = refusalOf(workload);
   if (refused !== undefined) return oneLine(refused, workload);
   const warning = newestWarning(events);
-  const troubled = mostTroubled(workload, pods);
-  if (troubled === undefined) return warning === undefined ? undefined : oneLine(warning, workload);
-  const { pod, trouble } = troubled;
-  const { reason, message, container } = trouble;
+  const failing = worstPod(workload, pods);
+  if (failing === undefined) return warning === undefined ? undefined : oneLine(warning, workload);
+  const { pod, problem } = failing;
+  const { reason, message, container } = problem;
   // For a terminated container, Events only say that it is restarted.
   const said = container?.hasEnded ? (hidesOutput ? "" : container.terminationMessage) || lastLine(log) : warning;
   const words = [
@@ -54,10 +54,10 @@ export function whyUnready({
 /** The evidence to read before calling {@link whyUnready}; undefined if nothing more would help. Pure. */
 export function nextEvidence({ workload, pods }: UnreadyEvidence): NextEvidence | undefined {
   if (pods === undefined || refusalOf(workload) !== undefined) return undefined;
-  const troubled = mostTroubled(workload, pods);
-  if (troubled === undefined) return { kind: "events", about: workload };
-  const { pod, trouble } = troubled;
-  const { message, container } = trouble;
+  const failing = worstPod(workload, pods);
+  if (failing === undefined) return { kind: "events", about: workload };
+  const { pod, problem } = failing;
+  const { message, container } = problem;
   if (message === "" || container?.hasEnded === false) return { kind: "events", about: pod };
   if (container === undefined || container.terminationMessage !== "") return undefined;
   return { kind: "log", pod, container: container.name, isPrevious: container.isPrevious };
@@ -78,18 +78,18 @@ function isOfOtherRevision(workload: KubeObject, { metadata }: KubeObject): bool
  * The most informative Pod. One whose status names a cause is preferred to one that is only starting or unready; then
  * one of the workload's current revision; then the newest.
  */
-function mostTroubled(
+function worstPod(
   workload: KubeObject,
   pods: readonly KubeObject[],
-): { readonly pod: KubeObject; readonly trouble: PodTrouble } | undefined {
+): { readonly pod: KubeObject; readonly problem: PodProblem } | undefined {
   const isOther = (pod: KubeObject): number => Number(isOfOtherRevision(workload, pod));
   const inOrder = pods.toSorted((a, b) => isOther(a) - isOther(b) || timeOf(b) - timeOf(a));
-  const troubled = inOrder.flatMap((pod) => {
-    const trouble = podTrouble(pod);
-    return trouble === undefined ? [] : [{ pod, trouble }];
+  const failing = inOrder.flatMap((pod) => {
+    const problem = podProblem(pod);
+    return problem === undefined ? [] : [{ pod, problem }];
   });
-  const isCause = ({ message, container }: PodTrouble): boolean => message !== "" && container?.hasEnded !== false;
-  return troubled.find(({ trouble }) => isCause(trouble)) ?? troubled[0];
+  const isCause = ({ message, container }: PodProblem): boolean => message !== "" && container?.hasEnded !== false;
+  return failing.find(({ problem }) => isCause(problem)) ?? failing[0];
 }
 
 /** The newest Event, if it is a warning. A later normal Event supersedes a warning. */

@@ -4,7 +4,7 @@ import { KeelsonError } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import { Burst } from "./burst.ts";
 
-function burstBed(write: (at: number) => Promise<void>) {
+function burstFixture(write: (at: number) => Promise<void>) {
   const clock = new ManualClock();
   const burst = new Burst({
     clock,
@@ -24,7 +24,7 @@ function burstBed(write: (at: number) => Promise<void>) {
 describe("a burst", () => {
   it("is one write for many changes", async () => {
     const writes: number[] = [];
-    const { clock, burst, begin } = burstBed(async (at) => void writes.push(at));
+    const { clock, burst, begin } = burstFixture(async (at) => void writes.push(at));
     begin();
     await clock.advance(1_000);
 
@@ -39,7 +39,7 @@ describe("a burst", () => {
 
   it("retries a failed write without another change", async () => {
     const writes: number[] = [];
-    const { clock, begin } = burstBed(async (at) => {
+    const { clock, begin } = burstFixture(async (at) => {
       writes.push(at);
       if (writes.length < 3) throw new KeelsonError("Forbidden", "not yet");
     });
@@ -52,7 +52,7 @@ describe("a burst", () => {
 
   it("retries a failed write in the next term without another change", async () => {
     const writes: number[] = [];
-    const { clock, burst, begin } = burstBed(async (at) => {
+    const { clock, burst, begin } = burstFixture(async (at) => {
       writes.push(at);
       if (writes.length === 1) throw new KeelsonError("Forbidden", "not yet");
     });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type Bed, CONFIG_MAPS, eventually, FOLLOWING, frameBed, LEADING } from "./frame-bed.case.ts";
 import { Controller, type ControllerOptions, Informer, watch } from "./index.ts";
+import { CONFIG_MAPS, eventually, type Fixture, FOLLOWING, LEADING, runtimeFixture } from "./runtime-fixture.case.ts";
 
 const dns = { namespace: "default", name: "dns" };
 
@@ -26,28 +26,28 @@ function noting(options: Partial<ControllerOptions> = {}): {
   return { keys, controller };
 }
 
-async function startWith(names: readonly string[], state = LEADING): Promise<Bed> {
-  const bed = await frameBed(state);
-  for (const name of names) await bed.write({ namespace: "default", name });
-  return bed;
+async function startWith(names: readonly string[], state = LEADING): Promise<Fixture> {
+  const fixture = await runtimeFixture(state);
+  for (const name of names) await fixture.write({ namespace: "default", name });
+  return fixture;
 }
 
 describe("a controller", () => {
   it("reconciles the keys of all objects when a term begins, and then those that change", async () => {
-    const bed = await startWith(["a", "b"]);
+    const fixture = await startWith(["a", "b"]);
     const { keys, controller } = noting();
-    bed.run([controller]);
+    fixture.run([controller]);
     await eventually(() => expect(new Set(keys)).toEqual(new Set(["a", "b"])));
 
-    await bed.write({ namespace: "default", name: "c" });
+    await fixture.write({ namespace: "default", name: "c" });
     await eventually(() => expect(keys).toContain("c"));
-    await bed.client.delete(CONFIG_MAPS, { namespace: "default", name: "a" });
+    await fixture.client.delete(CONFIG_MAPS, { namespace: "default", name: "a" });
 
     await eventually(() => expect(keys.filter((key) => key === "a")).toHaveLength(2));
   });
 
   it("copies each ConfigMap from another namespace, and recreates a deleted copy", async () => {
-    const bed = await startWith(["dns"]);
+    const fixture = await startWith(["dns"]);
     const copies = new Informer({ resource: CONFIG_MAPS, namespace: "kube-public", project: () => true });
     const originals = sources();
     const copying = new Controller({
@@ -60,20 +60,20 @@ describe("a controller", () => {
         await client.apply(CONFIG_MAPS, target, body, { fieldManager: "copies" });
       },
     });
-    bed.run([copying]);
+    fixture.run([copying]);
     const copy = { namespace: "kube-public", name: "dns" };
-    await eventually(async () => expect(await bed.read(copy)).toBeDefined());
+    await eventually(async () => expect(await fixture.read(copy)).toBeDefined());
 
-    await bed.client.delete(CONFIG_MAPS, copy);
+    await fixture.client.delete(CONFIG_MAPS, copy);
 
-    await eventually(async () => expect(await bed.read(copy)).toBeDefined());
+    await eventually(async () => expect(await fixture.read(copy)).toBeDefined());
   });
 
   it("waits for its informers, and says which one it lacks", async () => {
-    const bed = await startWith(["a"]);
+    const fixture = await startWith(["a"]);
     const missing = { ...CONFIG_MAPS, group: "example.com", kind: "Widget", resource: "widgets" };
     const { keys, controller } = noting({ needs: [new Informer({ resource: missing, project: () => 1 })] });
-    const manager = bed.run([controller]);
+    const manager = fixture.run([controller]);
 
     await eventually(() => {
       const component = manager.components().find(({ name }) => name === "noting");
@@ -85,35 +85,35 @@ describe("a controller", () => {
   });
 
   it("reconciles a fixed key without an object, and keys enqueued before the start", async () => {
-    const bed = await startWith([]);
+    const fixture = await startWith([]);
     const { keys, controller } = noting({ keys: ["all"] });
     controller.enqueue("early");
 
-    bed.run([controller]);
+    fixture.run([controller]);
 
     await eventually(() => expect(new Set(keys)).toEqual(new Set(["all", "early"])));
   });
 
   it("reconciles all keys at each resync", async () => {
-    const bed = await startWith(["a"]);
+    const fixture = await startWith(["a"]);
     const { keys, controller } = noting({ resyncMs: 20 });
 
-    bed.run([controller]);
+    fixture.run([controller]);
 
     await eventually(() => expect(keys.length).toBeGreaterThan(3));
   });
 
   it("does nothing while another one leads, and everything once it does", async () => {
-    const bed = await startWith(["dns"], FOLLOWING);
+    const fixture = await startWith(["dns"], FOLLOWING);
     const informer = sources();
     const { keys, controller } = noting({ watches: [watch(informer, ({ target }) => [target.name])] });
-    bed.run([controller]);
+    fixture.run([controller]);
     await eventually(() => expect(informer.get(dns)).toBe("{}"));
-    await bed.write(dns, { changed: "yes" });
+    await fixture.write(dns, { changed: "yes" });
     await eventually(() => expect(informer.get(dns)).toBe('{"changed":"yes"}'));
     expect(keys).toEqual([]);
 
-    bed.elector.tell(LEADING);
+    fixture.elector.emit(LEADING);
 
     await eventually(() => expect(keys).toEqual(["dns"]));
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { CONFIG_MAPS, eventually, FOLLOWING, frameBed, LEADING_AGAIN } from "./frame-bed.case.ts";
 import { Controller, type ControllerOptions, type Term } from "./index.ts";
+import { CONFIG_MAPS, eventually, FOLLOWING, LEADING_AGAIN, runtimeFixture } from "./runtime-fixture.case.ts";
 
 const mark = { namespace: "default", name: "mark" };
 const body = JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata: mark });
@@ -11,21 +11,21 @@ const single = (reconcile: ControllerOptions["reconcile"], more: Partial<Control
 
 describe("a manager", () => {
   it("rejects a write after the term has ended, even before any notification", async () => {
-    const bed = await frameBed();
+    const fixture = await runtimeFixture();
     let refusal: unknown;
     const controller = single(async (_, term) => {
-      bed.elector.state = FOLLOWING;
+      fixture.elector.state = FOLLOWING;
       refusal = await write(term).catch((error: unknown) => error);
     });
 
-    bed.run([controller]);
+    fixture.run([controller]);
     await eventually(() => expect(refusal).toMatchObject({ code: "NotLeader" }));
 
-    expect(await bed.read(mark)).toBeUndefined();
+    expect(await fixture.read(mark)).toBeUndefined();
   });
 
   it("aborts the requests of an ended term, and starts the next one fresh", async () => {
-    const bed = await frameBed();
+    const fixture = await runtimeFixture();
     const ends: unknown[] = [];
     let isAtWork = false;
     const controller = single(async (_, { client, signal }) => {
@@ -36,44 +36,44 @@ describe("a manager", () => {
         .catch((error: unknown) => ends.push(error));
       expect(signal.aborted).toBe(true);
     });
-    bed.run([controller]);
+    fixture.run([controller]);
     await eventually(() => expect(isAtWork).toBe(true));
 
-    bed.elector.tell(FOLLOWING);
-    bed.elector.tell(LEADING_AGAIN);
+    fixture.elector.emit(FOLLOWING);
+    fixture.elector.emit(LEADING_AGAIN);
 
     await eventually(() => expect(ends.at(-1)).toBe("again"));
   });
 
   it("shuts down gracefully: drains running work, makes the final writes, then releases the Lease", async () => {
-    const bed = await frameBed();
+    const fixture = await runtimeFixture();
     const story: string[] = [];
     let isAtWork = false;
     const controller = single(
       async (_, term) => {
         isAtWork = true;
-        await bed.client.get(CONFIG_MAPS, mark).catch(() => {});
+        await fixture.client.get(CONFIG_MAPS, mark).catch(() => {});
         await write(term);
         story.push("written");
       },
       {
         onStop: async (term) => {
           await write(term);
-          story.push(`last${bed.elector.isReleased ? ", too late" : ""}`);
+          story.push(`last${fixture.elector.isReleased ? ", too late" : ""}`);
         },
       },
     );
-    bed.run([controller]);
+    fixture.run([controller]);
     await eventually(() => expect(isAtWork).toBe(true));
 
-    await bed.stop();
+    await fixture.stop();
 
     expect(story).toEqual(["written", "last"]);
-    expect(bed.elector.isReleased).toBe(true);
+    expect(fixture.elector.isReleased).toBe(true);
   });
 
   it("makes the final writes even if running work hangs", async () => {
-    const bed = await frameBed();
+    const fixture = await runtimeFixture();
     let isAtWork = false;
     const controller = single(
       () => {
@@ -82,16 +82,16 @@ describe("a manager", () => {
       },
       { onStop: async (term) => void (await write(term)) },
     );
-    bed.run([controller], { drainWithinMs: 20 });
+    fixture.run([controller], { drainWithinMs: 20 });
     await eventually(() => expect(isAtWork).toBe(true));
 
-    await bed.stop();
+    await fixture.stop();
 
-    expect(await bed.read(mark)).toBeDefined();
+    expect(await fixture.read(mark)).toBeDefined();
   });
 
   it("makes no final writes after losing leadership", async () => {
-    const bed = await frameBed();
+    const fixture = await runtimeFixture();
     let isAtWork = false;
     const controller = single(
       async () => {
@@ -99,18 +99,18 @@ describe("a manager", () => {
       },
       { onStop: async (term) => void (await write(term)) },
     );
-    bed.run([controller]);
+    fixture.run([controller]);
     await eventually(() => expect(isAtWork).toBe(true));
 
-    bed.elector.tell(FOLLOWING);
-    await bed.stop();
+    fixture.elector.emit(FOLLOWING);
+    await fixture.stop();
 
-    expect(await bed.read(mark)).toBeUndefined();
+    expect(await fixture.read(mark)).toBeUndefined();
   });
 
   it("is healthy as leader or follower, but not if the leader is unknown", async () => {
-    const bed = await frameBed();
-    const manager = bed.run([single(async () => {})]);
+    const fixture = await runtimeFixture();
+    const manager = fixture.run([single(async () => {})]);
     const failing = (): readonly string[] =>
       manager
         .components()
@@ -119,15 +119,15 @@ describe("a manager", () => {
     expect(failing()).toContain("test-start: waiting for the API server");
     await eventually(() => expect(failing()).toEqual([]));
 
-    bed.elector.tell(FOLLOWING);
+    fixture.elector.emit(FOLLOWING);
     expect(failing()).toEqual([]);
-    bed.elector.tell({ kind: "unknown", reason: "the Lease cannot be read" });
+    fixture.elector.emit({ kind: "unknown", reason: "the Lease cannot be read" });
 
     expect(failing()).toEqual(["test-leader: the Lease cannot be read"]);
   });
 
   it("stops everything gracefully if one component fails", async () => {
-    const bed = await frameBed();
+    const fixture = await runtimeFixture();
     let isLast = false;
     const controller = single(async () => {}, {
       onStop: async () => {
@@ -141,10 +141,10 @@ describe("a manager", () => {
       lead: () => Promise.reject(new Error("no")),
     };
 
-    bed.run([controller, broken]);
+    fixture.run([controller, broken]);
 
-    await eventually(() => expect(bed.elector.isReleased).toBe(true));
-    await expect(bed.stop()).rejects.toThrow("no");
+    await eventually(() => expect(fixture.elector.isReleased).toBe(true));
+    await expect(fixture.stop()).rejects.toThrow("no");
     expect(isLast).toBe(true);
   });
 });

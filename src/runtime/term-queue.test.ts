@@ -7,7 +7,7 @@ import { TermQueue, type TermQueueOptions } from "./term-queue.ts";
 
 const HOUR = 3_600_000;
 
-function termBed(work: TermQueueOptions["work"]) {
+function termFixture(work: TermQueueOptions["work"]) {
   const clock = new ManualClock();
   const failures: string[] = [];
   const queue = new TermQueue({
@@ -28,20 +28,20 @@ function termBed(work: TermQueueOptions["work"]) {
 /** Runs work that always fails with `code`, and returns the time of each attempt in milliseconds. */
 async function triesAt(code: ErrorCode, forMs: number): Promise<readonly number[]> {
   const tries: number[] = [];
-  const bed = termBed(async () => {
-    tries.push(bed.clock.monotonic());
+  const fixture = termFixture(async () => {
+    tries.push(fixture.clock.monotonic());
     throw new KeelsonError(code, "no");
   });
-  bed.begin();
-  bed.queue.add("a");
-  await bed.clock.advance(forMs);
+  fixture.begin();
+  fixture.queue.add("a");
+  await fixture.clock.advance(forMs);
   return tries;
 }
 
 describe("a queue of keys", () => {
   it("works on nothing before a term has begun", async () => {
     const done: string[] = [];
-    const { clock, queue, begin } = termBed(async (key) => void done.push(key));
+    const { clock, queue, begin } = termFixture(async (key) => void done.push(key));
 
     queue.add("a");
     await clock.advance(HOUR);
@@ -72,21 +72,21 @@ describe("a queue of keys", () => {
 
   it("requeues a key when the work asks for it", async () => {
     const done: number[] = [];
-    const bed = termBed(async () => {
-      done.push(bed.clock.monotonic());
+    const fixture = termFixture(async () => {
+      done.push(fixture.clock.monotonic());
       return done.length === 1 ? { requeueAfterMs: 500 } : undefined;
     });
-    bed.begin();
+    fixture.begin();
 
-    bed.queue.add("a");
-    await bed.clock.advance(HOUR);
+    fixture.queue.add("a");
+    await fixture.clock.advance(HOUR);
 
     expect(done).toEqual([0, 500]);
   });
 
   it("retries unfinished work in the next term, without counting it as a failure", async () => {
     const terms: Term[] = [];
-    const { clock, failures, queue, begin } = termBed(async (_, term) => {
+    const { clock, failures, queue, begin } = termFixture(async (_, term) => {
       terms.push(term);
       if (terms.length > 1) return;
       await clock.sleep(HOUR, term.signal);
@@ -107,7 +107,7 @@ describe("a queue of keys", () => {
 
   it("starts no new work while draining, and resolves when running work ends", async () => {
     const done: string[] = [];
-    const { clock, queue, begin } = termBed(async (key) => {
+    const { clock, queue, begin } = termFixture(async (key) => {
       await clock.sleep(100);
       done.push(key);
     });

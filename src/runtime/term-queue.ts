@@ -84,12 +84,12 @@ export class TermQueue {
   #work(key: string): Promise<void> {
     const term = this.#term;
     if (term === undefined) return Promise.resolve();
-    const work = this.#look(key, term).finally(() => this.#running.delete(work));
+    const work = this.#reconcile(key, term).finally(() => this.#running.delete(work));
     this.#running.add(work);
     return work;
   }
 
-  async #look(key: string, term: Term): Promise<void> {
+  async #reconcile(key: string, term: Term): Promise<void> {
     try {
       const result = await this.#options.work(key, term);
       this.#failing.delete(key);

@@ -26,7 +26,7 @@ export interface DemoOptions {
   /** Stay up at the end, until `io.signal` fires. */
   readonly keep: boolean;
   /** Prints one line of the tour. */
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
   /** Prints the daemon's status as `keelson status` does. */
-  readonly sayStatus: (status: StatusReport) => void;
+  readonly showStatus: (status: StatusReport) => void;
 }

@@ -11,14 +11,14 @@ export function openJournal(settings: Settings, log: Logger, instance: string): 
     set: settings.set,
     instance,
     clock: systemClock,
-    onWriteError: (trouble) => {
-      if (trouble === undefined) {
+    onWriteError: (problem) => {
+      if (problem === undefined) {
         if (changeLog.clear("journal")) log.info("The audit journal can be written again");
         return;
       }
       const message =
         "the audit journal cannot be written: {error}; its entries are kept in memory, and reconciliation continues";
-      changeLog.report({ key: "journal", level: "warn", message, fields: { error: trouble } });
+      changeLog.report({ key: "journal", level: "warn", message, fields: { error: problem } });
     },
   });
 }

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { ManifestSnapshot } from "../manifest/index.ts";
 import { TestRegistry } from "./artifact/registry.case.ts";
 import { DirectorySource } from "./directory/directory-source.ts";
-import { configMap, names } from "./directory/source-bed.case.ts";
+import { configMap, names } from "./directory/source-fixture.case.ts";
 import { findPackages } from "./packages/find-packages.ts";
 import type { Source } from "./source.ts";
 
@@ -78,7 +78,7 @@ describe.each([
     const { source, publish } = await open();
     publish({ "a.yaml": configMap("a") });
 
-    expect(await source.load(signal)).toBe(await source.look(signal));
+    expect(await source.load(signal)).toBe(await source.scanNow(signal));
   });
 
   it("shows a change in the next snapshot, notes removed objects, and does not parse unchanged files again", async () => {
@@ -87,7 +87,7 @@ describe.each([
     const before = await source.load(signal);
 
     publish({ "a.yaml": configMap("a"), "c.yaml": configMap("c") });
-    const after = await source.look(signal);
+    const after = await source.scanNow(signal);
 
     expect(names(after)).toEqual(["a", "c"]);
     expect(after.objects[0]).toBe(before.objects[0]);

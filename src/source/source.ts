@@ -19,7 +19,7 @@ export interface Source {
    * Scans everything now, without waiting for files to settle. Use it before an irreversible step. Files that are being
    * written are listed in `unsettled`. If the snapshot is new, an active watch receives it too.
    */
-  look(signal: AbortSignal): Promise<ManifestSnapshot>;
+  scanNow(signal: AbortSignal): Promise<ManifestSnapshot>;
   /**
    * Delivers the first snapshot and then one for each change. When `signal` aborts, it stops all watchers and timers
    * and resolves. Only one watch may run at a time.

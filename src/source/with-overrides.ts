@@ -45,8 +45,8 @@ class PairedSource implements Source {
     return this.#pair(...(await Promise.all([this.#addons.load(signal), this.#overrides.load(signal)])));
   }
 
-  async look(signal: AbortSignal): Promise<ManifestSnapshot> {
-    return this.#pair(...(await Promise.all([this.#addons.look(signal), this.#overrides.look(signal)])));
+  async scanNow(signal: AbortSignal): Promise<ManifestSnapshot> {
+    return this.#pair(...(await Promise.all([this.#addons.scanNow(signal), this.#overrides.scanNow(signal)])));
   }
 
   async watch(listener: SourceListener, signal: AbortSignal): Promise<void> {

@@ -141,8 +141,8 @@ if (chromium.kind === "missing") {
       await page.getByText("data.password").first().waitFor();
 
       const encoded = Buffer.from(SECRET).toString("base64");
-      const told = JSON.stringify(await daemon.get<ObjectDetail>("/object?key=Secret%2Fdefault%2Fkeys"));
-      for (const text of [await page.content(), told]) {
+      const reported = JSON.stringify(await daemon.get<ObjectDetail>("/object?key=Secret%2Fdefault%2Fkeys"));
+      for (const text of [await page.content(), reported]) {
         expect(text).toContain("***");
         expect(text).not.toContain(SECRET);
         expect(text).not.toContain(encoded);

@@ -6,7 +6,7 @@ import { DashboardDaemon, deployment, findChromium, Kubelet, OpenPages, startBro
 
 const KEY = "Deployment.apps/default/dns";
 const PAGE = `object?key=${encodeURIComponent(KEY)}`;
-const LAST_WORDS = "panic: no upstream\nGET / Authorization: Bearer abc.def";
+const LAST_LOG_LINE = "panic: no upstream\nGET / Authorization: Bearer abc.def";
 
 const chromium = findChromium();
 if (chromium.kind === "missing") {
@@ -31,7 +31,7 @@ if (chromium.kind === "missing") {
 
       beforeAll(async () => {
         browser = await startBrowser();
-        kubelet = await Kubelet.start(plane(), LAST_WORDS);
+        kubelet = await Kubelet.start(plane(), LAST_LOG_LINE);
         daemon = new DashboardDaemon({
           kubeconfig: plane().kubeconfigFor("keelson"),
           set: "pods",

@@ -260,7 +260,7 @@ describeWithControlPlane(
       const notLeader = /^INFO: Not elected leader, going back to sleep\.$/;
       const earlier = manager.process.said(notLeader);
       await holdFollowed(admin, "master-10_4f2a");
-      await manager.process.saysTimes(notLeader, earlier + 1);
+      await manager.process.logsTimes(notLeader, earlier + 1);
       await edit("dns");
       expect(await valueAfterMarker()).toBe("user");
     });

@@ -220,9 +220,10 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
         .filter(({ action, object }) => !["keep", "hold", "wait"].includes(action) && !refused.includes(keyOf(object)))
         .map(({ action, object, reason }) => JSON.stringify([action, object, reason]));
     expect(lines(plan)).toEqual(lines(apply));
-    const told = plan.problems.filter(({ message }) => message.includes("the API server rejects it"));
-    expect(refused).toHaveLength(told.length);
-    for (const name of refused) expect(told.map(({ message }) => message).join("\n")).toContain(name.split("/").at(-1));
+    const reported = plan.problems.filter(({ message }) => message.includes("the API server rejects it"));
+    expect(refused).toHaveLength(reported.length);
+    for (const name of refused)
+      expect(reported.map(({ message }) => message).join("\n")).toContain(name.split("/").at(-1));
   });
 
   it("deletes exactly the objects of a removed sub-directory that the prune list names", async () => {

@@ -270,7 +270,7 @@ describeWithControlPlane(
       expect(waitingOf(status)).toMatchObject({ added: 1, changed: 1, removed: 1 });
       await daemon.end("SIGKILL");
       daemon.start();
-      await daemon.saysTimes(/Leading/, 2);
+      await daemon.logsTimes(/Leading/, 2);
       await admin.patch(configMapPath(`${set}-a`), { data: { a: "drifted" } });
       await comesTo(`${set}-a`, "1");
       expect(await contentOf(`${set}-new`)).toBeUndefined();
@@ -339,13 +339,15 @@ describeWithControlPlane(
       await daemon.says(/f\.yaml is paused/);
       await plane().kubectl("patch", "configmap", `${set}-a`, "--type=merge", "-p", '{"data":{"a":"by hand"}}');
       await admin.delete(configMapPath(`${set}-f`));
-      const told = await daemon.statusWhere(admin, "both are paused", ({ summary }) => summary.paused === 2);
-      expect(told.objects.map(({ object, state, message }) => `${object.name} ${state} ${message}`).sort()).toEqual([
-        expect.stringMatching(
-          /-a paused paused until .*; skipped apply: drift: data\.a 1→by hand by kubectl-patch at /,
-        ),
-        expect.stringMatching(/-f paused paused until .*; skipped create: was deleted/),
-      ]);
+      const reported = await daemon.statusWhere(admin, "both are paused", ({ summary }) => summary.paused === 2);
+      expect(reported.objects.map(({ object, state, message }) => `${object.name} ${state} ${message}`).sort()).toEqual(
+        [
+          expect.stringMatching(
+            /-a paused paused until .*; skipped apply: drift: data\.a 1→by hand by kubectl-patch at /,
+          ),
+          expect.stringMatching(/-f paused paused until .*; skipped create: was deleted/),
+        ],
+      );
       await comesTo(`${set}-f`, "1");
       expect(await contentOf(`${set}-a`)).toBe("by hand");
       expect(JSON.parse((await fixture.run("plan", "-o", "json")).out).steps).toEqual([]);
@@ -446,7 +448,7 @@ describeWithControlPlane(
       let follower = other.daemon;
       for (const turn of [2, 3, 4]) {
         await leader.end("SIGTERM");
-        await follower.saysTimes(/Leading/, Math.floor(turn / 2) === 0 ? 1 : Math.ceil((turn - 1) / 2));
+        await follower.logsTimes(/Leading/, Math.floor(turn / 2) === 0 ? 1 : Math.ceil((turn - 1) / 2));
         one.daemon.write("a.yaml", file(configMap(`${set}-a`, String(turn))));
         await one.revisions(turn);
         leader.start();

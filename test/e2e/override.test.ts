@@ -112,7 +112,7 @@ describeWithControlPlane(
         `---\napiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: ${name}\n  namespace: kube-system\nspec:\n  replicas: 0\n`,
       );
       await expectRoundTrip(scaled.out, pathOf(name), { ...original, spec: { ...original.spec, replicas: 0 } });
-      expect(await daemon.tells("plan", "--explain", `deploy/${name}`)).toMatch(
+      expect(await daemon.outputOf("plan", "--explain", `deploy/${name}`)).toMatch(
         /local\.yaml:8 \(\+\) changes dns\/dns\.yaml:1 \(-\):\n +@ spec\.replicas\n +- 2\n +\+ 0\n/,
       );
 

@@ -196,7 +196,7 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
    * The API server picks up the webhook configuration a moment later. From then on it rejects a config of another name.
    */
   async function expectDenied(config: object): Promise<void> {
-    const told = await eventually(
+    const reported = await eventually(
       "a config of another name is rejected",
       async () => {
         const denied = await admin.create(`${collection("Config", NAMESPACE)}`, config).then(
@@ -209,7 +209,7 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
       },
       PATIENT,
     );
-    expect(told).toContain("default");
+    expect(reported).toContain("default");
   }
 });
 

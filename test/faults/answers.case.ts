@@ -153,8 +153,8 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
         summary.converged === others.length + cells.length - failing.length && summary.failed === failing.length,
     );
 
-    const told = status.objects.filter(({ state }) => state === "failed").map(({ object }) => object.name);
-    expect(told.sort()).toEqual([...failing].sort());
+    const reported = status.objects.filter(({ state }) => state === "failed").map(({ object }) => object.name);
+    expect(reported.sort()).toEqual([...failing].sort());
     expect(status.phase).toBe("degraded");
     // An object whose connections break may be mistaken for a server outage only once.
     expect(keelson.said(/WRN: == The API server cannot be reached/)).toBeLessThanOrEqual(cells.length);

@@ -2,7 +2,7 @@ import { afterAll, beforeAll } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { answerCases, type ProxiedFixture } from "./answers.case.ts";
 import { type Admin, adminOf, startKeelson } from "./fixture/index.ts";
-import { rightsCases } from "./rights.case.ts";
+import { permissionCases } from "./permissions.case.ts";
 import { startUpCases } from "./start-up.case.ts";
 import { watchCases } from "./watches.case.ts";
 
@@ -31,7 +31,7 @@ describeWithControlPlane(
       },
     };
     answerCases(fixture);
-    rightsCases(fixture);
+    permissionCases(fixture);
     watchCases(fixture);
     startUpCases(fixture);
   },

@@ -41,12 +41,19 @@ describeWithControlPlane("least privilege for delivery", (plane) => {
     const env = { ADDON_PATH: registry.reference, ADDON_MANAGER_LEADER_ELECTION: "lease" };
     const daemon = startKeelson(context, { kubeconfig: await as("keelson"), env });
     await daemon.says(/Revision 1:/);
-    const waited = await daemon.tells("wait", "--digest", digest, "-o", "json", `--kubeconfig=${await as("waiter")}`);
-    await daemon.tells("pause", "paused");
+    const waited = await daemon.outputOf(
+      "wait",
+      "--digest",
+      digest,
+      "-o",
+      "json",
+      `--kubeconfig=${await as("waiter")}`,
+    );
+    await daemon.outputOf("pause", "paused");
     await daemon.end();
     // The object of the add-on web has only moved, so web does not count as removed.
     registry.push({ "a.yaml": file(configMap("a", "2")) });
-    const planned = await daemon.tells("plan", `--kubeconfig=${await as("pipeline")}`, "--may-remove=old");
+    const planned = await daemon.outputOf("plan", `--kubeconfig=${await as("pipeline")}`, "--may-remove=old");
 
     expect(waited).toContain('"healthy": true');
     expect(planned).toContain("removes dns/, paused/: check");

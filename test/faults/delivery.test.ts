@@ -81,7 +81,7 @@ describeWithControlPlane(
         await daemon.says(/Revision 1:/);
 
         for (const command of [["status"], ["history"], ["show", "1"], ["plan"], ["audit"]]) {
-          const output = (await daemon.tells(...command, "-o", "json")).replaceAll(/\s/g, "");
+          const output = (await daemon.outputOf(...command, "-o", "json")).replaceAll(/\s/g, "");
           expect(output).toContain(`"artifact":{"digest":"${digest}","revision":"main@sha1:0123abc"}`);
         }
         const address = /Serving HTTP address=(\S+)/.exec(daemon.log())?.[1];
@@ -92,7 +92,7 @@ describeWithControlPlane(
         const { registry, filesOf, release, start } = await open(context, "waited");
         const first = release({ a: "1" });
         const daemon = start();
-        const wait = (digest: string, ...flags: string[]) => daemon.tells("wait", "--digest", digest, ...flags);
+        const wait = (digest: string, ...flags: string[]) => daemon.outputOf("wait", "--digest", digest, ...flags);
         await daemon.says(/Revision 1:/);
 
         expect(await wait(`sha256:${"0".repeat(64)}`, "--timeout=3s")).toContain(`the active artifact is ${first}`);
@@ -100,7 +100,7 @@ describeWithControlPlane(
         const [second, began] = [release({ a: "2" }), performance.now()];
         expect(await wait(second, "--stable=3s", "-o", "json")).toContain(`"digest": "${second}"`);
         expect(performance.now() - began).toBeGreaterThan(3_000);
-        await daemon.tells("rollback", "1", "--yes");
+        await daemon.outputOf("rollback", "1", "--yes");
         expect(await wait(second)).toContain("the set was rolled back to revision 1");
       });
 
@@ -112,8 +112,8 @@ describeWithControlPlane(
 
         setDown(true);
         await reports(daemon, "HTTP 503");
-        expect(await daemon.tells("wait", "--digest", digest, "-o", "json")).toContain('"onlyCheckFails": true');
-        expect(await daemon.tells("wait", "--timeout=3s")).toMatch(/not ready within 3s.*HTTP 503/);
+        expect(await daemon.outputOf("wait", "--digest", digest, "-o", "json")).toContain('"onlyCheckFails": true');
+        expect(await daemon.outputOf("wait", "--timeout=3s")).toMatch(/not ready within 3s.*HTTP 503/);
         setDown(false);
 
         await daemon.statusWhere(admin, "no problem", ({ problems }) => problems.length === 0);
@@ -220,7 +220,7 @@ describeWithControlPlane(
 
         const outputs = [daemon.log(), JSON.stringify(await admin.list("/api/v1/namespaces/default/events"))];
         for (const command of [["status"], ["show", "1"], ["diff", "1", "2"], ["plan"], ["audit"]])
-          outputs.push(await daemon.tells(...command, "-o", "json"));
+          outputs.push(await daemon.outputOf(...command, "-o", "json"));
 
         expect(outputs.join()).toContain("*** (changed)");
         expect(outputs.join()).not.toMatch(/hidden[- ]\d/);
@@ -266,11 +266,11 @@ describeWithControlPlane(
           await becomes("a", "v2 hidden-1 paris");
           await give("Secret", "db", { stringData: { password: "hidden-2" } });
           await becomes("a", "v2 hidden-2 paris");
-          await daemon.tells("refresh", "p");
+          await daemon.outputOf("refresh", "p");
           await becomes("a", "v2 hidden-2 default");
 
-          expect(await daemon.tells("plan", "-o", "json")).toContain('"problems": []');
-          expect(daemon.log() + (await daemon.tells("audit", "-o", "json"))).not.toMatch(/hidden-\d/);
+          expect(await daemon.outputOf("plan", "-o", "json")).toContain('"problems": []');
+          expect(daemon.log() + (await daemon.outputOf("audit", "-o", "json"))).not.toMatch(/hidden-\d/);
         },
       );
 

@@ -49,7 +49,7 @@ describeWithControlPlane(
       const keelson = start(context, { set, files: { "a.yaml": file(...numbered(set, 3)) } });
 
       // Retried and logged every half second, as kube-addon-manager does.
-      await keelson.saysTimes(/^WRN: == Error getting default service account, retry in 0.5 second error=/, 4);
+      await keelson.logsTimes(/^WRN: == Error getting default service account, retry in 0.5 second error=/, 4);
       await eventually("the daemon is live", async () => (await keelson.health("/livez")).status === 200, PATIENT);
       const { status, body } = await keelson.health("/readyz");
       expect({ status, body }).toEqual({ status: 503, body: expect.stringContaining("[-]api failed: waiting for") });

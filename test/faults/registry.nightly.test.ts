@@ -84,7 +84,7 @@ it.skipIf(!hasPrograms("crane", "flux", "cosign"))(
       await eventually(`release ${number} is applied, and its predecessor pruned`, isApplied, PATIENT);
       await pause;
     }
-    const waited = await daemon.tells("wait", "--digest", digest, "--stable=70s", "--timeout=10s", "-o", "json");
+    const waited = await daemon.outputOf("wait", "--digest", digest, "--stable=70s", "--timeout=10s", "-o", "json");
     expect(waited).toContain('"healthy": true');
 
     clearInterval(renewals);
@@ -94,7 +94,7 @@ it.skipIf(!hasPrograms("crane", "flux", "cosign"))(
     await sleep(15 * INTERVAL_MS);
     expect(new Set(requests)).toEqual(new Set(["HEAD /v2/addons/manifests/stable"]));
     expect(requests.length).toBeLessThanOrEqual(1 + (Date.now() - restingSince) / (0.9 * INTERVAL_MS));
-    const status = JSON.parse(await daemon.tells("status", "-o", "json"));
+    const status = JSON.parse(await daemon.outputOf("status", "-o", "json"));
     expect(status).toMatchObject({ phase: "converged", healthy: true, problems: [], artifact: { digest } });
     expect(daemon.log()).not.toContain("password-");
     expect(counts.expired).toBeGreaterThanOrEqual(MINUTES);

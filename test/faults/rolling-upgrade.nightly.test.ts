@@ -156,7 +156,7 @@ describeWithControlPlane(
       await eventually(
         "its directory is known as the newest revision",
         async () => {
-          const { revisions } = JSON.parse(await first.tells("history", "-o", "json"));
+          const { revisions } = JSON.parse(await first.outputOf("history", "-o", "json"));
           const newest = revisions.find(({ revision }: { readonly revision: number }) => revision === 2);
           return newest !== undefined && (await noteOf(set, "cp-1")) === newest.digest;
         },

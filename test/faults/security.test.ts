@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { describeWithControlPlane, eventually, repositoryRoot } from "../control-plane/index.ts";
 import { pathTo } from "../integration/sriov-fixture/index.ts";
+import { startSriov, untilInSync } from "./disruptions/index.ts";
 import {
   type Admin,
   adminOf,
@@ -18,7 +19,6 @@ import {
   startKeelson,
   uidsOf,
 } from "./fixture/index.ts";
-import { startSriov, untilRight } from "./trouble/index.ts";
 
 const RBAC = "/apis/rbac.authorization.k8s.io/v1";
 const SRIOV_NAMESPACE = "sriov-network-operator";
@@ -149,7 +149,7 @@ describeWithControlPlane(
     it("cannot make the SR-IOV operator delete an object by making it look like an operand", async () => {
       const operator = await startSriov(plane(), admin);
       onTestFinished(() => operator.stop());
-      await untilRight(operator);
+      await untilInSync(operator);
       const [victim, witness] = [`${RBAC}/clusterroles/victim`, pathTo("ConfigMap", "witness", SRIOV_NAMESPACE)];
       const role = manifest("rbac.authorization.k8s.io/v1", "ClusterRole", { name: "victim" }, { rules: [] });
       const own = manifest("v1", "ConfigMap", { name: "witness", namespace: SRIOV_NAMESPACE }, {});
@@ -161,7 +161,7 @@ describeWithControlPlane(
 
       // In the operator's namespace the same metadata does cause a prune, which proves that pruning has run.
       await eventually("the operator has pruned the witness", async () => !(await admin.get(witness)), PATIENT);
-      await untilRight(operator);
+      await untilInSync(operator);
       await expectSurvival(admin, before);
     });
 

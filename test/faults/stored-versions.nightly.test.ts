@@ -74,7 +74,7 @@ describeWithControlPlane("a CRD that drops a version in which objects are stored
     await stored(keelson, "dial", 1_200);
     await keelson.end();
     keelson.write("crd.yaml", files("dial", "v1")["crd.yaml"] ?? "");
-    expect(await keelson.tells("plan")).toContain(
+    expect(await keelson.outputOf("plan")).toContain(
       "it drops v1beta1: first 1200 Dial are rewritten in v1, then status.storedVersions is updated",
     );
 
@@ -121,8 +121,12 @@ describeWithControlPlane("a CRD that drops a version in which objects are stored
 
     keelson.write("crd.yaml", files("knob", "v1")["crd.yaml"] ?? "");
 
-    const told = await keelson.statusWhere(admin, "the CRD change has failed", ({ summary }) => summary.failed === 1);
-    expect(told.objects[0]?.message).toMatch(
+    const reported = await keelson.statusWhere(
+      admin,
+      "the CRD change has failed",
+      ({ summary }) => summary.failed === 1,
+    );
+    expect(reported.objects[0]?.message).toMatch(
       /v1beta1 cannot be dropped while objects are stored in it, and Knob\S* default\/n-1 cannot be rewritten in v1: .*n-1 is frozen/,
     );
     expect(await versionsOf("knob")).toEqual([
@@ -157,8 +161,12 @@ describeWithControlPlane("a CRD that drops a version in which objects are stored
 
     keelson.write("crd.yaml", files("lever", "v1")["crd.yaml"] ?? "");
 
-    const told = await keelson.statusWhere(admin, "the CRD change has failed", ({ summary }) => summary.failed === 1);
-    expect(told.objects[0]?.message).toMatch(/v1beta1 cannot be dropped while .*cannot patch resource "levers"/);
+    const reported = await keelson.statusWhere(
+      admin,
+      "the CRD change has failed",
+      ({ summary }) => summary.failed === 1,
+    );
+    expect(reported.objects[0]?.message).toMatch(/v1beta1 cannot be dropped while .*cannot patch resource "levers"/);
     expect((await versionsOf("lever"))[1]).toContain("v1beta1");
     await admin.patch(`${rbac}/clusterroles/lever`, { rules: [all] });
     await migrated("lever");

@@ -52,8 +52,8 @@ if (reason !== undefined) process.stderr.write(`\n*** SKIPPED: the images: ${rea
 const version = (await mustRun("make", ["-s", "print-version"])).trim();
 // One date for all builds, even if a commit is made during the test.
 const date = (await mustRun("git", ["log", "-1", "--format=%ct"])).trim();
-const SIZE_BAR = 60e6;
-const PROGRAMS_SIZE_BAR = 35e6;
+const MAX_SIZE = 60e6;
+const MAX_PROGRAMS_SIZE = 35e6;
 // Building Helm for the other architectures takes minutes each: only a release does that.
 const KEELSON_IMAGE_PROGRAMS = "amd64";
 const PROGRAMS_OF: Readonly<Record<string, readonly string[]>> = {
@@ -170,7 +170,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
       expect(programs).toEqual(
         ["keelson", "kubectl-keelson", "node", "webhook", ...programsOf("keelson", name)].sort(),
       );
-      expect(image.compressedBytes).toBeLessThan(SIZE_BAR + (name === KEELSON_IMAGE_PROGRAMS ? PROGRAMS_SIZE_BAR : 0));
+      expect(image.compressedBytes).toBeLessThan(MAX_SIZE + (name === KEELSON_IMAGE_PROGRAMS ? MAX_PROGRAMS_SIZE : 0));
     });
 
     it.for(["keelson", "keelson-sops", "kube-addon-manager"])(

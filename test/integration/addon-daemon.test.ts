@@ -536,7 +536,7 @@ describeWithApiServer(
     it("exits if its source fails, because a daemon that cannot see its directory must not look alive", async () => {
       const source: Source = {
         load: () => Promise.reject(new TypeError("an internal error")),
-        look: () => Promise.reject(new TypeError("an internal error")),
+        scanNow: () => Promise.reject(new TypeError("an internal error")),
         watch: () => Promise.reject(new TypeError("an internal error")),
         rescan: () => {},
       };

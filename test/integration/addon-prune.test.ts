@@ -406,10 +406,10 @@ describeWithApiServer(
           { method: "DELETE", path: /r13g-a/, times: 1 },
           { kind: "respond", status: 409, body: CONFLICT },
         );
-        const looks = proxy.addFault({ method: "GET", path: /r13g-a/, times: 1 }, { kind: "delay", ms: 500 });
+        const scans = proxy.addFault({ method: "GET", path: /r13g-a/, times: 1 }, { kind: "delay", ms: 500 });
 
         await daemon.declare(reconciled(configMap("r13g-b")));
-        await eventually("the object is read again", () => looks.hits > 0);
+        await eventually("the object is read again", () => scans.hits > 0);
         await admin.delete(pathOf(a));
 
         await daemon.engine.whenIdle();

@@ -196,7 +196,7 @@ export function adoptionCases(plane: () => Plane, admin: () => Admin): void {
         backends: [backend("new"), backend("a", 6)],
         selector: { app: "a", hash: "h" },
       });
-      expect([daemon.fights, restarted.changes]).toEqual([[], []]);
+      expect([daemon.conflicts, restarted.changes]).toEqual([[], []]);
     });
   });
 }

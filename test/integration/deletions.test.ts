@@ -55,8 +55,8 @@ describeWithControlPlane("deletions by others", (plane) => {
       await eventually("it is recreated", async () => (await admin.get(pathOf(a))) !== undefined);
     }
 
-    await eventually("the conflict is reported", () => daemon.fights.length > 0);
-    expect(daemon.fights).toMatchObject([{ over: { kind: "object" }, count: 5, delayMs: 1_000 }]);
+    await eventually("the conflict is reported", () => daemon.conflicts.length > 0);
+    expect(daemon.conflicts).toMatchObject([{ over: { kind: "object" }, count: 5, delayMs: 1_000 }]);
   });
 
   describe("of a Job that is done", () => {

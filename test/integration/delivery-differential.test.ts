@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { loadSettings } from "../../src/config/index.ts";
 import type { ManifestSnapshot } from "../../src/manifest/index.ts";
 import { commandSource } from "../../src/setup/index.ts";
-import { configMap, names } from "../../src/source/directory/source-bed.case.ts";
+import { configMap, names } from "../../src/source/directory/source-fixture.case.ts";
 import { Front } from "../delivery/front.ts";
 import { dockerConfig, drawHabits, type Habits, HELPER, registryWith, storageOf } from "../delivery/habits.ts";
 import { hasPrograms, Workstation } from "../delivery/programs.ts";

@@ -10,7 +10,7 @@ import type { ManifestSnapshot } from "../../src/manifest/index.ts";
 import { Renderer } from "../../src/render/index.ts";
 import { archiveOf, chartOf, LACKS_PROGRAMS, PROGRAMS, packageOf } from "../../src/render/packages.case.ts";
 import { commandSource } from "../../src/setup/index.ts";
-import { configMap } from "../../src/source/directory/source-bed.case.ts";
+import { configMap } from "../../src/source/directory/source-fixture.case.ts";
 import type { Source } from "../../src/source/index.ts";
 import { hasGo } from "../../tools/go-program.ts";
 import { createLoopbackCertificate } from "../control-plane/index.ts";

@@ -139,18 +139,18 @@ describe.skipIf(!hasPrograms("sops", "age-keygen", "helm", "kustomize"))("files 
       "app/v.yaml": await values(),
     };
     const { root, source } = open(files, { KEELSON_SOPS: program, SOPS_AGE_KEY_FILE: key });
-    const look = async () => {
+    const check = async () => {
       source.rescan();
       return { input: findPackages(await source.load(signal))[0]?.input, runs: readFileSync(runs).length };
     };
-    const locked = await look();
+    const locked = await check();
 
     copyFileSync(await station.ageKey(), key);
-    const { input } = await look();
+    const { input } = await check();
     expect(input).not.toBe(locked.input);
-    expect(await look()).toEqual({ input, runs: 2 });
+    expect(await check()).toEqual({ input, runs: 2 });
     writeFileSync(join(root, "app/v.yaml"), await values());
-    expect(await look()).toEqual({ input, runs: 3 });
+    expect(await check()).toEqual({ input, runs: 3 });
   });
 
   it("give a chart its values, masked wherever the chart puts them, beside another cluster's file", async () => {

@@ -156,13 +156,13 @@ describeWithControlPlane(
 
     it("reads the source again before it deletes, and keeps an object that has returned", async () => {
       const [a, b] = [reconciled(configMap("z-a")), reconciled(configMap("z-b"))];
-      let looks = 0;
+      let scans = 0;
       const source: RemovalSource = {
         protectedBy: () => undefined,
         doubtOf: () => undefined,
         settlesAt: () => 0,
-        look: () => {
-          looks += 1;
+        scanNow: () => {
+          scans += 1;
           return daemon.declare(a, b);
         },
       };
@@ -172,7 +172,7 @@ describeWithControlPlane(
       const { uid } = (await admin.find(pathOf(a))).metadata;
 
       await daemon.declare(b);
-      await eventually("the source was read", () => looks === 1);
+      await eventually("the source was read", () => scans === 1);
       await daemon.engine.whenIdle();
       await daemon.converged();
 
@@ -183,14 +183,14 @@ describeWithControlPlane(
 
     it("deletes nothing, and continues later, if a term ends during that last read", async () => {
       const [a, b] = [reconciled(configMap("y-a")), reconciled(configMap("y-b"))];
-      let looks = 0;
+      let scans = 0;
       const source: RemovalSource = {
         protectedBy: () => undefined,
         doubtOf: () => undefined,
         settlesAt: () => 0,
-        look: async (signal) => {
-          looks += 1;
-          if (looks === 1) await systemClock.sleep(60_000, signal);
+        scanNow: async (signal) => {
+          scans += 1;
+          if (scans === 1) await systemClock.sleep(60_000, signal);
         },
       };
       const daemon = await startEngine(plane(), { set: "y", source });
@@ -200,7 +200,7 @@ describeWithControlPlane(
       daemon.engine.lead(term.signal);
 
       await daemon.declare(b);
-      await eventually("the source is being read", () => looks === 1);
+      await eventually("the source is being read", () => scans === 1);
       term.abort();
       await daemon.engine.whenIdle();
       expect(await admin.get(pathOf(a))).toBeDefined();
@@ -365,7 +365,7 @@ describeWithControlPlane(
         onStatus: () => {},
         onAvailability: () => {},
         onReachable: () => {},
-        onFight: () => {},
+        onConflict: () => {},
         onUnserved: () => {},
         onSelfCheckMiss: () => {},
       };
@@ -392,11 +392,11 @@ describeWithControlPlane(
           { manager: "other-operator" },
         );
 
-      for (let round = 0; daemon.fights.length === 0 && round < 10; round += 1) {
+      for (let round = 0; daemon.conflicts.length === 0 && round < 10; round += 1) {
         await overwrite(`other ${round}`);
         await eventually("the drift is reverted", async () => Object.is((await admin.find(pathOf(a))).data.v, "1"));
       }
-      expect(daemon.fights).toMatchObject([{ over: { manager: "other-operator" }, count: 5 }]);
+      expect(daemon.conflicts).toMatchObject([{ over: { manager: "other-operator" }, count: 5 }]);
 
       await admin.delete(pathOf(a));
       await eventually("it is recreated", async () => (await dataOf("f-a")) !== undefined);

@@ -65,12 +65,12 @@ describeWithControlPlane(
         ...overrides,
       });
       reflector.run(stop.signal).catch(() => {});
-      const tell = (event: ReflectorEvent<unknown>): string => {
+      const describeEvent = (event: ReflectorEvent<unknown>): string => {
         if (event.kind === "upsert" || event.kind === "delete")
           return `${event.kind} ${event.target.name}=${event.record}`;
         return event.kind === "unavailable" ? `unavailable ${event.error.code}` : event.kind;
       };
-      return { reflector, events, story: () => events.map(tell) };
+      return { reflector, events, story: () => events.map(describeEvent) };
     }
 
     beforeAll(async () => {

@@ -167,17 +167,17 @@ describeWithControlPlane(
         const labels = { "node-role.kubernetes.io/control-plane": "true" };
         return create({ apiVersion: "v1", kind: "Node", metadata: { name, labels } });
       };
-      const untilSaid = (text: string) => eventually(text, () => lines.some((line) => line.includes(text)));
+      const untilLogged = (text: string) => eventually(text, () => lines.some((line) => line.includes(text)));
       await eventually("it follows", () => one.elector.state.kind === "following");
 
       await clock.advance(30_000);
-      await untilSaid("no Node is labelled");
+      await untilLogged("no Node is labelled");
       await node("cp-1");
       await clock.advance(60_000);
       await untilLeading(one);
       await node("cp-2");
       await clock.advance(60_000);
-      await untilSaid("there are 2 control-plane nodes");
+      await untilLogged("there are 2 control-plane nodes");
       await plane().kubectl("delete", "node", "cp-2");
       await clock.advance(60_000);
       await untilLeading(one);

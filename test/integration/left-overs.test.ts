@@ -42,9 +42,9 @@ describeWithApiServer("left-overs", (plane) => {
     const first = await startDaemon(plane(), { set: "left", files: { ...rest, "admin.yaml": file(reconciled(left)) } });
     await first.converged();
     first.remove("admin.yaml");
-    const told = await first.statusWhere("left over", ({ summary }) => summary.leftOver === 1);
-    expect(names(told)).toEqual(["ClusterRoleBinding/left-admin"]);
-    expect(told).toMatchObject({ phase: "converged", summary: { held: 0 } });
+    const reported = await first.statusWhere("left over", ({ summary }) => summary.leftOver === 1);
+    expect(names(reported)).toEqual(["ClusterRoleBinding/left-admin"]);
+    expect(reported).toMatchObject({ phase: "converged", summary: { held: 0 } });
     await first.stop();
 
     const second = await startDaemon(plane(), { set: "left", directory: first.path });

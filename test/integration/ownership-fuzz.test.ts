@@ -38,12 +38,12 @@ describeWithControlPlane(
       async () => {
         const result = await fuzz(api, { seed: TEST_SEED, edits, until: Date.now() + budgetMs });
 
-        const { verdicts, unexplained, restless, stuck, byEdit, ...figures } = result;
+        const { verdicts, unexplained, unstable, stuck, byEdit, ...figures } = result;
         console.log(
           JSON.stringify({
             seed: TEST_SEED,
             ...figures,
-            restless: restless.length,
+            unstable: unstable.length,
             unexplained: unexplained.length,
             stuck: stuck.length,
             byEdit,
@@ -58,7 +58,7 @@ describeWithControlPlane(
         expect(stuck.map(({ scenario, edit, causes }) => `${scenario}, ${edit}: ${JSON.stringify(causes)}`)).toEqual(
           [],
         );
-        expect(restless).toEqual([]);
+        expect(unstable).toEqual([]);
         expect(result.edits).toBeGreaterThan(Math.min(edits, 100) - 1);
         expect(result.drifts).toBeGreaterThan(result.edits / 10);
       },

@@ -91,12 +91,12 @@ class World {
   }
 
   says(pattern: RegExp, timeoutMs = 30_000): Promise<string> {
-    const look = (): string => {
+    const check = (): string => {
       const line = this.log.find((each) => pattern.test(each));
       if (line === undefined) throw new TypeError(this.log.slice(-12).join("\n"));
       return line;
     };
-    return eventually(`the log matches ${pattern}`, look, { timeoutMs });
+    return eventually(`the log matches ${pattern}`, check, { timeoutMs });
   }
 
   #settings(command: "run" | "rbac" | "apply", more: Readonly<Record<string, string>>, kubeconfig?: string): Settings {
@@ -159,8 +159,8 @@ const LATER: Readonly<Record<string, string>> = {
 };
 
 /** Why the daemon does not use this permission within seconds on this API server. Undefined if it does. */
-function reasonToSkip(right: RbacReport["rights"][number]): string | undefined {
-  const { verb, resource, names, namespace: ns } = right;
+function reasonToSkip(permission: RbacReport["rights"][number]): string | undefined {
+  const { verb, resource, names, namespace: ns } = permission;
   const later = LATER[`${verb} ${resource}`];
   if (later !== undefined) return later;
   if (resource === "nodes") return "used if a directory lags behind another node's (rolling-upgrade.test.ts)";
@@ -177,20 +177,20 @@ function reasonToSkip(right: RbacReport["rights"][number]): string | undefined {
 }
 
 /** The RBAC objects without one permission. */
-function without(report: RbacReport, right: RbacReport["rights"][number]): RbacReport["objects"] {
+function without(report: RbacReport, permission: RbacReport["rights"][number]): RbacReport["objects"] {
   const isMeant = (rule: Rule): boolean =>
-    rule.apiGroups.includes(right.group) &&
-    rule.resources.includes(right.resource) &&
-    String(rule.resourceNames ?? []) === String(right.names);
+    rule.apiGroups.includes(permission.group) &&
+    rule.resources.includes(permission.resource) &&
+    String(rule.resourceNames ?? []) === String(permission.names);
   return report.objects.map((each) => {
-    if (!("rules" in each) || (each.metadata.namespace ?? "") !== right.namespace) return each;
+    if (!("rules" in each) || (each.metadata.namespace ?? "") !== permission.namespace) return each;
     const rules = (each.rules as unknown as readonly Rule[]).flatMap((rule) => {
       if (!isMeant(rule)) return [rule];
-      const others = rule.resources.filter((resource) => resource !== right.resource);
-      const verbs = rule.verbs.filter((verb) => verb !== right.verb);
+      const others = rule.resources.filter((resource) => resource !== permission.resource);
+      const verbs = rule.verbs.filter((verb) => verb !== permission.verb);
       return [
         { ...rule, resources: others },
-        { ...rule, resources: [right.resource], verbs },
+        { ...rule, resources: [permission.resource], verbs },
       ].filter(({ resources, verbs }) => resources.length > 0 && verbs.length > 0);
     });
     return { ...each, rules } as unknown as typeof each;
@@ -270,7 +270,8 @@ describeWithControlPlane(
       expect(refused).toEqual([]);
       expect(world.log.filter((line) => /^(WRN|ERR)/.test(line))).toEqual([]);
       const clusterWide = report.rights.some(
-        (right) => right.namespace === "" && right.verb === "patch" && right.resource === "deployments",
+        (permission) =>
+          permission.namespace === "" && permission.verb === "patch" && permission.resource === "deployments",
       );
       expect(clusterWide).toBe(!hasNamespaces);
     });
@@ -279,20 +280,21 @@ describeWithControlPlane(
       const example = await worldIn("rbac-all");
       example.write(filesOf("rbac-all"));
       const { rights } = await example.rights();
-      const skipped = rights.filter((right) => reasonToSkip(right) !== undefined);
-      const tried = rights.filter((right) => reasonToSkip(right) === undefined);
-      for (const right of skipped) {
-        process.stderr.write(`not tried: ${right.verb} ${right.resource}: ${reasonToSkip(right)}\n`);
+      const skipped = rights.filter((permission) => reasonToSkip(permission) !== undefined);
+      const tried = rights.filter((permission) => reasonToSkip(permission) === undefined);
+      for (const permission of skipped) {
+        process.stderr.write(`not tried: ${permission.verb} ${permission.resource}: ${reasonToSkip(permission)}\n`);
       }
 
       const silent: string[] = [];
       const queue = [...tried.entries()];
       const work = async (): Promise<void> => {
         for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-          const [index, right] = next;
-          const why = await isNamed(`rbac-${index}`, right).then(
+          const [index, permission] = next;
+          const why = await isNamed(`rbac-${index}`, permission).then(
             () => undefined,
-            (error: unknown) => `${right.namespace} ${right.verb} ${right.resource} ${right.names}: ${error}`,
+            (error: unknown) =>
+              `${permission.namespace} ${permission.verb} ${permission.resource} ${permission.names}: ${error}`,
           );
           if (why !== undefined) silent.push(why);
         }
@@ -310,9 +312,9 @@ describeWithControlPlane(
       world.write(files);
       const report = await world.rights();
       const renamed = (text: string): string => text.replace("rbac-all", name);
-      const right = { ...asked, namespace: renamed(asked.namespace), names: asked.names.map(renamed) };
-      const { verb, resource } = right;
-      const isOwn = /^(?:kube|keelson)-system$/.test(right.namespace);
+      const permission = { ...asked, namespace: renamed(asked.namespace), names: asked.names.map(renamed) };
+      const { verb, resource } = permission;
+      const isOwn = /^(?:kube|keelson)-system$/.test(permission.namespace);
       if (verb === "get" && !isOwn) await createBefore(name, resource);
       if (verb === "patch" && resource === "secrets") {
         world.write({ "secret.yaml": (files["secret.yaml"] ?? "").replace("EnsureExists", "Reconcile") });
@@ -320,9 +322,9 @@ describeWithControlPlane(
         world.write(files);
       }
       if (resource === "events") world.write(isOwn ? { "broken.yaml": "a: [" } : { "bad.yaml": invalid(name) });
-      const kubeconfig = await world.grant(admin, without(report, right));
-      const said = saidOf(right);
-      const isOfPass = verb === "list" || right.names.includes(`keelson-control-${name}`);
+      const kubeconfig = await world.grant(admin, without(report, permission));
+      const said = saidOf(permission);
+      const isOfPass = verb === "list" || permission.names.includes(`keelson-control-${name}`);
       if (isOfPass) {
         await world.apply(kubeconfig);
         await world.says(said);
@@ -370,14 +372,14 @@ describeWithControlPlane(
       const world = new World(plane(), name, election, "core/v1/Service");
       world.write({ "secret.yaml": filesOf(name)["secret.yaml"] });
       const report = await world.rights();
-      const right = report.rights.find(
+      const permission = report.rights.find(
         (each) => each.namespace.endsWith("-system") && each.resource === resource && each.verb === verb,
       );
-      if (right === undefined) throw new TypeError("no such permission");
-      const kubeconfig = await world.grant(admin, without(report, right));
+      if (permission === undefined) throw new TypeError("no such permission");
+      const kubeconfig = await world.grant(admin, without(report, permission));
       const end = world.run(kubeconfig);
 
-      await world.says(saidOf(right));
+      await world.says(saidOf(permission));
       if (own !== "") await world.says(new RegExp(`keelson-${own}-${name} cannot be watched`));
       await end();
     });

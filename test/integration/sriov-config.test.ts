@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { FOLLOWING, ToldElector } from "../../src/runtime/frame-bed.case.ts";
+import { FOLLOWING, ManualElector } from "../../src/runtime/runtime-fixture.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import { Admin } from "./addon-fixture/index.ts";
 import {
@@ -347,11 +347,11 @@ describeWithControlPlane(
       expect(stopped.webhooks[0].failurePolicy).toBe("Ignore");
       const before = await requestCount();
 
-      const elector = new ToldElector(change === "restart" ? undefined : FOLLOWING);
+      const elector = new ManualElector(change === "restart" ? undefined : FOLLOWING);
       const again = await startOperator(plane(), admin, { namespace: operator.namespace, elector });
       if (change === "failover") {
         await eventually("the follower has listed", () => again.controller.components().every(({ ok }) => ok));
-        elector.tell({ kind: "leading", holder: "me", term: "1" });
+        elector.emit({ kind: "leading", holder: "me", term: "1" });
       }
       await again.where(
         "Validating",

@@ -86,8 +86,8 @@ describeWithControlPlane(
       await eventually("both rejections are reported", async () => {
         const { status } = await admin.find("/apis/apps/v1/namespaces/tight/deployments/refused");
         const events = await admin.list("/api/v1/namespaces/tight/events?fieldSelector=reason=FailedCreate");
-        const told = new Set(events.map(({ involvedObject }) => involvedObject.kind));
-        return told.has("StatefulSet") && JSON.stringify(status).includes("ReplicaFailure");
+        const reported = new Set(events.map(({ involvedObject }) => involvedObject.kind));
+        return reported.has("StatefulSet") && JSON.stringify(status).includes("ReplicaFailure");
       });
     });
     afterAll(() => admin.close());
@@ -95,9 +95,9 @@ describeWithControlPlane(
     it("quotes the kubelet, the quota and the container's log, with at most four requests each", async () => {
       const before = (await plane().requests({ user: "admin" })).length;
 
-      const told = await reasons("admin");
+      const reported = await reasons("admin");
 
-      expect(told).toEqual({
+      expect(reported).toEqual({
         image: expect.stringMatching(/^Pod image-\S+: ImagePullBackOff: container c: Back-off pulling .*: not found$/),
         secret: expect.stringMatching(/: CreateContainerConfigError: container c: secret "token" not found$/),
         crash: expect.stringMatching(/: CrashLoopBackOff: container c ended with exit code 1: no such zone$/),

@@ -24,7 +24,7 @@ export class Cluster {
   }
 
   /** The objects that exist and are not terminating, by key. */
-  async look(): Promise<Seen["objects"]> {
+  async observe(): Promise<Seen["objects"]> {
     const definition = await this.#find(DEFINITION);
     const resources = ["configmaps", "secrets", ...(definition === undefined ? [] : ["widgets"])];
     const lists = await Promise.all(

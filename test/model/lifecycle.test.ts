@@ -29,7 +29,7 @@ const PATIENT = { timeoutMs: 60_000, intervalMs: 200 };
 class Addon {
   readonly name: string;
   form: "plain" | "package" | undefined;
-  isFaulty = false;
+  isInvalid = false;
   /** Objects that must exist, by path, with the uid that was first seen. */
   readonly live = new Map<string, string | undefined>();
   /** Objects that must not exist. */
@@ -62,7 +62,7 @@ class Addon {
     if (form !== this.form) this.#removeFiles(daemon);
     this.form = form;
     this.#write(daemon, [...lasting, renamed]);
-    this.isFaulty = isRejected;
+    this.isInvalid = isRejected;
     const paths = (isRejected ? lasting : [...lasting, renamed]).map(pathOf);
     for (const path of this.live.keys())
       if (!paths.includes(path)) isRejected ? this.wasHeld.add(path) : this.#drop(path);
@@ -76,7 +76,7 @@ class Addon {
   spoil(daemon: Daemon, text: string) {
     if (this.form === undefined) return;
     daemon.write(this.#file, text);
-    this.isFaulty = true;
+    this.isInvalid = true;
     for (const path of this.live.keys()) this.wasHeld.add(path);
   }
 
@@ -86,7 +86,7 @@ class Addon {
     for (const path of this.live.keys())
       if (this.form === "package" || path !== pathOf(this.#account)) this.#drop(path);
     this.form = undefined;
-    this.isFaulty = false;
+    this.isInvalid = false;
   }
 
   get #account() {
@@ -142,7 +142,7 @@ describeWithControlPlane("random life cycles of add-ons", (plane) => {
         expect(metadata.uid, `${path} was recreated`).toBe(uid ?? metadata.uid);
         live.set(path, metadata.uid);
       }
-      const mayBeHeld = (path: string) => wasHeld.has(path) && addons.some(({ isFaulty }) => isFaulty);
+      const mayBeHeld = (path: string) => wasHeld.has(path) && addons.some(({ isInvalid }) => isInvalid);
       for (const path of gone)
         if (!mayBeHeld(path)) expect((await admin.get(path))?.kind, `${path} exists`).toBeUndefined();
       const backend = await admin.get(pathOf(service(name)));

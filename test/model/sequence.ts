@@ -158,7 +158,7 @@ export class Sequence {
     // On a busy machine the daemon may not have read the last change yet, so it can still write although the model is
     // matched.
     await eventually("nothing is written any more", () => this.#isQuiet(), PATIENT);
-    const differences = this.#model.differences(await this.#look());
+    const differences = this.#model.differences(await this.#observe());
     if (differences.length > 0)
       throw new FixtureError(`the cluster matched the model, and no longer does: ${differences.join("; ")}`);
   }
@@ -187,9 +187,9 @@ export class Sequence {
       "the cluster matches the model",
       async () => {
         await supervise(this.#hands.daemon);
-        const look = await this.#look();
-        const differences = this.#model.differences(look);
-        if (differences.length === 0) return look;
+        const observe = await this.#observe();
+        const differences = this.#model.differences(observe);
+        if (differences.length === 0) return observe;
         throw new FixtureError(differences.join("; "));
       },
       { ...PATIENT, intervalMs: 100 },
@@ -197,18 +197,18 @@ export class Sequence {
     this.#model.settled(seen);
   }
 
-  async #look(): Promise<Seen> {
+  async #observe(): Promise<Seen> {
     const { cluster, daemon } = this.#hands;
     const status = await this.#admin.get(`/api/v1/namespaces/keelson-system/configmaps/keelson-status-${daemon.set}`);
     const { held } = JSON.parse(status?.data?.["status.json"] ?? '{"held":{"objects":[]}}');
     const listed = held.objects.map(({ object }: { object: { kind: string; name: string } }) =>
       keyOf(object.kind, object.name),
     );
-    return { objects: await cluster.look(), listed: new Set(listed) };
+    return { objects: await cluster.observe(), listed: new Set(listed) };
   }
 
   async #versions(): Promise<string> {
-    const objects = await this.#hands.cluster.look();
+    const objects = await this.#hands.cluster.observe();
     return [...objects].map(([key, { metadata }]) => `${key}@${metadata.resourceVersion}`).join(" ");
   }
 }

@@ -7,7 +7,7 @@ import type { World } from "./world.ts";
 type Outcome = "stays" | "needs a confirmation" | "will be deleted";
 
 /** What a user was told about an object, and for which source. */
-interface Told {
+interface Reported {
   readonly outcome: Outcome;
   readonly rules: readonly string[];
   readonly source: Source;
@@ -17,7 +17,7 @@ interface Told {
 const WAITS_FOR_ADDONS = ["change-incomplete", "package-not-rendered", "upgrade-not-healthy", "doubtful-source"];
 
 /** The outcomes in a report by `Kind/name`, read as docs/reference/prune.md describes them. */
-function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Told, "outcome" | "rules">> {
+function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "outcome" | "rules">> {
   const { objects = [], waiting = [], findings = [] } = held ?? {};
   return new Map(
     [...objects, ...waiting].map(({ object, findings: places = [] }) => {
@@ -40,7 +40,7 @@ export function awaitsAdoption({ cluster: { effects } }: World, { id }: Addon, m
 /** Remembers what Keelson has said about removed objects, and checks it. */
 export class Deletions {
   readonly #simulation: Simulation;
-  readonly #told: Map<World, ReadonlyMap<string, Told>> = new Map();
+  readonly #reported: Map<World, ReadonlyMap<string, Reported>> = new Map();
 
   constructor(simulation: Simulation) {
     this.#simulation = simulation;
@@ -49,22 +49,25 @@ export class Deletions {
   /** A status, or a plan of the current source, has this list. */
   note(world: World, held: HeldReport | undefined): void {
     const context = { source: this.#simulation.source };
-    this.#told.set(world, new Map([...outcomesIn(held)].map(([key, told]) => [key, { ...told, ...context }])));
+    this.#reported.set(
+      world,
+      new Map([...outcomesIn(held)].map(([key, reported]) => [key, { ...reported, ...context }])),
+    );
   }
 
   /** Nothing that stays is deleted, and nothing that needs a confirmation unless `keelson prune` has named it as confirmed. */
   checkPromises(world: World): void {
     const simulation = this.#simulation;
     for (const { key, what, addon } of simulation.effectsIn(world)) {
-      const told = this.#told.get(world)?.get(key);
-      if (what !== "deleted" || told === undefined || told.outcome === "will be deleted") continue;
+      const reported = this.#reported.get(world)?.get(key);
+      if (what !== "deleted" || reported === undefined || reported.outcome === "will be deleted") continue;
       // The object may have been declared again in the meantime.
       const isEdited = (source: Source): boolean =>
-        addon === "" ? source !== told.source : source.addons[addon] !== told.source.addons[addon];
-      if (simulation.sources.slice(simulation.sources.lastIndexOf(told.source)).some(isEdited)) continue;
+        addon === "" ? source !== reported.source : source.addons[addon] !== reported.source.addons[addon];
+      if (simulation.sources.slice(simulation.sources.lastIndexOf(reported.source)).some(isEdited)) continue;
       const named = new RegExp(`^Confirmed;.* ${key.replace("/", " \\S+/")}$`, "ms");
-      const isConfirmed = told.outcome !== "stays" && world.prunes.some((out) => named.test(out));
-      const message = `${world.name}: ${key} ${told.outcome} (${told.rules.join(", ")}), but was deleted`;
+      const isConfirmed = reported.outcome !== "stays" && world.prunes.some((out) => named.test(out));
+      const message = `${world.name}: ${key} ${reported.outcome} (${reported.rules.join(", ")}), but was deleted`;
       simulation.require(isConfirmed, "Truth/deletion", message);
     }
   }

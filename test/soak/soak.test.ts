@@ -2,16 +2,16 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { residentMegabytesOf } from "../../bench/process-tree.ts";
 import { renderSection } from "../../bench/results.ts";
 import { describeWithControlPlane, eventually, pause } from "../control-plane/index.ts";
-import { type Admin, adminOf, configMapPath, expectSurvival, uidsOf } from "../faults/fixture/index.ts";
 import {
   DeclaredFiles,
+  DISRUPTIONS,
+  type Disruption,
   type Program,
   startAddons,
   startSriov,
-  TROUBLES,
-  type Trouble,
-  untilRight,
-} from "../faults/trouble/index.ts";
+  untilInSync,
+} from "../faults/disruptions/index.ts";
+import { type Admin, adminOf, configMapPath, expectSurvival, uidsOf } from "../faults/fixture/index.ts";
 import { generator, TEST_SEED } from "../seed.ts";
 import { type Round, soakSection } from "./section.ts";
 
@@ -63,7 +63,7 @@ describeWithControlPlane(
     /**
      * Injects a fault. Returns the seconds from its end until all is in sync, and the last difference that remained.
      */
-    async function suffer({ begin }: Trouble, lastsMs: number): Promise<{ seconds: number; last: string }> {
+    async function suffer({ begin }: Disruption, lastsMs: number): Promise<{ seconds: number; last: string }> {
       const end = await begin({ plane: plane(), admin, subjects });
       // The longer the fault lasts, the longer the back-off becomes.
       await pause(lastsMs);
@@ -72,7 +72,7 @@ describeWithControlPlane(
       for (const { declared } of subjects) await declared.disturb();
       const after = await Promise.all(
         subjects.map(async (subject) => {
-          const last = await untilRight(subject);
+          const last = await untilInSync(subject);
           return { seconds: (performance.now() - ended) / 1000, last: last ?? "nothing" };
         }),
       );
@@ -86,27 +86,27 @@ describeWithControlPlane(
         for (const { name, keelson } of subjects)
           process.stderr.write(`\n--- log of ${name}\n${keelson.log().slice(-6000)}\n`);
       });
-      await Promise.all([...subjects, { ...addons, declared: still }].map(untilRight));
+      await Promise.all([...subjects, { ...addons, declared: still }].map(untilInSync));
       const before = await uidsOf(
         admin,
         still.names.map((name) => configMapPath(name)),
       );
       const rounds: Round[] = [];
       const random = generator(TEST_SEED);
-      const pick = chooser(TROUBLES, random);
+      const pick = chooser(DISRUPTIONS, random);
       for (const end = performance.now() + MINUTES * MINUTE_MS; performance.now() < end; ) {
         const start = performance.now();
-        const trouble = pick();
-        const { seconds, last } = await suffer(trouble, random() * LONGEST_MS);
+        const disruption = pick();
+        const { seconds, last } = await suffer(disruption, random() * LONGEST_MS);
         const megabytes = subjects.map(({ keelson }) => residentMegabytesOf(keelson.pid));
-        const what = `${trouble.kind}: ${trouble.what}`;
+        const what = `${disruption.kind}: ${disruption.what}`;
         rounds.push({ what, seconds, megabytes });
-        const told = `in sync after ${seconds.toFixed(1)} s, ${megabytes.map((each) => each.toFixed(0)).join(" and ")} MB`;
-        process.stderr.write(`${what}: ${told}; last: ${last}\n`);
+        const reported = `in sync after ${seconds.toFixed(1)} s, ${megabytes.map((each) => each.toFixed(0)).join(" and ")} MB`;
+        process.stderr.write(`${what}: ${reported}; last: ${last}\n`);
         await churn(Math.max(0, MINUTE_MS - (performance.now() - start)));
       }
 
-      await Promise.all([...subjects, { ...addons, declared: still }].map(untilRight));
+      await Promise.all([...subjects, { ...addons, declared: still }].map(untilInSync));
 
       await expectSurvival(admin, before);
       // Throws if a line of the journal is missing.
@@ -124,10 +124,10 @@ describeWithControlPlane(
 );
 
 /** Returns all faults in random order, repeatedly. */
-function chooser(troubles: readonly Trouble[], random: () => number): () => Trouble {
-  let left: Trouble[] = [];
+function chooser(disruptions: readonly Disruption[], random: () => number): () => Disruption {
+  let left: Disruption[] = [];
   return () => {
-    if (left.length === 0) left = [...troubles];
+    if (left.length === 0) left = [...disruptions];
     const [picked] = left.splice(Math.floor(random() * left.length), 1);
     if (picked === undefined) throw new TypeError("there are no faults");
     return picked;

@@ -58,7 +58,7 @@ const metrics = (tag) => [
 const gateway = (app) => [workload("Deployment", "gateway", "registry.example/gateway:2.4.0", { app, replicas: 3 })];
 
 /** Starts the cluster, and resolves when all failures are visible. `port` is the dashboard's. */
-export async function startTroubledCluster(port) {
+export async function startClusterWithProblems(port) {
   const cluster = new Cluster(port);
   try {
     await cluster.start();

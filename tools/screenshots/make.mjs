@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
-import { pause, startTroubledCluster } from "./cluster.mjs";
+import { pause, startClusterWithProblems } from "./cluster.mjs";
 
 const PORT = 10279;
 const root = join(dirname(fileURLToPath(import.meta.url)), "../..");
@@ -46,7 +46,7 @@ const openPause = async (page) => {
   await pause(500);
 };
 
-const cluster = await startTroubledCluster(PORT);
+const cluster = await startClusterWithProblems(PORT);
 try {
   mkdirSync(folder, { recursive: true });
   const browser = await chromium.launch({

@@ -4,9 +4,9 @@ import type { ObjectRowView } from "../../src/dashboard/api/object-types.ts";
 import type { AddonsSummary } from "../../src/dashboard/api/overview-types.ts";
 import { lookOfAddon } from "../../src/dashboard/api/states.ts";
 
-type Trouble = Pick<AddonStatusView, "state" | "stage"> & { readonly cause: Cause };
+type AddonProblem = Pick<AddonStatusView, "state" | "stage"> & { readonly cause: Cause };
 
-const TROUBLES: Readonly<Record<string, Trouble>> = {
+const PROBLEMS: Readonly<Record<string, AddonProblem>> = {
   coredns: {
     state: "broken",
     stage: "failed",
@@ -53,10 +53,10 @@ const TROUBLES: Readonly<Record<string, Trouble>> = {
 };
 
 export const MOCK_ADDONS: readonly Addon[] = [
-  ...Object.keys(TROUBLES),
+  ...Object.keys(PROBLEMS),
   ...Array.from({ length: 20 }, (_, at) => `policy-${at}`),
 ].map((name) => {
-  const { cause, state = "ready", stage = "current" } = TROUBLES[name] ?? {};
+  const { cause, state = "ready", stage = "current" } = PROBLEMS[name] ?? {};
   const counts = { objects: 10, converged: 10, ready: 10 };
   const chart = { name, version: "1.4.2" };
   return {
@@ -101,7 +101,7 @@ export function mockAddon(name: string | null, rows: readonly ObjectRowView[]): 
     graph: Object.entries(addon.path in edges ? edges : {}).map(([each, after]) => ({
       name: each,
       after: after as readonly string[],
-      status: TROUBLES[each] ?? { state: "ready" },
+      status: PROBLEMS[each] ?? { state: "ready" },
     })),
     held: { confirmable: 0, objects: [] },
   };

@@ -69,13 +69,13 @@ it.each([" [release.yaml]", "\n  - release.yaml", " # ours\n    - ./release.yaml
   "upgrades a package in any folder and keeps comments: %j",
   async (list) => {
     const descriptor = `# pinned\n${descriptorOf("cni").replace(" [release.yaml]", list)}  mode: EnsureExists # why\n`;
-    const bed = fixture({ "net/keelson.yaml": descriptor, "net/release.yaml": unlabelled("cni"), "net/NOTES": "x" });
+    const setup = fixture({ "net/keelson.yaml": descriptor, "net/release.yaml": unlabelled("cni"), "net/NOTES": "x" });
 
-    expect((await bed.keelson("add", "cni", "v2 $&.yaml")).out).toContain("cni upgraded");
+    expect((await setup.keelson("add", "cni", "v2 $&.yaml")).out).toContain("cni upgraded");
 
-    expect(bed.list()).toEqual(["net", "net/NOTES", "net/keelson.yaml", "net/v2 $&.yaml"]);
-    expect(bed.read("net/keelson.yaml")).toMatch(/^# pinned\n.*v2 \$&\.yaml.*EnsureExists # why\n$/s);
-    expect((await bed.keelson("lint")).code).toBe(0);
+    expect(setup.list()).toEqual(["net", "net/NOTES", "net/keelson.yaml", "net/v2 $&.yaml"]);
+    expect(setup.read("net/keelson.yaml")).toMatch(/^# pinned\n.*v2 \$&\.yaml.*EnsureExists # why\n$/s);
+    expect((await setup.keelson("lint")).code).toBe(0);
   },
 );
 

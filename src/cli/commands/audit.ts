@@ -7,7 +7,7 @@ import { EXIT } from "../exit-codes.ts";
 export const auditCommand: Command = {
   kind: "backed",
   name: "audit",
-  group: "look",
+  group: "inspect",
   summary: "show who changed what, from the journal of writes",
   description:
     "Shows the writes that Keelson made or rejected on this machine, with their changes and causes. If the leader is elsewhere, it also shows the recent changes from the cluster, and where the leader's journal is. audit verify checks that no journal entry was modified or removed.",

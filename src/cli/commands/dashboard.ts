@@ -8,7 +8,7 @@ import { EXIT } from "../exit-codes.ts";
 export const dashboardCommand: Command = {
   kind: "backed",
   name: "dashboard",
-  group: "look",
+  group: "inspect",
   summary: "open the leader's dashboard in a browser",
   description:
     "Forwards a local port to the leader's Pod with kubectl and opens a browser, signed in as the kubeconfig's user. A client certificate cannot sign a browser in: use --account, or enter a token on the page. If the leader does not run in a Pod, prints the URL or an ssh command.",

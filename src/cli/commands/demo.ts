@@ -29,8 +29,8 @@ export const demoCommand: Command = {
       {
         subject: options.has("sriov") ? "sriov" : "addons",
         keep: options.has("keep"),
-        say: (line) => host.stdout.write(`${line}\n`),
-        sayStatus: (report) => printReport(host, new Map([["output", "table"]]), { report, print: printStatus }),
+        print: (line) => host.stdout.write(`${line}\n`),
+        showStatus: (report) => printReport(host, new Map([["output", "table"]]), { report, print: printStatus }),
       },
       io,
     );

@@ -7,7 +7,7 @@ import { parseRevision } from "../flags/revision-operand.ts";
 export const diffCommand: Command = {
   kind: "backed",
   name: "diff",
-  group: "look",
+  group: "inspect",
   summary: "compare two revisions",
   description: "Shows, field by field, what changed from revision A to revision B. Values of Secrets are masked.",
   hint: "To compare files with the cluster, run: keelson plan DIR",

@@ -5,7 +5,7 @@ import { EXIT } from "../exit-codes.ts";
 export const fsckCommand: Command = {
   kind: "backed",
   name: "fsck",
-  group: "look",
+  group: "inspect",
   summary: "check the consistency of directory, cluster and history",
   description:
     "Compares the directory with the set's objects in the cluster, their field managers and the latest revision. Reports duplicate, missing, unproven, foreign, leaked, untracked and unrecorded objects. --fix changes only Keelson's labels, annotations and managedFields; it never creates or deletes an object.",

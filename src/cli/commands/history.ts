@@ -5,7 +5,7 @@ import { EXIT } from "../exit-codes.ts";
 export const historyCommand: Command = {
   kind: "backed",
   name: "history",
-  group: "look",
+  group: "inspect",
   summary: "list the revisions of the set or of one add-on",
   description:
     "Every applied version of the set is stored in the cluster as a revision. Lists their time, cause, changes and result. With ADDON, lists the revisions that changed this add-on or that it is pinned to, with its version and what became of each.",

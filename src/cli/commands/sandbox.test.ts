@@ -44,7 +44,7 @@ describe("keelson sandbox", () => {
 
 describe("keelson demo", () => {
   it("prints the demo, and keeps running with --keep", async () => {
-    const demo = async ({ keep, say }: DemoOptions): Promise<void> => say(`keep: ${keep}`);
+    const demo = async ({ keep, print }: DemoOptions): Promise<void> => print(`keep: ${keep}`);
 
     expect(await runCli(["demo"], { operations: { demo } })).toEqual({ code: 0, out: "keep: false\n", err: "" });
     expect((await runCli(["demo", "--keep"], { operations: { demo } })).out).toBe("keep: true\n");

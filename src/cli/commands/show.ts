@@ -6,7 +6,7 @@ import { parseRevision, REVISION_OPERAND } from "../flags/revision-operand.ts";
 export const showCommand: Command = {
   kind: "backed",
   name: "show",
-  group: "look",
+  group: "inspect",
   summary: "show one revision and its objects",
   description:
     "Shows a revision and every object of it with its file and line; with -o json or yaml also the manifests. Values of Secrets are masked.",

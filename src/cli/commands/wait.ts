@@ -17,7 +17,7 @@ const COMPARE_AGAIN_MS = 5_000;
 export const waitCommand: Command = {
   kind: "backed",
   name: "wait",
-  group: "look",
+  group: "inspect",
   summary: "wait until add-ons are in sync or ready",
   description:
     "Waits until the condition has been true for two seconds, for all add-ons or for ADDON. converged: every object is in sync, no file has an error and no prune is held. ready: converged, and every object is ready by the rules of kstatus. If the daemon's files come from ConfigMaps, it also waits until the daemon has read their current content. It reads the status that the daemon writes; without a daemon, use keelson apply --wait.",

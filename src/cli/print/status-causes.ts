@@ -76,12 +76,13 @@ export function describeHeld(held: HeldReport): readonly string[] {
       const all = outcomes.flatMap(({ items }) => items);
       // The status of an earlier release has no outcome for each object.
       const short = withOneWait(outcomes);
-      const told = (held.findings?.length ? short : []).map(({ label, items }) =>
+      const reported = (held.findings?.length ? short : []).map(({ label, items }) =>
         short.length > 1 ? `${label}: ${describeItems(items)}` : label,
       );
-      return [`The prune of ${describeItems(all)} ${all.some(isHeld) ? "is held" : "waits"}: ${cause}`, ...told].join(
-        "\n",
-      );
+      return [
+        `The prune of ${describeItems(all)} ${all.some(isHeld) ? "is held" : "waits"}: ${cause}`,
+        ...reported,
+      ].join("\n");
     }),
     ...(held.changes ?? []).map(({ object, reason }) => `The change of ${describeRef(object)} is held: ${reason}`),
   ];

@@ -25,7 +25,7 @@ const pinned = (revision: unknown, at = "2030-01-01T00:00:00Z") =>
   controlOf({ "hold.json": { revision, by: "alice", at, reason: "why" } });
 
 /** A fixture with an engine that accepts everything, and a store whose revisions have ConfigMaps with these names. */
-function bed(stored: Readonly<Record<number, readonly string[]>>, nodes?: LagCheckPorts["nodes"]) {
+function fixture(stored: Readonly<Record<number, readonly string[]>>, nodes?: LagCheckPorts["nodes"]) {
   const [inputs, changes, clock] = [[] as DesiredInput[], [] as string[], new ManualClock()];
   const revisions = Object.entries(stored).map(
     ([revision, names]) =>
@@ -67,7 +67,7 @@ function bed(stored: Readonly<Record<number, readonly string[]>>, nodes?: LagChe
 
 describe("ActiveVersions", () => {
   it("declares nothing before the pins are known, so a restart never applies the directory for a moment", async () => {
-    const { versions, inputs, declared, changes } = bed({ 7: ["old"] });
+    const { versions, inputs, declared, changes } = fixture({ 7: ["old"] });
 
     await versions.onDirectory(filesOf("a"));
     await versions.onControl(pinned(7), []);
@@ -78,7 +78,7 @@ describe("ActiveVersions", () => {
   });
 
   it("stores a rollback as the active version, and applies the directory on resume", async () => {
-    const { versions, records, inputs, declared, changes } = bed({ 7: ["old", "both"] });
+    const { versions, records, inputs, declared, changes } = fixture({ 7: ["old", "both"] });
     await versions.onControl(EMPTY_CONTROL, []);
     await versions.onDirectory(filesOf("a"));
 
@@ -101,7 +101,7 @@ describe("ActiveVersions", () => {
     { name: "a pin whose revision is gone", control: pinned(6) },
     { name: "an invalid pin that names no add-on", control: controlOf({ "pin.mine.json": [] }) },
   ])("keeps the stored active version after a restart with $name, and deletes nothing", async ({ control }) => {
-    const { versions, inputs, declared } = bed({ 7: ["old"], 8: ["newest"] });
+    const { versions, inputs, declared } = fixture({ 7: ["old"], 8: ["newest"] });
 
     await versions.onControl(control, [["", 7, false]]);
     await versions.onDirectory(filesOf("a"));
@@ -111,7 +111,7 @@ describe("ActiveVersions", () => {
   });
 
   it("keeps only the add-on of an invalid pin at the newest revision", async () => {
-    const { versions, declared } = bed({ 8: ["a"] });
+    const { versions, declared } = fixture({ 8: ["a"] });
 
     await versions.onControl(controlOf({ "pin.mine.json": { addon: "a.yaml", revision: "8" } }), []);
     await versions.onDirectory(filesOf("b"));
@@ -120,7 +120,7 @@ describe("ActiveVersions", () => {
   });
 
   it("writes nothing while an entry is invalid and no revision shows the active version", async () => {
-    const { versions, state } = bed({});
+    const { versions, state } = fixture({});
     await versions.onDirectory(filesOf("a"));
 
     await versions.onControl(pinned("7"), []);
@@ -132,7 +132,7 @@ describe("ActiveVersions", () => {
 
   it("declares nothing until the cluster has said whether the directory lags", async () => {
     const answers = [() => Promise.reject(new KeelsonError("ServerError", "etcd has no leader")), async () => AHEAD];
-    const { versions, declared, clock } = bed({ 2: ["new"] }, { look: async () => answers.shift()?.() });
+    const { versions, declared, clock } = fixture({ 2: ["new"] }, { findLag: async () => answers.shift()?.() });
 
     const taken = versions.onDirectory(filesOf("old"));
     await versions.onControl(EMPTY_CONTROL, []);
@@ -146,7 +146,7 @@ describe("ActiveVersions", () => {
 
   it("follows a lagging directory again once two checks in a row find no node ahead", async () => {
     const answers = [AHEAD, undefined, AHEAD, undefined, undefined];
-    const { versions, declared, clock } = bed({ 2: ["new"] }, { look: async () => answers.shift() });
+    const { versions, declared, clock } = fixture({ 2: ["new"] }, { findLag: async () => answers.shift() });
     await versions.onControl(EMPTY_CONTROL, []);
     await versions.onDirectory(filesOf("old"));
 
@@ -159,7 +159,7 @@ describe("ActiveVersions", () => {
 
   it("follows a changed directory only if it no longer lags", async () => {
     const answers = [AHEAD, AHEAD, undefined];
-    const { versions, declared, clock } = bed({ 2: ["new"] }, { look: async () => answers.shift() });
+    const { versions, declared, clock } = fixture({ 2: ["new"] }, { findLag: async () => answers.shift() });
     await versions.onControl(EMPTY_CONTROL, []);
     await versions.onDirectory(filesOf("old", "cut"));
 

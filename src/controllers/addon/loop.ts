@@ -361,7 +361,7 @@ export class AddonLoop {
         this.changed();
       },
       onDefinitionsUnwatched: (resource, error) => listener.onDefinitionsUnwatched?.(resource, error),
-      onFight: (key, fight, step) => listener.onFight(key, fight, step),
+      onConflict: (key, conflict, step) => listener.onConflict(key, conflict, step),
       onJobFailed: (key, detail) => listener.onJobFailed?.(key, detail),
       onUnserved: (kinds) => listener.onUnserved(kinds),
       onSelfCheckMiss: (key) => listener.onSelfCheckMiss(key),

@@ -92,7 +92,7 @@ export interface SetPorts {
   readonly clock: Clock;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
-  readonly source: Pick<Source, "look" | "select">;
+  readonly source: Pick<Source, "scanNow" | "select">;
   readonly journal?: Pick<Journal, "append" | "flush" | "state"> | undefined;
   readonly watchdog?: Watchdog | undefined;
   /** Whether the API server responded to the last request. */
@@ -298,14 +298,15 @@ export class SetParts {
   #buildEvidence(): DirectoryEvidence {
     const [{ client, clock, source }, options] = [this.#ports, this.#options];
     const { defaultNamespace } = client;
-    const look = async (signal: AbortSignal): Promise<void> => this.pipeline.take(await source.look(signal), signal);
+    const scanNow = async (signal: AbortSignal): Promise<void> =>
+      this.pipeline.take(await source.scanNow(signal), signal);
     const newestMembers = async (signal: AbortSignal): ReturnType<RevisionStore["members"]> => {
       const newest = options.revisions?.limit ? (await this.store.list(signal)).at(-1) : undefined;
       return newest === undefined ? new Map() : this.store.members(newest.revision, signal);
     };
     const name = sourceNameOf(options.source ?? resolve(options.path), defaultNamespace);
     return new DirectoryEvidence(
-      { clock, source: name, defaultNamespace, pruneSettleMs: options.prune.settleMs, look, newestMembers },
+      { clock, source: name, defaultNamespace, pruneSettleMs: options.prune.settleMs, scanNow, newestMembers },
       this.#context.state?.source,
     );
   }

@@ -302,7 +302,7 @@ export class AddonController {
     loop.parts.stuckPods.restore(state?.statefulSets);
     if (state?.source !== undefined) evidence.remember(state.source);
     await loop.restore(stored, parseControl(await this.#read(this.#names.controlConfigMap, signal)));
-    if (this.#options.isRemote === true) await evidence.look(signal);
+    if (this.#options.isRemote === true) await evidence.scanNow(signal);
     await lag.check();
     await versions.declare();
     await read("the objects that have dependencies", () => dependencies.lead(state?.dependencies));

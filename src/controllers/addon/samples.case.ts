@@ -64,6 +64,7 @@ export function engineStatus(parts: Partial<EngineStatus> = {}): EngineStatus {
     unsettled: 0,
     blocked: new Map(),
     failures: new Map(),
+    conflicts: new Map(),
     fights: new Map(),
     kept: [],
     waiting: [],

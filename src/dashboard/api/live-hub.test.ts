@@ -12,11 +12,11 @@ function row(name: string, state: ObjectRowView["state"] = "converged"): ObjectR
 
 class Source implements Pick<DashboardSource, "overview" | "rows" | "subscribe"> {
   all: readonly ObjectRowView[] = [row("a"), row("b")];
-  looks = 0;
+  reads = 0;
   listener: DashboardListener | undefined;
 
   overview(): Overview {
-    this.looks += 1;
+    this.reads += 1;
     return { instance: "cp-1" } as Overview;
   }
   rows(): readonly ObjectRowView[] {
@@ -52,7 +52,7 @@ const turns = async (): Promise<void> => {
   for (let turn = 0; turn < 20; turn += 1) await Promise.resolve();
 };
 
-function bed() {
+function fixture() {
   const clock = new ManualClock();
   const source = new Source();
   const hub = new LiveHub(source as unknown as DashboardSource, clock);
@@ -67,13 +67,13 @@ function bed() {
 
 describe("LiveHub", () => {
   it("sends the full overview to a new client", async () => {
-    const { open } = bed();
+    const { open } = fixture();
 
     expect((await open()).events).toEqual(["hello", "overview"]);
   });
 
   it("sends timeline entries immediately, and batches rows and overview", async () => {
-    const { clock, source, open } = bed();
+    const { clock, source, open } = fixture();
     const page = await open();
 
     source.all = [row("a", "failed")];
@@ -91,7 +91,7 @@ describe("LiveHub", () => {
   });
 
   it("does not send unchanged rows", async () => {
-    const { clock, source, open } = bed();
+    const { clock, source, open } = fixture();
     const page = await open();
 
     source.all = [row("a"), row("b")];
@@ -103,7 +103,7 @@ describe("LiveHub", () => {
   });
 
   it("asks the client to reload the list if many rows changed", async () => {
-    const { clock, source, open } = bed();
+    const { clock, source, open } = fixture();
     const page = await open();
 
     source.all = Array.from({ length: 1200 }, (_, at) => row(`new-${at}`));
@@ -116,7 +116,7 @@ describe("LiveHub", () => {
   });
 
   it("sends heartbeats while nothing changes", async () => {
-    const { clock, open } = bed();
+    const { clock, open } = fixture();
     const page = await open();
 
     await clock.advance(4_000);
@@ -126,7 +126,7 @@ describe("LiveHub", () => {
   });
 
   it("computes nothing while no page is open", async () => {
-    const { clock, source, hub, open } = bed();
+    const { clock, source, hub, open } = fixture();
     expect(source.listener).toBeUndefined();
     const page = await open();
     expect(source.listener).toBeDefined();
@@ -134,16 +134,16 @@ describe("LiveHub", () => {
     source.listener?.onStatus();
     page.leave();
     await turns();
-    const { looks } = source;
+    const { reads } = source;
     await clock.advance(60_000);
 
     expect(hub.size).toBe(0);
     expect(source.listener).toBeUndefined();
-    expect(source.looks).toBe(looks);
+    expect(source.reads).toBe(reads);
   });
 
   it("disconnects a client that does not read", async () => {
-    const { source, hub, open } = bed();
+    const { source, hub, open } = fixture();
     const page = await open();
     page.isReading = false;
 

@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { KeelsonError } from "../../errors/index.ts";
-import { type Answer, type Ask, ask, ServerBed } from "../../http/server-bed.case.ts";
+import { type Answer, type Ask, ask, ServerFixture } from "../../http/server-fixture.case.ts";
 import type { ActionPreview, ActionRequest } from "./action-types.ts";
 import type { DashboardActions, DashboardSource } from "./ports.ts";
 import { dashboardRoutes } from "./routes.ts";
 
-const bed = new ServerBed();
+const fixture = new ServerFixture();
 let pages: string;
 
 beforeAll(() => {
@@ -21,7 +21,7 @@ beforeAll(() => {
   writeFileSync(join(pages, "secret"), "not a page");
 });
 afterAll(() => rmSync(pages, { recursive: true }));
-afterEach(() => bed.close());
+afterEach(() => fixture.close());
 
 class Actions implements DashboardActions {
   summary = "Two objects change.";
@@ -48,7 +48,7 @@ const source = {
 } as unknown as DashboardSource;
 
 async function serve(actions: Actions = new Actions()): Promise<(path: string, how?: Ask) => Promise<Answer>> {
-  const { port } = await bed.serve({ routes: dashboardRoutes({ source, actions, pages }) });
+  const { port } = await fixture.serve({ routes: dashboardRoutes({ source, actions, pages }) });
   return (path, how = {}) => ask(port, path, how);
 }
 

@@ -89,7 +89,7 @@ export class DashboardControls implements DashboardActions {
     const { names } = this.#view();
     const { by, signal } = who;
     const now = clock.now();
-    const told = { by, at: new Date(now).toISOString(), signal };
+    const reported = { by, at: new Date(now).toISOString(), signal };
     switch (request.kind) {
       case "rollback":
         await requestRollback(history.ports(signal), { ...request, by, now });
@@ -102,7 +102,12 @@ export class DashboardControls implements DashboardActions {
         return "The failed step runs again.";
       case "pause": {
         const until = now + request.forMs;
-        await writePause(client, names, { ...told, target: targetOf(request.target), until, reason: request.reason });
+        await writePause(client, names, {
+          ...reported,
+          target: targetOf(request.target),
+          until,
+          reason: request.reason,
+        });
         return `Paused ${wordsOf(request.target)} until ${new Date(until).toISOString()}.`;
       }
       case "unpause":
@@ -110,7 +115,7 @@ export class DashboardControls implements DashboardActions {
         this.#journal("unpause", `the pause of ${wordsOf(request.target)} was ended by ${by}`, now);
         return `${wordsOf(request.target)} is no longer paused.`;
       case "confirm-prune":
-        await writeConfirmation(client, names, { ...confirmedNow(this.#view(), request.digest), ...told });
+        await writeConfirmation(client, names, { ...confirmedNow(this.#view(), request.digest), ...reported });
         return "Confirmed.";
       default:
         return assertNever(request);

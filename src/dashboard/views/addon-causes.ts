@@ -143,14 +143,14 @@ function heldPrunes(input: CauseInput): readonly Cause[] {
   // One confirmation covers all reasons, so only the first has the button.
   return reasons.map(({ cause, remedy = "To keep the objects, restore their files.", outcomes }, at) => {
     const all = outcomes.flatMap(({ items }) => items);
-    const told = outcomes.map(({ label, items }) =>
+    const reported = outcomes.map(({ label, items }) =>
       outcomes.length > 1 ? `${label}: ${describeItems(items)}` : label,
     );
     return {
       kind: "held",
       title: `The prune of ${sizeOf(all) === 1 ? describeItems(all) : `${sizeOf(all)} objects`} is held`,
       detail: cause,
-      remedy: `${told.join(". ")}. ${remedy}`,
+      remedy: `${reported.join(". ")}. ${remedy}`,
       commands: [command(input, "To review and confirm", "prune")],
       ...(isOffered &&
         at === 0 && { action: { label: "Review the prune…", request: { kind: "confirm-prune", digest } } }),

@@ -30,7 +30,7 @@ const OBJECT_STATE: Readonly<Record<AddonStatus["state"], ObjectState>> = {
   ready: "converged",
 };
 const MAX_NAMED = 6;
-const MAX_TROUBLED = 30;
+const MAX_WITH_PROBLEMS = 30;
 
 /** All add-ons, or those that are selected; failures first. Pure. */
 export function addonsOf(
@@ -86,7 +86,7 @@ export function summaryOf(input: Omit<AddonsInput, "rows">): AddonsSummary {
       names: addons.slice(0, MAX_NAMED).map(({ name }) => name),
     }),
   );
-  const troubled = notable.slice(0, MAX_TROUBLED).flatMap((status) => {
+  const troubled = notable.slice(0, MAX_WITH_PROBLEMS).flatMap((status) => {
     const [cause] = causesFor(status, input);
     // The overview has a separate list for single objects.
     return cause === undefined || cause.kind === "object" || status.state === "ready" ? [] : [{ status, cause }];

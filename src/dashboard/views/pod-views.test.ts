@@ -79,9 +79,9 @@ describe("projectPod", () => {
       undefined,
     ],
   ])("reports %s", (_, status, word, message, isPrevious) => {
-    const { view, trouble } = projectPod(pod(status));
+    const { view, problem } = projectPod(pod(status));
 
-    expect([view.status, view.message, trouble?.container?.isPrevious]).toEqual([word, message, isPrevious]);
+    expect([view.status, view.message, problem?.container?.isPrevious]).toEqual([word, message, isPrevious]);
   });
 
   it("counts ready containers and restarts", () => {

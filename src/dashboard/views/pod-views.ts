@@ -1,5 +1,5 @@
 import { fieldOf, type KubeObject } from "../../object/index.ts";
-import { type PodTrouble, podTrouble } from "../../readiness/index.ts";
+import { type PodProblem, podProblem } from "../../readiness/index.ts";
 import type { EventView, PodView } from "../api/pod-types.ts";
 import { shortText } from "./texts.ts";
 
@@ -7,20 +7,20 @@ import { shortText } from "./texts.ts";
 export interface ProjectedPod {
   readonly pod: KubeObject;
   readonly view: PodView;
-  readonly trouble: PodTrouble | undefined;
+  readonly problem: PodProblem | undefined;
 }
 
 /** Summarises a Pod's status. Pure. */
 export function projectPod(pod: KubeObject): ProjectedPod {
   const { metadata, spec, status } = pod;
   const containers = listOf(status, "containerStatuses");
-  const trouble = podTrouble(pod);
+  const problem = podProblem(pod);
   const { creationTimestamp: created } = metadata;
   const word = metadata.deletionTimestamp === undefined ? textOf(status, "phase") : "Terminating";
-  const message = [trouble?.message, trouble?.container?.terminationMessage].filter((text) => text).join(": ");
+  const message = [problem?.message, problem?.container?.terminationMessage].filter((text) => text).join(": ");
   return {
     pod,
-    trouble,
+    problem,
     view: {
       name: metadata.name ?? "",
       node: textOf(spec, "nodeName"),
@@ -28,7 +28,7 @@ export function projectPod(pod: KubeObject): ProjectedPod {
       isReady: listOf(status, "conditions").some(
         (each) => textOf(each, "type") === "Ready" && textOf(each, "status") === "True",
       ),
-      status: shortText(trouble?.reason ?? word, 100),
+      status: shortText(problem?.reason ?? word, 100),
       ...(message === "" ? {} : { message: shortText(message, 1_000) }),
       containers: listOf(spec, "containers").length,
       ready: containers.filter((each) => fieldOf(each, "ready") === true).length,

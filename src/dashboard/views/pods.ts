@@ -93,12 +93,12 @@ async function newestSet(
 
 async function readLog(
   client: KubeClient,
-  { pod, view, trouble }: ProjectedPod,
+  { pod, view, problem }: ProjectedPod,
   { signal, isHook }: { readonly signal: AbortSignal; readonly isHook: boolean },
 ): Promise<LogView | undefined> {
   // A hook's log is of interest even if it runs or has succeeded.
   const first = isHook ? fieldOf([fieldOf(pod.spec, "containers")].flat()[0], "name") : undefined;
-  const { name: container = first, isPrevious = false } = trouble?.container ?? {};
+  const { name: container = first, isPrevious = false } = problem?.container ?? {};
   if (typeof container !== "string") return undefined;
   try {
     const text = await readLogEnd(client, { pod, container, isPrevious, lines: LOG_LINES, signal });

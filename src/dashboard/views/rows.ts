@@ -1,7 +1,7 @@
 import { adviceOn, failureText } from "../../controllers/addon/index.ts";
 import {
   type DesiredObject,
-  describeFight,
+  describeConflict,
   describeReason,
   type Engine,
   isHeld,
@@ -63,7 +63,7 @@ function shownAs(key: string, objectStatus: ObjectStatus, paused?: string): Show
     case "fighting":
       return {
         state: "fighting",
-        message: `${describeFight(objectStatus.fight)}: ${adviceOn(objectStatus.fight.over)}`,
+        message: `${describeConflict(objectStatus.conflict)}: ${adviceOn(objectStatus.conflict.over)}`,
       };
     case "blocked":
       return { state: "blocked", message: objectStatus.detail };

@@ -20,7 +20,7 @@ import type { DashboardHistory } from "./history.ts";
 import { overviewOf, phaseOf } from "./overview.ts";
 import { readPods } from "./pods.ts";
 import { nameOf, rowsOf } from "./rows.ts";
-import { SriovLook } from "./sriov-look.ts";
+import { SriovReader } from "./sriov-reader.ts";
 import { entryOfChange, type NewEntry, Timeline } from "./timeline.ts";
 
 /** The dashboard's data sources. */
@@ -60,14 +60,14 @@ export class DashboardData implements DashboardSource, AddonObserver {
   readonly #ports: DashboardPorts;
   readonly #timeline: Timeline = new Timeline();
   readonly #listeners: Set<DashboardListener> = new Set();
-  readonly #sriov: SriovLook | undefined;
+  readonly #sriov: SriovReader | undefined;
   #phase: PhaseView = "starting";
   #since: number;
 
   constructor(ports: DashboardPorts) {
     const { client, clock, sriovNamespace: namespace, isSriovPost16: isPost16 } = ports;
     this.#ports = ports;
-    this.#sriov = namespace === undefined ? undefined : new SriovLook(client, { namespace, isPost16 }, clock);
+    this.#sriov = namespace === undefined ? undefined : new SriovReader(client, { namespace, isPost16 }, clock);
     this.#since = ports.clock.now();
   }
 

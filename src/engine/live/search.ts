@@ -37,7 +37,7 @@ export async function searchElsewhere(
   if (!(await mayListAll(cluster, signal))) return { kinds: [], keys: [] };
   const seen = new Set(watched.map(({ resource }) => groupKindKey(resource)));
   const [kinds, keys] = [new Set<string>(), new Set<string>()];
-  const look = async (resource: ApiResource, labelSelector: string): Promise<void> => {
+  const search = async (resource: ApiResource, labelSelector: string): Promise<void> => {
     try {
       for await (const { objects } of client.list(resource, { labelSelector, metadataOnly: true, signal }))
         for (const object of objects) {
@@ -58,8 +58,8 @@ export async function searchElsewhere(
     seen.add(kind);
     return isNew;
   });
-  const looks = elsewhere.flatMap((resource) => identity.selectors.map((selector) => ({ resource, selector })));
-  await Promise.all(looks.map(({ resource, selector }) => limiter.run(() => look(resource, selector), signal)));
+  const searches = elsewhere.flatMap((resource) => identity.selectors.map((selector) => ({ resource, selector })));
+  await Promise.all(searches.map(({ resource, selector }) => limiter.run(() => search(resource, selector), signal)));
   return { kinds: [...kinds], keys: [...keys] };
 }
 

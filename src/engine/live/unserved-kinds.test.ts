@@ -20,7 +20,7 @@ it.each(["discovery", "resolving the set"])("keeps looking for a new kind while 
     onRefresh: vi.fn(),
   });
 
-  kinds.look();
+  kinds.check();
   await clock.advance(60_000);
   expect(open.size).toBe(1);
   isDown = false;

@@ -18,7 +18,7 @@ export interface UnservedKindsPorts {
 const REFRESH_MS = 1_000;
 
 /** The delays in milliseconds between checks for unserved kinds after a CRD or APIService changed. */
-const LOOK_AGAIN_MS = [25, 50, 100, 200, 400, 800, 1_600, 3_200] as const;
+const RECHECK_MS = [25, 50, 100, 200, 400, 800, 1_600, 3_200] as const;
 
 /** Waits for the API server to serve the kinds of desired objects. Sends no request if all are served. */
 export class UnservedKinds {
@@ -36,7 +36,7 @@ export class UnservedKinds {
    * Call it when a CRD or APIService changed. Serving lags behind the event by 10 to 40 ms, and more under load, so the
    * check is repeated for a while.
    */
-  look(): void {
+  check(): void {
     this.#cluster.client.discovery.invalidate();
     this.#cancelRefresh?.();
     this.#cancelRefresh = this.#cluster.clock.after(REFRESH_MS, () => {
@@ -44,17 +44,17 @@ export class UnservedKinds {
       this.#cluster.client.discovery.invalidate();
       this.#port.onRefresh();
     });
-    this.lookForUnserved();
+    this.checkUnserved();
   }
 
   /** Checks for unserved kinds now, and repeatedly for a while. Sends no request if all are served. */
-  lookForUnserved(): void {
+  checkUnserved(): void {
     this.#cancel?.();
-    if (this.#unserved().length > 0) this.#lookFrom(0);
+    if (this.#unserved().length > 0) this.#checkFrom(0);
   }
 
   /** Reloads discovery, and has the set resolved again if a missing kind is now served. */
-  async lookOnce(): Promise<void> {
+  async checkOnce(): Promise<void> {
     const unserved = this.#unserved();
     if (unserved.length === 0) return;
     const { discovery } = this.#cluster.client;
@@ -63,30 +63,30 @@ export class UnservedKinds {
       const resource = await discovery.find(groupVersionKindOf(manifest), this.#port.signal());
       if (resource === undefined) continue;
       // Not awaited: the caller may be the running declaration that the new one has to wait for.
-      void this.#port.onServed().catch(() => this.#lookAfterFailure(LOOK_AGAIN_MS.length));
+      void this.#port.onServed().catch(() => this.#checkAfterFailure(RECHECK_MS.length));
       return;
     }
   }
 
-  #lookFrom(step: number): void {
-    const delay = LOOK_AGAIN_MS[step];
+  #checkFrom(step: number): void {
+    const delay = RECHECK_MS[step];
     if (delay === undefined || this.#port.signal()?.aborted === true) return;
     this.#cancel = this.#cluster.clock.after(delay, () => {
-      this.lookOnce().then(
-        () => this.#lookOn(step),
-        () => this.#lookAfterFailure(step),
+      this.checkOnce().then(
+        () => this.#keepChecking(step),
+        () => this.#checkAfterFailure(step),
       );
     });
   }
 
   /** A failed request does not show what is served, so the checks continue. */
-  #lookAfterFailure(step: number): void {
+  #checkAfterFailure(step: number): void {
     this.#cancel?.();
-    this.#lookOn(Math.min(step, LOOK_AGAIN_MS.length - 2));
+    this.#keepChecking(Math.min(step, RECHECK_MS.length - 2));
   }
 
-  #lookOn(step: number): void {
-    if (this.#unserved().length > 0) this.#lookFrom(step + 1);
+  #keepChecking(step: number): void {
+    if (this.#unserved().length > 0) this.#checkFrom(step + 1);
   }
 
   #unserved(): readonly DesiredObject[] {

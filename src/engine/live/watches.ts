@@ -159,7 +159,7 @@ export class Watches {
    * Clears the tombstone before an object is recreated, so that only later deletions override the response. A restored
    * etcd may return the deleted object with a much older version.
    */
-  making(key: string): void {
+  clearTombstone(key: string): void {
     this.#gone.delete(key);
   }
 
@@ -319,11 +319,11 @@ export class Watches {
       this.#objects.disown(key);
       return;
     }
-    this.#bury(key, resourceVersion);
+    this.#addTombstone(key, resourceVersion);
     this.#objects.drop(key);
   }
 
-  #bury(key: string, resourceVersion: ResourceVersion): void {
+  #addTombstone(key: string, resourceVersion: ResourceVersion): void {
     this.#gone.delete(key);
     this.#gone.set(key, resourceVersion);
     const [oldest] = this.#gone.keys();
@@ -376,10 +376,10 @@ export class Watches {
       if (isOlder(listedAt, live.resourceVersion)) newer.push(live);
       else this.#objects.drop(key);
     }
-    if (newer.length > 0) this.#cluster.clock.after(TOLD_WITHIN_MS, () => this.#dropUntold(newer));
+    if (newer.length > 0) this.#cluster.clock.after(REPORTED_WITHIN_MS, () => this.#dropUnreported(newer));
   }
 
-  #dropUntold(records: readonly LiveRecord[]): void {
+  #dropUnreported(records: readonly LiveRecord[]): void {
     if (this.#signal?.aborted !== false) return;
     for (const live of records) {
       const row = this.#objects.get(live.key);
@@ -423,7 +423,7 @@ const NAMED = "name:";
 const VERSIONS_WITHIN_MS = 15 * 60_000;
 
 /** An open watch reports an applied object well within this time. */
-const TOLD_WITHIN_MS = 5_000;
+const REPORTED_WITHIN_MS = 5_000;
 
 /** Responses arrive quickly, so old tombstones are not needed. */
 const MAX_GONE = 1_000;

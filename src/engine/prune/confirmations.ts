@@ -1,4 +1,4 @@
-import { goingObject, isData, type Kept, type Removal } from "../step.ts";
+import { isData, type Kept, objectToRemove, type Removal } from "../step.ts";
 import { type Finding, idOf, reasonIdOf } from "./finding.ts";
 import type { Inventory } from "./inventory.ts";
 import type { Confirmed } from "./removals.ts";
@@ -60,7 +60,8 @@ export class Confirmations implements Confirmed {
       if (packages.has(live.package ?? "")) this.#inventory.note(live.key, { isRemoved: true });
     const after = judge();
     for (const { live } of others)
-      if (goingObject(after.get(live.key)) !== undefined) this.#inventory.note(live.key, { needsConfirmation: true });
+      if (objectToRemove(after.get(live.key)) !== undefined)
+        this.#inventory.note(live.key, { needsConfirmation: true });
   }
 
   delete(uid: string): void {

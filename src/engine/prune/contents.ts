@@ -65,7 +65,7 @@ export function declaredWithin({ kind, name }: ObjectRef, desired: DesiredSet): 
  */
 export async function foreignContents(
   cluster: Cluster,
-  { ref, isGoing }: { readonly ref: ObjectRef; readonly isGoing: (key: string) => boolean },
+  { ref, isBeingRemoved }: { readonly ref: ObjectRef; readonly isBeingRemoved: (key: string) => boolean },
   signal: AbortSignal,
 ): Promise<Obstacle | undefined> {
   const { client } = cluster;
@@ -100,14 +100,14 @@ export async function foreignContents(
   const parts = [...[...counts].sort().map(([kind, count]) => `${count} ${kind}`), ...refused.sort()];
   const reason = `it contains objects from outside this set: ${parts.join(", ")}`;
   if (parts.length > 0) return { reason, isPassing, isConfirmable: true };
-  return unfinalized(found, isGoing);
+  return unfinalized(found, isBeingRemoved);
 }
 
 /**
  * If their operator is deleted with the Namespace, nothing removes these finalizers, and the Namespace stays
  * terminating.
  */
-function unfinalized(found: readonly Found[], isGoing: (key: string) => boolean): Obstacle | undefined {
+function unfinalized(found: readonly Found[], isBeingRemoved: (key: string) => boolean): Obstacle | undefined {
   const keys = found
     .filter(
       ({ resource, object: { metadata } }) =>
@@ -116,7 +116,7 @@ function unfinalized(found: readonly Found[], isGoing: (key: string) => boolean)
         (metadata.finalizers?.length ?? 0) > 0,
     )
     .map(({ object }) => refKey(refOf(object)))
-    .filter((key) => !isGoing(key));
+    .filter((key) => !isBeingRemoved(key));
   if (keys.length === 0) return undefined;
   const reason = `it contains custom resources with finalizers: ${describeSome(keys)}; delete those first`;
   return { reason, isPassing: true, isConfirmable: true };

@@ -108,7 +108,7 @@ export interface Batch {
   /** Nothing holds the object. It may still wait. */
   isDeleting(key: string): boolean;
   /** It is deleted now, or reported as waiting. */
-  isGoing(key: string): boolean;
+  isBeingRemoved(key: string): boolean;
   /** It is being deleted or is held: it is neither a leftover nor kept permanently. */
   mayGo(key: string): boolean;
   /** Whether a user asked for this deletion. No rule uses it to waive a reason that the user was not shown. */

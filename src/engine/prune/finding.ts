@@ -93,10 +93,10 @@ export function outcomeOf(findings: readonly Finding[], isConfirmed: (finding: F
   // Reasons against a deletion do not matter for an object that is only orphaned, but a pause forbids any write.
   const isPause = ({ rule }: Finding): boolean => rule === "paused" && all[final]?.effect === "orphan";
   const open = final < 0 ? all : all.filter((each, at) => at <= final || isPause(each));
-  return { open, lead: leadOf(open) };
+  return { open, lead: primaryOf(open) };
 }
 
-function leadOf(open: readonly Finding[]): Finding | undefined {
+function primaryOf(open: readonly Finding[]): Finding | undefined {
   const [first] = open;
   if (first === undefined || first.doubt === "first") return first;
   // A wait must not promise a deletion that another finding rules out.

@@ -301,12 +301,12 @@ describe("a failover", () => {
 });
 
 describe("a leftover", () => {
-  const first = (): Inventory => new Inventory().open(undefined, { isFirstLook: true });
+  const first = (): Inventory => new Inventory().open(undefined, { isInitialSearch: true });
 
   it("is any removed object that the first cluster scan finds, even after a restart, and none that is found later", () => {
     const tracker = first();
     tracker.advance(desiredSet([b]), 0);
-    tracker.endFirstLook([KEY]);
+    tracker.endInitialSearch([KEY]);
 
     const again = restarted(tracker, KEY, "ConfigMap/default/later");
 

@@ -48,7 +48,7 @@ export interface InventoryOptions {
   /** Whether a removed object's kind is pruned. Default: it is. */
   readonly isPruned?: (key: string) => boolean;
   /** The cluster was never scanned, so undesired objects were removed earlier. Default false. */
-  readonly isFirstLook?: boolean;
+  readonly isInitialSearch?: boolean;
 }
 
 /** Where an object was declared last. */
@@ -77,31 +77,31 @@ export class Inventory {
   #wasEmpty = false;
   #startedMs = 0;
   #desired: DesiredSet | undefined;
-  #isFirstLook = false;
+  #isInitialSearch = false;
   #isPruned: (key: string) => boolean = () => true;
 
   /** Continues from a stored state. Call it before the first snapshot. */
-  open(state?: MissingState, { isPruned = () => true, isFirstLook = false }: InventoryOptions = {}): this {
+  open(state?: MissingState, { isPruned = () => true, isInitialSearch = false }: InventoryOptions = {}): this {
     this.#isPruned = isPruned;
-    this.#isFirstLook = isFirstLook;
+    this.#isInitialSearch = isInitialSearch;
     this.#broken = state === undefined ? NO_PROBLEMS : new Set(state.broken);
     this.#initialBroken = this.#broken;
     this.#wasEmpty = state?.wasEmpty ?? false;
-    for (const { key, knownBroken, isLeftOver = isFirstLook, ...flags } of state?.missing ?? [])
+    for (const { key, knownBroken, isLeftOver = isInitialSearch, ...flags } of state?.missing ?? [])
       this.#update(key, { ...flags, knownBroken: new Set(knownBroken), isLeftOver, sinceMs: LONG_AGO });
     return this;
   }
 
   /** Whether the whole cluster is still to be scanned. */
-  get isFirstLook(): boolean {
-    return this.#isFirstLook;
+  get isInitialSearch(): boolean {
+    return this.#isInitialSearch;
   }
 
   /** The scan of the whole cluster has found these objects. Any that is found later was removed since. */
-  endFirstLook(live: Iterable<string>): void {
-    if (!this.#isFirstLook) return;
+  endInitialSearch(live: Iterable<string>): void {
+    if (!this.#isInitialSearch) return;
     for (const key of live) this.note(key, {});
-    this.#isFirstLook = false;
+    this.#isInitialSearch = false;
   }
 
   /**
@@ -156,7 +156,7 @@ export class Inventory {
       knownBroken: this.#initialBroken,
       sinceEmpty: this.#wasEmpty,
       sinceMs: this.#startedMs,
-      isLeftOver: this.#isFirstLook,
+      isLeftOver: this.#isInitialSearch,
       ...known,
     };
   }

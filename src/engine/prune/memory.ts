@@ -5,7 +5,6 @@ import type { EngineState } from "../engine-types.ts";
 import type { Kept, Removal } from "../step.ts";
 import { Confirmations } from "./confirmations.ts";
 import type { Finding } from "./finding.ts";
-import { settleTimeOf } from "./removal-source.ts";
 import { isPrunable, leavingIn, type Situation, unappliedIn } from "./situation.ts";
 import type { Unapplied } from "./unapplied.ts";
 
@@ -31,10 +30,10 @@ export class PruneMemory {
   /** What was not applied when this process stopped following the source. */
   #suspended: readonly Pending[] = [];
 
-  constructor(situation: Situation, state: EngineState | undefined, isFirstLook: boolean) {
+  constructor(situation: Situation, state: EngineState | undefined, isInitialSearch: boolean) {
     const { inventory, changes, prune } = situation;
     this.#situation = situation;
-    inventory.open(state?.missing, { isPruned: (key) => isPrunable(prune, parseRefKey(key)), isFirstLook });
+    inventory.open(state?.missing, { isPruned: (key) => isPrunable(prune, parseRefKey(key)), isInitialSearch });
     inventory.requireConfirmation(state?.passedOver);
     changes.begin(state?.changes);
     this.confirmations = new Confirmations(inventory, state?.confirmed, state?.confirmedFindings);
@@ -90,7 +89,7 @@ export class PruneMemory {
     if (isComplete) inventory.retain(new Set(keys));
     const missing = inventory.state(keys, isComplete);
     const removed = missing.missing.map(({ key }) => key);
-    const isOpen = removed[0] !== undefined && settleTimeOf(source, parseRefKey(removed[0])) > clock.monotonic();
+    const isOpen = removed[0] !== undefined && (source?.settlesAt(parseRefKey(removed[0])) ?? 0) > clock.monotonic();
     // What is applied in a moment is worth a write only if a removal waits for it.
     const isAwaited = removals.some(({ kind }) => kind === "waiting");
     const stored = unapplied.filter(({ state }) => isAwaited || state !== "soon");

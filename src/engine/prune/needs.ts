@@ -46,14 +46,14 @@ export function isCustomResource({ group }: GroupKind): boolean {
 /** Finds the needs that may concern the objects in `going`. Makes no request if there can be none. */
 export async function findNeeds(
   cluster: Cluster,
-  { objects, going }: { readonly objects: readonly SetObject[]; readonly going: readonly ObjectRef[] },
+  { objects, toRemove }: { readonly objects: readonly SetObject[]; readonly toRemove: readonly ObjectRef[] },
   signal: AbortSignal,
 ): Promise<readonly Need[]> {
   const namespacesOf = (is: (ref: ObjectRef) => boolean): ReadonlySet<string> =>
-    new Set(going.filter(is).map(({ namespace }) => namespace));
+    new Set(toRemove.filter(is).map(({ namespace }) => namespace));
   const configured = namespacesOf((ref) => NAMED_BY_PODS.has(groupKindKey(ref)));
   const serving = namespacesOf((ref) => isWorkload(ref) || groupKindKey(ref) === "Service");
-  const losesWorkload = going.some(isWorkload);
+  const losesWorkload = toRemove.some(isWorkload);
   const reader = new Reader(cluster, objects, signal);
   const found = objects.map((object): Promise<readonly Need[]> | readonly Need[] => {
     const { ref } = object.live;

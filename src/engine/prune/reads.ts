@@ -15,9 +15,13 @@ import { isMounted, Rollouts } from "./rollouts.ts";
 /** The requests of {@link ClusterReads}. */
 export interface Requests {
   /** Why deleting a Namespace, CRD, ConfigMap or Secret would harm other objects, if it would. */
-  obstacleTo(ref: ObjectRef, isGoing: (key: string) => boolean, signal: AbortSignal): Promise<Obstacle | undefined>;
+  obstacleTo(
+    ref: ObjectRef,
+    isBeingRemoved: (key: string) => boolean,
+    signal: AbortSignal,
+  ): Promise<Obstacle | undefined>;
   /** How the set's objects depend on those that may be deleted. Default: no dependencies. */
-  readonly needsOf?: ((going: readonly ObjectRef[], signal: AbortSignal) => Promise<readonly Need[]>) | undefined;
+  readonly needsOf?: ((toRemove: readonly ObjectRef[], signal: AbortSignal) => Promise<readonly Need[]>) | undefined;
 }
 
 /** The dependencies of {@link ClusterReads}. */
@@ -26,7 +30,7 @@ export interface ReadsPorts {
   readonly requests: Requests;
   /** The objects that are deleted unless something needs them, and those that a user can confirm. */
   readonly subjects: () => { readonly due: readonly LiveRecord[]; readonly held: readonly LiveRecord[] };
-  readonly isGoing: (key: string) => boolean;
+  readonly isBeingRemoved: (key: string) => boolean;
   /** Called when the facts have changed. */
   readonly onChange: (what: "needs" | "obstacles") => void;
 }
@@ -54,10 +58,10 @@ export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: b
     return known;
   };
   return {
-    obstacleTo: (ref, isGoing, signal) =>
-      isContainer(ref) ? foreignContents(cluster, { ref, isGoing }, signal) : rollouts().needing(ref, signal),
+    obstacleTo: (ref, isBeingRemoved, signal) =>
+      isContainer(ref) ? foreignContents(cluster, { ref, isBeingRemoved }, signal) : rollouts().needing(ref, signal),
     needsOf: hasSource
-      ? (going, signal) => findNeeds(cluster, { objects: setObjects(objects), going }, signal)
+      ? (toRemove, signal) => findNeeds(cluster, { objects: setObjects(objects), toRemove }, signal)
       : undefined,
   };
 }
@@ -108,11 +112,11 @@ export class ClusterReads {
 
   /** Reads everything that must be known before a deletion. A failed read proves nothing, so it holds the object. */
   async beforeDeleting({ key, ref, uid }: LiveRecord, signal: AbortSignal): Promise<void> {
-    const { requests, isGoing, clock, onChange } = this.#ports;
+    const { requests, isBeingRemoved, clock, onChange } = this.#ports;
     const read = async (): Promise<Obstacle | undefined> => {
       // A reading that began while the object was held may have left it out.
       if (!(await this.#cover(key, signal)).has(key)) await this.#renew(signal);
-      return isContainer(ref) || isMounted(ref) ? requests.obstacleTo(ref, isGoing, signal) : undefined;
+      return isContainer(ref) || isMounted(ref) ? requests.obstacleTo(ref, isBeingRemoved, signal) : undefined;
     };
     const found = await read().catch((error: unknown): Obstacle => {
       if (!isKeelsonError(error) || error.code === "Aborted") throw error;

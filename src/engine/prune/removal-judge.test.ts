@@ -20,11 +20,11 @@ const PRUNE: PrunePolicy = {
 };
 
 /** A fixture with one removed object. `finds` is the result of checking the cluster. */
-class Bed {
+class Fixture {
   readonly clock: ManualClock = new ManualClock();
   readonly judge: RemovalJudge;
   readonly key: string;
-  looks = 0;
+  scans = 0;
   finds: Obstacle | ErrorCode | undefined;
 
   constructor(kind: string, source?: RemovalSource) {
@@ -34,7 +34,7 @@ class Bed {
       jobs: new FinishedJobs(this.clock),
     });
     const obstacleTo = async (): Promise<Obstacle | undefined> => {
-      this.looks += 1;
+      this.scans += 1;
       if (typeof this.finds === "string") throw new KeelsonError(this.finds, "no answer");
       return this.finds;
     };
@@ -59,61 +59,61 @@ describe("the final check before a delete", () => {
   it.each(["Namespace", "ConfigMap"])(
     "keeps a %s while it is unknown whether it is needed, and checks again soon",
     async (kind) => {
-      const bed = new Bed(kind);
-      bed.finds = "Unauthorized";
+      const fixture = new Fixture(kind);
+      fixture.finds = "Unauthorized";
 
-      expect(await bed.lastWord()).toBe("kept");
-      const kept = bed.judge.removalOf(bed.key);
+      expect(await fixture.lastWord()).toBe("kept");
+      const kept = fixture.judge.removalOf(fixture.key);
       expect(kept).toMatchObject({ isConfirmable: true, reason: expect.stringContaining("no answer") });
 
-      bed.finds = undefined;
-      await bed.clock.advance((kept?.kind === "kept" ? (kept.untilMs ?? 0) : 0) - bed.clock.monotonic());
-      expect(await bed.lastWord()).toBe("delete");
+      fixture.finds = undefined;
+      await fixture.clock.advance((kept?.kind === "kept" ? (kept.untilMs ?? 0) : 0) - fixture.clock.monotonic());
+      expect(await fixture.lastWord()).toBe("delete");
     },
   );
 
   it("is repeated after minutes if the obstacle is not transient", async () => {
-    const bed = new Bed("Namespace");
-    bed.finds = { reason: "it holds 3 Deployment", isPassing: false, isConfirmable: true };
+    const fixture = new Fixture("Namespace");
+    fixture.finds = { reason: "it holds 3 Deployment", isPassing: false, isConfirmable: true };
 
-    expect(await bed.lastWord()).toBe("kept");
-    await bed.clock.advance(60_000);
-    expect(await bed.lastWord()).toBe("kept");
-    expect(bed.looks).toBe(1);
+    expect(await fixture.lastWord()).toBe("kept");
+    await fixture.clock.advance(60_000);
+    expect(await fixture.lastWord()).toBe("kept");
+    expect(fixture.scans).toBe(1);
   });
 
   it("yields to a user who has confirmed exactly this finding", async () => {
-    const bed = new Bed("Namespace");
-    bed.finds = { reason: "it holds 3 Deployment", isPassing: false, isConfirmable: true };
-    await bed.lastWord();
+    const fixture = new Fixture("Namespace");
+    fixture.finds = { reason: "it holds 3 Deployment", isPassing: false, isConfirmable: true };
+    await fixture.lastWord();
 
-    bed.judge.confirm(["uid-a"]);
-    expect(await bed.lastWord()).toBe("delete");
+    fixture.judge.confirm(["uid-a"]);
+    expect(await fixture.lastWord()).toBe("delete");
 
-    bed.finds = { reason: "it holds 4 Deployment", isPassing: false, isConfirmable: true };
-    expect(await bed.lastWord()).toBe("kept");
+    fixture.finds = { reason: "it holds 4 Deployment", isPassing: false, isConfirmable: true };
+    expect(await fixture.lastWord()).toBe("kept");
   });
 
   it("scans the source once for all concurrent callers", async () => {
-    let looks = 0;
-    const bed = new Bed("ConfigMap", {
+    let scans = 0;
+    const fixture = new Fixture("ConfigMap", {
       protectedBy: () => undefined,
       doubtOf: () => undefined,
       settlesAt: () => 0,
-      look: async () => {
-        looks += 1;
+      scanNow: async () => {
+        scans += 1;
       },
     });
 
-    expect(await Promise.all([bed.lastWord(), bed.lastWord()])).toEqual(["delete", "delete"]);
+    expect(await Promise.all([fixture.lastWord(), fixture.lastWord()])).toEqual(["delete", "delete"]);
 
-    expect(looks).toBe(1);
+    expect(scans).toBe(1);
   });
 
   it("gives no result if the scan was aborted", async () => {
-    const bed = new Bed("ConfigMap");
-    bed.finds = "Aborted";
+    const fixture = new Fixture("ConfigMap");
+    fixture.finds = "Aborted";
 
-    await expect(bed.lastWord()).rejects.toMatchObject({ code: "Aborted" });
+    await expect(fixture.lastWord()).rejects.toMatchObject({ code: "Aborted" });
   });
 });

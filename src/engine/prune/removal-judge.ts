@@ -3,7 +3,7 @@ import { parseRefKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { EngineState } from "../engine-types.ts";
 import type { LiveRecord } from "../live/record.ts";
-import { goingObject, isConfirmable, type Kept, lookAgainAt, type Removal, type Step } from "../step.ts";
+import { isConfirmable, type Kept, objectToRemove, type Removal, recheckAt, type Step } from "../step.ts";
 import { Changes } from "./changes.ts";
 import type { ShownReasons } from "./confirmations.ts";
 import { type PausedUntil, type PruneFacts, removedOf } from "./facts.ts";
@@ -11,7 +11,6 @@ import { Inventory } from "./inventory.ts";
 import { PruneMemory, type PruneState } from "./memory.ts";
 import { ClusterReads, type Requests } from "./reads.ts";
 import { Recall } from "./recall.ts";
-import { settleTimeOf } from "./removal-source.ts";
 import { judgeRemovals } from "./removals.ts";
 import { NEED_RULE_NAMES } from "./rules-needs.ts";
 import { candidatesIn, factsOf, type Situation } from "./situation.ts";
@@ -21,8 +20,8 @@ export interface RemovalJudgePorts extends Omit<Situation, "inventory" | "change
   readonly requests: Requests;
   /** Shared with the source. Default: one of its own. */
   readonly inventory?: Inventory | undefined;
-  /** See `InventoryOptions.isFirstLook`. */
-  readonly isFirstLook?: boolean;
+  /** See `InventoryOptions.isInitialSearch`. */
+  readonly isInitialSearch?: boolean;
   /** Whether steps are being executed, rather than planned. Default: they are not. */
   readonly isExecuting?: () => boolean;
   /** Candidates other than the one that was asked about may be judged differently now. */
@@ -30,7 +29,7 @@ export interface RemovalJudgePorts extends Omit<Situation, "inventory" | "change
 }
 
 /** Deletes within this many milliseconds share one scan of the source. */
-const ONE_LOOK_MS = 50;
+const CHECK_MS = 50;
 
 /** A cached judgement expires after this many milliseconds, because the source's evidence may have changed. */
 const SOURCE_MS = 1_000;
@@ -55,7 +54,7 @@ export class RemovalJudge {
   readonly #memory: PruneMemory;
   readonly #reads: ClusterReads;
   /** Scans of the source. */
-  readonly #looks: Singleflight<void>;
+  readonly #checks: Singleflight<void>;
   readonly #recall: Recall;
   #isOn = true;
   /** Set if another object's step may end one of the holds. */
@@ -65,23 +64,23 @@ export class RemovalJudge {
   #judgement: Judgement | undefined;
 
   constructor(ports: RemovalJudgePorts, state?: EngineState) {
-    const { clock, requests, inventory = new Inventory(), isFirstLook = false } = ports;
+    const { clock, requests, inventory = new Inventory(), isInitialSearch = false } = ports;
     this.#ports = { ...ports, inventory, changes: new Changes(inventory) };
-    this.#memory = new PruneMemory(this.#ports, state, isFirstLook);
+    this.#memory = new PruneMemory(this.#ports, state, isInitialSearch);
     this.#recall = new Recall(this.#ports, () => {
       this.#forget();
       ports.onChange?.();
     });
-    this.#looks = new Singleflight(clock, ONE_LOOK_MS);
+    this.#checks = new Singleflight(clock, CHECK_MS);
     this.#reads = new ClusterReads({
       clock,
       requests,
       subjects: () => {
         const all = [...this.judge().values()];
-        const due = all.flatMap((each) => (isNeeded(each) ? each.live : (goingObject(each) ?? [])));
+        const due = all.flatMap((each) => (isNeeded(each) ? each.live : (objectToRemove(each) ?? [])));
         return { due, held: all.flatMap((each) => (isConfirmable(each) && !isNeeded(each) ? each.live : [])) };
       },
-      isGoing: (key) => goingObject(this.removalOf(key)) !== undefined,
+      isBeingRemoved: (key) => objectToRemove(this.removalOf(key)) !== undefined,
       onChange: (what) => {
         this.#forget();
         if (what === "needs") ports.onChange?.();
@@ -97,7 +96,7 @@ export class RemovalJudge {
     inventory.see(live);
     const removals = live.length === 0 ? new Map() : judgeRemovals(live, this.#facts(), this.#memory.confirmations);
     let until = source === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + SOURCE_MS;
-    for (const removal of removals.values()) until = Math.min(until, lookAgainAt(removal) ?? until);
+    for (const removal of removals.values()) until = Math.min(until, recheckAt(removal) ?? until);
     const kept: readonly Kept[] = [...removals.values()].filter((removal) => removal.kind === "kept");
     this.#memory.noteKept(kept, isExecuting?.() === true);
     this.#awaitsSteps = kept.some(({ findings = [] }) => findings.some(({ rule }) => AWAITS_STEPS.has(rule)));
@@ -116,11 +115,11 @@ export class RemovalJudge {
    */
   async lastWordOn(key: string, signal: AbortSignal): Promise<Removal | undefined> {
     const removal = this.removalOf(key);
-    const due = isNeeded(removal) ? removal.live : removal?.kind === "step" ? goingObject(removal) : undefined;
+    const due = isNeeded(removal) ? removal.live : removal?.kind === "step" ? objectToRemove(removal) : undefined;
     if (due !== undefined) await this.#reads.beforeDeleting(due, signal);
     const { source } = this.#ports;
     if (source !== undefined)
-      await this.#looks.run("source", signal, () => source.look(signal).then(() => this.#forget()));
+      await this.#checks.run("source", signal, () => source.scanNow(signal).then(() => this.#forget()));
     return this.removalOf(key);
   }
 
@@ -130,15 +129,15 @@ export class RemovalJudge {
     const ref = parseRefKey(key);
     if (source === undefined) return true;
     if (source.protectedBy(ref) !== undefined || source.doubtOf(ref) !== undefined) return false;
-    return settleTimeOf(source, ref) <= clock.monotonic();
+    return source.settlesAt(ref) <= clock.monotonic();
   }
 
   /** Reads everything that the rules need for a plan, so that the plan matches what an apply would do. */
-  async lookInside(signal: AbortSignal): Promise<void> {
+  async checkContents(signal: AbortSignal): Promise<void> {
     await this.recall(signal);
-    const going = [...this.judge().values()].flatMap((each) => goingObject(each) ?? []);
+    const toRemove = [...this.judge().values()].flatMap((each) => objectToRemove(each) ?? []);
     await Promise.all(
-      going.filter((live) => !this.#isSettling(live)).map((live) => this.#reads.beforeDeleting(live, signal)),
+      toRemove.filter((live) => !this.#isSettling(live)).map((live) => this.#reads.beforeDeleting(live, signal)),
     );
     for (const each of this.judge().values()) if (isConfirmable(each)) await this.explainHold(each.live.key, signal);
   }
@@ -199,13 +198,13 @@ export class RemovalJudge {
   }
 
   /** Whether the whole cluster has not been scanned yet. */
-  get isFirstLook(): boolean {
-    return this.#ports.inventory.isFirstLook;
+  get isInitialSearch(): boolean {
+    return this.#ports.inventory.isInitialSearch;
   }
 
   /** Called after the first full scan of the cluster. `found` are the further undesired objects that it found. */
-  endFirstLook(found: readonly string[]): void {
-    this.#ports.inventory.endFirstLook([...found, ...[...this.#ports.objects.candidates].map(({ key }) => key)]);
+  endInitialSearch(found: readonly string[]): void {
+    this.#ports.inventory.endInitialSearch([...found, ...[...this.#ports.objects.candidates].map(({ key }) => key)]);
     this.#forget();
   }
 
@@ -240,7 +239,7 @@ export class RemovalJudge {
   /** While the source is changing, even objects that are never pruned wait. */
   #isSettling({ ref }: LiveRecord): boolean {
     const { source, clock, objects } = this.#ports;
-    return !objects.desired.isHeld && source !== undefined && settleTimeOf(source, ref) > clock.monotonic();
+    return !objects.desired.isHeld && source !== undefined && source.settlesAt(ref) > clock.monotonic();
   }
 
   #current(): ReadonlyMap<string, Removal> {

@@ -18,19 +18,9 @@ export interface RemovalEvidence {
   /** The file that declared the object last, if that is known. */
   fileOf?(ref: ObjectRef): string | undefined;
   /** Monotonic milliseconds at which the latest series of edits began. Edits within the settle time form one change. */
-  readonly changeBegan?: number;
-  /**
-   * Monotonic milliseconds until which the source counts as still changing. No missing object is deleted before then.
-   * Default: the source is not changing.
-   */
-  settlesAt?(ref: ObjectRef): number;
-  /** @deprecated Implement {@link settlesAt} instead. */
-  restlessUntil?(ref: ObjectRef): number;
-}
-
-/** The source's {@link RemovalEvidence.settlesAt}, under either of its names. */
-export function settleTimeOf(source: RemovalEvidence | undefined, ref: ObjectRef): number {
-  return source?.settlesAt?.(ref) ?? source?.restlessUntil?.(ref) ?? 0;
+  readonly changeBegan?: number | undefined;
+  /** Monotonic milliseconds until which the source counts as still changing. No missing object is deleted before then. */
+  settlesAt(ref: ObjectRef): number;
 }
 
 /** The part of a set's source that prune uses. */
@@ -39,7 +29,7 @@ export interface RemovalSource extends RemovalEvidence {
    * Scans the source again, right before a deletion. Resolves when the evidence and the desired set are up to date.
    * Rejects only with `Aborted`.
    */
-  look(signal: AbortSignal): Promise<void>;
+  scanNow(signal: AbortSignal): Promise<void>;
   /** Finds out which files declared these objects, whose removal this process did not see. Rejects only with `Aborted`. */
   recall?(keys: readonly string[], signal: AbortSignal): Promise<void>;
 }

@@ -83,7 +83,7 @@ class Judgement implements Batch {
     return this.outcomeOf(key)?.open.some(isHolding) === false;
   }
 
-  isGoing(key: string): boolean {
+  isBeingRemoved(key: string): boolean {
     const outcome = this.outcomeOf(key);
     return outcome !== undefined && (outcome.lead === undefined || !isHolding(outcome.lead));
   }

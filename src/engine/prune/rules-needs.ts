@@ -9,7 +9,7 @@ import { operatorsAmong } from "./operators.ts";
 
 type Findings = Iterable<readonly [string, Found]>;
 
-const LOOK_AGAIN_MS = 200;
+const RECHECK_MS = 200;
 /** A rule runs again after this time, or immediately if the files change. */
 export const INTERVAL_MS = 60_000;
 
@@ -78,7 +78,7 @@ export const NEED_RULES: readonly Rule[] = [
 ];
 
 function needed(found: Omit<Found, "effect">, { now, needsUntil = now }: PruneFacts): Found {
-  return { effect: "wait", isStuck: true, untilMs: Math.max(needsUntil, now + LOOK_AGAIN_MS), ...found };
+  return { effect: "wait", isStuck: true, untilMs: Math.max(needsUntil, now + RECHECK_MS), ...found };
 }
 
 /** The removed backends of a webhook configuration or APIService. A Service that keeps one of its workloads still works. */

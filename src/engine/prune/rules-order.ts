@@ -58,14 +58,14 @@ function ordered(message: string, until: string | undefined, untilMs: number | u
   return { effect: "wait", isFirm: true, message, until, untilMs };
 }
 
-function going(batch: Batch): readonly Removed[] {
-  return batch.objects.filter(({ live }) => batch.isGoing(live.key));
+function toRemove(batch: Batch): readonly Removed[] {
+  return batch.objects.filter(({ live }) => batch.isBeingRemoved(live.key));
 }
 
 function* dependentsFirst(batch: Batch, facts: PruneFacts): Findings {
   const { order, desired, leaving = [], isExecuting, now } = facts;
   if (order === undefined || order.isEmpty || desired.isHeld || isExecuting !== true) return;
-  const objects = going(batch).map(({ live }) => live);
+  const objects = toRemove(batch).map(({ live }) => live);
   const awaited = [...new Set([...objects, ...leaving].flatMap((live) => order.addonOf(live) ?? []))];
   // A webhook is deleted before its backend, even if that is in a dependent add-on. Otherwise each would wait for the
   // other.
@@ -73,7 +73,7 @@ function* dependentsFirst(batch: Batch, facts: PruneFacts): Findings {
   for (const [key, backends] of callersOf(batch, facts)) {
     const caller = batch.get(key);
     if (caller === undefined || caller.policy.hold !== undefined) continue;
-    if (backends.some(({ live }) => batch.isGoing(live.key) && isDeletedBefore(live, caller.live, facts)))
+    if (backends.some(({ live }) => batch.isBeingRemoved(live.key) && isDeletedBefore(live, caller.live, facts)))
       early.add(key);
   }
   for (const live of objects) {
@@ -97,7 +97,7 @@ function isDeletedBefore(live: LiveRecord, other: LiveRecord, { order }: PruneFa
  * the resources that were removed or confirmed together with them. A CRD waits for every resource of its group.
  */
 function* resourcesFirst(batch: Batch, facts: PruneFacts): Findings {
-  const objects = going(batch);
+  const objects = toRemove(batch);
   const leaving = (facts.leaving ?? []).map((live) => removedOf(live, facts));
   const awaited = [...objects, ...leaving].filter(({ live }) => isCustomResource(live.ref));
   if (awaited.length === 0) return;
@@ -126,7 +126,10 @@ function* webhooksFirst(batch: Batch, facts: PruneFacts): Findings {
     const { message = "", until, untilMs = facts.now + WEBHOOK_MS } = batch.outcomeOf(key)?.lead ?? {};
     // The delete hooks of the caller's package wait for its dependents.
     for (const { live } of backends)
-      if (batch.isGoing(live.key) && !(caller.policy.hold !== undefined && isDeletedBefore(live, caller.live, facts)))
+      if (
+        batch.isBeingRemoved(live.key) &&
+        !(caller.policy.hold !== undefined && isDeletedBefore(live, caller.live, facts))
+      )
         yield [live.key, ordered(message, until, untilMs)];
   }
 }
@@ -152,7 +155,7 @@ function* contentsFirst(batch: Batch, { now }: PruneFacts): Findings {
     );
     if (within === undefined) continue;
     const found = asItsContent(within.live.key, within.lead, now);
-    if (isHolding(found) || batch.isGoing(live.key)) yield [live.key, found];
+    if (isHolding(found) || batch.isBeingRemoved(live.key)) yield [live.key, found];
   }
 }
 

@@ -63,7 +63,7 @@ function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterab
   const counts = (finding: Finding): boolean => !isHolding(finding) || BY_OTHERS.has(finding.rule);
   const due = batch.objects.filter(({ live }) => {
     const open = batch.outcomeOf(live.key)?.open ?? [];
-    const isWaiting = batch.isGoing(live.key) && open.every(({ effect }) => effect === "wait");
+    const isWaiting = batch.isBeingRemoved(live.key) && open.every(({ effect }) => effect === "wait");
     return !batch.isRequested(live) && (isWaiting || open.every(counts));
   });
   if (due.length === 0) return;

@@ -2,7 +2,7 @@
 
 import type { ObjectRule, PruneFacts, Removed } from "./facts.ts";
 import type { Found } from "./finding.ts";
-import { LASTING, type LastingDoubt, settleTimeOf } from "./removal-source.ts";
+import { LASTING, type LastingDoubt } from "./removal-source.ts";
 import { awaiting, unappliedFor } from "./rules-change.ts";
 
 /** Why an object is held while a file is unreadable, or its package does not render. */
@@ -132,7 +132,7 @@ function untilSettled(
   { desired, source, now, pruneSettleMs }: PruneFacts,
 ): Found | undefined {
   const quietSince = (file === undefined ? undefined : desired.reduced.get(file)) ?? sinceMs;
-  const untilMs = Math.max(Math.max(quietSince, sinceMs) + pruneSettleMs, settleTimeOf(source, live.ref));
+  const untilMs = Math.max(Math.max(quietSince, sinceMs) + pruneSettleMs, source?.settlesAt(live.ref) ?? 0);
   return untilMs > now ? { effect: "wait", message: "", isFirm: true, untilMs } : undefined;
 }
 

@@ -32,7 +32,7 @@ function leftBeside(broken: readonly string[], isEmpty = false): Inventory {
 
 /** A source with only this evidence. */
 function evidenceWith(changes: Partial<RemovalEvidence>): RemovalEvidence {
-  return { protectedBy: () => undefined, doubtOf: () => undefined, ...changes };
+  return { protectedBy: () => undefined, doubtOf: () => undefined, settlesAt: () => 0, ...changes };
 }
 
 /**
@@ -211,7 +211,7 @@ const rows: readonly Row[] = [
     filter: "left-before",
     verdict: "keep",
     isConfirmable: true,
-    context: { isUnlisted: () => true, inventory: new Inventory().open(undefined, { isFirstLook: true }) },
+    context: { isUnlisted: () => true, inventory: new Inventory().open(undefined, { isInitialSearch: true }) },
   },
   {
     row: "labels without our proof, last-applied",
@@ -379,8 +379,8 @@ describe("judgePrune", () => {
     expect(judgePrune(record, pruneContext())?.verdict).toEqual({ kind: "ignore" });
   });
 
-  it.each(["settlesAt", "restlessUntil"])("waits while the source keeps changing, by its %s", (method) => {
-    const source = evidenceWith({ [method]: () => 3_600_500 });
+  it("waits while the source keeps changing", () => {
+    const source = evidenceWith({ settlesAt: () => 3_600_500 });
 
     expect(judgePrune(live({}), pruneContext({ source }))?.verdict).toEqual({ kind: "wait", untilMs: 3_600_500 });
   });

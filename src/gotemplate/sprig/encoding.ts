@@ -128,7 +128,7 @@ function decodeBase32(source: Uint8Array): Decoded & { readonly name: string } {
       const character = String.fromCharCode(input[at] ?? 0);
       const rest = input.length - at - 1;
       if (character === PADDING && offset >= 2 && rest < 8) {
-        const corruptAt = base32PaddingFault(input, at, offset);
+        const corruptAt = base32PaddingError(input, at, offset);
         return corruptAt === undefined ? { name, bytes: wholeBytes(bits) } : { name, corruptAt };
       }
       const value = BASE32.indexOf(character);
@@ -139,7 +139,7 @@ function decodeBase32(source: Uint8Array): Decoded & { readonly name: string } {
   return { name, bytes: wholeBytes(bits) };
 }
 
-function base32PaddingFault(input: Uint8Array, at: number, offset: number): number | undefined {
+function base32PaddingError(input: Uint8Array, at: number, offset: number): number | undefined {
   const rest = input.length - at - 1;
   if (rest + offset < 7) return input.length;
   for (let index = 0; index < 7 - offset && index < rest; index += 1) {

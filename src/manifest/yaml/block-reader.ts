@@ -5,7 +5,7 @@ import { keyText, resolvePlain } from "./resolve.ts";
 import { scanBlock, scanPlain, scanQuoted } from "./scan-scalar.ts";
 import { MAX_DEPTH } from "./scanner.ts";
 import { MAX_TOKENS } from "./tokens.ts";
-import { YamlFault } from "./yaml-fault.ts";
+import { YamlError } from "./yaml-fault.ts";
 
 /** Matches neither `<<` nor `__proto__`. */
 const KEY = /(?:[A-Za-z$][\w./-]{0,255}|"[A-Za-z\d][\w./-]{0,255}")(?=:[ \n])/y;
@@ -25,13 +25,13 @@ export function readBlockStyle(text: string): Composed | undefined {
   try {
     return new BlockReader(text).read();
   } catch (error) {
-    if (error instanceof YamlFault) return undefined;
+    if (error instanceof YamlError) return undefined;
     throw error;
   }
 }
 
 /** Created once, because each error captures a stack trace. */
-const UNSUPPORTED = new YamlFault("not plain block style", 0);
+const UNSUPPORTED = new YamlError("not plain block style", 0);
 
 /** After each value, the cursor is on the first token of a later line. */
 class BlockReader {

@@ -1,5 +1,5 @@
 import { MAX_DEPTH } from "./scanner.ts";
-import { YamlFault } from "./yaml-fault.ts";
+import { YamlError } from "./yaml-fault.ts";
 
 /** The maximum characters that one document's aliases may expand to. Equal to the file size limit. */
 const MAX_EXPANDED = 20 * 1024 * 1024;
@@ -71,16 +71,16 @@ export class Budget {
     this.#deepest = Math.max(this.#deepest, depth);
     this.#refuseDepth(depth, offset);
     if (this.#characters > MAX_EXPANDED) {
-      throw new YamlFault(`aliases expand to more than ${MAX_EXPANDED} characters`, offset, "LimitExceeded");
+      throw new YamlError(`aliases expand to more than ${MAX_EXPANDED} characters`, offset, "LimitExceeded");
     }
     const share = this.#aliasedNodes / this.#nodes;
     if (this.#aliasedNodes > 100 && this.#nodes > 1000 && share > allowedShare(this.#nodes)) {
-      throw new YamlFault("nearly all of the document comes from aliases", offset, "LimitExceeded");
+      throw new YamlError("nearly all of the document comes from aliases", offset, "LimitExceeded");
     }
   }
 
   #refuseDepth(depth: number, offset: number): void {
-    if (depth > MAX_DEPTH) throw new YamlFault(`more than ${MAX_DEPTH} levels of nesting`, offset, "LimitExceeded");
+    if (depth > MAX_DEPTH) throw new YamlError(`more than ${MAX_DEPTH} levels of nesting`, offset, "LimitExceeded");
   }
 }
 

@@ -5,7 +5,7 @@ import { markPart, newPositions, type Positions } from "./positions.ts";
 import { keyText, type Resolved, resolvePlain, resolveTagged } from "./resolve.ts";
 import { CONTENT_BEHIND, Scanner } from "./scanner.ts";
 import { TOKEN, type TokenKind, type TokenList } from "./tokens.ts";
-import { YamlFault } from "./yaml-fault.ts";
+import { YamlError } from "./yaml-fault.ts";
 
 /** One document's value; undefined if the document is empty or has only comments. */
 export interface Composed {
@@ -16,7 +16,7 @@ export interface Composed {
 }
 
 /**
- * Parses one YAML document to a JSON value. Throws YamlFault.
+ * Parses one YAML document to a JSON value. Throws YamlError.
  *
  * It rejects two things for which kubectl silently loses content: a duplicate key in a mapping, and content after the
  * end of the document (after `...`, or after a top-level `{}`).
@@ -84,8 +84,8 @@ class Composer {
     return true;
   }
 
-  #fault(message: string, index: number = this.#at): YamlFault {
-    return new YamlFault(message, this.#tokens.offset(index));
+  #fault(message: string, index: number = this.#at): YamlError {
+    return new YamlError(message, this.#tokens.offset(index));
   }
 
   /** Composes one node. `mayBeIndentless`: a list at the indentation of its key is allowed. */

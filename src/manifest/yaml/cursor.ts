@@ -1,4 +1,4 @@
-import { YamlFault } from "./yaml-fault.ts";
+import { YamlError } from "./yaml-fault.ts";
 
 export const TAB = 0x09;
 export const LINE_FEED = 0x0a;
@@ -117,7 +117,7 @@ export class Cursor {
     );
   }
 
-  fault(message: string, offset: number = this.pos): YamlFault {
-    return new YamlFault(message, Math.min(offset, this.length));
+  fault(message: string, offset: number = this.pos): YamlError {
+    return new YamlError(message, Math.min(offset, this.length));
   }
 }

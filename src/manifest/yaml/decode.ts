@@ -1,4 +1,4 @@
-import type { FaultDocument } from "./document.ts";
+import type { InvalidDocument } from "./document.ts";
 
 /** A successfully decoded part of a file. */
 export interface TextPart {
@@ -12,7 +12,7 @@ export interface TextPart {
  * Decodes UTF-8, or UTF-16 with a byte order mark, to text with LF line ends. Invalid bytes break only their own
  * document, so the parts before and after it are returned separately.
  */
-export function decodeText(source: string | Uint8Array): readonly (TextPart | FaultDocument)[] {
+export function decodeText(source: string | Uint8Array): readonly (TextPart | InvalidDocument)[] {
   if (typeof source === "string") return [{ kind: "text", text: withLineFeeds(source), firstLine: 1 }];
   const encoding = encodingOf(source);
   const text = decode(source, encoding);
@@ -41,9 +41,9 @@ function withLineFeeds(text: string): string {
 }
 
 /** Splits the bytes as Latin-1, which has one character per byte and the same `---` and line feeds as UTF-8. */
-function decodeApart(bytes: Uint8Array): readonly (TextPart | FaultDocument)[] {
+function decodeApart(bytes: Uint8Array): readonly (TextPart | InvalidDocument)[] {
   const raw = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("latin1");
-  const parts: (TextPart | FaultDocument)[] = [];
+  const parts: (TextPart | InvalidDocument)[] = [];
   let firstLine = 1;
   for (const chunk of raw.split(/(?<=\n)(?=---)/)) {
     const chunkBytes = Buffer.from(chunk, "latin1");
@@ -56,13 +56,13 @@ function decodeApart(bytes: Uint8Array): readonly (TextPart | FaultDocument)[] {
   return parts;
 }
 
-function badChunk(bytes: Buffer, firstLine: number): FaultDocument {
+function badChunk(bytes: Buffer, firstLine: number): InvalidDocument {
   const text = bytes.toString("utf8");
   const offset = text.indexOf("\ufffd");
   const fault = badBytes(text, "invalid UTF-8: save the file as UTF-8", firstLine);
   return { ...fault, start: Math.max(offset, 0) };
 }
 
-function badBytes(text: string, message: string, firstLine: number): FaultDocument {
+function badBytes(text: string, message: string, firstLine: number): InvalidDocument {
   return { kind: "fault", code: "InvalidYaml", message, text, firstLine, start: 0 };
 }

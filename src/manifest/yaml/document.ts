@@ -15,7 +15,7 @@ export interface ValueDocument {
 }
 
 /** A document that failed to parse. The file's other documents are unaffected. */
-export interface FaultDocument {
+export interface InvalidDocument {
   readonly kind: "fault";
   readonly code: ErrorCode;
   readonly message: string;
@@ -25,7 +25,7 @@ export interface FaultDocument {
   readonly start: number;
 }
 
-export type Document = ValueDocument | FaultDocument;
+export type Document = ValueDocument | InvalidDocument;
 
 /** 1-based line of `offset` in a document. */
 export function lineAt(document: Pick<Document, "text" | "firstLine">, offset: number): number {

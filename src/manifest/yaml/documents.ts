@@ -1,11 +1,11 @@
 import { readBlockStyle } from "./block-reader.ts";
 import { composeDocument } from "./compose.ts";
 import { decodeText } from "./decode.ts";
-import { countLines, type Document, type FaultDocument, type ValueDocument } from "./document.ts";
+import { countLines, type Document, type InvalidDocument, type ValueDocument } from "./document.ts";
 import { readJson, skipJsonSpace } from "./json-reader.ts";
 import { newPositions, type Positions } from "./positions.ts";
 import { findTemplateMark } from "./template-mark.ts";
-import { YamlFault } from "./yaml-fault.ts";
+import { YamlError } from "./yaml-fault.ts";
 
 /** Control characters that YAML forbids. Strict decoding has already ruled out lone surrogates. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern exists to find them.
@@ -21,7 +21,7 @@ export interface ReadOptions {
 
 /**
  * Splits and parses a file like kubectl: first a stream of JSON values if it starts with `{`, then YAML documents
- * separated by `---` lines. Skips empty and `null` documents. A broken document yields one {@link FaultDocument} and
+ * separated by `---` lines. Skips empty and `null` documents. A broken document yields one {@link InvalidDocument} and
  * does not affect the others. Documents are yielded one at a time to limit memory use.
  */
 export function* readDocuments(source: string | Uint8Array, options: ReadOptions = {}): Generator<Document, void> {
@@ -57,7 +57,7 @@ function* readJsonStream(text: string, firstLine: number, options: ReadOptions):
         yield jsonDocument(options.lastKeyWins ? { ...read, duplicate: undefined } : read, document, end);
       end = read.end;
     } catch (error) {
-      if (error instanceof YamlFault) break;
+      if (error instanceof YamlError) break;
       throw error;
     }
   }
@@ -123,19 +123,19 @@ function readChunk(chunk: Chunk & { readonly firstLine: number }, options: ReadO
   if (chunk.text === "") return undefined;
   try {
     if (chunk.hasBadSeparator) {
-      throw new YamlFault('a line that starts with "---" ends a document: nothing else is allowed on it', 0);
+      throw new YamlError('a line that starts with "---" ends a document: nothing else is allowed on it', 0);
     }
     const control = FORBIDDEN.exec(text);
     if (control !== null)
-      throw new YamlFault(`a control character (${codeName(control[0])}) is not allowed`, control.index);
+      throw new YamlError(`a control character (${codeName(control[0])}) is not allowed`, control.index);
     const simple = options.withParts === true ? undefined : readBlockStyle(text);
     const { value, start, positions } = simple ?? composeDocument(text, options);
     return value === undefined || value === null
       ? undefined
       : { kind: "value", value, text, firstLine, start, positions };
   } catch (error) {
-    if (!(error instanceof YamlFault)) throw error;
-    return faultDocument(error, text, firstLine);
+    if (!(error instanceof YamlError)) throw error;
+    return invalidDocument(error, text, firstLine);
   }
 }
 
@@ -143,7 +143,7 @@ function codeName(character: string): string {
   return `U+${character.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}`;
 }
 
-function faultDocument(fault: YamlFault, text: string, firstLine: number): FaultDocument {
+function invalidDocument(fault: YamlError, text: string, firstLine: number): InvalidDocument {
   const mark = fault.code === "InvalidYaml" ? findTemplateMark(text) : undefined;
   if (mark === undefined) {
     return { kind: "fault", code: fault.code, message: fault.message, text, firstLine, start: fault.offset };

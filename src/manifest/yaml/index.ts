@@ -13,7 +13,7 @@
  *
  * It does not know what a Kubernetes object is.
  */
-export { type Document, type FaultDocument, lineAt, type ValueDocument } from "./document.ts";
+export { type Document, type InvalidDocument, lineAt, type ValueDocument } from "./document.ts";
 export { readDocuments } from "./documents.ts";
 export { LineIndex } from "./line-index.ts";
 export type { Positions } from "./positions.ts";

@@ -3,7 +3,7 @@ import { MappingBuilder } from "./mapping-builder.ts";
 import { markPart, newPositions, type Positions } from "./positions.ts";
 import { MAX_DEPTH } from "./scanner.ts";
 import { MAX_TOKENS, tooManyValues } from "./tokens.ts";
-import { YamlFault } from "./yaml-fault.ts";
+import { YamlError } from "./yaml-fault.ts";
 
 /** One JSON value, read from a text that may contain more. */
 export interface JsonRead {
@@ -17,7 +17,7 @@ export interface JsonRead {
 
 /**
  * Reads one JSON value that starts at `from`. As in YAML, integers from 2^53 up to 64 bits become bigint. Throws
- * YamlFault if the text is not JSON.
+ * YamlError if the text is not JSON.
  */
 export function readJson(text: string, from: number, withParts = false): JsonRead {
   const reader = new JsonReader(text, from, newPositions(withParts));
@@ -76,14 +76,14 @@ class JsonReader {
     }
   }
 
-  #fault(message: string): YamlFault {
-    return new YamlFault(message, this.at);
+  #fault(message: string): YamlError {
+    return new YamlError(message, this.at);
   }
 
   #nested<T>(read: () => T): T {
     this.#depth += 1;
     if (this.#depth > MAX_DEPTH)
-      throw new YamlFault(`more than ${MAX_DEPTH} levels of nesting`, this.at, "LimitExceeded");
+      throw new YamlError(`more than ${MAX_DEPTH} levels of nesting`, this.at, "LimitExceeded");
     this.at += 1;
     const value = read();
     this.#depth -= 1;
@@ -153,7 +153,7 @@ class JsonReader {
       // Go replaces a lone surrogate with U+FFFD.
       return String(value).replaceAll(/\p{Surrogate}/gu, "\ufffd");
     } catch (cause) {
-      throw new YamlFault(`a string has a wrong escape${cause instanceof SyntaxError ? "" : "?"}`, start);
+      throw new YamlError(`a string has a wrong escape${cause instanceof SyntaxError ? "" : "?"}`, start);
     }
   }
 

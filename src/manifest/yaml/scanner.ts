@@ -15,7 +15,7 @@ import {
 import { scanAnchor, scanTag } from "./scan-property.ts";
 import { scanBlock, scanPlain, scanQuoted } from "./scan-scalar.ts";
 import { TOKEN, type TokenKind, TokenList } from "./tokens.ts";
-import { YamlFault } from "./yaml-fault.ts";
+import { YamlError } from "./yaml-fault.ts";
 
 /** The maximum nesting depth. Go's library allows 10,000, but real manifests stay far below either. */
 export const MAX_DEPTH = 1000;
@@ -63,7 +63,7 @@ export class Scanner {
     this.#cursor = new Cursor(document);
   }
 
-  /** Scans to the end. Throws YamlFault. */
+  /** Scans to the end. Throws YamlError. */
   scan(): TokenList {
     const cursor = this.#cursor;
     while (cursor.code() === BYTE_ORDER_MARK) cursor.pos += 1;
@@ -336,7 +336,7 @@ export class Scanner {
     return [...text.slice(key.offset, pos)].length > MAX_SIMPLE_KEY;
   }
 
-  #missingColon(key: SimpleKey): YamlFault {
+  #missingColon(key: SimpleKey): YamlError {
     return this.#cursor.fault('a ":" is missing after this key, or the line is indented wrongly', key.offset);
   }
 
@@ -359,7 +359,7 @@ export class Scanner {
 
   #refuseDepth(depth: number): void {
     if (depth > MAX_DEPTH) {
-      throw new YamlFault(`more than ${MAX_DEPTH} levels of nesting`, this.#cursor.pos, "LimitExceeded");
+      throw new YamlError(`more than ${MAX_DEPTH} levels of nesting`, this.#cursor.pos, "LimitExceeded");
     }
   }
 }

@@ -1,4 +1,4 @@
-import { YamlFault } from "./yaml-fault.ts";
+import { YamlError } from "./yaml-fault.ts";
 
 /** The kinds of token. Small integers: a megabyte of YAML makes some 150,000 of them. */
 export const TOKEN = {
@@ -75,6 +75,6 @@ export class TokenList {
 }
 
 /** A document of so many values would take more memory than a small machine has. */
-export function tooManyValues(offset: number): YamlFault {
-  return new YamlFault("too many values for one document: split it by lines of ---", offset, "LimitExceeded");
+export function tooManyValues(offset: number): YamlError {
+  return new YamlError("too many values for one document: split it by lines of ---", offset, "LimitExceeded");
 }

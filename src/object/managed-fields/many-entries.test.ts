@@ -10,11 +10,11 @@ const ENTRIES = 1_500;
 
 /** A ConfigMap in which each key has a different manager. Counts how often the entries are read. */
 function crowded() {
-  let looks = 0;
+  let reads = 0;
   const counted = (fields: object): object =>
     new Proxy(fields, {
       ownKeys: (target) => {
-        looks += 1;
+        reads += 1;
         return Reflect.ownKeys(target);
       },
     });
@@ -31,26 +31,26 @@ function crowded() {
     metadata: { name: "a", managedFields: keys.map((_, index) => entryOf(index)) },
     data: Object.fromEntries(keys.map((key) => [key, value])),
   });
-  return { live: objectOf("theirs"), desired: objectOf("ours"), looks: () => looks };
+  return { live: objectOf("theirs"), desired: objectOf("ours"), reads: () => reads };
 }
 
 describe("an object with 1,500 managedFields entries", () => {
   it("is explained with a few reads of each, however many fields have drifted", () => {
-    const { live, desired, looks } = crowded();
+    const { live, desired, reads } = crowded();
 
     const drift = explainDrift(live, desired, "m0");
 
     expect(drift).toHaveLength(ENTRIES - 1);
     expect(drift.at(-1)?.owner?.manager).toBe("m1499");
-    expect(looks()).toBeLessThan(20 * ENTRIES);
+    expect(reads()).toBeLessThan(20 * ENTRIES);
   });
 
   it("is compared, and shown with its owners, with a few reads of each", () => {
-    const { live, desired, looks } = crowded();
+    const { live, desired, reads } = crowded();
 
     expect(matchesDesired(live, desired, live.metadata.managedFields?.[0]?.fieldsV1 ?? {})).toBe(false);
     expect(fieldOwners(live).fields).toHaveLength(ENTRIES);
-    expect(looks()).toBeLessThan(20 * ENTRIES);
+    expect(reads()).toBeLessThan(20 * ENTRIES);
   });
 });
 

@@ -13,7 +13,7 @@ import {
 } from "../../object/index.ts";
 
 /** One RBAC permission: a verb on a resource. */
-export interface Right {
+export interface Permission {
   /** "" for the whole cluster. */
   readonly namespace: string;
   readonly group: string;
@@ -24,8 +24,8 @@ export interface Right {
   readonly names: readonly string[];
 }
 
-/** The input of {@link computeRights}. */
-export interface RightsInput {
+/** The input of {@link computePermissions}. */
+export interface PermissionsInput {
   readonly desired: DesiredSet;
   /** Objects of the admission controls. */
   readonly admission: DesiredSet;
@@ -73,15 +73,19 @@ const EVENTS_NAMESPACE = "default";
  * Derived from the verbs that the engine uses, RBAC's `escalate` and `bind` (by name if the request has one), and the
  * rule that an admission policy's author must be able to read its parameter kind.
  */
-export async function computeRights(input: RightsInput): Promise<readonly Right[]> {
+export async function computePermissions(input: PermissionsInput): Promise<readonly Permission[]> {
   const { desired, admission } = input;
   const declared = new Set(input.hasNamespaces ? [] : declaredNamespaces(desired));
   const place = (namespace: string): string => (declared.has(namespace) ? "" : namespace);
-  const rights: Right[] = [...ownRights(input), ...overrideRights(input), ...valuesRights(input)];
+  const permissions: Permission[] = [
+    ...ownPermissions(input),
+    ...overridePermissions(input),
+    ...valuesPermissions(input),
+  ];
   // Renders of packages are stored as Secrets, also if no revisions are kept.
   if ([...desired.objects.values()].some(({ manifest }) => manifest.package !== undefined))
-    rights.push(
-      ...rightsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, [
+    permissions.push(
+      ...permissionsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, [
         "get",
         "list",
         "watch",
@@ -96,81 +100,95 @@ export async function computeRights(input: RightsInput): Promise<readonly Right[
     const at = place(object.ref.namespace);
     // Even an object whose kind is not pruned automatically is deleted after a confirmation.
     const verbs = ["get", "create", "patch", ...(object.mode === "Reconcile" ? ["delete"] : [])];
-    rights.push(...rightsTo(resource, at, verbs), ...rightsTo(resource, "", ["list", "watch"]));
+    permissions.push(...permissionsTo(resource, at, verbs), ...permissionsTo(resource, "", ["list", "watch"]));
     // Before it is deleted, Keelson checks whether the Pods of a rollout still need it.
     if (isMounted(object.ref) && object.mode === "Reconcile")
-      rights.push(...ROLLOUT_KINDS.flatMap((looked) => rightsTo(looked, at, ["list"])));
-    rights.push(...(await consequentRights(object, at, input.discovery)));
-    rights.push(...eventRights(place(object.ref.namespace === "" ? EVENTS_NAMESPACE : object.ref.namespace)));
+      permissions.push(...ROLLOUT_KINDS.flatMap((looked) => permissionsTo(looked, at, ["list"])));
+    permissions.push(...(await consequentPermissions(object, at, input.discovery)));
+    permissions.push(...eventPermissions(place(object.ref.namespace === "" ? EVENTS_NAMESPACE : object.ref.namespace)));
   }
-  rights.push(...(await chartRights(input, place)), ...rollbackRights(input), ...podRights(input, place));
+  permissions.push(
+    ...(await chartPermissions(input, place)),
+    ...rollbackPermissions(input),
+    ...podPermissions(input, place),
+  );
   for (const object of admission.objects.values()) {
     const { resource, ref } = object;
     if (resource === undefined) continue;
-    rights.push(...rightsTo(resource, place(ref.namespace), ["get", "create", "patch"]));
-    rights.push(...(await consequentRights(object, place(ref.namespace), input.discovery)));
+    permissions.push(...permissionsTo(resource, place(ref.namespace), ["get", "create", "patch"]));
+    permissions.push(...(await consequentPermissions(object, place(ref.namespace), input.discovery)));
   }
-  for (const resource of input.pruned) rights.push(...rightsTo(resource, "", ["list", "watch"]));
-  return withoutImplied(rights);
+  for (const resource of input.pruned) permissions.push(...permissionsTo(resource, "", ["list", "watch"]));
+  return withoutImplied(permissions);
 }
 
 /** Dependencies and automatic rollback read nodes, a rollback reads logs, and a StatefulSet's stuck Pod is deleted. */
-function podRights(
-  { rollsBack, hasDependencies, desired, set, revisionNamespace }: RightsInput,
+function podPermissions(
+  { rollsBack, hasDependencies, desired, set, revisionNamespace }: PermissionsInput,
   place: (namespace: string) => string,
-): readonly Right[] {
+): readonly Permission[] {
   const isJudged = rollsBack === true || hasDependencies === true;
   const workloads = [...desired.objects.values()].filter(({ ref }) => workloadResource(ref) !== undefined);
   return workloads.flatMap(({ ref: { kind, namespace }, mode }) => {
     const at = place(namespace);
     return [
-      ...rightsTo(PODS, at, kind === "StatefulSet" && mode === "Reconcile" ? ["list", "delete"] : []),
-      ...rightsTo(PODS, at, isJudged ? ["list"] : []),
-      ...rightsTo(NODES, "", isJudged ? ["list"] : []),
-      ...rightsTo(
+      ...permissionsTo(PODS, at, kind === "StatefulSet" && mode === "Reconcile" ? ["list", "delete"] : []),
+      ...permissionsTo(PODS, at, isJudged ? ["list"] : []),
+      ...permissionsTo(NODES, "", isJudged ? ["list"] : []),
+      ...permissionsTo(
         { group: "apps", resource: "controllerrevisions" },
         at,
         isJudged && kind === "DaemonSet" ? ["list"] : [],
       ),
-      ...(rollsBack === true && revisionNamespace !== undefined ? logRights(set, at) : []),
+      ...(rollsBack === true && revisionNamespace !== undefined ? logPermissions(set, at) : []),
     ];
   });
 }
 
-function logRights(set: string, namespace: string): readonly Right[] {
+function logPermissions(set: string, namespace: string): readonly Permission[] {
   return [
-    ...rightsTo({ group: "", resource: "pods/log" }, namespace, ["get"]),
-    ...rightsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, ["get", "create", "patch"], [failuresName(set)]),
+    ...permissionsTo({ group: "", resource: "pods/log" }, namespace, ["get"]),
+    ...permissionsTo(
+      { group: "", resource: "secrets" },
+      SYSTEM_NAMESPACE,
+      ["get", "create", "patch"],
+      [failuresName(set)],
+    ),
   ];
 }
 
 /** Automatic rollback checks that a node is ready, and writes the pin. */
-function rollbackRights({ rollsBack, set }: RightsInput): readonly Right[] {
+function rollbackPermissions({ rollsBack, set }: PermissionsInput): readonly Permission[] {
   if (rollsBack !== true) return [];
   return [
-    ...rightsTo(NODES, "", ["list"]),
-    ...rightsTo({ group: "", resource: "configmaps" }, SYSTEM_NAMESPACE, ["patch"], [namesOf(set).controlConfigMap]),
+    ...permissionsTo(NODES, "", ["list"]),
+    ...permissionsTo(
+      { group: "", resource: "configmaps" },
+      SYSTEM_NAMESPACE,
+      ["patch"],
+      [namesOf(set).controlConfigMap],
+    ),
   ];
 }
 
-async function chartRights(
-  { hooks = [], releaseNamespaces = [], discovery, set }: RightsInput,
+async function chartPermissions(
+  { hooks = [], releaseNamespaces = [], discovery, set }: PermissionsInput,
   place: (namespace: string) => string,
-): Promise<readonly Right[]> {
-  const rights = releaseNamespaces.flatMap((namespace) =>
-    rightsTo({ group: "", resource: "secrets" }, place(namespace), ["get", "list", "delete"]),
+): Promise<readonly Permission[]> {
+  const permissions = releaseNamespaces.flatMap((namespace) =>
+    permissionsTo({ group: "", resource: "secrets" }, place(namespace), ["get", "list", "delete"]),
   );
   for (const hook of hooks) {
     if (hook.resource === undefined) continue;
     const at = place(hook.ref.namespace);
     const awaiting = ["Job", "Pod"].includes(hook.ref.kind) ? ["list", "watch"] : [];
-    rights.push(
-      ...rightsTo(hook.resource, at, ["get", "create", "patch", "delete", ...awaiting]),
-      ...(awaiting.length === 0 ? [] : [...rightsTo(PODS, at, awaiting), ...logRights(set, at)]),
-      ...(await consequentRights(hook, at, discovery)),
+    permissions.push(
+      ...permissionsTo(hook.resource, at, ["get", "create", "patch", "delete", ...awaiting]),
+      ...(awaiting.length === 0 ? [] : [...permissionsTo(PODS, at, awaiting), ...logPermissions(set, at)]),
+      ...(await consequentPermissions(hook, at, discovery)),
     );
   }
-  return rights;
+  return permissions;
 }
 
 /** Names of the Namespaces that a set declares. */
@@ -179,51 +197,62 @@ export function declaredNamespaces(desired: DesiredSet): readonly string[] {
   return objects.filter(({ ref }) => ref.group === "" && ref.kind === "Namespace").map(({ ref }) => ref.name);
 }
 
-function rightsTo(
+function permissionsTo(
   { group, resource }: Pick<ApiResource, "group" | "resource">,
   namespace: string,
   verbs: readonly string[],
   names: readonly string[] = [],
-): readonly Right[] {
+): readonly Permission[] {
   return verbs.map((verb) => ({ namespace, group, resource, verb, names }));
 }
 
-function overrideRights({ set, hasOverrides, hasEnvironment }: RightsInput): readonly Right[] {
+function overridePermissions({ set, hasOverrides, hasEnvironment }: PermissionsInput): readonly Permission[] {
   const verbs = hasOverrides === true ? ["get", "create", "patch"] : [];
   const control = hasEnvironment === true ? ["patch"] : [];
   return [
-    ...rightsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, verbs, [overridesName(set)]),
-    ...rightsTo({ group: "", resource: "configmaps" }, SYSTEM_NAMESPACE, control, [namesOf(set).controlConfigMap]),
+    ...permissionsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, verbs, [overridesName(set)]),
+    ...permissionsTo({ group: "", resource: "configmaps" }, SYSTEM_NAMESPACE, control, [namesOf(set).controlConfigMap]),
   ];
 }
 
-function valuesRights({ valuesFrom = [] }: RightsInput): readonly Right[] {
+function valuesPermissions({ valuesFrom = [] }: PermissionsInput): readonly Permission[] {
   return valuesFrom.flatMap(({ kind, name }) =>
-    rightsTo({ group: "", resource: `${kind.toLowerCase()}s` }, SYSTEM_NAMESPACE, ["get", "list", "watch"], [name]),
+    permissionsTo(
+      { group: "", resource: `${kind.toLowerCase()}s` },
+      SYSTEM_NAMESPACE,
+      ["get", "list", "watch"],
+      [name],
+    ),
   );
 }
 
-function eventRights(namespace: string): readonly Right[] {
-  return rightsTo({ group: "events.k8s.io", resource: "events" }, namespace, ["create", "patch"]);
+function eventPermissions(namespace: string): readonly Permission[] {
+  return permissionsTo({ group: "events.k8s.io", resource: "events" }, namespace, ["create", "patch"]);
 }
 
 /** The permissions that Keelson needs for itself, regardless of the directory. */
-function ownRights({ set, isApplySet, election, isExposed, revisionNamespace }: RightsInput): readonly Right[] {
+function ownPermissions({
+  set,
+  isApplySet,
+  election,
+  isExposed,
+  revisionNamespace,
+}: PermissionsInput): readonly Permission[] {
   const { statusConfigMap, controlConfigMap, nodesConfigMap, applySetConfigMap } = namesOf(set);
   const configMaps = { group: "", resource: "configmaps" };
   const leases = { group: "coordination.k8s.io", resource: "leases" };
   const at = SYSTEM_NAMESPACE;
   const ofElection = {
     follow: [
-      ...rightsTo(leases, KUBE_SYSTEM, ["get", "list", "watch"], ["kube-controller-manager"]),
+      ...permissionsTo(leases, KUBE_SYSTEM, ["get", "list", "watch"], ["kube-controller-manager"]),
       // To find out which node has the newest set, whether that node still exists, and whether it is the only one.
-      ...rightsTo(configMaps, at, ["get", "patch"], [nodesConfigMap]),
-      ...rightsTo({ group: "", resource: "nodes" }, "", ["get", "list"]),
+      ...permissionsTo(configMaps, at, ["get", "patch"], [nodesConfigMap]),
+      ...permissionsTo({ group: "", resource: "nodes" }, "", ["get", "list"]),
     ],
     // RBAC cannot restrict `create` by resource name.
     lease: [
-      ...rightsTo(leases, KUBE_SYSTEM, ["get", "patch"], [`keelson-addon${set === "" ? "" : `-${set}`}`]),
-      ...rightsTo(leases, KUBE_SYSTEM, ["create"]),
+      ...permissionsTo(leases, KUBE_SYSTEM, ["get", "patch"], [`keelson-addon${set === "" ? "" : `-${set}`}`]),
+      ...permissionsTo(leases, KUBE_SYSTEM, ["create"]),
     ],
     always: [],
   }[election];
@@ -231,90 +260,101 @@ function ownRights({ set, isApplySet, election, isExposed, revisionNamespace }: 
   return [
     ...(revisionNamespace === undefined
       ? []
-      : rightsTo({ group: "", resource: "secrets" }, revisionNamespace, ofHistory)),
-    ...rightsTo({ group: "", resource: "serviceaccounts" }, KUBE_SYSTEM, ["get"], ["default"]),
-    ...rightsTo(configMaps, at, ["get", "patch"], [statusConfigMap]),
-    ...rightsTo(configMaps, at, ["get"], [controlConfigMap]),
-    ...(isApplySet ? rightsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [applySetConfigMap]) : []),
-    ...(isApplySet ? rightsTo(configMaps, KUBE_SYSTEM, ["create"]) : []),
-    ...rightsTo(configMaps, at, ["create"]),
+      : permissionsTo({ group: "", resource: "secrets" }, revisionNamespace, ofHistory)),
+    ...permissionsTo({ group: "", resource: "serviceaccounts" }, KUBE_SYSTEM, ["get"], ["default"]),
+    ...permissionsTo(configMaps, at, ["get", "patch"], [statusConfigMap]),
+    ...permissionsTo(configMaps, at, ["get"], [controlConfigMap]),
+    ...(isApplySet ? permissionsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [applySetConfigMap]) : []),
+    ...(isApplySet ? permissionsTo(configMaps, KUBE_SYSTEM, ["create"]) : []),
+    ...permissionsTo(configMaps, at, ["create"]),
     // To import an older release's state from kube-system once.
-    ...rightsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [statusConfigMap]),
-    ...rightsTo(configMaps, KUBE_SYSTEM, ["get"], [controlConfigMap]),
-    ...rightsTo(configMaps, at, ["list", "watch"], [statusConfigMap, controlConfigMap]),
+    ...permissionsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [statusConfigMap]),
+    ...permissionsTo(configMaps, KUBE_SYSTEM, ["get"], [controlConfigMap]),
+    ...permissionsTo(configMaps, at, ["list", "watch"], [statusConfigMap, controlConfigMap]),
     ...ofElection,
-    ...eventRights(at),
-    ...rightsTo({ group: "apiextensions.k8s.io", resource: "customresourcedefinitions" }, "", ["list", "watch"]),
-    ...rightsTo({ group: "apiregistration.k8s.io", resource: "apiservices" }, "", ["list", "watch"]),
+    ...eventPermissions(at),
+    ...permissionsTo({ group: "apiextensions.k8s.io", resource: "customresourcedefinitions" }, "", ["list", "watch"]),
+    ...permissionsTo({ group: "apiregistration.k8s.io", resource: "apiservices" }, "", ["list", "watch"]),
     // The daemon itself writes the dashboard's actions to the control ConfigMap.
-    ...(isExposed ? rightsTo(configMaps, at, ["patch"], [controlConfigMap]) : []),
-    ...(isExposed ? rightsTo({ group: "authentication.k8s.io", resource: "tokenreviews" }, "", ["create"]) : []),
-    ...(isExposed ? rightsTo({ group: "authorization.k8s.io", resource: "subjectaccessreviews" }, "", ["create"]) : []),
+    ...(isExposed ? permissionsTo(configMaps, at, ["patch"], [controlConfigMap]) : []),
+    ...(isExposed ? permissionsTo({ group: "authentication.k8s.io", resource: "tokenreviews" }, "", ["create"]) : []),
+    ...(isExposed
+      ? permissionsTo({ group: "authorization.k8s.io", resource: "subjectaccessreviews" }, "", ["create"])
+      : []),
   ];
 }
 
 /** Further permissions that the API server requires of any client that writes this object. */
-async function consequentRights(
+async function consequentPermissions(
   object: DesiredObject,
   namespace: string,
-  discovery: RightsInput["discovery"],
-): Promise<readonly Right[]> {
+  discovery: PermissionsInput["discovery"],
+): Promise<readonly Permission[]> {
   const { ref, manifest } = object;
   const tree = parseJson(manifest.body);
   if (!isJsonObject(tree)) return [];
-  if (ref.group === RBAC) return rbacRights(object, tree, namespace);
-  if (ref.kind === "CustomResourceDefinition") return storageRights(ref, tree);
+  if (ref.group === RBAC) return rbacPermissions(object, tree, namespace);
+  if (ref.kind === "CustomResourceDefinition") return storagePermissions(ref, tree);
   if (ref.group === "admissionregistration.k8s.io" && ref.kind.endsWith("AdmissionPolicy")) {
     const param = fieldOf(fieldOf(tree, "spec"), "paramKind");
     const [apiVersion, kind] = [fieldOf(param, "apiVersion"), fieldOf(param, "kind")];
     if (typeof apiVersion !== "string" || typeof kind !== "string") return [];
     const resource = await discovery.find({ ...parseApiVersion(apiVersion), kind });
-    return resource === undefined ? [] : rightsTo(resource, "", ["get"]);
+    return resource === undefined ? [] : permissionsTo(resource, "", ["get"]);
   }
   return [];
 }
 
 /** A CRD can drop a version only after all its objects were rewritten in another one. */
-function storageRights({ group, name }: DesiredObject["ref"], tree: JsonObject): readonly Right[] {
+function storagePermissions({ group, name }: DesiredObject["ref"], tree: JsonObject): readonly Permission[] {
   const spec = fieldOf(tree, "spec");
   const [of, plural] = [fieldOf(spec, "group"), fieldOf(fieldOf(spec, "names"), "plural")];
   if (typeof of !== "string" || typeof plural !== "string") return [];
   const status = { group, resource: "customresourcedefinitions/status" };
   return [
-    ...rightsTo({ group: of, resource: plural }, "", ["list", "patch"]),
-    ...rightsTo(status, "", ["patch"], [name]),
+    ...permissionsTo({ group: of, resource: plural }, "", ["list", "patch"]),
+    ...permissionsTo(status, "", ["patch"], [name]),
   ];
 }
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping */
-function rbacRights({ ref, mode, mayRecreate }: DesiredObject, tree: JsonObject, namespace: string): readonly Right[] {
+function rbacPermissions(
+  { ref, mode, mayRecreate }: DesiredObject,
+  tree: JsonObject,
+  namespace: string,
+): readonly Permission[] {
   if (ref.kind === "Role" || ref.kind === "ClusterRole") {
     const resource = ref.kind === "Role" ? "roles" : "clusterroles";
     // A create by POST has no name in its path, so `escalate` cannot be restricted by name.
     const names = mode === "Reconcile" && !mayRecreate ? [ref.name] : [];
-    return rightsTo({ group: RBAC, resource }, namespace, ["escalate"], names);
+    return permissionsTo({ group: RBAC, resource }, namespace, ["escalate"], names);
   }
   const roleRef = fieldOf(tree, "roleRef");
   const [kind, name] = [fieldOf(roleRef, "kind"), fieldOf(roleRef, "name")];
   if (typeof name !== "string" || (kind !== "Role" && kind !== "ClusterRole")) return [];
-  return rightsTo({ group: RBAC, resource: kind === "Role" ? "roles" : "clusterroles" }, namespace, ["bind"], [name]);
+  return permissionsTo(
+    { group: RBAC, resource: kind === "Role" ? "roles" : "clusterroles" },
+    namespace,
+    ["bind"],
+    [name],
+  );
 }
 
 /** Removes duplicates, and permissions that a cluster-wide or unnamed one already implies. */
-function withoutImplied(rights: readonly Right[]): readonly Right[] {
-  const id = ({ namespace, group, resource, verb, names }: Right): string =>
+function withoutImplied(permissions: readonly Permission[]): readonly Permission[] {
+  const id = ({ namespace, group, resource, verb, names }: Permission): string =>
     [namespace, group, resource, verb, ...names].join(" ");
-  const all = new Map(rights.map((right) => [id(right), right]));
-  const isImplied = (right: Right): boolean => {
+  const all = new Map(permissions.map((permission) => [id(permission), permission]));
+  const isImplied = (permission: Permission): boolean => {
     const wider = [
-      { ...right, namespace: "" },
-      { ...right, names: [] },
-      { ...right, namespace: "", names: [] },
+      { ...permission, namespace: "" },
+      { ...permission, names: [] },
+      { ...permission, namespace: "", names: [] },
     ];
-    return wider.some((each) => id(each) !== id(right) && all.has(id(each)));
+    return wider.some((each) => id(each) !== id(permission) && all.has(id(each)));
   };
-  const left = [...all].filter(([, right]) => !isImplied(right));
-  return left.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, right]) => right);
+  const left = [...all].filter(([, permission]) => !isImplied(permission));
+  return left.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, permission]) => permission);
 }
 
 /** The kinds of the prune list that the directory uses. With only these, no extra watches are needed. */

@@ -1,5 +1,5 @@
 import { type KubeObject, PART_OF_LABEL } from "../../object/index.ts";
-import type { Right } from "./permissions.ts";
+import type { Permission } from "./permissions.ts";
 
 /** The names of the RBAC objects and of their subject. */
 export interface RbacNames {
@@ -26,15 +26,15 @@ const ORDER = ["get", "list", "watch", "create", "patch", "delete", "escalate", 
  * Builds the ServiceAccount, ClusterRole, Roles and bindings, with the fewest rules that grant exactly these
  * permissions, in a fixed order.
  */
-export function rbacObjects(rights: readonly Right[], names: RbacNames): readonly KubeObject[] {
+export function rbacObjects(permissions: readonly Permission[], names: RbacNames): readonly KubeObject[] {
   const { name, namespace, serviceAccount, madeNamespaces } = names;
-  const namespaces = [...new Set(rights.map((right) => right.namespace))].sort();
+  const namespaces = [...new Set(permissions.map((permission) => permission.namespace))].sort();
   const subjects = [{ kind: "ServiceAccount", name: serviceAccount, namespace }];
   const account = { apiVersion: "v1", kind: "ServiceAccount", metadata: metadataOf(serviceAccount, namespace) };
   const pairs = namespaces.flatMap((at) => {
     const kind = at === "" ? "ClusterRole" : "Role";
     const metadata = metadataOf(name, at);
-    const rules = rulesOf(rights.filter((right) => right.namespace === at));
+    const rules = rulesOf(permissions.filter((permission) => permission.namespace === at));
     const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind, name };
     return [
       { apiVersion: API_VERSION, kind, metadata, rules },
@@ -49,23 +49,23 @@ function metadataOf(name: string, namespace: string): object {
   return { name, ...(namespace === "" ? {} : { namespace }), labels: { [PART_OF_LABEL]: "keelson" } };
 }
 
-function rulesOf(rights: readonly Right[]): readonly PolicyRule[] {
-  const byResource = new Map<string, { readonly right: Right; readonly verbs: Set<string> }>();
-  for (const right of rights) {
-    const id = [right.group, right.resource, ...right.names].join(" ");
-    const found = byResource.get(id) ?? { right, verbs: new Set() };
-    found.verbs.add(right.verb);
+function rulesOf(permissions: readonly Permission[]): readonly PolicyRule[] {
+  const byResource = new Map<string, { readonly permission: Permission; readonly verbs: Set<string> }>();
+  for (const permission of permissions) {
+    const id = [permission.group, permission.resource, ...permission.names].join(" ");
+    const found = byResource.get(id) ?? { permission, verbs: new Set() };
+    found.verbs.add(permission.verb);
     byResource.set(id, found);
   }
   const rules = new Map<string, PolicyRule>();
   const sorted = [...byResource].sort(([a], [b]) => (a < b ? -1 : 1));
-  for (const [, { right, verbs }] of sorted) {
+  for (const [, { permission, verbs }] of sorted) {
     const ordered = ORDER.filter((verb) => verbs.has(verb));
-    const id = [right.group, ...ordered, "/", ...right.names].join(" ");
+    const id = [permission.group, ...ordered, "/", ...permission.names].join(" ");
     const known = rules.get(id);
-    const resources = [...(known?.resources ?? []), right.resource];
-    const named = right.names.length === 0 ? {} : { resourceNames: right.names };
-    rules.set(id, { apiGroups: [right.group], resources, ...named, verbs: ordered });
+    const resources = [...(known?.resources ?? []), permission.resource];
+    const named = permission.names.length === 0 ? {} : { resourceNames: permission.names };
+    rules.set(id, { apiGroups: [permission.group], resources, ...named, verbs: ordered });
   }
   return [...rules.values()];
 }

@@ -12,7 +12,7 @@ import { admissionSource, clientOfServer, connect, startServer } from "../../set
 import type { OfflinePackage } from "../offline/render-packages.ts";
 import { loadOffline, offlineRules } from "../offline/render-packages.ts";
 import type { RbacReport } from "../reports.ts";
-import { computeRights, declaredNamespaces, prunedKindsOf } from "./permissions.ts";
+import { computePermissions, declaredNamespaces, prunedKindsOf } from "./permissions.ts";
 import { rbacObjects } from "./rbac-objects.ts";
 
 type Finder = Pick<Discovery, "find">;
@@ -58,7 +58,7 @@ async function report(
   const kinds = prunableKinds(settings);
   const pruned = (await Promise.all(kinds.map((kind) => finder.find(kind)))).filter((each) => each !== undefined);
   const rules = offlineRules({ snapshot, packages });
-  const rights = await computeRights({
+  const rights = await computePermissions({
     desired,
     admission,
     hooks,

@@ -28,7 +28,7 @@ import {
   readInputs,
 } from "./open-loop.ts";
 import { reportPlan } from "./plan-pass.ts";
-import { requireElection } from "./require-lead.ts";
+import { requireElection } from "./require-election.ts";
 
 /** The settings of `keelson apply`. */
 export interface ApplyPassOptions extends PassOptions {

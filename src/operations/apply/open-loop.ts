@@ -49,7 +49,7 @@ export interface PassPorts {
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly source: Pick<Source, "load" | "look" | "select">;
+  readonly source: Pick<Source, "load" | "scanNow" | "select">;
   readonly admission: Pick<Source, "load">;
   /** Undefined if there is no election. */
   readonly elector: LeaderElector | undefined;
@@ -233,7 +233,7 @@ async function untilSettled({ engine, evidence }: SetParts, clock: Clock, signal
     const isRemoving = engine.plan().waiting.some(({ reason }) => reason === undefined);
     if (!isRemoving || evidence.settlesAt() <= now || now >= deadline) return;
     await clock.sleep(Math.max(1, Math.min(evidence.settlesAt(), deadline) - now), signal);
-    await evidence.look(signal);
+    await evidence.scanNow(signal);
     await engine.checkRemovals(signal);
   }
 }
@@ -251,7 +251,7 @@ function quietListener(changeLog: ChangeLog, onChange: (change: Change) => void)
       },
       onStatus: ignore,
       onReachable: ignore,
-      onFight: ignore,
+      onConflict: ignore,
       onUnserved: ignore,
       onSelfCheckMiss: ignore,
     },

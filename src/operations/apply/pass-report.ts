@@ -26,7 +26,7 @@ import type { KubeClient } from "../../kube/index.ts";
 import type { Digest } from "../../object/index.ts";
 import { compareRefs, describeRef, parseRefKey, refKey } from "../../object/index.ts";
 import { comparePlaces } from "../offline/compare-places.ts";
-import { placeOfFault } from "../offline/error-place.ts";
+import { placeOfError } from "../offline/error-place.ts";
 import type { ApplyReport, OmittedReport, OutcomeReport, PlanReport, StepAction, StepReport } from "../reports.ts";
 import { diffOfStep } from "./plan-diff.ts";
 
@@ -122,7 +122,7 @@ async function judge(step: Step, input: PlanReportInput): Promise<Judged> {
   } catch (error) {
     if (isAborted(error)) throw error;
     if (isKeelsonError(error) && isRefusal(error) && "desired" in step) {
-      const place = placeOfFault(input.root, failureOrigin(step.desired.manifest, error), error);
+      const place = placeOfError(input.root, failureOrigin(step.desired.manifest, error), error);
       const message = `the API server rejects it: ${describeRef(bare.object)}: ${failureText(bare.object, error)}`;
       return { kind: "refused", problem: { ...place, message } };
     }
@@ -266,6 +266,6 @@ function outcomeReport(change: Change, root: string): OutcomeReport {
   const { ref, outcome, error, reason, origin, remarks } = change;
   if (error === undefined)
     return { outcome, object: ref, message: [reason, ...remarks].join("; "), ...(origin === undefined ? {} : origin) };
-  const place = origin === undefined ? {} : placeOfFault(root, origin, error);
+  const place = origin === undefined ? {} : placeOfError(root, origin, error);
   return { outcome, object: ref, message: failureText(ref, error), ...place };
 }

@@ -10,7 +10,7 @@ const MAX_BYTES = 1 << 20;
  * Locates an API server error in the source: the line of the rejected field if the file has it, and otherwise the
  * object's line. It reads the file again, so call it only when an error is first reported.
  */
-export function placeOfFault(root: string, origin: Origin, error: Pick<KeelsonError, "causes">): Origin {
+export function placeOfError(root: string, origin: Origin, error: Pick<KeelsonError, "causes">): Origin {
   const fields = error.causes.flatMap(({ field }) => (field === undefined || field === "" ? [] : [field]));
   if (fields.length === 0 || isAbsolute(origin.file)) return origin;
   try {

@@ -9,13 +9,13 @@ import { bundledExamples } from "../../setup/index.ts";
 import { loadDirectory } from "../sandbox-load.ts";
 import type { DemoOptions } from "../sandbox-options.ts";
 import type { DemoCluster, DemoRef } from "./demo-cluster.ts";
-import { sayTitle } from "./demo-tour.ts";
+import { printTitle } from "./demo-tour.ts";
 
 /** The number of simulated SR-IOV nodes. */
 export const DEMO_NODES = 3;
 
 /** The dependencies of the SR-IOV tour. */
-export interface SriovTourPorts extends Pick<DemoOptions, "say"> {
+export interface SriovTourPorts extends Pick<DemoOptions, "print"> {
   readonly client: KubeClient;
   /** The operator's namespace. */
   readonly cluster: DemoCluster;
@@ -56,34 +56,34 @@ export async function guideSriovTour(ports: SriovTourPorts): Promise<void> {
 }
 
 async function install(ports: SriovTourPorts): Promise<void> {
-  const { cluster, say } = ports;
-  sayTitle(say, "1. One config deploys all components");
-  say("$ kubectl apply -f examples/sriov/config.yaml");
+  const { cluster, print } = ports;
+  printTitle(print, "1. One config deploys all components");
+  print("$ kubectl apply -f examples/sriov/config.yaml");
   await apply(ports, "config");
   const took = await cluster.until(
     "the config is ready",
     async () => conditionOf(await cluster.find(CONFIG)) === "True",
   );
-  say(
+  print(
     `Ready after ${took} ms: injector, webhook, config daemon, device plugin and metrics exporter, with their RBAC objects.`,
   );
 }
 
 async function configureNics(ports: SriovTourPorts): Promise<void> {
-  const { cluster, say } = ports;
-  sayTitle(say, "2. A policy creates virtual functions, and an edit drains one node at a time");
-  say("$ kubectl apply -f examples/sriov/policy.yaml");
+  const { cluster, print } = ports;
+  printTitle(print, "2. A policy creates virtual functions, and an edit drains one node at a time");
+  print("$ kubectl apply -f examples/sriov/policy.yaml");
   await apply(ports, "policy");
   const created = await cluster.until("all nodes have virtual functions", () => areConfigured(cluster, 8));
-  say(`Done after ${created} ms, without a drain: 8 virtual functions on each of two ports of ${DEMO_NODES} nodes.`);
+  print(`Done after ${created} ms, without a drain: 8 virtual functions on each of two ports of ${DEMO_NODES} nodes.`);
   const edit = { spec: { numVfs: 4 } };
-  say(`$ kubectl patch sriovnetworknodepolicy ${POLICY.name} --type=merge -p '${JSON.stringify(edit)}'`);
+  print(`$ kubectl patch sriovnetworknodepolicy ${POLICY.name} --type=merge -p '${JSON.stringify(edit)}'`);
   const done = new AbortController();
   try {
     const drained = await followDrains(ports, AbortSignal.any([ports.signal, done.signal]));
     await cluster.patch(POLICY, "kubectl-patch", edit);
     const isOver = async (): Promise<boolean> => drained.size === DEMO_NODES && (await areConfigured(cluster, 4));
-    say(
+    print(
       `Done after ${await cluster.until("all nodes are reconfigured", isOver)} ms: 4 virtual functions on each port.`,
     );
   } finally {
@@ -93,7 +93,7 @@ async function configureNics(ports: SriovTourPorts): Promise<void> {
 
 /** Announces each drained node. It watches, because a simulated drain can be over between two polls. */
 async function followDrains(
-  { client, cluster, say }: SriovTourPorts,
+  { client, cluster, print }: SriovTourPorts,
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
   const drained = new Set<string>();
@@ -105,7 +105,7 @@ async function followDrains(
   answers.follow(({ target: { name }, after }) => {
     if (after !== DRAIN_COMPLETE || drained.has(name)) return;
     drained.add(name);
-    say(`  ${name} is drained: its config daemon configures the NICs now`);
+    print(`  ${name} is drained: its config daemon configures the NICs now`);
   });
   answers.start({ client, clock: systemClock }, signal);
   await waitFor(answers.whenSynced(), signal);
@@ -118,29 +118,29 @@ async function areConfigured(cluster: DemoCluster, perPort: number): Promise<boo
 }
 
 async function defineNetwork(ports: SriovTourPorts): Promise<void> {
-  const { cluster, say } = ports;
-  sayTitle(say, "3. A network lets Pods request an interface");
-  say("$ kubectl apply -f examples/sriov/network.yaml");
+  const { cluster, print } = ports;
+  printTitle(print, "3. A network lets Pods request an interface");
+  print("$ kubectl apply -f examples/sriov/network.yaml");
   await apply(ports, "network");
   const took = await cluster.until(
     "the NetworkAttachmentDefinition exists",
     async () => (await definitionOf(ports)) !== undefined,
   );
-  say(`NetworkAttachmentDefinition default/${NETWORK.name} after ${took} ms:`);
-  for (const line of configOf(await definitionOf(ports)).split("\n")) say(`  ${line}`);
+  print(`NetworkAttachmentDefinition default/${NETWORK.name} after ${took} ms:`);
+  for (const line of configOf(await definitionOf(ports)).split("\n")) print(`  ${line}`);
 }
 
 async function repair(ports: SriovTourPorts): Promise<void> {
-  const { cluster, say } = ports;
-  sayTitle(say, "4. A deleted device plugin is recreated");
+  const { cluster, print } = ports;
+  printTitle(print, "4. A deleted device plugin is recreated");
   const before = (await cluster.find(PLUGIN))?.metadata.uid;
-  say(`$ kubectl delete daemonset ${PLUGIN.name}`);
+  print(`$ kubectl delete daemonset ${PLUGIN.name}`);
   await cluster.delete(PLUGIN);
   const took = await cluster.until("the device plugin is recreated", async () => {
     const now = (await cluster.find(PLUGIN))?.metadata.uid;
     return now !== undefined && now !== before;
   });
-  say(`Recreated after ${took} ms.`);
+  print(`Recreated after ${took} ms.`);
 }
 
 /** Applies one file of examples/sriov. */
@@ -171,6 +171,6 @@ function conditionOf(config: KubeObject | undefined): unknown {
 
 function functionsOf(state: KubeObject | undefined): number {
   const interfaces = fieldOf(state?.status, "interfaces");
-  const cards: readonly unknown[] = Array.isArray(interfaces) ? interfaces : [];
-  return cards.reduce<number>((sum, card) => sum + Number(fieldOf(card, "numVfs") ?? 0), 0);
+  const nics: readonly unknown[] = Array.isArray(interfaces) ? interfaces : [];
+  return nics.reduce<number>((sum, nic) => sum + Number(fieldOf(nic, "numVfs") ?? 0), 0);
 }

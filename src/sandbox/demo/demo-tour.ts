@@ -10,7 +10,7 @@ import type { DemoOptions } from "../sandbox-options.ts";
 import type { DemoCluster, DemoRef } from "./demo-cluster.ts";
 
 /** The dependencies of the tour. */
-export interface TourPorts extends Pick<DemoOptions, "say" | "sayStatus"> {
+export interface TourPorts extends Pick<DemoOptions, "print" | "showStatus"> {
   readonly cluster: DemoCluster;
   /** The directory that the daemon reads. */
   readonly addons: string;
@@ -30,7 +30,7 @@ export interface TourHistory {
 }
 
 /** The field manager of the tour's manual changes. */
-const SOMEBODY = "somebody";
+const OTHER_MANAGER = "somebody";
 /** How long to wait to show that something does not happen. */
 const WATCHED_MS = 500;
 
@@ -56,118 +56,118 @@ export async function guideTour(ports: TourPorts): Promise<void> {
 }
 
 /** A heading of the tour. */
-export function sayTitle(say: (line: string) => void, title: string): void {
-  say("");
-  say(`== ${title} ==`);
+export function printTitle(print: (line: string) => void, title: string): void {
+  print("");
+  print(`== ${title} ==`);
 }
 
 async function converge(ports: TourPorts): Promise<void> {
-  const { cluster, addons, say } = ports;
-  sayTitle(say, "1. Keelson applies the directory");
+  const { cluster, addons, print } = ports;
+  printTitle(print, "1. Keelson applies the directory");
   const files = await readdir(addons, { recursive: true });
   const manifests = files.filter((file) => file.endsWith(".yaml")).sort();
-  say(`The directory is a copy of examples/addons: ${manifests.join(", ")}.`);
+  print(`The directory is a copy of examples/addons: ${manifests.join(", ")}.`);
   const took = await cluster.until("the add-ons exist", async () => {
     const found = await Promise.all(DECLARED.map((ref) => cluster.find(ref)));
     return !found.includes(undefined);
   });
   await cluster.until("the status is up to date", async () => (await statusOf(ports))?.asDeclared === true);
-  say(`All objects were created within ${took} ms:`);
+  print(`All objects were created within ${took} ms:`);
   for (const ref of DECLARED) {
     const { managedFields = [] } = (await cluster.find(ref))?.metadata ?? {};
     const managers = new Set(managedFields.map(({ manager }) => manager ?? ""));
-    say(`  ${nameOf(ports, ref).padEnd(36)} managed by ${[...managers].join(", ")}`);
+    print(`  ${nameOf(ports, ref).padEnd(36)} managed by ${[...managers].join(", ")}`);
   }
 }
 
 async function repair(ports: TourPorts): Promise<void> {
-  const { cluster, say } = ports;
-  sayTitle(say, "2. Drift is reverted");
+  const { cluster, print } = ports;
+  printTitle(print, "2. Drift is reverted");
   await meddle(ports, BANNER, { text: "Out of order", note: "mine" });
   const took = await cluster.until("the banner is reverted", async () => (await textOf(ports)) === "Welcome aboard");
   const text = await dataOf(ports, BANNER);
-  say(
+  print(
     `Reverted after ${took} ms: ${text}. The log names the field, its field manager, and the manifest's file and line.`,
   );
-  say('"note" is still there: Keelson does not touch fields that the manifest does not declare.');
+  print('"note" is still there: Keelson does not touch fields that the manifest does not declare.');
 }
 
 async function recreate(ports: TourPorts): Promise<void> {
-  const { cluster, say } = ports;
-  sayTitle(say, "3. A deleted object is recreated");
+  const { cluster, print } = ports;
+  printTitle(print, "3. A deleted object is recreated");
   const before = (await cluster.find(WEB))?.metadata.uid;
-  say(`$ kubectl delete ${nameOf(ports, WEB)}`);
+  print(`$ kubectl delete ${nameOf(ports, WEB)}`);
   await cluster.delete(WEB);
   const took = await cluster.until("the Deployment is recreated", async () => {
     const now = (await cluster.find(WEB))?.metadata.uid;
     return now !== undefined && now !== before;
   });
-  say(`Recreated after ${took} ms, with a new uid.`);
+  print(`Recreated after ${took} ms, with a new uid.`);
 }
 
 async function leaveAlone(ports: TourPorts): Promise<void> {
-  const { say, signal } = ports;
-  sayTitle(say, "4. EnsureExists objects keep their users' changes");
+  const { print, signal } = ports;
+  printTitle(print, "4. EnsureExists objects keep their users' changes");
   await meddle(ports, PREFERENCES, { language: "de" });
   await systemClock.sleep(WATCHED_MS, signal);
-  say(
+  print(
     `It is EnsureExists, so ${WATCHED_MS} ms later it still has the user's value: ${await dataOf(ports, PREFERENCES)}.`,
   );
 }
 
 async function holdBroken(ports: TourPorts): Promise<void> {
-  const { cluster, addons, say } = ports;
-  sayTitle(say, "5. A broken file breaks only itself, and deletes nothing");
+  const { cluster, addons, print } = ports;
+  printTitle(print, "5. A broken file breaks only itself, and deletes nothing");
   const path = join(addons, "banner.yaml");
   const good = await readFile(path, "utf8");
-  say("banner.yaml is saved with a mistake in it: the colon after data is missing.");
+  print("banner.yaml is saved with a mistake in it: the colon after data is missing.");
   await writeFile(path, good.replace("\ndata:\n", "\ndata\n"));
   await cluster.until("the status reports the error", async () => (await statusOf(ports))?.problems.length === 1);
-  say("$ keelson status");
-  ports.sayStatus(await ports.readStatus());
-  say(`The ConfigMap stays: ${await dataOf(ports, BANNER)}. Then the file is fixed.`);
+  print("$ keelson status");
+  ports.showStatus(await ports.readStatus());
+  print(`The ConfigMap stays: ${await dataOf(ports, BANNER)}. Then the file is fixed.`);
   await writeFile(path, good);
   await cluster.until("the fixed file is read", async () => (await statusOf(ports))?.asDeclared === true);
 }
 
 async function prune(ports: TourPorts): Promise<void> {
-  const { cluster, addons, say } = ports;
-  sayTitle(say, "6. Removing a file prunes its object");
-  say("$ rm banner.yaml");
+  const { cluster, addons, print } = ports;
+  printTitle(print, "6. Removing a file prunes its object");
+  print("$ rm banner.yaml");
   await rm(join(addons, "banner.yaml"));
   const took = await cluster.until("the banner is pruned", async () => (await cluster.find(BANNER)) === undefined);
-  say(
+  print(
     `Deleted after ${took} ms, including half a second in case the file comes back (--prune-settle, 2 s by default).`,
   );
 }
 
 async function goBack(ports: TourPorts): Promise<void> {
-  const { cluster, say, history } = ports;
-  sayTitle(say, "7. History, rollback and the audit journal");
+  const { cluster, print, history } = ports;
+  printTitle(print, "7. History, rollback and the audit journal");
   await cluster.until("the set without the banner is a revision", async () => {
     return (await history.list()).revisions.at(-1)?.removed === 1;
   });
-  say("$ keelson history");
+  print("$ keelson history");
   for (const { revision, objects, cause } of (await history.list()).revisions) {
-    say(`  ${revision}: ${objects} objects: ${cause}`);
+    print(`  ${revision}: ${objects} objects: ${cause}`);
   }
-  say('$ keelson rollback 1 --reason "restore the banner"');
+  print('$ keelson rollback 1 --reason "restore the banner"');
   await history.rollback(1, "restore the banner");
   const took = await cluster.until("the banner is back", async () => (await cluster.find(BANNER)) !== undefined);
-  say(`The banner is back after ${took} ms, and stays: the directory waits until keelson resume.`);
-  say("$ keelson resume");
+  print(`The banner is back after ${took} ms, and stays: the directory waits until keelson resume.`);
+  print("$ keelson resume");
   await history.resume();
   await cluster.until("the rollback has ended", async () =>
     (await history.audit()).some(({ action }) => action === "resume"),
   );
-  say("The directory is active again, so the banner is pruned. The journal records each of these writes:");
+  print("The directory is active again, so the banner is pruned. The journal records each of these writes:");
   const lines = (await history.audit()).filter(({ object }) => object === undefined || object.name === BANNER.name);
-  for (const { action, result, cause } of lines) say(`  ${action} ${result}: ${cause}`);
+  for (const { action, result, cause } of lines) print(`  ${action} ${result}: ${cause}`);
 }
 
 async function meddle(ports: TourPorts, ref: DemoRef, data: object): Promise<void> {
-  ports.say(`$ kubectl patch ${nameOf(ports, ref)} --field-manager=${SOMEBODY}: ${JSON.stringify(data)}`);
-  await ports.cluster.patch(ref, SOMEBODY, { data });
+  ports.print(`$ kubectl patch ${nameOf(ports, ref)} --field-manager=${OTHER_MANAGER}: ${JSON.stringify(data)}`);
+  await ports.cluster.patch(ref, OTHER_MANAGER, { data });
 }
 
 async function textOf({ cluster }: TourPorts): Promise<unknown> {

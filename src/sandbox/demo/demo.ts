@@ -16,7 +16,7 @@ import type { DemoOptions } from "../sandbox-options.ts";
 import { SRIOV_NAMESPACE, simulateSriov } from "../sandbox-sriov.ts";
 import { DemoCluster } from "./demo-cluster.ts";
 import { DEMO_NODES, guideSriovTour, prepareSriov, sriovEnvironment } from "./demo-sriov.ts";
-import { guideTour, sayTitle, type TourHistory } from "./demo-tour.ts";
+import { guideTour, printTitle, type TourHistory } from "./demo-tour.ts";
 
 /** Workloads become ready by simulation, because no node runs them. */
 const READY_AFTER_MS = 100;
@@ -66,23 +66,23 @@ export async function demo(options: DemoOptions, io: OperationIo): Promise<void>
 
 async function perform(stage: Stage, tour: Tour): Promise<void> {
   const { options, io, server } = stage;
-  const { say } = options;
+  const { print } = options;
   const settings = settingsFor(stage, tour.flags);
   const stop = new AbortController();
   const signal = AbortSignal.any([io.signal, stop.signal]);
   // The demo must not use the user's kubeconfig, proxies or settings.
   const environment = { HOME: stage.folder, ...tour.environment };
   const own: OperationIo = { ...io, signal, environment, onRescan: () => () => {} };
-  sayTitle(say, "A cluster: the API server that is built into Keelson");
-  say(`It serves on ${server.url}, in this process. Nothing else is used, and nothing is left behind.`);
+  printTitle(print, "A cluster: the API server that is built into Keelson");
+  print(`It serves on ${server.url}, in this process. Nothing else is used, and nothing is left behind.`);
   const daemon = run(settings, { ...own, log: logInto(options) });
   try {
     // If the daemon exits, the tour ends too.
     await waitFor(Promise.race([tour.guide(settings, own), daemon]), signal);
     if (options.keep) await stay(stage, tour);
-    sayTitle(say, "The end");
+    printTitle(print, "The end");
     stop.abort();
-    say(`The daemon ended with exit code ${await daemon}; the cluster and all files of this tour are gone.`);
+    print(`The daemon ended with exit code ${await daemon}; the cluster and all files of this tour are gone.`);
   } finally {
     stop.abort();
     await Promise.allSettled([daemon]);
@@ -98,14 +98,14 @@ async function addonTour({ options, folder, client }: Stage): Promise<Tour> {
     guide(settings, io) {
       const cluster = new DemoCluster(client, "intranet", io.signal);
       const readStatus = (): Promise<StatusReport> => status(settings, io);
-      const { say, sayStatus } = options;
+      const { print, showStatus } = options;
       const history = historyOf(settings, io);
-      return guideTour({ cluster, addons, signal: io.signal, say, sayStatus, readStatus, history });
+      return guideTour({ cluster, addons, signal: io.signal, print, showStatus, readStatus, history });
     },
   };
 }
 
-async function sriovTour({ options: { say }, io, folder, server, client }: Stage): Promise<Tour> {
+async function sriovTour({ options: { print }, io, folder, server, client }: Stage): Promise<Tour> {
   await prepareSriov({ client, folder, signal: io.signal });
   return {
     flags: { "--controllers": "sriov", "--sriov-leader-elect": "false" },
@@ -113,7 +113,7 @@ async function sriovTour({ options: { say }, io, folder, server, client }: Stage
     left: "This cluster runs no Pods: keelson sriov status lists Multus and the operands among its problems.",
     end: simulateSriov(server, DEMO_NODES, io),
     guide: (_settings, { signal }) =>
-      guideSriovTour({ client, cluster: new DemoCluster(client, SRIOV_NAMESPACE, signal), folder, say, signal }),
+      guideSriovTour({ client, cluster: new DemoCluster(client, SRIOV_NAMESPACE, signal), folder, print, signal }),
   };
 }
 
@@ -129,9 +129,9 @@ function historyOf(settings: Settings, io: OperationIo): TourHistory {
 async function stay({ options, io, folder, server }: Stage, { left }: Tour): Promise<void> {
   const kubeconfig = join(folder, "kubeconfig");
   await writeWhole(kubeconfig, server.kubeconfig);
-  sayTitle(options.say, "The cluster keeps running until Ctrl-C");
-  options.say(`export KUBECONFIG=${kubeconfig}`);
-  if (left !== undefined) options.say(left);
+  printTitle(options.print, "The cluster keeps running until Ctrl-C");
+  options.print(`export KUBECONFIG=${kubeconfig}`);
+  if (left !== undefined) options.print(left);
   await new Promise<void>((resolve) => {
     if (io.signal.aborted) resolve();
     else io.signal.addEventListener("abort", () => resolve(), { once: true });
@@ -156,9 +156,9 @@ function settingsFor({ folder, server }: Stage, flags: Tour["flags"]): Settings 
 }
 
 /** The daemon's log, between the lines of the tour. */
-function logInto({ say }: DemoOptions): Logger {
+function logInto({ print }: DemoOptions): Logger {
   const write = (line: string): boolean => {
-    say(`  keelson | ${line.trimEnd()}`);
+    print(`  keelson | ${line.trimEnd()}`);
     return true;
   };
   return createLogger({ sink: { write, close: () => {} } });

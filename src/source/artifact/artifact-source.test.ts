@@ -4,7 +4,7 @@ import { gzipSync } from "node:zlib";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ManualClock } from "../../async/index.ts";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
-import { configMap, names } from "../directory/source-bed.case.ts";
+import { configMap, names } from "../directory/source-fixture.case.ts";
 import { parseReference } from "./reference.ts";
 import { type Interceptor, type Packed, TestRegistry, tarOf } from "./registry.case.ts";
 
@@ -118,7 +118,7 @@ describe("a registry that fails", () => {
     await source.load(signal);
     registry.intercept = () => true;
 
-    const loading = source.look(signal);
+    const loading = source.scanNow(signal);
     await clock.advance(10_000);
 
     expectKept(await loading, "has not responded");

@@ -46,7 +46,7 @@ export class ArtifactSource implements Source {
   }
 
   /** Checks the tag. If the registry is slow, the snapshot has the last good files and a failure. */
-  async look(signal: AbortSignal): Promise<ManifestSnapshot> {
+  async scanNow(signal: AbortSignal): Promise<ManifestSnapshot> {
     const checked = this.#check(signal);
     const { controller, unlink } = linkedController(signal);
     const late = this.#options.clock.sleep(PULL_WAIT_MS, controller.signal).then(() => true);
@@ -67,7 +67,7 @@ export class ArtifactSource implements Source {
     try {
       for (let round = 0; ; round += 1) {
         files.heartbeat?.expect("checking the registry", 3 * CHECK_WITHIN_MS);
-        await (round === 0 ? this.look(signal) : this.load(signal));
+        await (round === 0 ? this.scanNow(signal) : this.load(signal));
         const pauseMs = this.#pauseMs(round);
         files.heartbeat?.expect("waiting for the next check", pauseMs + CHECK_WITHIN_MS);
         const cancel = clock.after(pauseMs, () => this.#wake.notify());
@@ -109,7 +109,7 @@ export class ArtifactSource implements Source {
       const { current, failure } = this.#puller;
       this.#shown = current;
       this.#puller.closeReplaced();
-      const files = await this.#files.look(signal);
+      const files = await this.#files.scanNow(signal);
       const key = JSON.stringify([files.sequence, current?.artifact, failure?.error.message, failure?.rejected]);
       if (key !== this.#last?.key) {
         const sequence = (this.#last?.snapshot.sequence ?? 0) + 1;

@@ -6,7 +6,7 @@ export function openArtifact(options: ArtifactSourceOptions): Source {
   const opened = import("./artifact-source.ts").then(({ ArtifactSource }) => new ArtifactSource(options));
   return {
     load: async (signal) => (await opened).load(signal),
-    look: async (signal) => (await opened).look(signal),
+    scanNow: async (signal) => (await opened).scanNow(signal),
     watch: async (listener, signal) => (await opened).watch(listener, signal),
     rescan: () => void opened.then((source) => source.rescan()),
     select: (environments) => void opened.then((source) => source.select(environments)),

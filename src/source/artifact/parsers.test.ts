@@ -5,14 +5,14 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isKeelsonError } from "../../errors/index.ts";
-import { useSourceBed } from "../directory/source-bed.case.ts";
+import { useSourceFixture } from "../directory/source-fixture.case.ts";
 import { FileTree, TREE_ROOT } from "./file-tree.ts";
 import { describeArtifact } from "./manifest.ts";
 import { tarOf } from "./registry.case.ts";
 import { judge, signaturesInBundle } from "./signature.ts";
 import { tarEntries } from "./tar.ts";
 
-const bed = useSourceBed();
+const fixture = useSourceFixture();
 const entriesOf = (tar: Buffer) => [...tarEntries((at, length) => tar.subarray(at, at + length), tar.length)];
 const hasGnuTar = String(spawnSync("tar", ["--version"]).stdout).includes("GNU");
 
@@ -43,11 +43,11 @@ describe("the tar reader", () => {
     const long = `${"d".repeat(90)}/${"é".repeat(40)}.yaml`;
     const target = format === "ustar" ? "empty" : long;
     const files = { [long]: "x".repeat(513), empty: "", "a b\n.yaml": "y".repeat(512) };
-    for (const [path, text] of Object.entries(files)) bed.put(path, text);
-    symlinkSync(target, join(bed.path, "soft"));
-    linkSync(join(bed.path, "empty"), join(bed.path, "hard"));
+    for (const [path, text] of Object.entries(files)) fixture.put(path, text);
+    symlinkSync(target, join(fixture.path, "soft"));
+    linkSync(join(fixture.path, "empty"), join(fixture.path, "hard"));
     const tar = execFileSync("tar", ["-c", `--format=${format}`, ...Object.keys(files), "soft", "hard"], {
-      cwd: bed.path,
+      cwd: fixture.path,
     });
 
     const read = entriesOf(tar).map(({ kind, path, offset, size, target }) =>

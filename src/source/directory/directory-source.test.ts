@@ -5,15 +5,15 @@ import { systemClock } from "../../async/index.ts";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
 import { DirectorySource } from "./directory-source.ts";
 import { FileError, type FileSystem, nodeFileSystem } from "./file-system.ts";
-import { configMap, names, useSourceBed, watched } from "./source-bed.case.ts";
+import { configMap, names, useSourceFixture, watched } from "./source-fixture.case.ts";
 
-const bed = useSourceBed();
+const fixture = useSourceFixture();
 
 /** Waits until `look` returns a result. */
-async function eventually<T>(look: () => T | undefined | false, patienceMs = 5_000): Promise<T> {
+async function eventually<T>(scanNow: () => T | undefined | false, patienceMs = 5_000): Promise<T> {
   const deadline = Date.now() + patienceMs;
   for (;;) {
-    const found = look();
+    const found = scanNow();
     if (found !== undefined && found !== false) return found;
     if (Date.now() > deadline) throw new Error("did not happen in time");
     await new Promise((resolve) => setTimeout(resolve, 5));
@@ -22,7 +22,7 @@ async function eventually<T>(look: () => T | undefined | false, patienceMs = 5_0
 
 describe("DirectorySource.watch", () => {
   it("shows a change within 100 ms after the settle time", async () => {
-    bed.putOld("a.yaml", configMap("a"));
+    fixture.putOld("a.yaml", configMap("a"));
     const snapshots: ManifestSnapshot[] = [];
     const watching: string[] = [];
     const fileSystem: FileSystem = {
@@ -32,35 +32,35 @@ describe("DirectorySource.watch", () => {
         return nodeFileSystem.watch(path, callbacks);
       },
     };
-    const source = new DirectorySource({ root: bed.path, clock: systemClock, fileSystem });
-    const ended = source.watch({ onSnapshot: (s) => snapshots.push(s), onWarning: () => {} }, bed.signal);
+    const source = new DirectorySource({ root: fixture.path, clock: systemClock, fileSystem });
+    const ended = source.watch({ onSnapshot: (s) => snapshots.push(s), onWarning: () => {} }, fixture.signal);
     await eventually(() => snapshots.length > 0 && watching.length === 2);
 
-    bed.put("sub/b.yaml", configMap("b"));
+    fixture.put("sub/b.yaml", configMap("b"));
     const before = performance.now();
     await eventually(() => names(snapshots.at(-1)).includes("b"));
 
     const took = performance.now() - before;
     expect(took).toBeGreaterThan(240);
     expect(snapshots.at(-1)?.oldestChange).toBeGreaterThan(before - 60);
-    bed.abort();
+    fixture.abort();
     await ended;
   });
 
   it("keeps the last quiet content of a file that is being written, and shows others meanwhile", async () => {
-    bed.putOld("a.yaml", configMap("a", "1"));
-    const test = watched(bed);
+    fixture.putOld("a.yaml", configMap("a", "1"));
+    const test = watched(fixture);
     await test.clock.advance(20);
 
-    bed.put("a.yaml", configMap("a", "2"));
-    await test.look();
+    fixture.put("a.yaml", configMap("a", "2"));
+    await test.scanNow();
     await test.clock.advance(200);
-    bed.put("a.yaml", configMap("a", "33"));
-    bed.put("b.yaml", configMap("b"));
-    await test.look();
+    fixture.put("a.yaml", configMap("a", "33"));
+    fixture.put("b.yaml", configMap("b"));
+    await test.scanNow();
     await test.clock.advance(200);
-    bed.put("a.yaml", configMap("a", "444"));
-    await test.look();
+    fixture.put("a.yaml", configMap("a", "444"));
+    await test.scanNow();
     await test.clock.advance(100);
 
     expect(names(test.last)).toEqual(["a", "b"]);
@@ -73,38 +73,38 @@ describe("DirectorySource.watch", () => {
 
   it("resets the time of a file cut between two documents at every further write", async () => {
     const whole = `${configMap("a")}---\n${configMap("b")}`;
-    bed.putOld("bundle.yaml", whole);
-    const test = watched(bed);
+    fixture.putOld("bundle.yaml", whole);
+    const test = watched(fixture);
     await test.clock.advance(20);
 
-    bed.put("bundle.yaml", configMap("a"));
-    await test.look();
+    fixture.put("bundle.yaml", configMap("a"));
+    await test.scanNow();
     const cutAt = test.clock.monotonic();
     await test.clock.advance(300);
     expect(names(test.last)).toEqual(["a"]);
     expect(test.last?.reduced.get("bundle.yaml")).toBeGreaterThan(cutAt - 25);
     await test.clock.advance(1_500);
-    bed.put("bundle.yaml", `${configMap("a")}---\n`);
-    await test.look();
+    fixture.put("bundle.yaml", `${configMap("a")}---\n`);
+    await test.scanNow();
     const wroteAt = test.clock.monotonic();
 
     // So a prune that waits for two seconds without changes does not delete b now.
     expect(test.last?.reduced.get("bundle.yaml")).toBeGreaterThan(wroteAt - 25);
-    bed.put("bundle.yaml", whole);
-    await test.look();
+    fixture.put("bundle.yaml", whole);
+    await test.scanNow();
     await test.clock.advance(300);
     expect(names(test.last)).toEqual(["a", "b"]);
   });
 
   it("notes a file that lost an object as reduced, even if it grew", async () => {
-    bed.putOld("a.yaml", configMap("a"));
-    bed.putOld("b.yaml", configMap("b"));
-    const test = watched(bed);
+    fixture.putOld("a.yaml", configMap("a"));
+    fixture.putOld("b.yaml", configMap("b"));
+    const test = watched(fixture);
     await test.clock.advance(20);
 
-    bed.put("a.yaml", configMap("other", "a much longer value than before"));
-    bed.put("b.yaml", configMap("b", "a much longer value than before"));
-    await test.look();
+    fixture.put("a.yaml", configMap("other", "a much longer value than before"));
+    fixture.put("b.yaml", configMap("b", "a much longer value than before"));
+    await test.scanNow();
     await test.clock.advance(300);
 
     expect(names(test.last)).toEqual(["other", "b"]);
@@ -112,13 +112,13 @@ describe("DirectorySource.watch", () => {
   });
 
   it("shows that a file vanished after the settle time, and since when", async () => {
-    bed.putOld("a.yaml", configMap("a"));
-    bed.putOld("b.yaml", configMap("b"));
-    const test = watched(bed);
+    fixture.putOld("a.yaml", configMap("a"));
+    fixture.putOld("b.yaml", configMap("b"));
+    const test = watched(fixture);
     await test.clock.advance(20);
 
-    unlinkSync(join(bed.path, "a.yaml"));
-    await test.look();
+    unlinkSync(join(fixture.path, "a.yaml"));
+    await test.scanNow();
     const goneAt = test.clock.monotonic();
     expect(names(test.last)).toEqual(["a", "b"]);
     await test.clock.advance(300);
@@ -126,21 +126,21 @@ describe("DirectorySource.watch", () => {
     expect(names(test.last)).toEqual(["b"]);
     expect(test.last?.reduced.get("a.yaml")).toBeCloseTo(goneAt, -2);
     await test.clock.advance(11 * 60_000);
-    bed.put("c.yaml", configMap("c"));
-    await test.look();
+    fixture.put("c.yaml", configMap("c"));
+    await test.scanNow();
     await test.clock.advance(300);
     expect(test.last?.reduced.size).toBe(0);
   });
 
   it("keeps the objects of a file that vanished while another one is being written", async () => {
-    bed.putOld("a.yaml", configMap("a"));
-    const test = watched(bed);
+    fixture.putOld("a.yaml", configMap("a"));
+    const test = watched(fixture);
     await test.clock.advance(20);
 
-    unlinkSync(join(bed.path, "a.yaml"));
+    unlinkSync(join(fixture.path, "a.yaml"));
     for (let round = 0; round < 10; round += 1) {
-      bed.put("moved.yaml", configMap("a", "x".repeat(round)));
-      await test.look();
+      fixture.put("moved.yaml", configMap("a", "x".repeat(round)));
+      await test.scanNow();
       await test.clock.advance(200);
       expect(names(test.last)).toEqual(["a"]);
     }
@@ -152,18 +152,18 @@ describe("DirectorySource.watch", () => {
 
   it("replaces a ConfigMap volume's objects in one snapshot", async () => {
     for (const version of ["1", "2"]) {
-      bed.putOld(`..v${version}/a.yaml`, configMap("a", version));
-      bed.putOld(`..v${version}/b.yaml`, configMap("b", version));
+      fixture.putOld(`..v${version}/a.yaml`, configMap("a", version));
+      fixture.putOld(`..v${version}/b.yaml`, configMap("b", version));
     }
-    symlinkSync("..v1", join(bed.path, "..data"));
-    for (const name of ["a.yaml", "b.yaml"]) symlinkSync(`..data/${name}`, join(bed.path, name));
-    const test = watched(bed);
+    symlinkSync("..v1", join(fixture.path, "..data"));
+    for (const name of ["a.yaml", "b.yaml"]) symlinkSync(`..data/${name}`, join(fixture.path, name));
+    const test = watched(fixture);
     await test.clock.advance(20);
 
-    symlinkSync("..v2", join(bed.path, "..data_tmp"));
-    renameSync(join(bed.path, "..data_tmp"), join(bed.path, "..data"));
-    rmSync(join(bed.path, "..v1"), { recursive: true });
-    await test.look();
+    symlinkSync("..v2", join(fixture.path, "..data_tmp"));
+    renameSync(join(fixture.path, "..data_tmp"), join(fixture.path, "..data"));
+    rmSync(join(fixture.path, "..v1"), { recursive: true });
+    await test.scanNow();
     await test.clock.advance(300);
 
     const versions = test.snapshots.map(({ objects }) =>
@@ -173,36 +173,36 @@ describe("DirectorySource.watch", () => {
   });
 
   it("reports a missing root after the settle time, and its objects when it is back", async () => {
-    const root = join(bed.path, "root");
-    bed.putOld("root/a.yaml", configMap("a"));
-    const test = watched(bed, { root });
+    const root = join(fixture.path, "root");
+    fixture.putOld("root/a.yaml", configMap("a"));
+    const test = watched(fixture, { root });
     await test.clock.advance(20);
 
-    renameSync(root, join(bed.path, "away"));
-    await test.look();
+    renameSync(root, join(fixture.path, "away"));
+    await test.scanNow();
     expect(test.last?.state.kind).toBe("read");
     await test.clock.advance(300);
     expect(test.last).toMatchObject({ state: { kind: "missing", error: "ENOENT" }, objects: [] });
     expect(test.last?.reduced.size).toBe(0);
 
-    renameSync(join(bed.path, "away"), root);
+    renameSync(join(fixture.path, "away"), root);
     await test.clock.advance(2_000);
     expect(test.last?.state.kind).toBe("read");
     expect(names(test.last)).toEqual(["a"]);
   });
 
   it("does not report a root that is swapped for another by way of nothing", async () => {
-    bed.putOld("v1/a.yaml", configMap("a"));
-    bed.putOld("v2/a.yaml", configMap("a", "2"));
-    const root = join(bed.path, "current");
+    fixture.putOld("v1/a.yaml", configMap("a"));
+    fixture.putOld("v2/a.yaml", configMap("a", "2"));
+    const root = join(fixture.path, "current");
     symlinkSync("v1", root);
-    const test = watched(bed, { root });
+    const test = watched(fixture, { root });
     await test.clock.advance(20);
 
     unlinkSync(root);
-    await test.look();
+    await test.scanNow();
     symlinkSync("v2", root);
-    await test.look();
+    await test.scanNow();
     await test.clock.advance(300);
 
     expect(test.snapshots.every(({ state }) => state.kind === "read")).toBe(true);
@@ -210,13 +210,13 @@ describe("DirectorySource.watch", () => {
   });
 
   it("makes no snapshot of a file that was only touched", async () => {
-    bed.putOld("a.yaml", configMap("a"));
-    const test = watched(bed);
+    fixture.putOld("a.yaml", configMap("a"));
+    const test = watched(fixture);
     await test.clock.advance(20);
     const [first] = test.snapshots;
 
-    bed.put("a.yaml", configMap("a"));
-    await test.look();
+    fixture.put("a.yaml", configMap("a"));
+    await test.scanNow();
     await test.clock.advance(300);
 
     expect(test.last?.objects[0]).toBe(first?.objects[0]);
@@ -224,17 +224,17 @@ describe("DirectorySource.watch", () => {
   });
 
   it("polls, with one warning, if notifications are exhausted", async () => {
-    bed.putOld("a.yaml", configMap("a"));
+    fixture.putOld("a.yaml", configMap("a"));
     const fileSystem: FileSystem = {
       ...nodeFileSystem,
       watch: () => {
         throw new FileError("ENOSPC", "no space left on device");
       },
     };
-    const test = watched(bed, { fileSystem });
+    const test = watched(fixture, { fileSystem });
     await test.clock.advance(20);
 
-    bed.put("b.yaml", configMap("b"));
+    fixture.put("b.yaml", configMap("b"));
     await test.clock.advance(1_500);
 
     expect(names(test.last)).toEqual(["a", "b"]);
@@ -243,7 +243,7 @@ describe("DirectorySource.watch", () => {
   });
 
   it("polls if notifications end later, and closes its watchers", async () => {
-    bed.putOld("a.yaml", configMap("a"));
+    fixture.putOld("a.yaml", configMap("a"));
     let open = 0;
     let fail: (() => void) | undefined;
     const fileSystem: FileSystem = {
@@ -254,13 +254,13 @@ describe("DirectorySource.watch", () => {
         return { close: () => (open -= 1) };
       },
     };
-    const test = watched(bed, { fileSystem });
+    const test = watched(fixture, { fileSystem });
     await test.clock.advance(50);
     expect(open).toBe(2);
 
     fail?.();
     fail?.();
-    bed.put("b.yaml", configMap("b"));
+    fixture.put("b.yaml", configMap("b"));
     await test.clock.advance(1_500);
 
     expect(open).toBe(0);
@@ -269,12 +269,12 @@ describe("DirectorySource.watch", () => {
   });
 
   it("finds changes without a notification by polling", async () => {
-    bed.putOld("a.yaml", configMap("a"));
+    fixture.putOld("a.yaml", configMap("a"));
     const fileSystem: FileSystem = { ...nodeFileSystem, watch: () => ({ close: () => {} }) };
-    const test = watched(bed, { fileSystem });
+    const test = watched(fixture, { fileSystem });
     await test.clock.advance(100);
 
-    bed.put("b.yaml", configMap("b"));
+    fixture.put("b.yaml", configMap("b"));
     await test.clock.advance(29_000);
     expect(names(test.last)).toEqual(["a"]);
     await test.clock.advance(2_000);
@@ -283,7 +283,7 @@ describe("DirectorySource.watch", () => {
   });
 
   it("tries a file again that could not be read", async () => {
-    bed.putOld("a.yaml", configMap("a"));
+    fixture.putOld("a.yaml", configMap("a"));
     let isBroken = true;
     const fileSystem: FileSystem = {
       ...nodeFileSystem,
@@ -292,7 +292,7 @@ describe("DirectorySource.watch", () => {
         return nodeFileSystem.read(path, limit);
       },
     };
-    const test = watched(bed, { fileSystem });
+    const test = watched(fixture, { fileSystem });
     await test.clock.advance(20);
     expect(test.last?.problems).toMatchObject([{ key: "a.yaml@EIO" }]);
 
@@ -304,7 +304,7 @@ describe("DirectorySource.watch", () => {
   });
 
   it("waits again for a file that changes while it is read", async () => {
-    bed.putOld("a.yaml", configMap("a"));
+    fixture.putOld("a.yaml", configMap("a"));
     let races = 1;
     const fileSystem: FileSystem = {
       ...nodeFileSystem,
@@ -313,7 +313,7 @@ describe("DirectorySource.watch", () => {
         return races-- > 0 ? { ...read, identity: "" } : read;
       },
     };
-    const test = watched(bed, { fileSystem });
+    const test = watched(fixture, { fileSystem });
     await test.clock.advance(20);
     expect(test.snapshots).toEqual([]);
 
@@ -323,30 +323,30 @@ describe("DirectorySource.watch", () => {
   });
 
   it("re-reads everything on rescan, and then only what changed", async () => {
-    bed.putOld("a.yaml", configMap("a"));
-    bed.putOld("b.yaml", configMap("b"));
+    fixture.putOld("a.yaml", configMap("a"));
+    fixture.putOld("b.yaml", configMap("b"));
     const reads: string[] = [];
     const fileSystem: FileSystem = {
       ...nodeFileSystem,
       read: (path, limit) => {
-        reads.push(path.slice(bed.path.length + 1));
+        reads.push(path.slice(fixture.path.length + 1));
         return nodeFileSystem.read(path, limit);
       },
     };
-    const test = watched(bed, { fileSystem });
+    const test = watched(fixture, { fileSystem });
     await test.clock.advance(50);
     expect(reads).toEqual(["a.yaml", "b.yaml"]);
 
-    bed.put("b.yaml", configMap("b", "22"));
+    fixture.put("b.yaml", configMap("b", "22"));
     await test.clock.advance(11_000);
     expect(reads).toEqual(["a.yaml", "b.yaml", "b.yaml"]);
-    await test.look();
+    await test.scanNow();
 
     expect(reads.slice(3)).toEqual(["a.yaml", "b.yaml"]);
   });
 
   it("leaves no watcher and no timer behind", async () => {
-    bed.putOld("a/b/c.yaml", configMap("c"));
+    fixture.putOld("a/b/c.yaml", configMap("c"));
     let open = 0;
     const fileSystem: FileSystem = {
       ...nodeFileSystem,
@@ -361,11 +361,11 @@ describe("DirectorySource.watch", () => {
         };
       },
     };
-    const test = watched(bed, { fileSystem });
+    const test = watched(fixture, { fileSystem });
     await test.clock.advance(50);
     expect(open).toBe(4);
 
-    bed.abort();
+    fixture.abort();
     await test.ended;
 
     expect(open).toBe(0);

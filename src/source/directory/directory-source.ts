@@ -123,10 +123,15 @@ export class DirectorySource implements Source {
     }
   }
 
-  async look(signal: AbortSignal): Promise<ManifestSnapshot> {
+  async scanNow(signal: AbortSignal): Promise<ManifestSnapshot> {
     this.#onNews();
     await this.#runPass(signal);
     return this.#publish();
+  }
+
+  /** @deprecated Use {@link scanNow}. */
+  look(signal: AbortSignal): Promise<ManifestSnapshot> {
+    return this.scanNow(signal);
   }
 
   async watch(listener: SourceListener, signal: AbortSignal): Promise<void> {
@@ -181,15 +186,15 @@ export class DirectorySource implements Source {
       this.#delivered = snapshot.sequence;
       listener.onSnapshot(snapshot);
     }
-    const mustLookAgain = watchers.sync(scan.watchTargets) || scan.hasRaced;
-    this.#scanned = mustLookAgain || !watchers.isWatching ? undefined : { scan, news };
-    await this.#waitForWork(watchers.isWatching, mustLookAgain, signal);
+    const mustRescan = watchers.sync(scan.watchTargets) || scan.hasRaced;
+    this.#scanned = mustRescan || !watchers.isWatching ? undefined : { scan, news };
+    await this.#waitForWork(watchers.isWatching, mustRescan, signal);
   }
 
-  async #waitForWork(isWatching: boolean, mustLookAgain: boolean, signal: AbortSignal): Promise<void> {
+  async #waitForWork(isWatching: boolean, mustRescan: boolean, signal: AbortSignal): Promise<void> {
     const now = this.#clock.monotonic();
     const dueMs = (this.#ledger.nextDueAt(now) ?? Number.POSITIVE_INFINITY) - now;
-    const pollMs = mustLookAgain ? COALESCE_MS : this.#pollMs(isWatching, now);
+    const pollMs = mustRescan ? COALESCE_MS : this.#pollMs(isWatching, now);
     const pauseMs = Math.min(dueMs, pollMs);
     this.#heartbeat?.expect("waiting for changes", pauseMs + READ_WITHIN_MS);
     let isTime = false;
@@ -218,13 +223,13 @@ export class DirectorySource implements Source {
   }
 
   #runPass(signal: AbortSignal): Promise<ScanResult> {
-    const pass = this.#pass.catch(() => undefined).then(() => this.#look(signal));
+    const pass = this.#pass.catch(() => undefined).then(() => this.#scanOnce(signal));
     this.#pass = pass;
     return pass;
   }
 
   /** Scans if needed, and loads the files that are due. */
-  async #look(signal: AbortSignal): Promise<ScanResult> {
+  async #scanOnce(signal: AbortSignal): Promise<ScanResult> {
     throwIfAborted(signal);
     const { scan, now } = this.#stillScanned() ?? this.#scan();
     let bytes = 0;

@@ -1,23 +1,23 @@
 import { expect, it } from "vitest";
 import { ManualClock } from "../../async/index.ts";
 import { DirectorySource } from "./directory-source.ts";
-import { configMap, useSourceBed } from "./source-bed.case.ts";
+import { configMap, useSourceFixture } from "./source-fixture.case.ts";
 
-const bed = useSourceBed();
+const fixture = useSourceFixture();
 const OVERRIDE = "_environments/production/o.yaml";
 
 async function opened() {
-  bed.putOld("a.yaml", configMap("old"));
-  bed.putOld(OVERRIDE, "a long override");
-  bed.putOld("_environments/staging/o.yaml", "a: [");
+  fixture.putOld("a.yaml", configMap("old"));
+  fixture.putOld(OVERRIDE, "a long override");
+  fixture.putOld("_environments/staging/o.yaml", "a: [");
   const clock = new ManualClock(Date.now() + 3_600_000);
-  const source = new DirectorySource({ root: bed.path, clock, environmentShrinkMs: 2_000 });
+  const source = new DirectorySource({ root: fixture.path, clock, environmentShrinkMs: 2_000 });
   source.select(["production"]);
-  const first = await source.load(bed.signal);
+  const first = await source.load(fixture.signal);
   const after = async (ms: number): Promise<string> => {
-    await source.look(bed.signal);
+    await source.scanNow(fixture.signal);
     await clock.advance(ms);
-    const { objects, environments } = await source.look(bed.signal);
+    const { objects, environments } = await source.scanNow(fixture.signal);
     return `${objects[0]?.name} ${new TextDecoder().decode(environments?.selected[0]?.directory.nested?.get("o.yaml")?.bytes)}`;
   };
   return { source, first, after };
@@ -26,8 +26,8 @@ async function opened() {
 it("shows an add-on and the override that came with it together, also if the override has shrunk", async () => {
   const { after } = await opened();
 
-  bed.put("a.yaml", configMap("new"));
-  bed.put(OVERRIDE, "short");
+  fixture.put("a.yaml", configMap("new"));
+  fixture.put(OVERRIDE, "short");
 
   expect(await after(1_900)).toBe("old a long override");
   expect(await after(200)).toBe("new short");
@@ -35,10 +35,10 @@ it("shows an add-on and the override that came with it together, also if the ove
 
 it("does not wait indefinitely for another file that keeps changing", async () => {
   const { after } = await opened();
-  bed.put(OVERRIDE, "an even longer override");
+  fixture.put(OVERRIDE, "an even longer override");
 
   for (let round = 0; round < 52; round += 1) {
-    bed.put("busy.yaml", "#".repeat(round + 1));
+    fixture.put("busy.yaml", "#".repeat(round + 1));
     await after(200);
   }
 
@@ -48,8 +48,8 @@ it("does not wait indefinitely for another file that keeps changing", async () =
 it("does not read other environments", async () => {
   const { source, first } = await opened();
 
-  bed.put("_environments/staging/o.yaml", "b: [");
+  fixture.put("_environments/staging/o.yaml", "b: [");
 
-  expect(await source.look(bed.signal)).toBe(first);
+  expect(await source.scanNow(fixture.signal)).toBe(first);
   expect(first).toMatchObject({ problems: [], environments: { available: ["production", "staging"] } });
 });

@@ -1,15 +1,15 @@
 import { describe, expect, it } from "vitest";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
 import { DirectorySource } from "./directory-source.ts";
-import { configMap, useSourceBed } from "./source-bed.case.ts";
+import { configMap, useSourceFixture } from "./source-fixture.case.ts";
 import { TimeLimit } from "./time-limit.ts";
 
-const bed = useSourceBed();
+const fixture = useSourceFixture();
 
 /** Reads the directory with a time limit per file. Each of these inputs once took minutes or more in quadratic code. */
 function load(readWithinMs = 60_000): Promise<ManifestSnapshot> {
-  const source = new DirectorySource({ root: bed.path, settleMs: 0, loadPatienceMs: 0, readWithinMs });
-  return source.load(bed.signal);
+  const source = new DirectorySource({ root: fixture.path, settleMs: 0, loadPatienceMs: 0, readWithinMs });
+  return source.load(fixture.signal);
 }
 
 const annotated = (value: string): string =>
@@ -40,8 +40,8 @@ describe("a hostile file", { timeout: 120_000 }, () => {
       { objects: 20_000, problems: 0 },
     ],
   ])("%s is read", async (_, text, { objects, problems }) => {
-    bed.put("a.yaml", text);
-    bed.put("b.yaml", configMap("b"));
+    fixture.put("a.yaml", text);
+    fixture.put("b.yaml", configMap("b"));
 
     const snapshot = await load();
 
@@ -50,7 +50,7 @@ describe("a hostile file", { timeout: 120_000 }, () => {
   });
 
   it("reports a limited number of problems, and one that counts the rest and holds prunes", async () => {
-    bed.put("a.yaml", "a\n---\n".repeat(150));
+    fixture.put("a.yaml", "a\n---\n".repeat(150));
 
     const { problems } = await load();
 
@@ -66,7 +66,7 @@ describe("a hostile file", { timeout: 120_000 }, () => {
     ["YAML", "[],".repeat(1_500_000), "a: ["],
     ["JSON", "[],".repeat(2_100_000), '{"a": ['],
   ])("of more %s values than fit into a small machine's memory is a problem", async (_, values, head) => {
-    bed.put("a.yaml", `${head}${values}[]]${head.startsWith("{") ? "}" : ""}\n`);
+    fixture.put("a.yaml", `${head}${values}[]]${head.startsWith("{") ? "}" : ""}\n`);
 
     expect((await load()).problems).toMatchObject([
       { code: "LimitExceeded", message: expect.stringContaining("values") },
@@ -76,7 +76,7 @@ describe("a hostile file", { timeout: 120_000 }, () => {
   it("cannot exceed the alias limit by using many documents", async () => {
     const text = "x".repeat(100_000);
     const bomb = `a: &a ${text}\nb: [${"*a, ".repeat(150)}]\napiVersion: v1\nkind: X\nmetadata: {name: a}\n`;
-    bed.put("a.yaml", Array.from({ length: 20 }, () => bomb).join("---\n"));
+    fixture.put("a.yaml", Array.from({ length: 20 }, () => bomb).join("---\n"));
 
     const { objects, problems } = await load();
 
@@ -85,8 +85,8 @@ describe("a hostile file", { timeout: 120_000 }, () => {
   });
 
   it("that takes too long is a problem, is tried again later, and stops no other", async () => {
-    bed.put("a.yaml", list(5_000));
-    bed.put("b.yaml", configMap("b"));
+    fixture.put("a.yaml", list(5_000));
+    fixture.put("b.yaml", configMap("b"));
 
     const { objects, problems } = await load(1);
 

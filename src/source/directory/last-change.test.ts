@@ -4,26 +4,26 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { loadDirectoryOnce } from "./directory-source.ts";
 import { nodeFileSystem } from "./file-system.ts";
-import { configMap, names, useSourceBed, type WatchedSource, watched } from "./source-bed.case.ts";
+import { configMap, names, useSourceFixture, type WatchedSource, watched } from "./source-fixture.case.ts";
 
-const bed = useSourceBed();
+const fixture = useSourceFixture();
 
 /** Milliseconds since the last change of content that the newest snapshot knows. */
 const quietFor = ({ clock, last }: WatchedSource): number => clock.monotonic() - (last?.lastChange?.at ?? Number.NaN);
 
 describe("the last change of a directory", () => {
   it("is that of any manifest's content, whichever file it is", async () => {
-    bed.putOld("a.yaml", configMap("a"));
-    bed.putOld("b.yaml", configMap("b"));
-    const test = watched(bed);
+    fixture.putOld("a.yaml", configMap("a"));
+    fixture.putOld("b.yaml", configMap("b"));
+    const test = watched(fixture);
     await test.clock.advance(20);
     expect(quietFor(test)).toBeGreaterThan(1_000_000);
 
-    unlinkSync(join(bed.path, "a.yaml"));
-    await test.look();
+    unlinkSync(join(fixture.path, "a.yaml"));
+    await test.scanNow();
     await test.clock.advance(1_500);
-    bed.put("b.yaml", configMap("b", "changed"));
-    await test.look();
+    fixture.put("b.yaml", configMap("b", "changed"));
+    await test.scanNow();
     await test.clock.advance(1_000);
 
     expect(names(test.last)).toEqual(["b"]);
@@ -32,27 +32,27 @@ describe("the last change of a directory", () => {
   });
 
   it("is reported while the file is still being written", async () => {
-    bed.putOld("a.yaml", configMap("a"));
-    const test = watched(bed);
+    fixture.putOld("a.yaml", configMap("a"));
+    const test = watched(fixture);
     await test.clock.advance(20);
 
     for (let round = 0; round < 5; round += 1) {
-      bed.put("a.yaml", configMap("a", "x".repeat(round + 2)));
-      await test.look();
+      fixture.put("a.yaml", configMap("a", "x".repeat(round + 2)));
+      await test.scanNow();
       await test.clock.advance(200);
       expect(quietFor(test)).toBeLessThan(250);
     }
   });
 
   it("is neither a timestamp nor another file", async () => {
-    bed.putOld("a.yaml", configMap("a"));
-    const test = watched(bed);
+    fixture.putOld("a.yaml", configMap("a"));
+    const test = watched(fixture);
     await test.clock.advance(20);
 
     for (let round = 0; round < 10; round += 1) {
-      utimesSync(join(bed.path, "a.yaml"), round, round);
-      bed.put("notes.md", `${round}`);
-      await test.look();
+      utimesSync(join(fixture.path, "a.yaml"), round, round);
+      fixture.put("notes.md", `${round}`);
+      await test.scanNow();
       await test.clock.advance(100);
     }
 
@@ -61,13 +61,13 @@ describe("the last change of a directory", () => {
   });
 
   it("is the return of a directory that was away", async () => {
-    const root = join(bed.path, "root");
-    bed.putOld("root/a.yaml", configMap("a"));
-    const test = watched(bed, { root });
+    const root = join(fixture.path, "root");
+    fixture.putOld("root/a.yaml", configMap("a"));
+    const test = watched(fixture, { root });
     await test.clock.advance(20);
 
     spawnSync("mv", [root, `${root}.away`]);
-    await test.look();
+    await test.scanNow();
     await test.clock.advance(5_000);
     spawnSync("mv", [`${root}.away`, root]);
     await test.clock.advance(2_000);
@@ -77,15 +77,15 @@ describe("the last change of a directory", () => {
   });
 });
 
-describe("DirectorySource.look", () => {
+describe("DirectorySource.scanNow", () => {
   it("sees changes before their notification, and passes them to the watch too", async () => {
-    bed.putOld("a.yaml", configMap("a"));
-    bed.putOld("b.yaml", configMap("b"));
-    const test = watched(bed, { fileSystem: { ...nodeFileSystem, watch: () => ({ close: () => {} }) } });
+    fixture.putOld("a.yaml", configMap("a"));
+    fixture.putOld("b.yaml", configMap("b"));
+    const test = watched(fixture, { fileSystem: { ...nodeFileSystem, watch: () => ({ close: () => {} }) } });
     await test.clock.advance(100);
 
-    unlinkSync(join(bed.path, "a.yaml"));
-    const seen = await test.source.look(bed.signal);
+    unlinkSync(join(fixture.path, "a.yaml"));
+    const seen = await test.source.scanNow(fixture.signal);
 
     expect(names(seen)).toEqual(["a", "b"]);
     expect([...seen.unsettled]).toEqual(["a.yaml"]);
@@ -94,13 +94,13 @@ describe("DirectorySource.look", () => {
   });
 
   it("reports a missing root before it has settled", async () => {
-    const root = join(bed.path, "root");
-    bed.putOld("root/a.yaml", configMap("a"));
-    const test = watched(bed, { root });
+    const root = join(fixture.path, "root");
+    fixture.putOld("root/a.yaml", configMap("a"));
+    const test = watched(fixture, { root });
     await test.clock.advance(20);
 
     spawnSync("mv", [root, `${root}.away`]);
-    const seen = await test.source.look(bed.signal);
+    const seen = await test.source.scanNow(fixture.signal);
 
     expect(seen.state.kind).toBe("read");
     expect(seen.lastChange).toEqual({ file: "", at: test.clock.monotonic() });
@@ -109,23 +109,23 @@ describe("DirectorySource.look", () => {
 
 describe("a snapshot", () => {
   it("distinguishes a file that declares nothing from a missing one", async () => {
-    bed.put("a.yaml", configMap("a"));
-    bed.put("comments.yaml", "# nothing\n---\n# at all\n");
-    bed.put("empty.yaml", "");
-    bed.put("list.yaml", "apiVersion: v1\nkind: List\nitems: []\n");
-    bed.put("broken.yaml", "a: [");
+    fixture.put("a.yaml", configMap("a"));
+    fixture.put("comments.yaml", "# nothing\n---\n# at all\n");
+    fixture.put("empty.yaml", "");
+    fixture.put("list.yaml", "apiVersion: v1\nkind: List\nitems: []\n");
+    fixture.put("broken.yaml", "a: [");
 
-    const { blank } = await loadDirectoryOnce(bed.path, bed.signal);
+    const { blank } = await loadDirectoryOnce(fixture.path, fixture.signal);
 
     expect([...blank]).toEqual(["comments.yaml", "empty.yaml", "list.yaml"]);
   });
 
   it("leaves kustomize's own files out, and reads manifests of that name", async () => {
-    bed.put("a/kustomization.yaml", "resources: [a.yaml]\n");
-    bed.put("b.yaml", "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nresources: [a.yaml]\n");
-    bed.put("c/kustomization.yaml", configMap("c"));
+    fixture.put("a/kustomization.yaml", "resources: [a.yaml]\n");
+    fixture.put("b.yaml", "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nresources: [a.yaml]\n");
+    fixture.put("c/kustomization.yaml", configMap("c"));
 
-    const snapshot = await loadDirectoryOnce(bed.path, bed.signal);
+    const snapshot = await loadDirectoryOnce(fixture.path, fixture.signal);
 
     expect(snapshot.problems).toEqual([]);
     expect(names(snapshot)).toEqual(["c"]);
@@ -134,14 +134,14 @@ describe("a snapshot", () => {
   });
 
   it("shows a mount for as long as the files that were in it", async () => {
-    bed.putOld("site/a.yaml", configMap("a"));
-    let mountPoints = new Set([join(bed.path, "site")]);
-    const test = watched(bed, { fileSystem: { ...nodeFileSystem, mountPoints: () => mountPoints } });
+    fixture.putOld("site/a.yaml", configMap("a"));
+    let mountPoints = new Set([join(fixture.path, "site")]);
+    const test = watched(fixture, { fileSystem: { ...nodeFileSystem, mountPoints: () => mountPoints } });
     await test.clock.advance(20);
 
     mountPoints = new Set();
-    unlinkSync(join(bed.path, "site/a.yaml"));
-    await test.look();
+    unlinkSync(join(fixture.path, "site/a.yaml"));
+    await test.scanNow();
     await test.clock.advance(300);
 
     const shown = test.snapshots.map((snapshot) => [names(snapshot).length, snapshot.mounts.size]);
@@ -150,16 +150,16 @@ describe("a snapshot", () => {
   });
 
   it("names the folders that are mounts of their own", async (context) => {
-    const mount = join(bed.path, "with blank");
+    const mount = join(fixture.path, "with blank");
     mkdirSync(mount);
     const mounted = spawnSync("mount", ["-t", "tmpfs", "keelson-test", mount], { encoding: "utf8" });
     if (mounted.status !== 0) return context.skip(`mounting needs root: ${mounted.stderr ?? mounted.error}`);
     const unmount = (): void => void spawnSync("umount", ["--lazy", mount]);
     onTestFinished(unmount);
 
-    const before = await loadDirectoryOnce(bed.path, bed.signal);
+    const before = await loadDirectoryOnce(fixture.path, fixture.signal);
     unmount();
-    const after = await loadDirectoryOnce(bed.path, bed.signal);
+    const after = await loadDirectoryOnce(fixture.path, fixture.signal);
 
     expect([...before.mounts]).toEqual(["with blank"]);
     expect(after.mounts.size).toBe(0);

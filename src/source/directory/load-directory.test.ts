@@ -6,19 +6,19 @@ import { describe, expect, it } from "vitest";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
 import { DirectorySource, loadDirectoryOnce } from "./directory-source.ts";
 import { FileError, type FileSystem, nodeFileSystem } from "./file-system.ts";
-import { configMap, names, useSourceBed } from "./source-bed.case.ts";
+import { configMap, names, useSourceFixture } from "./source-fixture.case.ts";
 
-const bed = useSourceBed();
+const fixture = useSourceFixture();
 
-const once = (root = bed.path): Promise<ManifestSnapshot> => loadDirectoryOnce(root, bed.signal);
+const once = (root = fixture.path): Promise<ManifestSnapshot> => loadDirectoryOnce(root, fixture.signal);
 
 describe("loadDirectoryOnce", () => {
   it("reads yaml, yml and json at any depth, by path bytewise and then by line", async () => {
-    bed.put("b.yml", `${configMap("b1")}---\n${configMap("b2")}`);
-    bed.put("a/z.json", '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"z"}}');
-    bed.put("Z.yaml", configMap("upper"));
-    bed.put("a-b.yaml", configMap("dash"));
-    bed.put("notes.md", "# no manifest");
+    fixture.put("b.yml", `${configMap("b1")}---\n${configMap("b2")}`);
+    fixture.put("a/z.json", '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"z"}}');
+    fixture.put("Z.yaml", configMap("upper"));
+    fixture.put("a-b.yaml", configMap("dash"));
+    fixture.put("notes.md", "# no manifest");
 
     const snapshot = await once();
 
@@ -35,10 +35,11 @@ describe("loadDirectoryOnce", () => {
   });
 
   it("reads hidden files and any letter case of the extension, and skips editors' files", async () => {
-    bed.put(".hidden.yaml", configMap("hidden"));
-    bed.put("LOUD.YAML", configMap("loud"));
-    for (const name of [".a.yaml.swp", "a.yaml~", "#a.yaml#", "a.yaml.tmp", "4913"]) bed.put(name, configMap("left"));
-    symlinkSync("nobody@nowhere.1", join(bed.path, ".#a.yaml"));
+    fixture.put(".hidden.yaml", configMap("hidden"));
+    fixture.put("LOUD.YAML", configMap("loud"));
+    for (const name of [".a.yaml.swp", "a.yaml~", "#a.yaml#", "a.yaml.tmp", "4913"])
+      fixture.put(name, configMap("left"));
+    symlinkSync("nobody@nowhere.1", join(fixture.path, ".#a.yaml"));
 
     const snapshot = await once();
 
@@ -51,8 +52,8 @@ describe("loadDirectoryOnce", () => {
   });
 
   it("reads the other documents of a file with a broken one, and other files", async () => {
-    bed.put("a.yaml", `${configMap("a1")}---\nbroken: [\n---\n${configMap("a2")}`);
-    bed.put("b.yaml", configMap("b"));
+    fixture.put("a.yaml", `${configMap("a1")}---\nbroken: [\n---\n${configMap("a2")}`);
+    fixture.put("b.yaml", configMap("b"));
 
     const snapshot = await once();
 
@@ -61,9 +62,9 @@ describe("loadDirectoryOnce", () => {
   });
 
   it("lists a real path once, under its own name if it has one", async () => {
-    bed.put("v1/x.yaml", configMap("x"));
-    symlinkSync("v1", join(bed.path, "current"));
-    symlinkSync("v1/x.yaml", join(bed.path, "a.yaml"));
+    fixture.put("v1/x.yaml", configMap("x"));
+    symlinkSync("v1", join(fixture.path, "current"));
+    symlinkSync("v1/x.yaml", join(fixture.path, "a.yaml"));
 
     const snapshot = await once();
 
@@ -74,11 +75,11 @@ describe("loadDirectoryOnce", () => {
     const outside = mkdtempSync(join(tmpdir(), "keelson-outside-"));
     try {
       writeFileSync(join(outside, "o.yaml"), configMap("o"));
-      symlinkSync(bed.path, join(outside, "back"));
-      symlinkSync(outside, join(bed.path, "linked"));
-      symlinkSync(join(outside, "o.yaml"), join(bed.path, "zz.yaml"));
-      symlinkSync(".", join(bed.path, "self"));
-      bed.put("a.yaml", configMap("a"));
+      symlinkSync(fixture.path, join(outside, "back"));
+      symlinkSync(outside, join(fixture.path, "linked"));
+      symlinkSync(join(outside, "o.yaml"), join(fixture.path, "zz.yaml"));
+      symlinkSync(".", join(fixture.path, "self"));
+      fixture.put("a.yaml", configMap("a"));
 
       const snapshot = await once();
 
@@ -90,8 +91,8 @@ describe("loadDirectoryOnce", () => {
   });
 
   it("makes a dangling or endless link a problem of its path", async () => {
-    symlinkSync("nowhere", join(bed.path, "a.yaml"));
-    symlinkSync("loop", join(bed.path, "loop"));
+    symlinkSync("nowhere", join(fixture.path, "a.yaml"));
+    symlinkSync("loop", join(fixture.path, "loop"));
 
     const { problems } = await once();
 
@@ -102,7 +103,7 @@ describe("loadDirectoryOnce", () => {
   });
 
   it("never opens a FIFO, and makes it a problem", async () => {
-    execFileSync("mkfifo", [join(bed.path, "pipe.yaml")]);
+    execFileSync("mkfifo", [join(fixture.path, "pipe.yaml")]);
 
     const { problems } = await once();
 
@@ -111,9 +112,9 @@ describe("loadDirectoryOnce", () => {
   });
 
   it("reports an empty directory with a manifest's name, and reads one that contains manifests", async () => {
-    mkdirSync(join(bed.path, "gone.yaml"));
-    mkdirSync(join(bed.path, "empty"));
-    bed.put("sub.yaml/a.yaml", configMap("a"));
+    mkdirSync(join(fixture.path, "gone.yaml"));
+    mkdirSync(join(fixture.path, "empty"));
+    fixture.put("sub.yaml/a.yaml", configMap("a"));
 
     const { objects, problems } = await once();
 
@@ -122,12 +123,12 @@ describe("loadDirectoryOnce", () => {
   });
 
   it("reads a ConfigMap volume's objects once, from the version that ..data names", async () => {
-    bed.put("..2026_01/a.yaml", configMap("a", "old"));
-    bed.put("..2026_02/a.yaml", configMap("a", "new"));
-    bed.put("..2026_02/sub/b.yaml", configMap("b"));
-    symlinkSync("..2026_02", join(bed.path, "..data"));
-    symlinkSync("..data/a.yaml", join(bed.path, "a.yaml"));
-    symlinkSync("..data/sub", join(bed.path, "sub"));
+    fixture.put("..2026_01/a.yaml", configMap("a", "old"));
+    fixture.put("..2026_02/a.yaml", configMap("a", "new"));
+    fixture.put("..2026_02/sub/b.yaml", configMap("b"));
+    symlinkSync("..2026_02", join(fixture.path, "..data"));
+    symlinkSync("..data/a.yaml", join(fixture.path, "a.yaml"));
+    symlinkSync("..data/sub", join(fixture.path, "sub"));
 
     const snapshot = await once();
 
@@ -136,31 +137,31 @@ describe("loadDirectoryOnce", () => {
   });
 
   it("keeps apart names that differ by case or by Unicode form", async () => {
-    bed.put("A.yaml", configMap("upper"));
-    bed.put("a.yaml", configMap("lower"));
-    bed.put("\u00e9.yaml", configMap("nfc"));
-    bed.put("e\u0301.yaml", configMap("nfd"));
+    fixture.put("A.yaml", configMap("upper"));
+    fixture.put("a.yaml", configMap("lower"));
+    fixture.put("\u00e9.yaml", configMap("nfc"));
+    fixture.put("e\u0301.yaml", configMap("nfd"));
 
     expect(names(await once())).toEqual(["upper", "lower", "nfd", "nfc"]);
   });
 
   it.each([
-    ["absent", () => join(bed.path, "nowhere"), "ENOENT"],
-    ["a file", () => bed.put("file", "x"), "ENOTDIR"],
+    ["absent", () => join(fixture.path, "nowhere"), "ENOENT"],
+    ["a file", () => fixture.put("file", "x"), "ENOTDIR"],
   ])("gives the state missing for a root that is %s", async (_, root, error) => {
     expect(await once(root())).toMatchObject({ state: { kind: "missing", error }, objects: [], problems: [] });
   });
 
   it("makes a file above the size limit a problem without parsing it", async () => {
-    bed.put("big.yaml", Buffer.alloc(20 * 1024 * 1024 + 1, "#"));
+    fixture.put("big.yaml", Buffer.alloc(20 * 1024 * 1024 + 1, "#"));
 
     expect((await once()).problems).toMatchObject([{ code: "LimitExceeded", file: "big.yaml", holds: true }]);
   });
 
   it("names an unreadable directory, file and root by the system's error", async () => {
-    bed.put("good.yaml", configMap("good"));
-    bed.put("locked/x.yaml", configMap("x"));
-    bed.put("secret.yaml", configMap("secret"));
+    fixture.put("good.yaml", configMap("good"));
+    fixture.put("locked/x.yaml", configMap("x"));
+    fixture.put("secret.yaml", configMap("secret"));
     const refuse = (path: string): never => {
       throw new FileError("EACCES", `permission denied: ${path}`);
     };
@@ -171,8 +172,8 @@ describe("loadDirectoryOnce", () => {
       read: (path, limit) => (path.endsWith("secret.yaml") ? refuse(path) : nodeFileSystem.read(path, limit)),
     };
 
-    const source = new DirectorySource({ root: bed.path, settleMs: 0, fileSystem });
-    const snapshot = await source.load(bed.signal);
+    const source = new DirectorySource({ root: fixture.path, settleMs: 0, fileSystem });
+    const snapshot = await source.load(fixture.signal);
 
     expect(names(snapshot)).toEqual(["good"]);
     expect(snapshot.problems.map(({ key, holds }) => [key, holds])).toEqual([
@@ -184,19 +185,19 @@ describe("loadDirectoryOnce", () => {
 
 describe("DirectorySource.load", () => {
   it("takes files older than the settle time at once, and waits for younger ones", async () => {
-    bed.putOld("old.yaml", configMap("old"));
-    const source = new DirectorySource({ root: bed.path, settleMs: 60 });
-    bed.put("young.yaml", configMap("young"));
+    fixture.putOld("old.yaml", configMap("old"));
+    const source = new DirectorySource({ root: fixture.path, settleMs: 60 });
+    fixture.put("young.yaml", configMap("young"));
     const before = performance.now();
 
-    const snapshot = await source.load(bed.signal);
+    const snapshot = await source.load(fixture.signal);
 
     expect(names(snapshot)).toEqual(["old", "young"]);
     expect(performance.now() - before).toBeGreaterThan(40);
   });
 
   it("gives up on a file that never settles, and reports that its objects are unknown", async () => {
-    bed.put("restless.yaml", configMap("a"));
+    fixture.put("restless.yaml", configMap("a"));
     let size = 0n;
     const fileSystem: FileSystem = {
       ...nodeFileSystem,
@@ -207,19 +208,19 @@ describe("DirectorySource.load", () => {
       },
     };
 
-    const source = new DirectorySource({ root: bed.path, settleMs: 20, loadPatienceMs: 100, fileSystem });
-    const snapshot = await source.load(bed.signal);
+    const source = new DirectorySource({ root: fixture.path, settleMs: 20, loadPatienceMs: 100, fileSystem });
+    const snapshot = await source.load(fixture.signal);
 
     expect(snapshot.objects).toEqual([]);
     expect(snapshot.problems).toMatchObject([{ file: "restless.yaml", holds: true, digest: "unsettled" }]);
   });
 
   it("stops with Aborted when its signal fires", async () => {
-    bed.put("a.yaml", configMap("a"));
-    bed.abort();
+    fixture.put("a.yaml", configMap("a"));
+    fixture.abort();
 
-    const source = new DirectorySource({ root: bed.path });
+    const source = new DirectorySource({ root: fixture.path });
 
-    await expect(source.load(bed.signal)).rejects.toMatchObject({ code: "Aborted" });
+    await expect(source.load(fixture.signal)).rejects.toMatchObject({ code: "Aborted" });
   });
 });

@@ -5,19 +5,19 @@ import { ManualClock } from "../../async/index.ts";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
 import { DirectorySource } from "./directory-source.ts";
 import { type FileSystem, nodeFileSystem } from "./file-system.ts";
-import { useSourceBed } from "./source-bed.case.ts";
+import { useSourceFixture } from "./source-fixture.case.ts";
 
-const bed = useSourceBed();
+const fixture = useSourceFixture();
 
 /** Writes a file without notifying the source. */
 function write(name: string, value: string): void {
   const text = `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  v: "${value}"\n`;
-  writeFileSync(join(bed.path, name), text);
+  writeFileSync(join(fixture.path, name), text);
 }
 
 /** A source whose notifications and clock the test controls. */
 async function watched() {
-  const path = join(bed.path, "a.yaml");
+  const path = join(fixture.path, "a.yaml");
   write("a.yaml", "1");
   const then = Date.now() / 1000 - 3600;
   utimesSync(path, then, then);
@@ -30,15 +30,15 @@ async function watched() {
       return nodeFileSystem.list(real);
     },
     watch(real, { onEvent }) {
-      if (real === bed.path) notify = () => onEvent("a.yaml");
+      if (real === fixture.path) notify = () => onEvent("a.yaml");
       return { close: () => {} };
     },
   };
   const clock = new ManualClock(Date.now() + 3_600_000);
   const snapshots: ManifestSnapshot[] = [];
-  const source = new DirectorySource({ root: bed.path, clock, fileSystem });
+  const source = new DirectorySource({ root: fixture.path, clock, fileSystem });
   const listener = { onSnapshot: (snapshot: ManifestSnapshot) => snapshots.push(snapshot), onWarning: () => {} };
-  source.watch(listener, bed.signal).catch(() => {});
+  source.watch(listener, fixture.signal).catch(() => {});
   await clock.advance(100);
   return {
     clock,
@@ -96,7 +96,7 @@ describe("a source that is notified", () => {
     const before = snapshots.length;
 
     write("b.yaml", "2");
-    rmSync(join(bed.path, "a.yaml"));
+    rmSync(join(fixture.path, "a.yaml"));
     notify();
     await clock.advance(400);
 

@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { type Clock, ManualClock, Watchdog } from "../../async/index.ts";
 import { DirectorySource } from "./directory-source.ts";
-import { useSourceBed } from "./source-bed.case.ts";
+import { useSourceFixture } from "./source-fixture.case.ts";
 
-const bed = useSourceBed();
+const fixture = useSourceFixture();
 
 /** A clock that can be set to drop its timers, so that their waiters hang. */
 class LossyClock extends ManualClock implements Clock {
@@ -23,18 +23,18 @@ describe("a directory's reader", () => {
     const clock = new LossyClock();
     const ticking = new ManualClock();
     const watchdog = new Watchdog(ticking);
-    watchdog.run(bed.signal).catch(() => {});
+    watchdog.run(fixture.signal).catch(() => {});
     const both = async (ms: number): Promise<void> => {
       for (let left = ms; left > 0; left -= 5_000) {
         await clock.advance(5_000);
         await ticking.advance(5_000);
       }
     };
-    writeFileSync(join(bed.path, "a.yaml"), "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n");
-    const source = new DirectorySource({ root: bed.path, clock, [name]: watchdog.heart("source") });
+    writeFileSync(join(fixture.path, "a.yaml"), "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n");
+    const source = new DirectorySource({ root: fixture.path, clock, [name]: watchdog.heart("source") });
     const snapshots: number[] = [];
     const listener = { onSnapshot: () => snapshots.push(1), onWarning: () => {} };
-    const watching = source.watch(listener, bed.signal);
+    const watching = source.watch(listener, fixture.signal);
     await both(15 * 60_000);
     expect(snapshots).toHaveLength(1);
     expect(watchdog.loops()).toEqual([{ name: "source", stuck: undefined }]);
@@ -43,7 +43,7 @@ describe("a directory's reader", () => {
     await both(5 * 60_000);
 
     expect(watchdog.loops()).toEqual([{ name: "source", stuck: "waiting for changes, for too long" }]);
-    bed.abort();
+    fixture.abort();
     await watching;
     expect(watchdog.loops()).toEqual([]);
   });

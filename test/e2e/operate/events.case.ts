@@ -28,7 +28,7 @@ spec:
     spec: {containers: [{name: a, image: registry.example/a:1}]}
 `;
 
-interface Told {
+interface Reported {
   readonly reason: string;
   readonly note: string;
   readonly type: string;
@@ -38,9 +38,9 @@ interface Told {
 
 /** Events on the objects, attribution of drift, and detection of field manager conflicts. */
 export function eventCases({ directory, daemon, keelson, kubectl }: Fixture): void {
-  const events = async (): Promise<readonly Told[]> =>
+  const events = async (): Promise<readonly Reported[]> =>
     JSON.parse((await kubectl("get", "events.events.k8s.io", "-A", "-o", "json")).stdout).items;
-  const told = (name: string, reason: string): Promise<Told> =>
+  const reported = (name: string, reason: string): Promise<Reported> =>
     eventually(`${reason} on ${name}`, async () => {
       const all = await events();
       return all.find((each) => each.regarding.name === name && each.reason === reason);
@@ -56,21 +56,21 @@ export function eventCases({ directory, daemon, keelson, kubectl }: Fixture): vo
       "scaled.yaml": deployment,
     });
     const running = daemon("events", path);
-    expect(await told("ev-a", "Created")).toMatchObject({ type: "Normal", action: "Create" });
-    expect(await told("ev-bad", "Failed")).toMatchObject({
+    expect(await reported("ev-a", "Created")).toMatchObject({ type: "Normal", action: "Create" });
+    expect(await reported("ev-bad", "Failed")).toMatchObject({
       type: "Warning",
       note: expect.stringMatching(/Invalid: .*port/),
     });
 
     writeFileSync(join(path, "a.yaml"), configMap("ev-a", "two"));
-    expect((await told("ev-a", "Configured")).note).toBe("file a.yaml:1 changed");
+    expect((await reported("ev-a", "Configured")).note).toBe("file a.yaml:1 changed");
     rmSync(join(path, "gone.yaml"));
-    expect(await told("ev-gone", "Pruned")).toMatchObject({ action: "Prune", note: "removed from the directory" });
+    expect(await reported("ev-gone", "Pruned")).toMatchObject({ action: "Prune", note: "removed from the directory" });
 
     // As the HorizontalPodAutoscaler's controller writes.
     const scale = ["--subresource=scale", "--type=merge", "-p", '{"spec":{"replicas":3}}'] as const;
     await kubectl("patch", "deployment", "ev-scaled", ...scale, "--field-manager=kube-controller-manager");
-    const scaled = await told("ev-scaled", "DriftReverted");
+    const scaled = await reported("ev-scaled", "DriftReverted");
     expect(scaled.note).toMatch(/spec\.replicas 1→3 by kube-controller-manager \(scale\)/);
     await eventually("the autoscaler is suspected", () =>
       /Deployment default\/ev-scaled: an autoscaler scales it: leave spec\.replicas out/.test(running.output()),
@@ -83,8 +83,11 @@ export function eventCases({ directory, daemon, keelson, kubectl }: Fixture): vo
         return stdout === "two";
       });
     }
-    const fight = await told("ev-a", "Fighting");
-    expect(fight).toMatchObject({ type: "Warning", note: expect.stringMatching(/^rival keeps changing data\.key; /) });
+    const conflict = await reported("ev-a", "Fighting");
+    expect(conflict).toMatchObject({
+      type: "Warning",
+      note: expect.stringMatching(/^rival keeps changing data\.key; /),
+    });
     const drift = (await events()).filter(
       ({ regarding, reason }) => regarding.name === "ev-a" && reason === "DriftReverted",
     );
@@ -98,7 +101,7 @@ export function eventCases({ directory, daemon, keelson, kubectl }: Fixture): vo
 
     writeFileSync(join(path, "bad.yaml"), "a: [1\n");
     rmSync(join(path, "scaled.yaml"));
-    expect((await told("ev-scaled", "PruneHeld")).note).toMatch(/bad\.yaml has an error/);
+    expect((await reported("ev-scaled", "PruneHeld")).note).toMatch(/bad\.yaml has an error/);
     running.child.kill("SIGTERM");
     expect(await running.ended).toBe(0);
   });

@@ -31,14 +31,14 @@ export const addon: Subject = {
     return {
       kept: `/api/v1/namespaces/default/configmaps/${set}`,
       keeping: { method: "PATCH", path: new RegExp(`/namespaces/default/configmaps/${set}`) },
-      telling: { method: "POST", path: /\/secrets$/ },
+      reportRequest: { method: "POST", path: /\/secrets$/ },
       change: async () => {
         before = await revisions();
         daemon.write("kept.yaml", manifest({ a: "2" }));
       },
-      hasTold: async () => (await revisions()) > before,
+      hasReported: async () => (await revisions()) > before,
       stop: () => daemon.stop(),
-      hasSaidGoodbye: async () => {
+      hasReportedStop: async () => {
         const name = daemon.names.statusConfigMap;
         const status = await admin.get(`/api/v1/namespaces/keelson-system/configmaps/${name}`);
         return status !== undefined && status.metadata.annotations?.[INSTANCE] === undefined;

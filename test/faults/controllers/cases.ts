@@ -48,8 +48,8 @@ export function controllerCases(subject: Subject, { plane, admin }: Fixture): vo
   async function settled(name = fresh("frame")): Promise<Started> {
     const started = await start(name);
     await isKept(started);
-    await eventually("the controller has reported its status", () => started.running.hasTold(), PATIENT);
-    const hasBegun = async (): Promise<boolean> => !(await started.running.hasSaidGoodbye?.());
+    await eventually("the controller has reported its status", () => started.running.hasReported(), PATIENT);
+    const hasBegun = async (): Promise<boolean> => !(await started.running.hasReportedStop?.());
     await eventually("the status of the last stop is replaced", hasBegun, PATIENT);
     return started;
   }
@@ -86,7 +86,7 @@ export function controllerCases(subject: Subject, { plane, admin }: Fixture): vo
   it("writes in its next term what it could not write in the last one", async () => {
     const started = await settled();
     const { running, proxy, elector } = started;
-    const refused = proxy.addFault(running.telling, { kind: "respond", status: 403 });
+    const refused = proxy.addFault(running.reportRequest, { kind: "respond", status: 403 });
     await running.change();
     await eventually("a write was rejected", () => refused.hits > 0, PATIENT);
     // After another round trip, the controller has processed the rejection.
@@ -96,7 +96,7 @@ export function controllerCases(subject: Subject, { plane, admin }: Fixture): vo
     refused.remove();
     elector.set(SECOND);
 
-    await eventually("the controller has reported its status", () => running.hasTold(), PATIENT);
+    await eventually("the controller has reported its status", () => running.hasReported(), PATIENT);
   });
 
   it("stops and makes its last writes, even with a request that hangs", async () => {
@@ -108,7 +108,7 @@ export function controllerCases(subject: Subject, { plane, admin }: Fixture): vo
 
     await running.stop();
 
-    expect(await running.hasSaidGoodbye?.()).not.toBe(false);
+    expect(await running.hasReportedStop?.()).not.toBe(false);
   });
 
   it("writes nothing at a restart if nothing has changed", async () => {

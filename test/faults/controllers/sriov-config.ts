@@ -27,17 +27,17 @@ export const sriovConfig: Subject = {
     return {
       kept: operator.path("DaemonSet", "network-resources-injector"),
       keeping: { method: "PATCH", path: /\/daemonsets\/network-resources-injector$/ },
-      telling: { method: "PATCH", path: /\/sriovoperatorconfigs\/default\/status$/ },
+      reportRequest: { method: "PATCH", path: /\/sriovoperatorconfigs\/default\/status$/ },
       change: async () => {
         const { spec } = await admin.find(config);
         await operator.patchSpec({ logLevel: (spec.logLevel + 1) % 3 });
       },
-      hasTold: async () => {
+      hasReported: async () => {
         const live = await admin.find(config);
         return conditionOf(live, "Ready")?.observedGeneration === live.metadata.generation;
       },
       stop: () => operator.stop(),
-      hasSaidGoodbye: async () => {
+      hasReportedStop: async () => {
         const configurations = await admin.list(collection("Mutating", NAMESPACE));
         const policies = configurations.flatMap(({ webhooks }) => webhooks).map(({ failurePolicy }) => failurePolicy);
         return policies.length > 0 && policies.every((policy) => policy === "Ignore");

@@ -44,9 +44,9 @@ const policies = subject("sriov-policies", async (cluster, name) => {
   return {
     kept: `/api/v1/namespaces/${name}/${CONFIG_MAPS.resource}/device-plugin-config`,
     keeping: { method: "POST", path: /\/configmaps$/ },
-    telling: { method: "PATCH", path: /\/sriovnetworknodestates\// },
+    reportRequest: { method: "PATCH", path: /\/sriovnetworknodestates\// },
     change: () => cluster.patch(POLICIES, "a", { spec: { numVfs: 8 } }),
-    hasTold: async () => (await cluster.vfsOf(name)) === (await cluster.get(POLICIES, "a"))?.spec.numVfs,
+    hasReported: async () => (await cluster.vfsOf(name)) === (await cluster.get(POLICIES, "a"))?.spec.numVfs,
   };
 });
 
@@ -55,10 +55,10 @@ const networks = subject("sriov-networks", async (cluster, name) => {
   return {
     kept: `/apis/${DEFINITIONS.group}/v1/namespaces/${name}/${DEFINITIONS.resource}/net`,
     keeping: { method: "POST", path: /\/network-attachment-definitions$/ },
-    telling: { method: "PUT", path: /\/network-attachment-definitions\/net$/ },
+    reportRequest: { method: "PUT", path: /\/network-attachment-definitions\/net$/ },
     change: () => cluster.patch(SRIOV_NETWORKS, "net", { spec: { vlan: 2 } }),
-    hasTold: async () => (await cluster.vlanOf("net")) === (await cluster.get(SRIOV_NETWORKS, "net"))?.spec.vlan,
-    hasSaidGoodbye: async () => ((await cluster.get(SRIOV_NETWORKS, "net"))?.metadata.finalizers ?? []).length === 0,
+    hasReported: async () => (await cluster.vlanOf("net")) === (await cluster.get(SRIOV_NETWORKS, "net"))?.spec.vlan,
+    hasReportedStop: async () => ((await cluster.get(SRIOV_NETWORKS, "net"))?.metadata.finalizers ?? []).length === 0,
   };
 });
 
@@ -76,12 +76,12 @@ const pools = subject("sriov-offload", async (cluster, name) => {
       await cluster.patch(POOLS, "first", { metadata: { labels: { resync: "now" } } });
     },
     keeping: { method: "POST", path: /\/machineconfigs$/ },
-    telling: { method: "PATCH", path: /\/sriovnetworkpoolconfigs\// },
+    reportRequest: { method: "PATCH", path: /\/sriovnetworkpoolconfigs\// },
     change: () => {
       newest = "second";
       return cluster.apply(POOLS, newest, pool);
     },
-    hasTold: async () => (await cluster.get(POOLS, newest))?.metadata.finalizers?.length === 1,
+    hasReported: async () => (await cluster.get(POOLS, newest))?.metadata.finalizers?.length === 1,
   };
 });
 
@@ -99,9 +99,9 @@ const drain = subject("sriov-drain", async (cluster, name) => {
     disturb: ask,
     isRepaired: async () => (await cluster.isCordoned(name)) === isAsked,
     keeping: { method: "PATCH", path: new RegExp(`/nodes/${name}$`) },
-    telling: { method: "PATCH", path: /\/sriovnetworknodestates\// },
+    reportRequest: { method: "PATCH", path: /\/sriovnetworknodestates\// },
     change: ask,
-    hasTold: async () =>
+    hasReported: async () =>
       (await cluster.get(NODE_STATES, name))?.metadata.annotations?.[CURRENT_ANNOTATION] ===
       (isAsked ? "DrainComplete" : "Idle"),
   };

@@ -28,13 +28,13 @@ export interface RunningSubject {
   /** Requests that write {@link kept}. */
   readonly keeping: FaultMatch;
   /** Requests that record the result of {@link change}. */
-  readonly telling: FaultMatch;
+  readonly reportRequest: FaultMatch;
   /** Makes a change whose result it must record. */
   change(): Promise<void>;
   /** Whether it has recorded that result. */
-  hasTold(): Promise<boolean>;
+  hasReported(): Promise<boolean>;
   /** Requests a graceful shutdown, and resolves when it has exited. */
   stop(): Promise<void>;
   /** Whether its final write at shutdown happened; absent if it makes none. */
-  hasSaidGoodbye?(): Promise<boolean>;
+  hasReportedStop?(): Promise<boolean>;
 }

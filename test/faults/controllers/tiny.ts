@@ -59,9 +59,9 @@ export const tiny: Subject = {
     return {
       kept: copy,
       keeping: writes,
-      telling: writes,
+      reportRequest: writes,
       change: async () => void (await admin.patch(`${path}/${label}`, { data: { a: "2" } })),
-      hasTold: async () => {
+      hasReported: async () => {
         const [source, live] = await Promise.all([admin.find(`${path}/${label}`), admin.get(copy)]);
         return source.data.a === live?.data.a;
       },
@@ -69,7 +69,7 @@ export const tiny: Subject = {
         stop.abort();
         return ended;
       },
-      hasSaidGoodbye: async () => (await admin.get(`${path}/${label}-stopped`)) !== undefined,
+      hasReportedStop: async () => (await admin.get(`${path}/${label}-stopped`)) !== undefined,
     };
   },
 };

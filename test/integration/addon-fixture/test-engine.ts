@@ -6,7 +6,7 @@ import {
   type Change,
   Engine,
   type EngineState,
-  type Fight,
+  type ManagerConflict,
   type PrunePolicy,
   type RemovalSource,
 } from "../../../src/engine/index.ts";
@@ -34,7 +34,7 @@ export interface TestEngineOptions {
 export class TestEngine {
   readonly engine: Engine;
   readonly changes: Change[] = [];
-  readonly fights: Fight[] = [];
+  readonly conflicts: ManagerConflict[] = [];
   readonly unavailable: string[] = [];
   readonly manager: string;
   readonly #stop: AbortController = new AbortController();
@@ -55,7 +55,7 @@ export class TestEngine {
           onStatus: () => {},
           onAvailability: ({ kind }, error) => error !== undefined && this.unavailable.push(kind),
           onReachable: () => {},
-          onFight: (_key, fight) => this.fights.push(fight),
+          onConflict: (_key, conflict) => this.conflicts.push(conflict),
           onUnserved: () => {},
           onSelfCheckMiss: () => {},
         },

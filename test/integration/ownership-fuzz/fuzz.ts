@@ -48,7 +48,7 @@ export interface FuzzResult {
   /** Drifts that {@link explainDrift} could not name. */
   readonly unexplained: Verdict[];
   /** Objects that a second identical apply still changed. */
-  readonly restless: string[];
+  readonly unstable: string[];
   edits: number;
   refused: number;
   drifts: number;
@@ -78,7 +78,7 @@ export async function fuzz(api: Api, options: { seed: number; edits: number; unt
   const result: FuzzResult = {
     verdicts: [],
     unexplained: [],
-    restless: [],
+    unstable: [],
     edits: 0,
     refused: 0,
     drifts: 0,
@@ -196,7 +196,7 @@ async function judge(
     return undefined;
   }
   const again = await api.apply(path, body, { dryRun: true });
-  if (again.status === 200 && !isSame(repaired.body, again.body)) result.restless.push(`${scenario.name} ${path}`);
+  if (again.status === 200 && !isSame(repaired.body, again.body)) result.unstable.push(`${scenario.name} ${path}`);
   return baselineOf(subject, repaired.body);
 }
 

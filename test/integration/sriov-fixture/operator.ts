@@ -106,12 +106,12 @@ export class Operator {
 
   /** Waits until the object exists and satisfies `holds`. */
   where(kind: Kind, name: string, holds: (object: Live) => boolean = () => true, timeoutMs = 10_000): Promise<Live> {
-    const look = async (): Promise<Live> => {
+    const read = async (): Promise<Live> => {
       const object = await this.get(kind, name);
       if (object !== undefined && holds(object)) return object;
       throw new TypeError(`${JSON.stringify(object)?.slice(0, 3000)}; its log: ${this.log.slice(-5).join("\n")}`);
     };
-    return eventually(`${kind} ${name}: ${holds}`, look, { timeoutMs });
+    return eventually(`${kind} ${name}: ${holds}`, read, { timeoutMs });
   }
 
   gone(kind: Kind, name: string, timeoutMs = 10_000): Promise<true> {

@@ -9,11 +9,11 @@ import {
   NODES,
   PODS,
 } from "../../../src/controllers/sriov/api/index.ts";
-import { OperatorBed } from "../../../src/controllers/sriov/api/operator-bed.case.ts";
+import { OperatorFixture } from "../../../src/controllers/sriov/api/operator-fixture.case.ts";
 import { NAMESPACES } from "../../../src/controllers/sriov/networks/controller.ts";
 import { DEFINITIONS } from "../../../src/controllers/sriov/networks/definition.ts";
 import { PLUGIN_MAP } from "../../../src/controllers/sriov/policies/index.ts";
-import { CARDS } from "../../../src/controllers/sriov/simulation/node.ts";
+import { NICS } from "../../../src/controllers/sriov/simulation/node.ts";
 import type { ApiResource, KubeClient, Target } from "../../../src/kube/index.ts";
 import { apiVersionOf } from "../../../src/object/index.ts";
 import type { ControlPlane } from "../../control-plane/index.ts";
@@ -44,7 +44,7 @@ export class SriovCluster {
 
   /** On an embedded API server that ends with the test. */
   static async embedded(): Promise<SriovCluster> {
-    const fixture = await OperatorBed.start([DEFINITIONS, MACHINE_CONFIGS, MACHINE_CONFIG_POOLS]);
+    const fixture = await OperatorFixture.start([DEFINITIONS, MACHINE_CONFIGS, MACHINE_CONFIG_POOLS]);
     return new SriovCluster(fixture.frame.client, "sriov").install();
   }
 
@@ -60,7 +60,7 @@ export class SriovCluster {
 
   /** Reports NICs as the config daemon does, once the node state exists. */
   async reportNics(name: string): Promise<void> {
-    const patch = { type: "merge", body: JSON.stringify({ status: { interfaces: CARDS } }) } as const;
+    const patch = { type: "merge", body: JSON.stringify({ status: { interfaces: NICS } }) } as const;
     const options = { fieldManager: "daemon", subresource: "status" };
     await until(() => this.client.patch(NODE_STATES, this.#target(NODE_STATES, name), patch, options));
   }

@@ -29,8 +29,8 @@ import { fencedClient, type KubeClient, type RecordedEvent } from "../../../src/
 import type { LeaderElector } from "../../../src/leader-election/index.ts";
 import { silentLogger } from "../../../src/log/index.ts";
 import { isJsonObject } from "../../../src/object/index.ts";
-import { FOLLOWING, ToldElector } from "../../../src/runtime/frame-bed.case.ts";
 import { Informer, Manager } from "../../../src/runtime/index.ts";
+import { FOLLOWING, ManualElector } from "../../../src/runtime/runtime-fixture.case.ts";
 
 export const RESOURCE_PREFIX = "example.test";
 
@@ -53,7 +53,7 @@ export interface Controllers {
 export function startControllers({
   client,
   namespace,
-  elector = new ToldElector(),
+  elector = new ManualElector(),
   clock = systemClock,
   only,
 }: ControllersOptions): Controllers {
@@ -107,7 +107,7 @@ function informersOf(namespace: string) {
 /** An operator process that can be cut off between any two writes. It starts as a follower. */
 export class Replica {
   readonly controllers: Controllers;
-  readonly #elector = new ToldElector(FOLLOWING);
+  readonly #elector = new ManualElector(FOLLOWING);
   #writesLeft = 0;
   #terms = 0;
 
@@ -131,13 +131,13 @@ export class Replica {
   lead(): this {
     this.#writesLeft = Number.POSITIVE_INFINITY;
     this.#terms += 1;
-    this.#elector.tell({ kind: "leading", holder: "me", term: String(this.#terms) });
+    this.#elector.emit({ kind: "leading", holder: "me", term: String(this.#terms) });
     return this;
   }
 
   follow(): void {
     this.cutOffAfter(0);
-    this.#elector.tell(FOLLOWING);
+    this.#elector.emit(FOLLOWING);
   }
 
   /** Ends without the writes of a graceful stop. */

@@ -14,7 +14,7 @@ import {
   type Disruption,
   SimulatedDaemon,
 } from "../../../src/controllers/sriov/simulation/config-daemon.ts";
-import { CARDS, MELLANOX_CARDS, SimulatedHost } from "../../../src/controllers/sriov/simulation/node.ts";
+import { MELLANOX_NICS, NICS, SimulatedHost } from "../../../src/controllers/sriov/simulation/node.ts";
 import { RESOURCE_PREFIX } from "../sriov-nodes/replica.ts";
 import type { Loose, Step, SteppedCluster } from "./stepped-cluster.ts";
 
@@ -31,7 +31,7 @@ export interface Incident {
 
 export class Worker {
   readonly name: string;
-  readonly host: SimulatedHost = new SimulatedHost([...CARDS, ...MELLANOX_CARDS], { hasIommu: false, rdmaMode: "" });
+  readonly host: SimulatedHost = new SimulatedHost([...NICS, ...MELLANOX_NICS], { hasIommu: false, rdmaMode: "" });
   /** A PodDisruptionBudget protects its Pods. */
   isProtected = false;
   /** It does not come back from a reboot. */

@@ -14,7 +14,7 @@ import {
 } from "../../../src/controllers/sriov/api/index.ts";
 import { KeelsonError } from "../../../src/errors/index.ts";
 import { fencedClient } from "../../../src/kube/index.ts";
-import { ToldElector } from "../../../src/runtime/frame-bed.case.ts";
+import { ManualElector } from "../../../src/runtime/runtime-fixture.case.ts";
 import { generator } from "../../seed.ts";
 import { startControllers } from "../sriov-nodes/replica.ts";
 import { type Loose, NAMESPACE, type Step, SteppedCluster } from "./stepped-cluster.ts";
@@ -69,7 +69,7 @@ export class World {
     });
     const { clock } = this.cluster;
     const only = ["sriov-policies", "sriov-drain"];
-    const { stop } = startControllers({ client, clock, namespace: NAMESPACE, only, elector: new ToldElector() });
+    const { stop } = startControllers({ client, clock, namespace: NAMESPACE, only, elector: new ManualElector() });
     this.#killOperator = () => {
       isDead = true;
       void stop();

@@ -11,7 +11,7 @@ import { RemovalReasons } from "../parts/removal-reasons.tsx";
 import { Status, type Tone } from "../parts/status.tsx";
 import { useStore } from "../store.ts";
 import { Dialog } from "./dialog.tsx";
-import { wordsOf } from "./words.ts";
+import { textsOf } from "./texts.ts";
 
 /** Previews an action, asks for confirmation, and runs it. The server rejects it if the preview is out of date. */
 export function ActionDialog({ request: first }: { readonly request: ActionRequest }): JSX.Element {
@@ -38,7 +38,7 @@ export function ActionDialog({ request: first }: { readonly request: ActionReque
     }
   };
   const preview = state.value.kind === "ready" ? state.value.value : undefined;
-  const words = wordsOf(request.value, preview);
+  const words = textsOf(request.value, preview);
   const canAct = may && preview !== undefined && preview.refused === undefined && !isBusy.value;
   return (
     <Dialog title={words.title}>
@@ -47,7 +47,7 @@ export function ActionDialog({ request: first }: { readonly request: ActionReque
           {(value) => <Preview preview={value} />}
         </Ready>
         {(request.value.kind === "pause" || request.value.kind === "rollback") && <Details request={request} />}
-        {!may && <NoRight user={store.me.value?.user ?? ""} />}
+        {!may && <NoPermission user={store.me.value?.user ?? ""} />}
         {failure.value !== "" && (
           <p class="note tone-bad" role="alert">
             <Icon name="bad" /> <span>{oneLine(failure.value, 600)}</span>
@@ -78,7 +78,7 @@ function forPreview(request: ActionRequest): ActionRequest {
   return rest;
 }
 
-function NoRight({ user }: { readonly user: string }): JSX.Element {
+function NoPermission({ user }: { readonly user: string }): JSX.Element {
   const { dialog, api } = useStore();
   return (
     <p class="note tone-warn">

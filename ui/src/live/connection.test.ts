@@ -45,7 +45,7 @@ interface Sleep {
   readonly ring: () => void;
 }
 
-class Bed implements ConnectionPorts {
+class Fixture implements ConnectionPorts {
   readonly lines: (Line | Error)[] = [];
   readonly events: StreamEvent[] = [];
   readonly states: ConnectionState[] = [];
@@ -90,123 +90,123 @@ async function until(claim: () => boolean): Promise<void> {
   expect.fail("did not come true");
 }
 
-function start(bed: Bed): { readonly connection: Connection; readonly stop: () => void } {
+function start(fixture: Fixture): { readonly connection: Connection; readonly stop: () => void } {
   const stopping = new AbortController();
-  const connection = new Connection(bed);
+  const connection = new Connection(fixture);
   void connection.run(stopping.signal);
   return { connection, stop: () => stopping.abort() };
 }
 
 describe("Connection", () => {
   it("delivers events and reports that it is live", async () => {
-    const bed = new Bed();
+    const fixture = new Fixture();
     const line = new Line();
-    bed.lines.push(line);
-    const { stop } = start(bed);
+    fixture.lines.push(line);
+    const { stop } = start(fixture);
 
     line.send("event: reload\ndata: {}\n\n");
 
-    await until(() => bed.events.length === 1);
-    expect(bed.kinds).toEqual(["live"]);
+    await until(() => fixture.events.length === 1);
+    expect(fixture.kinds).toEqual(["live"]);
     stop();
   });
 
   it("reconnects immediately and silently if a stream ends normally", async () => {
-    const bed = new Bed();
+    const fixture = new Fixture();
     const first = new Line();
-    bed.lines.push(first);
-    const { stop } = start(bed);
+    fixture.lines.push(first);
+    const { stop } = start(fixture);
 
     first.send(": hello\n\n");
     first.end();
 
-    await until(() => bed.opened === 2);
-    expect(bed.kinds).toEqual(["live"]);
+    await until(() => fixture.opened === 2);
+    expect(fixture.kinds).toEqual(["live"]);
     stop();
   });
 
   it("doubles the delay after each failure, up to ten seconds", async () => {
-    const bed = new Bed();
-    bed.lines.push(...Array.from({ length: 7 }, () => new Error("connection refused")));
-    const { stop } = start(bed);
+    const fixture = new Fixture();
+    fixture.lines.push(...Array.from({ length: 7 }, () => new Error("connection refused")));
+    const { stop } = start(fixture);
 
     const delays: number[] = [];
     for (let round = 1; round <= 7; round += 1) {
-      await until(() => bed.opened === round && bed.sleeps.some(({ ms }) => ms !== SILENCE_MS));
-      const sleep = bed.sleeps.find(({ ms }) => ms !== SILENCE_MS);
+      await until(() => fixture.opened === round && fixture.sleeps.some(({ ms }) => ms !== SILENCE_MS));
+      const sleep = fixture.sleeps.find(({ ms }) => ms !== SILENCE_MS);
       delays.push(sleep?.ms ?? 0);
-      bed.sleeps = [];
+      fixture.sleeps = [];
       sleep?.ring();
     }
 
     expect(delays).toEqual([500, 1000, 2000, 4000, 8000, 10_000, 10_000]);
-    expect(bed.states[0]).toMatchObject({ kind: "lost", reason: "connection refused", since: 1000 });
+    expect(fixture.states[0]).toMatchObject({ kind: "lost", reason: "connection refused", since: 1000 });
     stop();
   });
 
   it("keeps the time at which the connection was lost", async () => {
-    const bed = new Bed();
-    bed.lines.push(new Error("refused"), new Error("refused"));
-    const { stop } = start(bed);
-    await until(() => bed.states.length === 1);
+    const fixture = new Fixture();
+    fixture.lines.push(new Error("refused"), new Error("refused"));
+    const { stop } = start(fixture);
+    await until(() => fixture.states.length === 1);
 
-    bed.time = 9000;
-    bed.sleeps.find(({ ms }) => ms === 500)?.ring();
+    fixture.time = 9000;
+    fixture.sleeps.find(({ ms }) => ms === 500)?.ring();
 
-    await until(() => bed.states.length === 2);
-    expect(bed.states[1]).toMatchObject({ kind: "lost", since: 1000 });
+    await until(() => fixture.states.length === 2);
+    expect(fixture.states[1]).toMatchObject({ kind: "lost", since: 1000 });
     stop();
   });
 
   it("treats silence as a lost connection", async () => {
-    const bed = new Bed();
+    const fixture = new Fixture();
     const line = new Line();
-    bed.lines.push(line);
-    const { stop } = start(bed);
+    fixture.lines.push(line);
+    const { stop } = start(fixture);
     line.send(": hello\n\n");
-    await until(() => bed.kinds.includes("live"));
+    await until(() => fixture.kinds.includes("live"));
 
-    bed.sleeps.find(({ ms }) => ms === SILENCE_MS)?.ring();
+    fixture.sleeps.find(({ ms }) => ms === SILENCE_MS)?.ring();
 
-    await until(() => bed.kinds.includes("lost"));
-    expect(bed.states.at(-1)).toMatchObject({ reason: "the server stopped responding" });
+    await until(() => fixture.kinds.includes("lost"));
+    expect(fixture.states.at(-1)).toMatchObject({ reason: "the server stopped responding" });
     stop();
   });
 
   it("retries immediately on request", async () => {
-    const bed = new Bed();
-    bed.lines.push(new Error("refused"));
-    const { connection, stop } = start(bed);
-    await until(() => bed.kinds.includes("lost"));
+    const fixture = new Fixture();
+    fixture.lines.push(new Error("refused"));
+    const { connection, stop } = start(fixture);
+    await until(() => fixture.kinds.includes("lost"));
 
     connection.retry();
 
-    await until(() => bed.opened === 2);
+    await until(() => fixture.opened === 2);
     stop();
   });
 
   it("does not retry after a rejected login until asked to", async () => {
-    const bed = new Bed();
-    bed.lines.push(new StreamRefused("sign in"));
-    const { connection, stop } = start(bed);
-    await until(() => bed.kinds.includes("refused"));
-    expect(bed.sleeps.map(({ ms }) => ms)).toContain(Number.POSITIVE_INFINITY);
+    const fixture = new Fixture();
+    fixture.lines.push(new StreamRefused("sign in"));
+    const { connection, stop } = start(fixture);
+    await until(() => fixture.kinds.includes("refused"));
+    expect(fixture.sleeps.map(({ ms }) => ms)).toContain(Number.POSITIVE_INFINITY);
 
     connection.retry();
 
-    await until(() => bed.opened === 2);
+    await until(() => fixture.opened === 2);
     stop();
   });
 
   it("ends when it is stopped", async () => {
-    const bed = new Bed();
+    const fixture = new Fixture();
     const stopping = new AbortController();
-    const ended = new Connection(bed).run(stopping.signal);
-    await until(() => bed.opened === 1);
+    const ended = new Connection(fixture).run(stopping.signal);
+    await until(() => fixture.opened === 1);
 
     stopping.abort();
 
     await ended;
-    expect(bed.opened).toBe(1);
+    expect(fixture.opened).toBe(1);
   });
 });

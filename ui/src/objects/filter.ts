@@ -15,7 +15,7 @@ export interface Filter {
 }
 
 const RANK: ReadonlyMap<ObjectState, number> = new Map(OBJECT_STATES.map((state, rank) => [state, rank]));
-const TROUBLE: ReadonlySet<ObjectState> = new Set(["failed", "fighting", "blocked", "held"]);
+const PROBLEM_STATES: ReadonlySet<ObjectState> = new Set(["failed", "fighting", "blocked", "held"]);
 
 /** The urgency of a state; 0 is the most urgent. */
 export function rankOf(state: ObjectState): number {
@@ -54,7 +54,7 @@ function isIn(file: string | undefined, path: string): boolean {
 
 function isInState(row: ObjectRowView, state: string): boolean {
   if (state === "") return true;
-  if (state === "trouble") return TROUBLE.has(row.state);
+  if (state === "trouble") return PROBLEM_STATES.has(row.state);
   if (state === "not-ready") return isUnready(row);
   return row.state === state;
 }

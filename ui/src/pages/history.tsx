@@ -87,7 +87,7 @@ function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
   }
   const asked = Number(store.route.value.params.get("revision") ?? newest.revision);
   const chosen = revisions.find(({ revision }) => revision === asked) ?? newest;
-  const inForce = newest.revision;
+  const active = newest.revision;
   // For the active revision, the button rolls back to the server's default target. Otherwise it uses the selected
   // revision.
   const back = chosen === newest ? history.previous : chosen.revision;
@@ -101,7 +101,7 @@ function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
               key={revision.revision}
               revision={revision}
               isChosen={revision === chosen}
-              isInForce={revision.revision === inForce}
+              isActive={revision.revision === active}
             />
           ))}
         </ol>
@@ -116,9 +116,9 @@ function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
 function RevisionItem(props: {
   readonly revision: RevisionView;
   readonly isChosen: boolean;
-  readonly isInForce: boolean;
+  readonly isActive: boolean;
 }): JSX.Element {
-  const { revision, isChosen, isInForce } = props;
+  const { revision, isChosen, isActive } = props;
   const { page, params } = useStore().route.value;
   return (
     <li>
@@ -135,8 +135,8 @@ function RevisionItem(props: {
             <Ago at={revision.at} /> · {deltaOf(revision)}
           </small>
         </span>
-        {isInForce && <Status look={{ tone: "good", label: "Active" }} small />}
-        {!isInForce && revision.rejected !== undefined && <Status look={{ tone: "bad", label: "Rolled back" }} small />}
+        {isActive && <Status look={{ tone: "good", label: "Active" }} small />}
+        {!isActive && revision.rejected !== undefined && <Status look={{ tone: "bad", label: "Rolled back" }} small />}
       </a>
     </li>
   );

@@ -3,7 +3,7 @@ import type { Overview } from "../../../src/dashboard/api/overview-types.ts";
 import { fullTime, oneLine, readable } from "../format.ts";
 import { Headline } from "../overview/headline.tsx";
 import { Pauses } from "../overview/pauses.tsx";
-import { Trouble } from "../overview/trouble.tsx";
+import { Problems } from "../overview/problems.tsx";
 import { Artifact } from "../parts/artifact.tsx";
 import { HoldBanners } from "../parts/hold-banner.tsx";
 import { Empty, Panel, Ready } from "../parts/panel.tsx";
@@ -34,7 +34,7 @@ function OverviewOf({ overview }: { readonly overview: Overview }): JSX.Element 
       <HoldBanners {...overview} pins={overview.pins?.filter(({ automatic }) => !automatic) ?? []} />
       <div class="columns">
         <div class="column">
-          <Trouble overview={overview} />
+          <Problems overview={overview} />
           {pauses.length > 0 && <Pauses pauses={pauses} />}
         </div>
         <div class="column">

@@ -86,16 +86,16 @@ function Navigation(): JSX.Element {
   const { page: current } = route.value;
   const here = current === "object" ? "objects" : current === "addon" ? "addons" : current;
   const state = overview.value;
-  const trouble = state.kind === "ready" ? state.value.counts.failed + state.value.counts.fighting : 0;
+  const problem = state.kind === "ready" ? state.value.counts.failed + state.value.counts.fighting : 0;
   return (
     <nav class="nav" aria-label="Pages">
       {NAV.filter(([, , , controller]) => controllers.value.includes(controller)).map(([page, label, icon]) => (
         <a key={page} href={hrefOf(page)} aria-current={here === page ? "page" : undefined}>
           <Icon name={icon} />
           <span>{label}</span>
-          {page === "objects" && trouble > 0 && (
+          {page === "objects" && problem > 0 && (
             <span class="badge tone-bad">
-              {trouble}
+              {problem}
               <span class="hidden"> {STATES.failed.label.toLowerCase()}</span>
             </span>
           )}

@@ -1,4 +1,4 @@
-import type { Fight } from "../../../engine/index.ts";
+import type { ManagerConflict } from "../../../engine/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
 import { fieldOf, isJsonObject, parseJson } from "../../../object/index.ts";
 
@@ -51,7 +51,7 @@ export function adviceForKnownManager(path: string, manager: string, subresource
 }
 
 /** Advice on how to end a field manager conflict. */
-export function adviceOn(over: Fight["over"]): string {
+export function adviceOn(over: ManagerConflict["over"]): string {
   if (over.kind === "object")
     return "remove it from the directory, or find the client in the API server's audit log (a token Secret is deleted if its ServiceAccount is missing)";
   const { path, manager, subresource } = over;

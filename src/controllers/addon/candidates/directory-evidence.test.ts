@@ -7,16 +7,16 @@ import { DirectoryEvidence } from "./directory-evidence.ts";
 import { desiredAddons } from "./labels.ts";
 
 /** A fixture whose directory changes are reported one at a time. */
-function bed() {
+function fixture() {
   const clock = new ManualClock();
-  let looks = 0;
+  let scans = 0;
   const evidence = new DirectoryEvidence({
     clock,
     source: "here",
     defaultNamespace: "default",
     pruneSettleMs: 2_000,
-    look: async () => {
-      looks += 1;
+    scanNow: async () => {
+      scans += 1;
       await clock.sleep(10, new AbortController().signal);
     },
   });
@@ -26,12 +26,12 @@ function bed() {
     const snapshot = snapshotOf({}, { sequence, lastChange: { file, at: clock.monotonic() } });
     evidence.seen(snapshot, desiredAddons(snapshot));
   };
-  return { clock, evidence, change, looks: () => looks };
+  return { clock, evidence, change, scans: () => scans };
 }
 
 describe("DirectoryEvidence", () => {
   it("allows no deletion until the whole directory has been unchanged for the settle time", async () => {
-    const { clock, evidence, change } = bed();
+    const { clock, evidence, change } = fixture();
 
     change("a.yaml");
     await clock.advance(1_500);
@@ -41,7 +41,7 @@ describe("DirectoryEvidence", () => {
   });
 
   it("names a file that has kept the directory changing for five minutes, and forgets it once that stops", async () => {
-    const { clock, evidence, change } = bed();
+    const { clock, evidence, change } = fixture();
 
     for (let at = 0; at < 300; at += 1) {
       change("log.yaml");
@@ -58,7 +58,7 @@ describe("DirectoryEvidence", () => {
   });
 
   it("does not report old files as changing when an error ends", async () => {
-    const { clock, evidence } = bed();
+    const { clock, evidence } = fixture();
     const lastChange = { file: "", at: clock.monotonic() };
     const problem = buildProblem({ code: "Unreadable", message: "HTTP 503", file: "", holds: true, digest: "1" });
     await clock.advance(3_600_000);

@@ -19,7 +19,7 @@ export interface EvidencePorts extends SourceIdentity {
   /** How long the directory must be unchanged before a removed object is deleted, in milliseconds. */
   readonly pruneSettleMs: number;
   /** Scans the directory now, and resolves when the result is declared. */
-  readonly look: (signal: AbortSignal) => Promise<void>;
+  readonly scanNow: (signal: AbortSignal) => Promise<void>;
   /** The objects of the newest revision, by key. Default: there is none. */
   readonly newestMembers?: (signal: AbortSignal) => Promise<ReadonlyMap<string, { readonly file: string }>>;
 }
@@ -122,9 +122,9 @@ export class DirectoryEvidence implements RemovalSource {
     return this.#changingSince;
   }
 
-  /** See `SourceMemory.faultyFiles`. */
-  get faultyFiles(): ReadonlySet<string> {
-    return this.#memory.faultyFiles;
+  /** See `SourceMemory.invalidFiles`. */
+  get invalidFiles(): ReadonlySet<string> {
+    return this.#memory.invalidFiles;
   }
 
   /** See `SourceMemory.wasElsewhere`. */
@@ -138,8 +138,8 @@ export class DirectoryEvidence implements RemovalSource {
     );
   }
 
-  look(signal: AbortSignal): Promise<void> {
-    return this.#ports.look(signal);
+  scanNow(signal: AbortSignal): Promise<void> {
+    return this.#ports.scanNow(signal);
   }
 
   /** The file that has delayed all deletions for minutes by changing constantly; undefined if there is none. */

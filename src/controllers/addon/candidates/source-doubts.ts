@@ -36,7 +36,7 @@ interface Seen {
 export interface Doubts {
   readonly since: Since;
   /** The set since which a file is unreadable or empty. */
-  faultySince(file: string): number | undefined;
+  invalidSince(file: string): number | undefined;
   protectedBy(ref: ObjectRef, last: LastDeclared): string | undefined;
   doubtOf(last: LastDeclared, ignored?: readonly LastingDoubt[]): string | undefined;
   lastingDoubtOf(last: LastDeclared, ignored?: readonly LastingDoubt[]): string | undefined;
@@ -69,7 +69,7 @@ export function doubtsOf(seen: Seen): Doubts {
   const latest = [...since.values()].reduce((a, b) => Math.max(a, b), Number.NEGATIVE_INFINITY);
   return {
     since,
-    faultySince: (file) => byFile.get(file)?.since ?? since.get(`blank ${file}`),
+    invalidSince: (file) => byFile.get(file)?.since ?? since.get(`blank ${file}`),
     doubtOf({ files, set }, ignored) {
       if (latest <= set) return undefined;
       // An error in the object's own file is more informative than an error elsewhere.

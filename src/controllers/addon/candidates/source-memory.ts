@@ -90,7 +90,7 @@ export class SourceMemory {
   }
 
   /** Files that exist and may declare more than could be read from them. */
-  get faultyFiles(): ReadonlySet<string> {
+  get invalidFiles(): ReadonlySet<string> {
     if (this.#last === undefined) return new Set();
     const { unreadable, blank, unresolved } = this.#last.facts;
     return new Set([...unreadable.values(), ...blank, ...unresolved.map(({ file }) => file)]);
@@ -164,7 +164,7 @@ export class SourceMemory {
    */
   #lastSetOf(key: string, file: string): number {
     const restored = this.#restored.get(key);
-    return restored === undefined ? this.#set : Math.min(restored, (this.#doubts?.faultySince(file) ?? Infinity) - 1);
+    return restored === undefined ? this.#set : Math.min(restored, (this.#doubts?.invalidSince(file) ?? Infinity) - 1);
   }
 }
 

@@ -6,7 +6,7 @@ import { EMPTY_CONTROL } from "../state/control.ts";
 import { heldDigest } from "../status/held.ts";
 import { Confirmations } from "./confirmations.ts";
 
-function bed(held: readonly ReturnType<typeof kept>[]) {
+function fixture(held: readonly ReturnType<typeof kept>[]) {
   const clock = new ManualClock();
   const lines: string[] = [];
   const log = createLogger({ sink: { write: (line) => lines.push(line) > 0, close: () => {} }, clock });
@@ -18,12 +18,12 @@ function bed(held: readonly ReturnType<typeof kept>[]) {
   const confirmations = new Confirmations({ engine, clock, log, changeLog: new ChangeLog(log), onConfirmed: () => {} });
   const confirmWith = (digest: string, at: number): void =>
     confirmations.onControl({ ...EMPTY_CONTROL, confirmation: { digest, at, by: "alice" } });
-  return { clock, lines, confirmed, say: confirmWith };
+  return { clock, lines, confirmed, print: confirmWith };
 }
 
 it("accepts a confirmation of the held list, even one from before a restart", () => {
   const held = [kept("a")];
-  const { clock, confirmed, say: confirmWith } = bed(held);
+  const { clock, confirmed, print: confirmWith } = fixture(held);
 
   confirmWith(heldDigest(held) ?? "", clock.now() - 1_000);
 
@@ -31,7 +31,7 @@ it("accepts a confirmation of the held list, even one from before a restart", ()
 });
 
 it("warns of a confirmation of another list, but not after a restart if it was accepted before", () => {
-  const { clock, lines, confirmed, say: confirmWith } = bed([]);
+  const { clock, lines, confirmed, print: confirmWith } = fixture([]);
 
   confirmWith("v1:long-ago", clock.now() - 1_000);
   expect(lines).toEqual([]);

@@ -10,7 +10,7 @@ const ref = { group: "", kind: "ConfigMap", namespace: "default", name: "a" };
 const OBJECT: PauseTarget = { kind: "object", ref };
 const FILE: PauseTarget = { kind: "file", file: "a.yaml" };
 
-function bed() {
+function fixture() {
   const clock = new ManualClock();
   const notified: (PausedUntil | undefined)[] = [];
   const changes: string[] = [];
@@ -27,12 +27,12 @@ function bed() {
     at: clock.now(),
     reason: undefined,
   });
-  return { clock, told: notified, changes, pauses, pause };
+  return { clock, reported: notified, changes, pauses, pause };
 }
 
 describe("Pauses", () => {
   it("expire by themselves", async () => {
-    const { clock, told: notified, changes, pauses, pause } = bed();
+    const { clock, reported: notified, changes, pauses, pause } = fixture();
 
     pauses.set([pause(OBJECT, 1_000), pause(FILE, 5_000)]);
     await clock.advance(1_000);
@@ -44,7 +44,7 @@ describe("Pauses", () => {
   });
 
   it("end when they are removed, and are ignored once they have expired", () => {
-    const { changes, pauses, pause } = bed();
+    const { changes, pauses, pause } = fixture();
 
     pauses.set([pause(OBJECT, 1_000), pause(FILE, -1)]);
     pauses.set([]);
@@ -53,7 +53,7 @@ describe("Pauses", () => {
   });
 
   it("log nothing for an unchanged pause", () => {
-    const { changes, pauses, pause } = bed();
+    const { changes, pauses, pause } = fixture();
     const same = pause(OBJECT, 1_000);
 
     pauses.set([same]);
@@ -65,7 +65,7 @@ describe("Pauses", () => {
 
 describe("pausedUntil", () => {
   it("finds an object's own pause and its file's pause, and uses the later end", () => {
-    const { pause } = bed();
+    const { pause } = fixture();
     const [short, long] = [pause(OBJECT, 1_000), pause(FILE, 2_000)];
     const until = pausedUntil([short, long])!;
 

@@ -5,7 +5,7 @@ import type { Failure, FailureStore, PodFailure } from "../../../history/index.t
 import { type KubeClient, Reflector, type Selection } from "../../../kube/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import { type KubeObject, maskedValuesOf, maskText } from "../../../object/index.ts";
-import { type PodTrouble, podTrouble } from "../../../readiness/index.ts";
+import { type PodProblem, podProblem } from "../../../readiness/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import type { Decided } from "../versions/desired.ts";
 import type { AddonRecords } from "../versions/records.ts";
@@ -34,9 +34,9 @@ export interface ExitWatch {
   end(hasFailed: boolean): Promise<PodFailure | undefined>;
 }
 
-interface Troubled {
+interface FailingPod {
   readonly pod: KubeObject;
-  readonly trouble: PodTrouble;
+  readonly problem: PodProblem;
 }
 
 const LIMIT = { workloads: 10, pods: 3, lines: 20, characters: 4_000 } as const;
@@ -72,9 +72,9 @@ export class FailureKeeper {
       const unready = workloads.filter(({ live }) => live !== undefined && live.readiness !== "Current");
       // A Pod in a crash loop is ready from time to time.
       const suspects = unready.length === 0 && pin.rejected !== undefined ? workloads : unready;
-      const found = await Promise.all(suspects.slice(0, LIMIT.workloads).map((row) => troubledOf(row, soon)));
-      const troubled = found.flatMap((each) => each.slice(0, 1));
-      if (troubled.length > 0) await this.#keep({ addon, id: new Date(pin.at).toISOString() }, troubled, term);
+      const found = await Promise.all(suspects.slice(0, LIMIT.workloads).map((row) => failingPodOf(row, soon)));
+      const failing = found.flatMap((each) => each.slice(0, 1));
+      if (failing.length > 0) await this.#keep({ addon, id: new Date(pin.at).toISOString() }, failing, term);
     };
     await Promise.all([...rowsByAddon(this.#ports.engine)].map(keep));
   }
@@ -90,15 +90,15 @@ export class FailureKeeper {
     let [last, seen]: [Promise<PodFailure | undefined>, string] = [Promise.resolve(undefined), ""];
     const keep = (pods: readonly KubeObject[]): void => {
       // A running container counts as failed only if it has exited before.
-      const troubled = troubledAmong(pods).filter(
-        ({ trouble }) => trouble.message !== "" && trouble.container?.hasEnded !== false,
+      const failing = failingPodsAmong(pods).filter(
+        ({ problem }) => problem.message !== "" && problem.container?.hasEnded !== false,
       );
       const state = JSON.stringify(
-        troubled.map(({ pod, trouble }) => [pod.metadata.uid, trouble.container ?? trouble.reason]),
+        failing.map(({ pod, problem }) => [pod.metadata.uid, problem.container ?? problem.reason]),
       );
-      if (troubled.length === 0 || state === seen) return;
+      if (failing.length === 0 || state === seen) return;
       seen = state;
-      last = last.then(async (known) => (await this.#keep(attempt, troubled, term))[0] ?? known);
+      last = last.then(async (known) => (await this.#keep(attempt, failing, term))[0] ?? known);
     };
     new Reflector<KubeObject>({
       client: term.client,
@@ -126,20 +126,20 @@ export class FailureKeeper {
   /** Resolves to what is stored, or else to the exits without their logs. Never rejects. */
   async #keep(
     failure: Pick<Failure, "addon" | "id" | "hook">,
-    troubled: readonly Troubled[],
+    failing: readonly FailingPod[],
     term: Term,
   ): Promise<readonly PodFailure[]> {
     const { store, engine, clock, log } = this.#ports;
     const [signal, maskSecrets] = [withTimeout(term.signal, WITHIN_MS), secretsMaskOf(engine.desired)];
-    const describe = async ({ pod, trouble }: Troubled): Promise<PodFailure> => {
+    const describe = async ({ pod, problem }: FailingPod): Promise<PodFailure> => {
       const mask = (text: string): string => maskSecrets(maskText(text, maskedValuesOf(pod)));
-      const lines = mask(await outputOf({ pod, trouble }, term.client, signal)).slice(-LIMIT.characters);
-      const message = mask([trouble.reason, trouble.message].filter(Boolean).join(": ")).slice(0, LIMIT.characters);
+      const lines = mask(await outputOf({ pod, problem }, term.client, signal)).slice(-LIMIT.characters);
+      const message = mask([problem.reason, problem.message].filter(Boolean).join(": ")).slice(0, LIMIT.characters);
       return { pod: `${pod.metadata.namespace}/${pod.metadata.name}`, message, ...(lines !== "" && { log: lines }) };
     };
     let pods: readonly PodFailure[] = [];
     try {
-      pods = await Promise.all(troubled.slice(0, LIMIT.pods).map(describe));
+      pods = await Promise.all(failing.slice(0, LIMIT.pods).map(describe));
       return await store.save(
         { ...failure, at: new Date(clock.now()).toISOString(), pods },
         withTimeout(term.signal, WITHIN_MS),
@@ -156,10 +156,13 @@ export class FailureKeeper {
   }
 }
 
-async function troubledOf({ desired: { ref } }: DesiredRow, { client, signal }: Term): Promise<readonly Troubled[]> {
+async function failingPodOf(
+  { desired: { ref } }: DesiredRow,
+  { client, signal }: Term,
+): Promise<readonly FailingPod[]> {
   const resource = workloadResource(ref);
   const workload = resource && (await ifAllowed(client.get(resource, ref, { signal, once: true })));
-  return troubledAmong((workload && (await ifAllowed(podsOf(client, workload, signal)))) ?? []);
+  return failingPodsAmong((workload && (await ifAllowed(podsOf(client, workload, signal)))) ?? []);
 }
 
 async function listPods({ client, signal }: Term, selection: Selection): Promise<readonly KubeObject[]> {
@@ -173,18 +176,18 @@ async function listPods({ client, signal }: Term, selection: Selection): Promise
 }
 
 /** Newest first, since an older Pod may be another version's. The exit of a Pod that is being deleted counts too. */
-function troubledAmong(pods: readonly KubeObject[]): readonly Troubled[] {
+function failingPodsAmong(pods: readonly KubeObject[]): readonly FailingPod[] {
   const createdAt = ({ metadata }: KubeObject): number => Date.parse(metadata.creationTimestamp ?? "") || 0;
   return pods
     .toSorted((a, b) => createdAt(b) - createdAt(a))
     .flatMap((pod) => {
-      const trouble = podTrouble(pod, { isAfterwards: true });
-      return trouble === undefined ? [] : [{ pod, trouble }];
+      const problem = podProblem(pod, { isAfterwards: true });
+      return problem === undefined ? [] : [{ pod, problem }];
     });
 }
 
 async function outputOf(
-  { pod, trouble: { container } }: Troubled,
+  { pod, problem: { container } }: FailingPod,
   client: KubeClient,
   signal: AbortSignal,
 ): Promise<string> {

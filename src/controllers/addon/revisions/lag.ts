@@ -10,7 +10,7 @@ import type { Lag, NodeSets } from "./node-sets.ts";
 /** The dependencies of a {@link LagCheck}. */
 export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
   /** Undefined if the source is not a node's own directory. */
-  readonly nodes: Pick<NodeSets, "look"> | undefined;
+  readonly nodes: Pick<NodeSets, "findLag"> | undefined;
   readonly store: Pick<RevisionStore, "load" | "list">;
   /** The newest revision stands in for a source that is unavailable. Default: false. */
   readonly usesRevisions?: boolean;
@@ -79,7 +79,7 @@ export class LagCheck {
       });
     const find = async (): Promise<Facts["lag"]> => {
       try {
-        const lag = this.#directory && (await nodes?.look(this.#directory, signal));
+        const lag = this.#directory && (await nodes?.findLag(this.#directory, signal));
         changeLog.clear("nodes");
         return (
           lag && {
@@ -135,7 +135,7 @@ export class LagCheck {
     const [directory, before] = [this.#directory, this.#lag];
     if (nodes === undefined || directory === undefined || before === undefined) return;
     // A failed request proves nothing.
-    const isLagging = await nodes.look(directory, signal).then(Boolean, () => true);
+    const isLagging = await nodes.findLag(directory, signal).then(Boolean, () => true);
     if (signal.aborted || this.#directory !== directory || this.#lag !== before) return;
     if (isLagging) return this.#checkLater(undefined);
     if (why === undefined)

@@ -121,7 +121,10 @@ export class NodeSets {
   }
 
   /** Records this node's directory digest, and reports whether it lags behind the cluster now. */
-  async look({ addons, packageInputs, packageAliases }: AddonSnapshot, signal: AbortSignal): Promise<Lag | undefined> {
+  async findLag(
+    { addons, packageInputs, packageAliases }: AddonSnapshot,
+    signal: AbortSignal,
+  ): Promise<Lag | undefined> {
     const { client, store, names, node } = this.#ports;
     const own = await readOwn(client, names.nodesConfigMap, signal);
     if (this.#ports.isReadOnly && own?.data[node] === undefined) return undefined;

@@ -18,7 +18,7 @@ const contentsOf = (...names: readonly string[]): Revision["contents"] =>
   });
 
 /** A fixture whose directory declares only ConfigMap a, and whose newest revision, if any, has these ConfigMaps. */
-function bed(...newest: readonly string[]) {
+function fixture(...newest: readonly string[]) {
   const stored: string[] = [];
   const set = desiredSet([desired({ name: "a" })]);
   let status: EngineStatus = engineStatus({ kept: [hidden] });
@@ -41,7 +41,7 @@ function bed(...newest: readonly string[]) {
         ),
     },
     engine: { desired: set, isBusy: false, status: () => status, object: () => undefined },
-    evidence: { wasElsewhere: () => false, faultyFiles: new Set() },
+    evidence: { wasElsewhere: () => false, invalidFiles: new Set() },
     resolve: async () => set,
     retention: { prune: async () => {} },
     unrecorded: {
@@ -54,34 +54,34 @@ function bed(...newest: readonly string[]) {
     changeLog: new ChangeLog(silentLogger),
     ...{ digests, clock: new ManualClock(), log: silentLogger, instance: "test", limit: 10, onRevision: () => {} },
   });
-  const letGo = (): void => {
+  const unblock = (): void => {
     status = engineStatus();
   };
-  return { recorder, stored, letGo, digest: () => digests.of(set, {}).digest };
+  return { recorder, stored, unblock, digest: () => digests.of(set, {}).digest };
 }
 
 describe("a revision of a directory with an error", () => {
   it("has the objects that the error hides, until a user confirms their deletion", async () => {
-    const { recorder, stored, letGo, digest } = bed("a", "b");
+    const { recorder, stored, unblock, digest } = fixture("a", "b");
 
     await recorder.flush(signal);
     await recorder.flush(signal);
     expect(stored).toEqual(["a b"]);
     expect(digest()).toBe(setDigest(contentsOf("a", "b")));
 
-    letGo();
+    unblock();
     await recorder.flush(signal);
     expect(stored).toEqual(["a b", "a"]);
     expect(digest()).toBe(setDigest(contentsOf("a")));
   });
 
   it("is stored once every hidden object is in a revision", async () => {
-    const { recorder, stored, letGo } = bed();
+    const { recorder, stored, unblock } = fixture();
 
     await recorder.flush(signal);
     expect(stored).toEqual([]);
 
-    letGo();
+    unblock();
     await recorder.flush(signal);
     expect(stored).toEqual(["a"]);
   });

@@ -27,7 +27,7 @@ import type { UnrecordedVersions } from "./unrecorded-versions.ts";
 /** The dependencies of {@link RevisionRecorder}. */
 export interface RevisionRecorderPorts {
   readonly store: Pick<RevisionStore, "list" | "load" | "members" | "record">;
-  readonly evidence: Pick<DirectoryEvidence, "wasElsewhere" | "faultyFiles">;
+  readonly evidence: Pick<DirectoryEvidence, "wasElsewhere" | "invalidFiles">;
   readonly engine: Pick<Engine, "desired" | "isBusy" | "status" | "object">;
   readonly digests: SetDigests;
   /** Records this node's directory digest. */
@@ -328,7 +328,7 @@ export class RevisionRecorder {
   ): Promise<readonly RevisionObject[] | undefined> {
     const { store, evidence, changeLog } = this.#ports;
     const objects = [...objectsOf(desired)];
-    const faulty = desired.isHeld ? new Set() : evidence.faultyFiles;
+    const faulty = desired.isHeld ? new Set() : evidence.invalidFiles;
     if (hidden.size + faulty.size === 0) return objects;
     const lacking = new Set(hidden);
     const revisions = (await store.list(signal)).filter(({ isImported }) => !isImported).toReversed();

@@ -8,7 +8,7 @@ import { Burst, type Term } from "../../../runtime/index.ts";
 import {
   type ApplySetInventory,
   applySetId,
-  faultOfParent,
+  errorOfParent,
   inventoryOf,
   isSameInventory,
   NO_INVENTORY,
@@ -199,7 +199,7 @@ export class ApplySetKeeper implements Membership {
       const object = await this.#ports.client.get(CONFIG_MAPS, this.#ref, { signal, metadataOnly: true });
       const parent = parseParent(object);
       const { tooling } = this.#ports;
-      const fault = faultOfParent(parent, { id: this.id, tooling });
+      const fault = errorOfParent(parent, { id: this.id, tooling });
       if (fault !== undefined) {
         this.#refuse(fault);
         return;

@@ -3,7 +3,7 @@ import type { KubeObject } from "../../../object/index.ts";
 import {
   APPLYSET_ID_LABEL,
   applySetId,
-  faultOfParent,
+  errorOfParent,
   inventoryOf,
   parentRefOf,
   parentTree,
@@ -91,7 +91,7 @@ describe("the parent of a set", () => {
     { name: "another version of this tool", parent: { tooling: "keelson/v9" }, fault: undefined },
   ])("is checked before it is changed: $name", ({ parent, fault }) => {
     const whole = { id: "i", tooling: TOOLING, groupKinds: [], groupResources: undefined, namespaces: [], ...parent };
-    const found = faultOfParent(whole, { id: "i", tooling: TOOLING });
+    const found = errorOfParent(whole, { id: "i", tooling: TOOLING });
 
     if (fault === undefined) expect(found).toBeUndefined();
     else expect(found).toMatch(fault);

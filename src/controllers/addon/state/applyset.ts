@@ -78,7 +78,7 @@ export function toolNameOf(tooling: string): string {
 }
 
 /** Why `wanted.tooling` may not use this parent for the ApplySet `wanted.id`; undefined if it may. */
-export function faultOfParent(
+export function errorOfParent(
   { id, tooling }: ApplySetParent,
   wanted: { readonly id: string; readonly tooling: string },
 ): string | undefined {

@@ -3,7 +3,7 @@ import { ManualClock } from "../../../async/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import { ChangeLog, createLogger } from "../../../log/index.ts";
-import { embeddedClient } from "../../../runtime/frame-bed.case.ts";
+import { embeddedClient } from "../../../runtime/runtime-fixture.case.ts";
 import { namesOf } from "./identity.ts";
 import { readOwn } from "./own-config-map.ts";
 import { SetClaim } from "./set-claim.ts";

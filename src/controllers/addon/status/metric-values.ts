@@ -22,6 +22,7 @@ const NOTHING_YET: EngineMetrics = {
   steps: [],
   held: [],
   leftOver: 0,
+  conflicts: 0,
   fights: 0,
   unavailableKinds: 0,
 };

@@ -1,10 +1,10 @@
 import {
   type Change,
-  describeFight,
+  describeConflict,
   describeReason,
   type EngineListener,
   type EngineStatus,
-  type Fight,
+  type ManagerConflict,
   refOfStep,
   type SetRemark,
   type Step,
@@ -117,10 +117,10 @@ export class AddonReporter implements EngineListener {
     else this.#options.log.warn("The API server cannot be reached: waiting for it", { error: error?.message });
   }
 
-  onFight(key: string, fight: Fight, step: Step): void {
+  onConflict(key: string, conflict: ManagerConflict, step: Step): void {
     const ref = parseRefKey(key);
-    const what = describeFight(fight);
-    const text = `${what}; reverts back off, up to a minute: ${adviceOn(fight.over)}`;
+    const what = describeConflict(conflict);
+    const text = `${what}; reverts back off, up to a minute: ${adviceOn(conflict.over)}`;
     this.#options.log.warn("{object}: {fight}", { object: describeRef(ref), fight: text });
     const { kind, namespace, name } = ref;
     const apiVersion = "desired" in step ? step.desired.apiVersion : apiVersionIn(ref);

@@ -42,11 +42,11 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
     const tally = tallyOf(origin.file);
     tally.addon ??= known.addonOf(key);
     const { kind } = known.statusOfObject(key);
-    const isTroubled = kind === "failed" || kind === "blocked" || kind === "fighting";
+    const hasProblem = kind === "failed" || kind === "blocked" || kind === "fighting";
     const isConverged =
-      kind === "converged" || (live !== undefined && !isTroubled && kind !== "pending" && kind !== "paused");
+      kind === "converged" || (live !== undefined && !hasProblem && kind !== "pending" && kind !== "paused");
     tally.objects += 1;
-    if (isTroubled) tally.failed += 1;
+    if (hasProblem) tally.failed += 1;
     if (isConverged) tally.converged += 1;
     // If only the metadata is known (an unlabelled EnsureExists object), the object is ready once it exists.
     const readiness = readinessIn(row) ?? "Current";

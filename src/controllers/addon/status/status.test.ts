@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { DesiredObject, EngineStatus, Fight, LiveRecord, Step } from "../../../engine/index.ts";
+import type { DesiredObject, EngineStatus, LiveRecord, ManagerConflict, Step } from "../../../engine/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import { desiredAddons } from "../candidates/labels.ts";
 import { configMap, desired, engineStatus, kept, knownObjects, live, snapshotOf } from "../samples.case.ts";
@@ -22,7 +22,7 @@ function report(parts: Partial<StatusInput> = {}) {
   });
 }
 
-const fight = (manager: string, path: string): Fight => ({
+const conflict = (manager: string, path: string): ManagerConflict => ({
   over: { kind: "field", manager, path, subresource: "" },
   count: 9,
   delayMs: 1,
@@ -47,7 +47,7 @@ describe("statusReport", () => {
     {
       phase: "degraded",
       engine: {
-        fights: new Map([["ConfigMap/default/a", fight("m", "p")]]),
+        conflicts: new Map([["ConfigMap/default/a", conflict("m", "p")]]),
       },
     },
     { phase: "degraded", engine: { kept: [kept("a")] } },
@@ -89,7 +89,7 @@ describe("statusReport", () => {
     const engine = engineStatus({
       failures: new Map([["Deployment.apps/kube-system/dns", failure]]),
       blocked: new Map([["Widget.x.dev//w", "not served"]]),
-      fights: new Map([["ConfigMap/default/f", fight("hpa", "spec.replicas")]]),
+      conflicts: new Map([["ConfigMap/default/f", conflict("hpa", "spec.replicas")]]),
     });
 
     const { objects } = report({ engine, addons });

@@ -1,5 +1,5 @@
 import {
-  describeFight,
+  describeConflict,
   describePause,
   describeReason,
   type EngineStatus,
@@ -108,7 +108,7 @@ export interface StatusOverview {
 /** Builds the daemon's status, as it is stored in the status ConfigMap. Pure. */
 export function statusReport(input: StatusInput): StatusReport {
   const { engine, addons, snapshot, overview, packages = [], decisions = new Decisions() } = input;
-  const objects = [...troubledObjects(input), ...omittedObjects(addons)].map(shortened);
+  const objects = [...objectsWithProblems(input), ...omittedObjects(addons)].map(shortened);
   const changingFile = input.changingFile === undefined ? [] : [changingFileReport(input.changingFile)];
   const problems = [...problemReports(snapshot, engine, input.errors), ...changingFile]
     .map(shortened)
@@ -159,7 +159,7 @@ export function statusReport(input: StatusInput): StatusReport {
       ...(overview === undefined ? {} : { ready }),
       failed: engine.failures.size,
       blocked: engine.blocked.size,
-      fighting: engine.fights.size,
+      fighting: engine.conflicts.size,
       kept: engine.kept.length,
       held: engine.kept.filter(isHeld).length,
       leftOver: engine.kept.filter(({ isLeftOver }) => isLeftOver).length,
@@ -218,8 +218,8 @@ function factsOf(
 /** The set's sync phase: `starting`, `progressing`, `degraded`, `paused` or `converged`. */
 function declaredPhase(engine: EngineStatus, hasErrors: boolean, isRendering: boolean): string {
   if (!engine.isSynced) return "starting";
-  const isTroubled = engine.failures.size > 0 || engine.blocked.size > 0 || engine.fights.size > 0;
-  if (isTroubled || engine.kept.some(isHeld) || hasErrors || engine.unavailable.size > 0) return "degraded";
+  const hasProblem = engine.failures.size > 0 || engine.blocked.size > 0 || engine.conflicts.size > 0;
+  if (hasProblem || engine.kept.some(isHeld) || hasErrors || engine.unavailable.size > 0) return "degraded";
   const isLeaving = engine.waiting.some(({ reason }) => reason !== undefined);
   if (isLeaving || isRendering || engine.converged + engine.paused.length < engine.desired) return "progressing";
   return engine.paused.length > 0 ? "paused" : "converged";
@@ -239,7 +239,7 @@ function shortened<T extends { readonly message?: string }>(item: T): T {
   return message.length <= MAX_MESSAGE ? item : { ...item, message: `${message.slice(0, MAX_MESSAGE - 1)}…` };
 }
 
-function* troubledObjects({ engine, now, overview }: StatusInput): Iterable<StatusObject> {
+function* objectsWithProblems({ engine, now, overview }: StatusInput): Iterable<StatusObject> {
   const placeOf = (key: string, error?: KeelsonError): Partial<StatusObject> => {
     const addon = overview?.known.addonOf(key);
     const manifest = overview?.known.object(key)?.desired?.manifest;
@@ -267,8 +267,8 @@ function* troubledObjects({ engine, now, overview }: StatusInput): Iterable<Stat
     const message = `${describePause(until)}; skipped ${step.kind}: ${describeReason(step.reason)}`;
     yield { object: refOfStep(step), state: "paused", message, ...placeOf(step.key) };
   }
-  for (const [key, fight] of engine.fights) {
-    const message = `${describeFight(fight)}: ${adviceOn(fight.over)}`;
+  for (const [key, conflict] of engine.conflicts) {
+    const message = `${describeConflict(conflict)}: ${adviceOn(conflict.over)}`;
     yield { object: parseRefKey(key), state: "fighting", message, ...placeOf(key) };
   }
 }

@@ -45,8 +45,8 @@ export {
 } from "./environment.ts";
 export { FeatureGates } from "./feature-gates.ts";
 export { itemsOf, numberOf, textOf } from "./fields.ts";
-export { faultOfLabels, matchLabelSelector } from "./label-selector.ts";
-export { faultOfPost16Network } from "./network-rules.ts";
+export { errorOfLabels, matchLabelSelector } from "./label-selector.ts";
+export { errorOfPost16Network } from "./network-rules.ts";
 export { type NicDifference, nicDifferences } from "./nic-differences.ts";
 export {
   interfacesOf,
@@ -61,7 +61,7 @@ export {
 } from "./nic-selector.ts";
 export {
   ACCEPTED,
-  faultOfResourceName,
+  errorOfResourceName,
   type NodePolicy,
   operatorNodeSelector,
   type PfEntry,

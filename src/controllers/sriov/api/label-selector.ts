@@ -36,7 +36,7 @@ function isLabel(key: string, value: unknown): boolean {
 }
 
 /** Describes the first pair of the selector in `field` that is not a valid label. Pure. */
-export function faultOfLabels(field: string, selector: Readonly<Record<string, string>>): string | undefined {
+export function errorOfLabels(field: string, selector: Readonly<Record<string, string>>): string | undefined {
   const pair = Object.entries(selector).find(([key, value]) => !isLabel(key, value));
   return pair === undefined ? undefined : `${field}: "${pair.join("=")}" is not a valid label`;
 }

@@ -3,7 +3,7 @@ import { numberOf, textOf } from "./fields.ts";
 import { SRIOV_NETWORKS } from "./resources.ts";
 
 /** Why upstream's builds after 1.6 reject a network; undefined if they accept it. Pure. */
-export function faultOfPost16Network(
+export function errorOfPost16Network(
   { kind, metadata, spec }: Pick<KubeObject, "kind" | "metadata"> & { readonly spec?: unknown },
   operatorNamespace: string,
 ): string | undefined {

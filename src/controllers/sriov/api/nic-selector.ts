@@ -36,9 +36,9 @@ export function interfacesOf({ status }: KubeObject): readonly JsonObject[] {
 export type NicSelector = Pick<NodePolicy, "vendor" | "deviceID" | "pfNames" | "rootDevices" | "netFilter">;
 
 /** Whether a policy selects a NIC: the selector is not empty, and every part that it sets matches. Pure. */
-export function selectsInterface(selector: NicSelector, card: NodeInterface): boolean {
-  if (isEmptySelector(selector) || !matchesIdentity(selector, card)) return false;
-  return selector.netFilter === "" || matchesNetFilter(selector.netFilter, card.netFilter);
+export function selectsInterface(selector: NicSelector, nic: NodeInterface): boolean {
+  if (isEmptySelector(selector) || !matchesIdentity(selector, nic)) return false;
+  return selector.netFilter === "" || matchesNetFilter(selector.netFilter, nic.netFilter);
 }
 
 /** An empty selector selects nothing. */
@@ -47,12 +47,12 @@ export function isEmptySelector({ vendor, deviceID, pfNames, rootDevices, netFil
 }
 
 /** Matches every part of the selector except `netFilter`. */
-export function matchesIdentity(selector: NicSelector, card: NodeInterface): boolean {
+export function matchesIdentity(selector: NicSelector, nic: NodeInterface): boolean {
   const { vendor, deviceID, rootDevices, pfNames } = selector;
-  if (vendor !== "" && vendor !== card.vendor) return false;
-  if (deviceID !== "" && deviceID !== card.deviceID) return false;
-  if (rootDevices.length > 0 && !rootDevices.includes(card.pciAddress)) return false;
-  return pfNames.length === 0 || pfNames.some((text) => hasName(card, text));
+  if (vendor !== "" && vendor !== nic.vendor) return false;
+  if (deviceID !== "" && deviceID !== nic.deviceID) return false;
+  if (rootDevices.length > 0 && !rootDevices.includes(nic.pciAddress)) return false;
+  return pfNames.length === 0 || pfNames.some((text) => hasName(nic, text));
 }
 
 function hasName({ name, altNames }: NodeInterface, pfName: string): boolean {
@@ -61,10 +61,10 @@ function hasName({ name, altNames }: NodeInterface, pfName: string): boolean {
 }
 
 /** The policy with primary names in `pfNames`: the device plugin does not know alternative names. Pure. */
-export function resolveAltNames(policy: NodePolicy, cards: readonly NodeInterface[]): NodePolicy {
+export function resolveAltNames(policy: NodePolicy, nics: readonly NodeInterface[]): NodePolicy {
   const pfNames = policy.pfNames.map((text) => {
-    const card = cards.find((each) => each.altNames !== undefined && hasName(each, text));
-    return card === undefined ? text : text.replace(/^[^#]*/, () => card.name);
+    const nic = nics.find((each) => each.altNames !== undefined && hasName(each, text));
+    return nic === undefined ? text : text.replace(/^[^#]*/, () => nic.name);
   });
   return { ...policy, pfNames };
 }

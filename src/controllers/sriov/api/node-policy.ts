@@ -123,7 +123,7 @@ export function operatorNodeSelector({ nodeSelector }: ConfigSpec): Readonly<Rec
 const RESOURCE_NAME = /^[a-zA-Z0-9_](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?$/;
 
 /** Why the device plugin would exit on a resource of this name; undefined if it is valid. */
-export function faultOfResourceName(name: string): string | undefined {
+export function errorOfResourceName(name: string): string | undefined {
   if (RESOURCE_NAME.test(name)) return undefined;
   return `resourceName "${name}" is not made of letters, digits and underscores (dashes within), 63 at most`;
 }

@@ -6,11 +6,11 @@ import { systemClock } from "../../../async/index.ts";
 import { defineResource } from "../../../kube/index.ts";
 import { silentLogger } from "../../../log/index.ts";
 import { groupVersionKindOf, type JsonObject, type KubeObject, refOf } from "../../../object/index.ts";
-import { eventually, ToldElector } from "../../../runtime/frame-bed.case.ts";
 import { Manager } from "../../../runtime/index.ts";
+import { eventually, ManualElector } from "../../../runtime/runtime-fixture.case.ts";
 import { TemplateFolder } from "../../../source/index.ts";
 import { CONFIGS, DAEMON_SETS, type Environment, MACHINE_CONFIGS, parseConfig } from "../api/index.ts";
-import { NAMESPACE, OperatorBed } from "../api/operator-bed.case.ts";
+import { NAMESPACE, OperatorFixture } from "../api/operator-fixture.case.ts";
 import { CONFIG_DAEMON, MACHINE_CONFIG_NAME, UPSTREAM_MANAGER, WEBHOOK_CONFIGURATIONS } from "./identity.ts";
 import { type InspectOptions, isForeign } from "./inspect.ts";
 import { SriovOperatorConfigController } from "./reconciler.ts";
@@ -29,10 +29,10 @@ const MACHINE = `MachineConfig ${MACHINE_CONFIG_NAME}`;
 
 /** A cluster with a config, and a controller that can be restarted with other inputs. */
 async function cluster(spec: JsonObject = {}) {
-  const bed = await OperatorBed.start([INFRASTRUCTURES, MACHINE_CONFIGS]);
-  const { client } = bed.frame;
-  await bed.create(INFRASTRUCTURES, "cluster");
-  const { metadata } = await bed.create(CONFIGS, "default", {
+  const fixture = await OperatorFixture.start([INFRASTRUCTURES, MACHINE_CONFIGS]);
+  const { client } = fixture.frame;
+  await fixture.create(INFRASTRUCTURES, "cluster");
+  const { metadata } = await fixture.create(CONFIGS, "default", {
     spec: { enableInjector: true, enableOperatorWebhook: true, ...spec },
   });
   let stop = async (): Promise<void> => {};
@@ -43,7 +43,7 @@ async function cluster(spec: JsonObject = {}) {
   };
   const plan = async (): Promise<OperandPlan> => (await readStoredPlan(await options())) ?? { changes: [], errors: [] };
   return {
-    bed,
+    fixture,
     plan,
     stop: () => stop(),
     daemonSet: (name = CONFIG_DAEMON) => client.get(DAEMON_SETS, { namespace: NAMESPACE, name }),
@@ -64,24 +64,24 @@ async function cluster(spec: JsonObject = {}) {
     async restart(variables: Environment = {}, templates = TEMPLATES): Promise<void> {
       await stop();
       const { resource, name } = WEBHOOK_CONFIGURATIONS[2] ?? expect.fail();
-      await bed.delete(resource, name).catch(() => {});
+      await fixture.delete(resource, name).catch(() => {});
       const ports = { client, clock: systemClock, log: silentLogger };
       const environment = () => ({ ...ENVIRONMENT, NAMESPACE, ...variables });
       const controller = new SriovOperatorConfigController({
         ...ports,
-        recorder: bed.recorder,
+        recorder: fixture.recorder,
         templates,
         environment,
       });
       const end = new AbortController();
-      const running = new Manager({ ...ports, elector: new ToldElector() }, { name: "test" })
+      const running = new Manager({ ...ports, elector: new ManualElector() }, { name: "test" })
         .add(controller)
         .run(end.signal);
       stop = () => {
         end.abort();
         return running;
       };
-      await eventually(async () => expect(await bed.find(resource, name)).toBeDefined());
+      await eventually(async () => expect(await fixture.find(resource, name)).toBeDefined());
     },
   };
 }
@@ -116,7 +116,7 @@ describe("a migration", { timeout: 60_000 }, () => {
     const sriov = await cluster();
     await sriov.writeAsUpstream({});
     const metadata = { annotations: { "kubectl.kubernetes.io/restartedAt": "2030-01-01T00:00:00Z" } };
-    await sriov.bed.edit(DAEMON_SETS, CONFIG_DAEMON, { spec: { template: { metadata } } });
+    await sriov.fixture.edit(DAEMON_SETS, CONFIG_DAEMON, { spec: { template: { metadata } } });
     const before = await sriov.daemonSet();
 
     await sriov.restart();
@@ -133,7 +133,7 @@ describe("a migration", { timeout: 60_000 }, () => {
     await sriov.restart();
 
     await eventually(async () => {
-      const webhooks = webhooksOf((await sriov.bed.find(resource, name)) ?? {});
+      const webhooks = webhooksOf((await sriov.fixture.find(resource, name)) ?? {});
       expect(webhooks.map((each) => [each.failurePolicy, caBundleOf(each)])).toEqual([
         ["Fail", "YQ=="],
         ["Ignore", "YQ=="],
@@ -149,20 +149,20 @@ describe("a migration", { timeout: 60_000 }, () => {
     await sriov.restart(OPENSHIFT);
 
     await sriov.holds(DAEMON, MACHINE);
-    expect(await sriov.bed.find(MACHINE_CONFIGS, MACHINE_CONFIG_NAME)).toBeUndefined();
+    expect(await sriov.fixture.find(MACHINE_CONFIGS, MACHINE_CONFIG_NAME)).toBeUndefined();
     await sriov.confirm();
-    await eventually(async () => expect(await sriov.bed.find(MACHINE_CONFIGS, MACHINE_CONFIG_NAME)).toBeDefined());
+    await eventually(async () => expect(await sriov.fixture.find(MACHINE_CONFIGS, MACHINE_CONFIG_NAME)).toBeDefined());
     await sriov.holds();
   });
 
   it.each([SYSTEMD, {}])("neither changes nor deletes upstream's MachineConfig with %j", async (spec) => {
     const sriov = await cluster(spec);
-    const before = await sriov.bed.create(MACHINE_CONFIGS, MACHINE_CONFIG_NAME, { spec: { config: {} } });
+    const before = await sriov.fixture.create(MACHINE_CONFIGS, MACHINE_CONFIG_NAME, { spec: { config: {} } });
 
     await sriov.restart(OPENSHIFT);
 
     await sriov.holds(MACHINE);
-    expect(await sriov.bed.find(MACHINE_CONFIGS, MACHINE_CONFIG_NAME)).toEqual(before);
+    expect(await sriov.fixture.find(MACHINE_CONFIGS, MACHINE_CONFIG_NAME)).toEqual(before);
   });
 });
 
@@ -172,7 +172,9 @@ describe("a restart", { timeout: 60_000 }, () => {
     await sriov.restart();
     await sriov.stop();
 
-    await sriov.bed.edit(CONFIGS, "default", { spec: { configDaemonEnvVars: { MINE: 'a "b"', DEV_MODE: "TRUE" } } });
+    await sriov.fixture.edit(CONFIGS, "default", {
+      spec: { configDaemonEnvVars: { MINE: 'a "b"', DEV_MODE: "TRUE" } },
+    });
     await sriov.restart();
 
     const env = [
@@ -216,7 +218,7 @@ describe("a restart", { timeout: 60_000 }, () => {
     mkdirSync(join(root, "daemon"));
     writeFileSync(join(root, "plugins/sriov-device-plugin.yaml"), "");
 
-    await sriov.bed.edit(CONFIGS, "default", {
+    await sriov.fixture.edit(CONFIGS, "default", {
       spec: { featureGates: { metricsExporter: null, metricExporter: true } },
     });
     await sriov.restart({}, new TemplateFolder(root));
@@ -228,7 +230,7 @@ describe("a restart", { timeout: 60_000 }, () => {
     );
     await sriov.stop();
     expect(await all()).toEqual(before);
-    expect(sriov.bed.events.map(({ reason }) => reason)).toEqual(
+    expect(sriov.fixture.events.map(({ reason }) => reason)).toEqual(
       expect.arrayContaining(["ComponentFailed", "UnsupportedConfiguration"]),
     );
   });

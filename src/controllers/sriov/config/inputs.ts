@@ -13,7 +13,7 @@ import {
   parseConfig,
 } from "../api/index.ts";
 import type { Component, ComponentName, RenderContext } from "./components.ts";
-import { blocksDevicePlugin, faultOfTls, post16Data } from "./post-16.ts";
+import { blocksDevicePlugin, errorOfTls, post16Data } from "./post-16.ts";
 
 /** The known feature gates, with the component whose objects depend on each. */
 const GATES: ReadonlyMap<string, ComponentName | undefined> = new Map([
@@ -50,7 +50,7 @@ export function mistypedSwitch(component: Component, context: RenderContext): st
     ?.filter((name) => isPost16 || !POST_16_VARIABLES.some((each) => each.name === name))
     .find((name) => !/^(?:true|false|no|off|0|)$/i.test(text(name)));
   return variable === undefined
-    ? faultOfTls(component.name, context)
+    ? errorOfTls(component.name, context)
     : `${variable} is "${text(variable)}": set it to true or false`;
 }
 

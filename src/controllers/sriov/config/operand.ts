@@ -33,7 +33,7 @@ export function toOperand(
   const kind = groupKindKey(groupVersionKindOf(manifest));
   const isClusterScoped = CLUSTER_KINDS.has(kind);
   const { namespace } = context.config;
-  if (!isClusterScoped && manifest.namespace !== namespace) refuse(manifest, namespaceFault(manifest, namespace));
+  if (!isClusterScoped && manifest.namespace !== namespace) refuse(manifest, namespaceError(manifest, namespace));
   const metadata = isJsonObject(tree.metadata) ? tree.metadata : {};
   const labels = { ...labelsOf(kind, metadata, context), ...SET_LABELS };
   const owners = isClusterScoped ? {} : { ownerReferences: [ownerReferenceOf(context.config)] };
@@ -160,7 +160,7 @@ function withoutEmptyBundle(webhook: unknown): unknown {
   return { ...webhook, clientConfig: rest };
 }
 
-function namespaceFault(manifest: ManifestObject, namespace: string): string {
+function namespaceError(manifest: ManifestObject, namespace: string): string {
   return manifest.namespace === undefined
     ? `it names no namespace: it has to be in "${namespace}", where its owner is`
     : `it is in namespace "${manifest.namespace}", its owner in "${namespace}"`;

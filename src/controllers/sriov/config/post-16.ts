@@ -41,7 +41,7 @@ function upstreamData(component: ComponentName, context: RenderContext): Variabl
 }
 
 /** Why a component's TLS settings are invalid. */
-export function faultOfTls(component: ComponentName, { environment }: RenderContext): string | undefined {
+export function errorOfTls(component: ComponentName, { environment }: RenderContext): string | undefined {
   const fault = environment.isPost16 && SERVES_TLS.includes(component) ? tlsOf(environment).fault : undefined;
   return fault && `${fault}: correct the TLS_* variables in the environment of Keelson`;
 }

@@ -1,4 +1,4 @@
-import { type Change, describeFight, type EngineListener, type Fight } from "../../../engine/index.ts";
+import { type Change, describeConflict, type EngineListener, type ManagerConflict } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { ApiResource, EventRecorder } from "../../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
@@ -73,9 +73,9 @@ export class OperandReporter implements EngineListener {
     onStatus();
   }
 
-  onFight(key: string, fight: Fight): void {
+  onConflict(key: string, conflict: ManagerConflict): void {
     const name = describeRef(parseRefKey(key));
-    const note = `${name}: ${describeFight(fight)}; reverts back off, up to a minute`;
+    const note = `${name}: ${describeConflict(conflict)}; reverts back off, up to a minute`;
     this.#options.log.warn(note);
     this.event("Warning", "Fight", note);
   }

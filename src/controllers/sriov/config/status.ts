@@ -1,4 +1,4 @@
-import { describeFight, type EngineStatus, type ObjectStatus } from "../../../engine/index.ts";
+import { describeConflict, type EngineStatus, type ObjectStatus } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import { describeRef, isJsonObject, type JsonObject, parseRefKey } from "../../../object/index.ts";
 import type { ComponentName } from "./components.ts";
@@ -70,18 +70,18 @@ const MAX_MESSAGE = 2_000;
 /** Computes a config's status. Pure. */
 export function configStatus(input: ConfigStatusInput): ConfigStatus {
   const { components, generation } = input;
-  const troubles = components.map((component) => ({ component, found: troublesOf(component, input) }));
+  const problems = components.map((component) => ({ component, found: problemsOf(component, input) }));
   const isEnabled = (name: ComponentName): "Enabled" | "Disabled" =>
     components.some((component) => component.name === name && component.isEnabled) ? "Enabled" : "Disabled";
-  const all = troubles.flatMap(({ component, found }) =>
-    found.map((trouble) => ({ ...trouble, message: `${component.name}: ${trouble.message}` })),
+  const all = problems.flatMap(({ component, found }) =>
+    found.map((podIssue) => ({ ...podIssue, message: `${component.name}: ${podIssue.message}` })),
   );
   const others = input.errors.map(({ code, message }) => ({ kind: "failed" as const, reason: code, message }));
   return {
     injector: isEnabled("injector"),
     operatorWebhook: isEnabled("operator-webhook"),
     observedGeneration: generation,
-    components: troubles.map(({ component, found }) => componentStatus(component, found)),
+    components: problems.map(({ component, found }) => componentStatus(component, found)),
     conditions: conditionsOf([...all, ...others], input),
   };
 }
@@ -92,33 +92,37 @@ function componentStatus(component: RenderedComponent, found: readonly Problem[]
   return found.length === 0 ? base : { ...base, message: textOf(found) };
 }
 
-function troublesOf(component: RenderedComponent, input: ConfigStatusInput): readonly Problem[] {
+function problemsOf(component: RenderedComponent, input: ConfigStatusInput): readonly Problem[] {
   const { statusOfObject, accounts, holds } = input;
-  const troubles: Problem[] = [...component.errors.map(errorTrouble), ...serviceAccountProblems(component, accounts)];
+  const problems: Problem[] = [...component.errors.map(errorProblem), ...serviceAccountProblems(component, accounts)];
   for (const key of component.keys) {
     const name = describeRef(parseRefKey(key));
     const objectStatus = statusOfObject(key);
     const hold = holds?.get(key);
-    if (hold !== undefined) troubles.push(holdTrouble(name, hold));
-    else if (objectStatus.kind === "failed") troubles.push(failureTrouble(name, objectStatus.failure.error));
+    if (hold !== undefined) problems.push(holdProblem(name, hold));
+    else if (objectStatus.kind === "failed") problems.push(failureProblem(name, objectStatus.failure.error));
     else if (objectStatus.kind === "blocked")
-      troubles.push({ kind: "waiting", reason: "Waiting", message: `${name}: ${objectStatus.detail}` });
+      problems.push({ kind: "waiting", reason: "Waiting", message: `${name}: ${objectStatus.detail}` });
     else if (objectStatus.kind === "fighting")
-      troubles.push({ kind: "waiting", reason: "Applying", message: `${name}: ${describeFight(objectStatus.fight)}` });
+      problems.push({
+        kind: "waiting",
+        reason: "Applying",
+        message: `${name}: ${describeConflict(objectStatus.conflict)}`,
+      });
     else if (objectStatus.kind === "pending") {
       const message = `${name}: ${component.isEnabled ? "being applied" : "being deleted"}`;
-      troubles.push({ kind: "waiting", reason: "Applying", message });
+      problems.push({ kind: "waiting", reason: "Applying", message });
     }
   }
-  return troubles.length === 0 && component.isEnabled ? podTroubles(component, input) : troubles;
+  return problems.length === 0 && component.isEnabled ? podProblems(component, input) : problems;
 }
 
-function failureTrouble(name: string, { code, message }: KeelsonError): Problem {
+function failureProblem(name: string, { code, message }: KeelsonError): Problem {
   const reason = code === "Forbidden" ? "MissingRights" : "ComponentFailed";
   return { kind: "failed", reason, message: message.includes(name) ? message : `${name}: ${message}` };
 }
 
-function holdTrouble(name: string, { error }: Hold): Problem {
+function holdProblem(name: string, { error }: Hold): Problem {
   if (error !== undefined) return { kind: "failed", reason: "ComponentFailed", message: error };
   return {
     kind: "waiting",
@@ -127,7 +131,7 @@ function holdTrouble(name: string, { error }: Hold): Problem {
   };
 }
 
-function podTroubles({ keys }: RenderedComponent, { podProblemOf }: ConfigStatusInput): readonly Problem[] {
+function podProblems({ keys }: RenderedComponent, { podProblemOf }: ConfigStatusInput): readonly Problem[] {
   return keys.flatMap((key) => {
     const problem = podProblemOf?.(key);
     if (problem === undefined) return [];
@@ -149,13 +153,13 @@ function serviceAccountProblems(
   }));
 }
 
-function errorTrouble({ code, message }: KeelsonError): Problem {
+function errorProblem({ code, message }: KeelsonError): Problem {
   return { kind: "failed", reason: code === "Refused" ? "UnsupportedConfiguration" : "ComponentFailed", message };
 }
 
-function conditionsOf(troubles: readonly Problem[], input: ConfigStatusInput): readonly Condition[] {
-  const failed = troubles.filter(({ kind }) => kind === "failed");
-  const waiting = troubles
+function conditionsOf(problems: readonly Problem[], input: ConfigStatusInput): readonly Condition[] {
+  const failed = problems.filter(({ kind }) => kind === "failed");
+  const waiting = problems
     .filter(({ kind }) => kind === "waiting")
     .toSorted((a, b) => Number(a.reason === PODS_NOT_READY) - Number(b.reason === PODS_NOT_READY));
   const blind = [...input.engine.unavailable].map(
@@ -172,21 +176,21 @@ function conditionsOf(troubles: readonly Problem[], input: ConfigStatusInput): r
       : { status: "False" as const, reason: first.reason, message: textOf(failed.length > 0 ? failed : waiting) };
   return [
     condition("Ready", ready, input),
-    condition("Progressing", troubleCondition(waiting, "Settled", "no change is in progress"), input),
-    condition("Degraded", troubleCondition([...failed, ...blind], "AsDeclared", "nothing failed"), input),
+    condition("Progressing", problemCondition(waiting, "Settled", "no change is in progress"), input),
+    condition("Degraded", problemCondition([...failed, ...blind], "AsDeclared", "nothing failed"), input),
   ];
 }
 
 type Verdict = Pick<Condition, "status" | "reason" | "message">;
 
-function troubleCondition(troubles: readonly Problem[], reason: string, message: string): Verdict {
-  const [first] = troubles;
+function problemCondition(problems: readonly Problem[], reason: string, message: string): Verdict {
+  const [first] = problems;
   if (first === undefined) return { status: "False", reason, message };
-  return { status: "True", reason: first.reason, message: textOf(troubles) };
+  return { status: "True", reason: first.reason, message: textOf(problems) };
 }
 
-function textOf(troubles: readonly Problem[]): string {
-  const text = troubles.map(({ message }) => message).join("; ");
+function textOf(problems: readonly Problem[]): string {
+  const text = problems.map(({ message }) => message).join("; ");
   return text.length > MAX_MESSAGE ? `${text.slice(0, MAX_MESSAGE - 1)}…` : text;
 }
 

@@ -3,8 +3,8 @@ import { systemClock } from "../../../async/index.ts";
 import type { ApiResource } from "../../../kube/index.ts";
 import { silentLogger } from "../../../log/index.ts";
 import { fieldOf } from "../../../object/index.ts";
-import { eventually, FOLLOWING, LEADING_AGAIN } from "../../../runtime/frame-bed.case.ts";
 import { Informer } from "../../../runtime/index.ts";
+import { eventually, FOLLOWING, LEADING_AGAIN } from "../../../runtime/runtime-fixture.case.ts";
 import {
   CONFIGS,
   CURRENT_ANNOTATION,
@@ -16,7 +16,7 @@ import {
   parseNodePool,
   REQUEST_ANNOTATION,
 } from "../api/index.ts";
-import { NAMESPACE, OperatorBed } from "../api/operator-bed.case.ts";
+import { NAMESPACE, OperatorFixture } from "../api/operator-fixture.case.ts";
 import { createDrainController } from "./controller.ts";
 import { projectNode, projectNodeState } from "./view.ts";
 
@@ -28,11 +28,11 @@ const BUDGETS: ApiResource = {
 };
 const VF = { resources: { requests: { "example.test/vf": "1" }, limits: { "example.test/vf": "1" } } };
 
-let bed: OperatorBed;
+let fixture: OperatorFixture;
 beforeEach(async () => {
-  bed = await OperatorBed.start([]);
-  await bed.create(CONFIGS, "default", { spec: {} });
-  await bed.create(NODES, "n2");
+  fixture = await OperatorFixture.start([]);
+  await fixture.create(CONFIGS, "default", { spec: {} });
+  await fixture.create(NODES, "n2");
 });
 
 function run(): void {
@@ -44,36 +44,37 @@ function run(): void {
     pools: new Informer({ resource: POOLS, namespace, project: parseNodePool }),
   };
   const place = { namespace, resourcePrefix: "example.test", hasMachineConfigs: false };
-  const { recorder } = bed;
-  bed.frame.run([createDrainController({ informers, clock: systemClock, log: silentLogger, recorder, ...place })]);
+  const { recorder } = fixture;
+  fixture.frame.run([createDrainController({ informers, clock: systemClock, log: silentLogger, recorder, ...place })]);
 }
 
 /** Adds a node whose config daemon requests a drain. */
 async function ask(spec: object = {}): Promise<void> {
   const annotations = { [REQUEST_ANNOTATION]: "Drain_Required" };
-  await bed.create(NODES, "n1", { metadata: { annotations }, spec });
-  await bed.create(NODE_STATES, "n1");
+  await fixture.create(NODES, "n1", { metadata: { annotations }, spec });
+  await fixture.create(NODE_STATES, "n1");
 }
 
 /** Adds a Pod that a PodDisruptionBudget protects. */
 async function runDatabase(): Promise<void> {
   const labels = { app: "database" };
   const containers = [{ name: "c", image: "i", ...VF }];
-  await bed.create(PODS, "database", { metadata: { labels }, spec: { nodeName: "n1", containers } });
+  await fixture.create(PODS, "database", { metadata: { labels }, spec: { nodeName: "n1", containers } });
   const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
   const patch = { type: "merge", body: JSON.stringify({ status }) } as const;
   const options = { fieldManager: "kubelet", subresource: "status" };
-  await bed.frame.client.patch(PODS, { namespace: NAMESPACE, name: "database" }, patch, options);
-  await bed.create(BUDGETS, "one-database", { spec: { minAvailable: 1, selector: { matchLabels: labels } } });
+  await fixture.frame.client.patch(PODS, { namespace: NAMESPACE, name: "database" }, patch, options);
+  await fixture.create(BUDGETS, "one-database", { spec: { minAvailable: 1, selector: { matchLabels: labels } } });
 }
 
-const finish = () => bed.edit(NODES, "n1", { metadata: { annotations: { [REQUEST_ANNOTATION]: "Idle" } } });
-const isCordoned = async (): Promise<boolean> => fieldOf((await bed.find(NODES, "n1"))?.spec, "unschedulable") === true;
+const finish = () => fixture.edit(NODES, "n1", { metadata: { annotations: { [REQUEST_ANNOTATION]: "Idle" } } });
+const isCordoned = async (): Promise<boolean> =>
+  fieldOf((await fixture.find(NODES, "n1"))?.spec, "unschedulable") === true;
 
 async function answered(current: string): Promise<void> {
-  const look = async (): Promise<void> =>
-    expect((await bed.find(NODE_STATES, "n1"))?.metadata.annotations?.[CURRENT_ANNOTATION]).toBe(current);
-  await eventually(look);
+  const check = async (): Promise<void> =>
+    expect((await fixture.find(NODE_STATES, "n1"))?.metadata.annotations?.[CURRENT_ANNOTATION]).toBe(current);
+  await eventually(check);
 }
 
 describe("the drain controller", () => {
@@ -83,12 +84,12 @@ describe("the drain controller", () => {
     run();
     await answered("Draining");
 
-    bed.frame.elector.tell(FOLLOWING);
-    await bed.delete(BUDGETS, "one-database");
-    bed.frame.elector.tell(LEADING_AGAIN);
+    fixture.frame.elector.emit(FOLLOWING);
+    await fixture.delete(BUDGETS, "one-database");
+    fixture.frame.elector.emit(LEADING_AGAIN);
 
     await answered("DrainComplete");
-    expect(await bed.find(PODS, "database")).toBeUndefined();
+    expect(await fixture.find(PODS, "database")).toBeUndefined();
   });
 });
 
@@ -101,11 +102,11 @@ describe("bug reports about drains", () => {
     await runDatabase();
     run();
 
-    await eventually(() => expect(bed.events.length).toBeGreaterThan(1));
-    const state = await bed.find(NODE_STATES, "n1");
+    await eventually(() => expect(fixture.events.length).toBeGreaterThan(1));
+    const state = await fixture.find(NODE_STATES, "n1");
 
     const held = expect.stringMatching(/default\/database: .*one-database/);
-    expect(bed.events).toContainEqual(expect.objectContaining({ type: "Warning", note: held }));
+    expect(fixture.events).toContainEqual(expect.objectContaining({ type: "Warning", note: held }));
     expect(fieldOf(state?.status, "conditions")).toMatchObject([
       { type: "Draining", status: "True", reason: "EvictionRefused", message: held },
     ]);
@@ -121,7 +122,7 @@ describe("bug reports about drains", () => {
     await answered("Idle");
 
     expect(await isCordoned()).toBe(false);
-    expect((await bed.find(PODS, "database"))?.metadata.deletionTimestamp).toBeUndefined();
+    expect((await fixture.find(PODS, "database"))?.metadata.deletionTimestamp).toBeUndefined();
   });
 
   it("#718: disableDrain lets one end that is held up, as its config daemon waits for the end", async () => {
@@ -130,10 +131,10 @@ describe("bug reports about drains", () => {
     run();
     await answered("Draining");
 
-    await bed.edit(CONFIGS, "default", { spec: { disableDrain: true } });
+    await fixture.edit(CONFIGS, "default", { spec: { disableDrain: true } });
 
     await answered("DrainComplete");
-    expect(await bed.find(PODS, "database")).toBeDefined();
+    expect(await fixture.find(PODS, "database")).toBeDefined();
   });
 
   it("NVIDIA/gpu-operator#304: a node that an administrator had cordoned stays so", async () => {

@@ -19,13 +19,13 @@ const CORDONED = "n3";
 /** One random action. With `writes`, the leader dies after that many writes. */
 type Move =
   | { readonly kind: "ask"; readonly name: string; readonly request: string }
-  | { readonly kind: "look" | "finish" | "recreate"; readonly name: string }
+  | { readonly kind: "reconcile" | "finish" | "recreate"; readonly name: string }
   | { readonly kind: "look-and-die"; readonly name: string; readonly writes: number }
   | { readonly kind: "sync" };
 
 const name = fc.constantFrom(...NAMES);
 const moves: fc.Arbitrary<Move> = fc.oneof(
-  { weight: 6, arbitrary: fc.record({ kind: fc.constant("look" as const), name }) },
+  { weight: 6, arbitrary: fc.record({ kind: fc.constant("reconcile" as const), name }) },
   { weight: 3, arbitrary: fc.record({ kind: fc.constant("sync" as const) }) },
   { weight: 3, arbitrary: fc.record({ kind: fc.constant("finish" as const), name }) },
   {
@@ -67,7 +67,7 @@ class Play {
   async settle(): Promise<void> {
     for (let round = 0; round < 4 * NAMES.length && !(await this.#isQuiet()); round += 1) {
       await this.#do({ kind: "sync" });
-      for (const each of NAMES) await this.move({ kind: "look", name: each });
+      for (const each of NAMES) await this.move({ kind: "reconcile", name: each });
       for (const each of NAMES) await this.move({ kind: "finish", name: each });
     }
     expect([...(await cluster.snapshot())]).toEqual(
@@ -95,9 +95,9 @@ class Play {
         return this.#make(move.name);
       case "look-and-die":
         this.#leader.dieAfter(move.writes);
-        return this.#look(move.name);
-      case "look":
-        return this.#look(move.name);
+        return this.#reconcileKey(move.name);
+      case "reconcile":
+        return this.#reconcileKey(move.name);
     }
   }
 
@@ -106,7 +106,7 @@ class Play {
     return request === "Idle" ? current !== "DrainComplete" : current === "Idle";
   }
 
-  async #look(each: string): Promise<void> {
+  async #reconcileKey(each: string): Promise<void> {
     try {
       await this.#leader.drainer.reconcile(each);
     } catch (error) {

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { ManualClock } from "../../../async/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
 import { CURRENT_ANNOTATION, NODE_STATES } from "../api/index.ts";
-import { NAMESPACE, OperatorBed } from "../api/operator-bed.case.ts";
+import { NAMESPACE, OperatorFixture } from "../api/operator-fixture.case.ts";
 import { IgnoredAnswers } from "./ignored-answers.ts";
 import { projectNodeState } from "./view.ts";
 
@@ -11,12 +11,15 @@ it.each([
   { spec: { bridges: {} }, after: {} },
   { spec: { interfaces: [{ pciAddress: "a" }] }, after: { interfaces: [{ pciAddress: "a" }], bridges: {} } },
 ])("raises the generation of $spec once, 30 seconds after DrainComplete", async ({ spec, after }) => {
-  const bed = await OperatorBed.start([]);
+  const fixture = await OperatorFixture.start([]);
   const clock = new ManualClock();
   const { signal } = new AbortController();
-  const ignored = new IgnoredAnswers({ clock, client: bed.frame.client, signal, namespace: NAMESPACE });
-  await bed.create(NODE_STATES, "n1", { metadata: { annotations: { [CURRENT_ANNOTATION]: "DrainComplete" } }, spec });
-  const read = async () => (await bed.find(NODE_STATES, "n1")) as KubeObject;
+  const ignored = new IgnoredAnswers({ clock, client: fixture.frame.client, signal, namespace: NAMESPACE });
+  await fixture.create(NODE_STATES, "n1", {
+    metadata: { annotations: { [CURRENT_ANNOTATION]: "DrainComplete" } },
+    spec,
+  });
+  const read = async () => (await fixture.find(NODE_STATES, "n1")) as KubeObject;
   const generations: unknown[] = [];
 
   for (const ms of [0, 29_999, 1, 0, 60_000]) {

@@ -2,22 +2,22 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { systemClock } from "../../../async/index.ts";
 import { silentLogger } from "../../../log/index.ts";
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
-import { eventually } from "../../../runtime/frame-bed.case.ts";
+import { eventually } from "../../../runtime/runtime-fixture.case.ts";
 import { OVS_NETWORKS, SRIOV_NETWORKS } from "../api/index.ts";
-import { NAMESPACE, OperatorBed } from "../api/operator-bed.case.ts";
+import { NAMESPACE, OperatorFixture } from "../api/operator-fixture.case.ts";
 import { createNetworkController, NAMESPACES } from "./controller.ts";
 import { DEFINITIONS, OWNER_REF, RESOURCE_NAME } from "./definition.ts";
 import { FINALIZER, LAST_NAMESPACE } from "./network.ts";
 
 const ELSEWHERE = "kube-public";
 
-let bed: OperatorBed;
+let fixture: OperatorFixture;
 beforeEach(async () => {
-  bed = await OperatorBed.start([DEFINITIONS]);
+  fixture = await OperatorFixture.start([DEFINITIONS]);
 });
 
 function run(isPost16 = false): void {
-  const { recorder } = bed;
+  const { recorder } = fixture;
   const options = {
     clock: systemClock,
     log: silentLogger,
@@ -26,14 +26,14 @@ function run(isPost16 = false): void {
     resourcePrefix: "example.test",
     isPost16,
   };
-  bed.frame.run([createNetworkController(options)]);
+  fixture.frame.run([createNetworkController(options)]);
 }
 
 const createNetwork = (spec: JsonObject = {}, resource = SRIOV_NETWORKS) =>
-  bed.create(resource, "net", { spec: { resourceName: "r1", ...spec } });
+  fixture.create(resource, "net", { spec: { resourceName: "r1", ...spec } });
 
 async function vlanIn(namespace: string): Promise<unknown> {
-  const definition = await bed.find(DEFINITIONS, "net", namespace);
+  const definition = await fixture.find(DEFINITIONS, "net", namespace);
   return definition === undefined ? undefined : JSON.parse(String(fieldOf(definition.spec, "config"))).vlan;
 }
 
@@ -43,17 +43,17 @@ describe("the network controller", () => {
     await createNetwork({ vlan: 5, networkNamespace: ELSEWHERE });
     await eventually(async () => expect(await vlanIn(ELSEWHERE)).toBe(5));
 
-    await bed.edit(DEFINITIONS, "net", { metadata: { labels: { mine: "1" } }, spec: { config: "{}" } }, ELSEWHERE);
+    await fixture.edit(DEFINITIONS, "net", { metadata: { labels: { mine: "1" } }, spec: { config: "{}" } }, ELSEWHERE);
     await eventually(async () => expect(await vlanIn(ELSEWHERE)).toBe(5));
-    const { metadata } = (await bed.find(DEFINITIONS, "net", ELSEWHERE)) ?? {};
+    const { metadata } = (await fixture.find(DEFINITIONS, "net", ELSEWHERE)) ?? {};
     expect(metadata).toMatchObject({ labels: { mine: "1" }, annotations: { [RESOURCE_NAME]: "example.test/r1" } });
-    expect((await bed.find(SRIOV_NETWORKS, "net"))?.metadata).toMatchObject({
+    expect((await fixture.find(SRIOV_NETWORKS, "net"))?.metadata).toMatchObject({
       finalizers: [FINALIZER],
       annotations: { [LAST_NAMESPACE]: ELSEWHERE },
     });
 
-    await bed.delete(SRIOV_NETWORKS, "net");
-    await eventually(async () => expect(await bed.find(SRIOV_NETWORKS, "net")).toBeUndefined());
+    await fixture.delete(SRIOV_NETWORKS, "net");
+    await eventually(async () => expect(await fixture.find(SRIOV_NETWORKS, "net")).toBeUndefined());
     expect(await vlanIn(ELSEWHERE)).toBeUndefined();
   });
 
@@ -62,21 +62,21 @@ describe("the network controller", () => {
     await createNetwork({ vlan: 5 });
     await eventually(async () => expect(await vlanIn(NAMESPACE)).toBe(5));
 
-    await bed.edit(SRIOV_NETWORKS, "net", { spec: { networkNamespace: "late" } });
-    await eventually(async () => expect(bed.events.map(({ reason }) => reason)).toContain("NamespaceMissing"));
+    await fixture.edit(SRIOV_NETWORKS, "net", { spec: { networkNamespace: "late" } });
+    await eventually(async () => expect(fixture.events.map(({ reason }) => reason)).toContain("NamespaceMissing"));
     expect(await vlanIn(NAMESPACE)).toBe(5);
-    await bed.create(NAMESPACES, "late");
+    await fixture.create(NAMESPACES, "late");
 
     await eventually(async () => expect([await vlanIn(NAMESPACE), await vlanIn("late")]).toEqual([undefined, 5]));
   });
 
   it("adopts an existing NetworkAttachmentDefinition, and moves it with the network", async () => {
-    await bed.create(DEFINITIONS, "net", { metadata: { labels: { mine: "1" } }, spec: { config: "{}" } });
+    await fixture.create(DEFINITIONS, "net", { metadata: { labels: { mine: "1" } }, spec: { config: "{}" } });
     run();
     await createNetwork({ vlan: 5 });
     await eventually(async () => expect(await vlanIn(NAMESPACE)).toBe(5));
 
-    await bed.edit(SRIOV_NETWORKS, "net", { spec: { networkNamespace: ELSEWHERE } });
+    await fixture.edit(SRIOV_NETWORKS, "net", { spec: { networkNamespace: ELSEWHERE } });
 
     await eventually(async () => expect(await vlanIn(ELSEWHERE)).toBe(5));
     expect(await vlanIn(NAMESPACE)).toBeUndefined();
@@ -89,7 +89,7 @@ describe("the network controller", () => {
 
     await createNetwork({ vlan: 6 }, OVS_NETWORKS);
 
-    await eventually(() => expect(bed.events.map(({ reason }) => reason)).toEqual(["NameTaken"]));
+    await eventually(() => expect(fixture.events.map(({ reason }) => reason)).toEqual(["NameTaken"]));
     expect(await vlanIn(NAMESPACE)).toBe(5);
   });
 
@@ -97,36 +97,38 @@ describe("the network controller", () => {
     run();
     await createNetwork({ vlan: 5 });
     await eventually(async () => expect(await vlanIn(NAMESPACE)).toBe(5));
-    await eventually(async () => expect((await bed.find(SRIOV_NETWORKS, "net"))?.metadata.annotations).toBeDefined());
-    const before = await bed.find(DEFINITIONS, "net");
+    await eventually(async () =>
+      expect((await fixture.find(SRIOV_NETWORKS, "net"))?.metadata.annotations).toBeDefined(),
+    );
+    const before = await fixture.find(DEFINITIONS, "net");
 
     // Trigger another reconcile, as a new leader would.
-    await bed.edit(SRIOV_NETWORKS, "net", { metadata: { labels: { again: "1" } } });
+    await fixture.edit(SRIOV_NETWORKS, "net", { metadata: { labels: { again: "1" } } });
     await createNetwork({ ipam: '{"a": }' }, OVS_NETWORKS);
-    await eventually(() => expect(bed.events).toHaveLength(1));
+    await eventually(() => expect(fixture.events).toHaveLength(1));
 
-    expect(await bed.find(DEFINITIONS, "net")).toEqual(before);
+    expect(await fixture.find(DEFINITIONS, "net")).toEqual(before);
   });
 
   it("#132, #174: takes the finalizers of SriovNetworks away when it stops, and of no others", async () => {
     run();
     await createNetwork();
     await createNetwork({ networkNamespace: ELSEWHERE }, OVS_NETWORKS);
-    await eventually(async () => expect(await bed.find(DEFINITIONS, "net", ELSEWHERE)).toBeDefined());
-    await eventually(async () => expect(await bed.find(DEFINITIONS, "net")).toBeDefined());
+    await eventually(async () => expect(await fixture.find(DEFINITIONS, "net", ELSEWHERE)).toBeDefined());
+    await eventually(async () => expect(await fixture.find(DEFINITIONS, "net")).toBeDefined());
 
-    await bed.frame.stop();
+    await fixture.frame.stop();
 
-    expect((await bed.find(SRIOV_NETWORKS, "net"))?.metadata.finalizers ?? []).toEqual([]);
-    expect((await bed.find(OVS_NETWORKS, "net"))?.metadata.finalizers).toEqual([FINALIZER]);
+    expect((await fixture.find(SRIOV_NETWORKS, "net"))?.metadata.finalizers ?? []).toEqual([]);
+    expect((await fixture.find(OVS_NETWORKS, "net"))?.metadata.finalizers).toEqual([FINALIZER]);
   });
 });
 
 describe("the network controller after 1.6", () => {
-  const createElsewhere = (parts: object) => bed.create(SRIOV_NETWORKS, "net", parts, ELSEWHERE);
+  const createElsewhere = (parts: object) => fixture.create(SRIOV_NETWORKS, "net", parts, ELSEWHERE);
   const isReady = (namespace: string, condition: object) =>
     eventually(async () =>
-      expect((await bed.find(SRIOV_NETWORKS, "net", namespace))?.status).toMatchObject({
+      expect((await fixture.find(SRIOV_NETWORKS, "net", namespace))?.status).toMatchObject({
         conditions: [{ type: "Ready", ...condition }],
       }),
     );
@@ -138,16 +140,16 @@ describe("the network controller after 1.6", () => {
     await createNetwork({ vlan: 6, networkNamespace: ELSEWHERE });
     await isReady(NAMESPACE, { status: "False", reason: "NetworkAttachmentDefinitionInvalid" });
 
-    expect((await bed.find(DEFINITIONS, "net", ELSEWHERE))?.metadata).toMatchObject({
+    expect((await fixture.find(DEFINITIONS, "net", ELSEWHERE))?.metadata).toMatchObject({
       annotations: { [OWNER_REF]: `SriovNetwork.sriovnetwork.openshift.io/${ELSEWHERE}/net` },
       ownerReferences: [{ uid: metadata.uid }],
     });
-    expect((await bed.find(SRIOV_NETWORKS, "net", ELSEWHERE))?.metadata.finalizers).toBeUndefined();
+    expect((await fixture.find(SRIOV_NETWORKS, "net", ELSEWHERE))?.metadata.finalizers).toBeUndefined();
 
-    await bed.delete(SRIOV_NETWORKS, "net", ELSEWHERE);
+    await fixture.delete(SRIOV_NETWORKS, "net", ELSEWHERE);
     await isReady(NAMESPACE, { status: "True" });
     expect(await vlanIn(ELSEWHERE)).toBe(6);
-    expect((await bed.find(DEFINITIONS, "net", ELSEWHERE))?.metadata.ownerReferences ?? []).toEqual([]);
+    expect((await fixture.find(DEFINITIONS, "net", ELSEWHERE))?.metadata.ownerReferences ?? []).toEqual([]);
   });
 
   it.each([
@@ -159,7 +161,7 @@ describe("the network controller after 1.6", () => {
       status: "True",
     },
   ])("touches no other namespace for a network elsewhere with $name", async ({ parts, status }) => {
-    await bed.create(DEFINITIONS, "net", { spec: { config: '{"vlan":9}' } });
+    await fixture.create(DEFINITIONS, "net", { spec: { config: '{"vlan":9}' } });
     run(true);
 
     await createElsewhere(parts);

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { jsonFault, layOutJson } from "./json-layout.ts";
+import { jsonError, layOutJson } from "./json-layout.ts";
 
 describe("layOutJson", () => {
   it.each([
@@ -29,9 +29,9 @@ describe("layOutJson", () => {
   });
 });
 
-describe("jsonFault", () => {
+describe("jsonError", () => {
   it.each(['{"a": }', "", "{'a': 1}", '{"a": 1},'])("reports why %j is not JSON", (text) => {
-    expect(jsonFault(text)).toMatch(/JSON/);
-    expect(jsonFault('{"a": 1}')).toBeUndefined();
+    expect(jsonError(text)).toMatch(/JSON/);
+    expect(jsonError('{"a": 1}')).toBeUndefined();
   });
 });

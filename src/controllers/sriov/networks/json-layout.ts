@@ -26,7 +26,7 @@ export function layOutJson(text: string): string {
 }
 
 /** Why a text is not JSON; undefined if it is. */
-export function jsonFault(text: string): string | undefined {
+export function jsonError(text: string): string | undefined {
   try {
     JSON.parse(text);
     return undefined;

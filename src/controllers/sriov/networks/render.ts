@@ -1,6 +1,6 @@
 import { fieldOf, isJsonObject, type JsonObject } from "../../../object/index.ts";
-import { faultOfPost16Network, IB_NETWORKS, OVS_NETWORKS, SRIOV_NETWORKS, textOf } from "../api/index.ts";
-import { jsonFault, layOutJson } from "./json-layout.ts";
+import { errorOfPost16Network, IB_NETWORKS, OVS_NETWORKS, SRIOV_NETWORKS, textOf } from "../api/index.ts";
+import { jsonError, layOutJson } from "./json-layout.ts";
 import type { Network } from "./network.ts";
 
 /** The content of a network's NetworkAttachmentDefinition, or why it has none. */
@@ -82,7 +82,7 @@ const PLUGINS: Readonly<Record<string, Plugin>> = {
 export function renderDefinition({ resource, name, spec }: Network, prefix: string): Rendering {
   const metaPlugins = textOf(spec, "metaPlugins");
   const fault =
-    faultOfNames(spec) ?? faultOf(spec, "capabilities") ?? faultOf(spec, "ipam") ?? faultOf(spec, "metaPlugins");
+    errorOfNames(spec) ?? errorOf(spec, "capabilities") ?? errorOf(spec, "ipam") ?? errorOf(spec, "metaPlugins");
   if (fault !== undefined) return { kind: "invalid", fault };
   const { type, keys } = PLUGINS[resource.kind] ?? { type: "", keys: [] };
   const values = keys.map(([key, field, form]) => [key, form(fieldOf(spec, field))] as const);
@@ -111,7 +111,7 @@ export function renderNetwork(network: Network, { namespace, resourcePrefix, isP
   const rendering = renderDefinition(network, resourcePrefix);
   if (isPost16 !== true || rendering.kind === "invalid") return rendering;
   const { resource, spec } = network;
-  const fault = faultOfPost16Network(
+  const fault = errorOfPost16Network(
     { kind: resource.kind, metadata: { namespace: network.namespace }, spec },
     namespace,
   );
@@ -122,7 +122,7 @@ const NAMESPACE_NAME = /^(?:[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?)?$/;
 /** Wider than for policies: the resource may be another device plugin's. */
 const RESOURCE = /^[-\w.]{1,63}$/;
 
-function faultOfNames(spec: JsonObject): string | undefined {
+function errorOfNames(spec: JsonObject): string | undefined {
   const namespace = textOf(spec, "networkNamespace");
   if (!NAMESPACE_NAME.test(namespace)) return `spec.networkNamespace "${namespace}" is not a valid namespace name`;
   const { resourceName } = spec;
@@ -130,10 +130,10 @@ function faultOfNames(spec: JsonObject): string | undefined {
   return `spec.resourceName "${resourceName}" is not a resource name without its prefix`;
 }
 
-function faultOf(spec: JsonObject, field: string): string | undefined {
+function errorOf(spec: JsonObject, field: string): string | undefined {
   const value = textOf(spec, field);
   if (value === "") return undefined;
-  const fault = jsonFault(field === "metaPlugins" ? `[${value}]` : value);
+  const fault = jsonError(field === "metaPlugins" ? `[${value}]` : value);
   if (fault !== undefined) return `spec.${field} is not valid JSON: ${fault}`;
   const items: readonly unknown[] = JSON.parse(`[${value}]`);
   return items.length > 0 && items.every((item) => item === null || isJsonObject(item))

@@ -5,7 +5,7 @@ import type { KubeClient } from "../../../kube/index.ts";
 import type { LeaderState } from "../../../leader-election/index.ts";
 import { silentLogger } from "../../../log/index.ts";
 import { apiVersionOf, type KubeObject } from "../../../object/index.ts";
-import { type Bed, eventually, frameBed } from "../../../runtime/frame-bed.case.ts";
+import { eventually, type Fixture, runtimeFixture } from "../../../runtime/runtime-fixture.case.ts";
 import { PODS } from "../api/index.ts";
 import { hasOwnTemplates, originalPods, projectPod } from "./pods.ts";
 import { YieldingElector } from "./yielding-elector.ts";
@@ -20,14 +20,14 @@ function pod(name: string, mounts: readonly string[] = []): KubeObject {
   return { apiVersion: apiVersionOf(PODS), kind: PODS.kind, metadata, spec: { containers } };
 }
 
-let bed: Bed;
+let fixture: Fixture;
 beforeEach(async () => {
-  bed = await frameBed();
+  fixture = await runtimeFixture();
 });
 
 /** Returns the states that the elector reports, oldest first. */
-async function run(client: KubeClient = bed.client): Promise<readonly LeaderState["kind"][]> {
-  const { elector } = bed;
+async function run(client: KubeClient = fixture.client): Promise<readonly LeaderState["kind"][]> {
+  const { elector } = fixture;
   const states: LeaderState["kind"][] = [];
   const yielding = new YieldingElector({
     elector,
@@ -46,7 +46,7 @@ async function run(client: KubeClient = bed.client): Promise<readonly LeaderStat
 }
 
 const create = (object: KubeObject) =>
-  bed.client.create(PODS, { namespace: "default", name: "" }, JSON.stringify(object), { fieldManager: "somebody" });
+  fixture.client.create(PODS, { namespace: "default", name: "" }, JSON.stringify(object), { fieldManager: "somebody" });
 
 describe("YieldingElector", () => {
   it("leads until a Pod of the upstream operator runs, and again when it is gone", async () => {
@@ -55,7 +55,7 @@ describe("YieldingElector", () => {
 
     await create(pod("original"));
     await eventually(() => expect(states.at(-1)).toBe("following"));
-    await bed.client.delete(PODS, { namespace: "default", name: "original" });
+    await fixture.client.delete(PODS, { namespace: "default", name: "original" });
 
     await eventually(() => expect(states.at(-1)).toBe("leading"));
   });
@@ -65,7 +65,7 @@ describe("YieldingElector", () => {
       throw new KeelsonError("Forbidden", "pods is forbidden");
     };
 
-    const states = await run({ ...bed.client, list: refuse, watch: async () => refuse() });
+    const states = await run({ ...fixture.client, list: refuse, watch: async () => refuse() });
 
     await eventually(() => expect(states.at(-1)).toBe("leading"));
   });

@@ -12,7 +12,7 @@ export interface YieldingElectorOptions extends InformerPorts {
   readonly isRival: (pod: OriginalPod) => boolean;
 }
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /** Wraps an elector, and never leads while a Pod of the upstream operator runs. */
 export class YieldingElector implements LeaderElector {
@@ -45,13 +45,13 @@ export class YieldingElector implements LeaderElector {
 
   async run(signal: AbortSignal): Promise<void> {
     const { elector, pods } = this.#options;
-    const tell = (): void => {
+    const notify = (): void => {
       for (const listener of [...this.#listeners]) listener(this.state);
     };
-    const unsubscribe = elector.onChange(tell);
-    pods.follow(tell);
+    const unsubscribe = elector.onChange(notify);
+    pods.follow(notify);
     pods.start(this.#options, signal);
-    this.#untilKnown(signal).then(tell, () => {});
+    this.#untilKnown(signal).then(notify, () => {});
     await elector.run(signal).finally(unsubscribe);
   }
 
@@ -65,7 +65,7 @@ export class YieldingElector implements LeaderElector {
         });
         return;
       }
-      await clock.sleep(LOOK_MS, signal);
+      await clock.sleep(POLL_MS, signal);
     }
   }
 }

@@ -2,7 +2,7 @@ import type { JsonObject } from "../../../object/index.ts";
 import { type NodeInterface, type NodePolicy, type PolicyBridge, selectsInterface } from "../api/index.ts";
 
 interface PlannedBridge {
-  readonly card: NodeInterface;
+  readonly nodeNic: NodeInterface;
   readonly ovs: PolicyBridge;
   readonly mtu: number;
 }
@@ -13,17 +13,17 @@ interface PlannedBridge {
  */
 export function computeBridges(
   policies: readonly NodePolicy[],
-  cards: readonly NodeInterface[],
+  nodeNics: readonly NodeInterface[],
 ): readonly JsonObject[] {
   const planned = new Map<string, PlannedBridge>();
   for (const policy of policies) {
-    for (const card of cards.filter((each) => selectsInterface(policy, each))) {
-      if (policy.bridge === undefined) planned.delete(card.pciAddress);
-      else planned.set(card.pciAddress, { card, ovs: policy.bridge, mtu: policy.mtu });
+    for (const nodeNic of nodeNics.filter((each) => selectsInterface(policy, each))) {
+      if (policy.bridge === undefined) planned.delete(nodeNic.pciAddress);
+      else planned.set(nodeNic.pciAddress, { nodeNic, ovs: policy.bridge, mtu: policy.mtu });
     }
   }
   return [...planned.values()]
-    .map((bridge) => ({ name: nameOf(bridge.card), bridge }))
+    .map((bridge) => ({ name: nameOf(bridge.nodeNic), bridge }))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ name, bridge }) => renderBridge(name, bridge));
 }
@@ -32,13 +32,17 @@ function nameOf({ pciAddress }: NodeInterface): string {
   return `br-${pciAddress.replaceAll(":", "_")}`;
 }
 
-function renderBridge(name: string, { card, ovs, mtu }: PlannedBridge): JsonObject {
+function renderBridge(name: string, { nodeNic, ovs, mtu }: PlannedBridge): JsonObject {
   const settings = mtu > 0 ? { ...ovs.uplink, mtuRequest: mtu } : ovs.uplink;
-  return { name, bridge: ovs.bridge, uplinks: [{ pciAddress: card.pciAddress, name: card.name, interface: settings }] };
+  return {
+    name,
+    bridge: ovs.bridge,
+    uplinks: [{ pciAddress: nodeNic.pciAddress, name: nodeNic.name, interface: settings }],
+  };
 }
 
 /** Why a policy's bridge is invalid; undefined if it is valid or the policy has none. Pure. */
-export function faultOfBridge(policy: NodePolicy): string | undefined {
+export function errorOfBridge(policy: NodePolicy): string | undefined {
   const { bridge, eSwitchMode, linkType, externallyManaged } = policy;
   if (bridge === undefined) return undefined;
   if (eSwitchMode !== "switchdev") return "bridge needs eSwitchMode switchdev";

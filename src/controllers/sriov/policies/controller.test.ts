@@ -2,8 +2,8 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { systemClock } from "../../../async/index.ts";
 import { silentLogger } from "../../../log/index.ts";
 import { fieldOf, isJsonObject, type JsonObject } from "../../../object/index.ts";
-import { eventually } from "../../../runtime/frame-bed.case.ts";
 import { Informer } from "../../../runtime/index.ts";
+import { eventually } from "../../../runtime/runtime-fixture.case.ts";
 import {
   CONFIG_MAPS,
   CONFIGS,
@@ -18,7 +18,7 @@ import {
   parsePolicy,
   SUPPORTED_NICS,
 } from "../api/index.ts";
-import { NAMESPACE, OperatorBed } from "../api/operator-bed.case.ts";
+import { NAMESPACE, OperatorFixture } from "../api/operator-fixture.case.ts";
 import { createPolicyController } from "./controller.ts";
 import { KEEP_ANNOTATION, PLUGIN_LABEL } from "./marks.ts";
 import { PLUGIN_MAP, projectPluginMap } from "./plugin-map.ts";
@@ -30,12 +30,12 @@ import { confirmNodes } from "./takeover.ts";
 
 const WORKER = { "kubernetes.io/os": "linux", "node-role.kubernetes.io/worker": "" };
 
-let bed: OperatorBed;
+let fixture: OperatorFixture;
 beforeEach(async () => {
-  bed = await OperatorBed.start([]);
-  await bed.create(CONFIG_MAPS, SUPPORTED_NICS, { data: { Intel: "8086 158b 154c" } });
-  await bed.create(CONFIGS, "default", { spec: {} });
-  await bed.create(NODES, "n1", { metadata: { labels: WORKER } });
+  fixture = await OperatorFixture.start([]);
+  await fixture.create(CONFIG_MAPS, SUPPORTED_NICS, { data: { Intel: "8086 158b 154c" } });
+  await fixture.create(CONFIGS, "default", { spec: {} });
+  await fixture.create(NODES, "n1", { metadata: { labels: WORKER } });
 });
 
 function run(staleStateMinutes = 30): void {
@@ -53,13 +53,13 @@ function run(staleStateMinutes = 30): void {
     }),
     pluginMaps: new Informer({ ...named(PLUGIN_MAP), project: projectPluginMap }),
   };
-  const { recorder } = bed;
+  const { recorder } = fixture;
   const options = { informers, clock: systemClock, log: silentLogger, recorder, namespace, staleStateMinutes };
-  bed.frame.run([createPolicyController(options)]);
+  fixture.frame.run([createPolicyController(options)]);
 }
 
 const createPolicy = (name: string, spec: JsonObject = {}) =>
-  bed.create(POLICIES, name, {
+  fixture.create(POLICIES, name, {
     spec: { resourceName: name, nodeSelector: {}, numVfs: 4, nicSelector: { pfNames: ["ens0"] }, ...spec },
   });
 
@@ -67,12 +67,12 @@ const createPolicy = (name: string, spec: JsonObject = {}) =>
 async function report(interfaces: readonly JsonObject[] = INTERFACES): Promise<void> {
   const patch = { type: "merge", body: JSON.stringify({ status: { interfaces } }) } as const;
   const options = { fieldManager: "daemon", subresource: "status" };
-  await bed.frame.client.patch(NODE_STATES, { namespace: NAMESPACE, name: "n1" }, patch, options);
+  await fixture.frame.client.patch(NODE_STATES, { namespace: NAMESPACE, name: "n1" }, patch, options);
 }
 
 /** The name and number of VFs of each NIC in the spec, such as `ens0 4`; undefined if there is no node state. */
 async function specOf(node: string): Promise<readonly string[] | undefined> {
-  const state = await bed.find(NODE_STATES, node);
+  const state = await fixture.find(NODE_STATES, node);
   if (state === undefined) return undefined;
   const { interfaces = [] } = (state.spec ?? {}) as { readonly interfaces?: readonly JsonObject[] };
   return interfaces.map(({ name, numVfs }) => `${name} ${numVfs}`);
@@ -80,18 +80,19 @@ async function specOf(node: string): Promise<readonly string[] | undefined> {
 
 /** Status and reason of a policy's condition. */
 async function acceptedOf(name: string): Promise<readonly unknown[]> {
-  const conditions = fieldOf((await bed.find(POLICIES, name))?.status, "conditions");
+  const conditions = fieldOf((await fixture.find(POLICIES, name))?.status, "conditions");
   const [condition] = Array.isArray(conditions) ? conditions : [];
   return [fieldOf(condition, "status"), fieldOf(condition, "reason")];
 }
 
-const generationOf = async (node: string): Promise<unknown> => (await bed.find(NODE_STATES, node))?.metadata.generation;
-const pluginLabel = async (): Promise<unknown> => (await bed.find(NODES, "n1"))?.metadata.labels?.[PLUGIN_LABEL];
-const reasons = (): readonly string[] => bed.events.map(({ reason }) => reason);
+const generationOf = async (node: string): Promise<unknown> =>
+  (await fixture.find(NODE_STATES, node))?.metadata.generation;
+const pluginLabel = async (): Promise<unknown> => (await fixture.find(NODES, "n1"))?.metadata.labels?.[PLUGIN_LABEL];
+const reasons = (): readonly string[] => fixture.events.map(({ reason }) => reason);
 
 /** Creates a node state as the upstream operator would, with a number of VFs that may differ from the policies'. */
 async function leaveBehind(numVfs: number): Promise<void> {
-  await bed.create(NODE_STATES, "n1", {
+  await fixture.create(NODE_STATES, "n1", {
     spec: { interfaces: [{ pciAddress: "0000:86:00.0", name: "ens0", numVfs }] },
   });
   await report();
@@ -109,7 +110,7 @@ describe("the policy controller", () => {
     await eventually(async () => expect(await specOf("n1")).toEqual(["ens0 4"]));
     expect(await generationOf("n1")).toBe(2);
     await eventually(async () => expect(await pluginLabel()).toBe("Enabled"));
-    const map = await bed.find(CONFIG_MAPS, PLUGIN_MAP);
+    const map = await fixture.find(CONFIG_MAPS, PLUGIN_MAP);
     expect(map?.data).toEqual({ n1: expect.stringContaining('"resourceName":"a"') });
   });
 
@@ -120,17 +121,17 @@ describe("the policy controller", () => {
     await report();
     await eventually(async () => expect(await specOf("n1")).toEqual(["ens0 4"]));
 
-    await bed.edit(NODE_STATES, "n1", { metadata: { labels: { mine: "1" } }, spec: { interfaces: null } });
-    await bed.edit(CONFIG_MAPS, PLUGIN_MAP, { metadata: { labels: { mine: "1" } }, data: { n1: "{}", n2: "{}" } });
+    await fixture.edit(NODE_STATES, "n1", { metadata: { labels: { mine: "1" } }, spec: { interfaces: null } });
+    await fixture.edit(CONFIG_MAPS, PLUGIN_MAP, { metadata: { labels: { mine: "1" } }, data: { n1: "{}", n2: "{}" } });
 
     await eventually(async () => expect(await specOf("n1")).toEqual(["ens0 4"]));
     await eventually(async () =>
-      expect(await bed.find(CONFIG_MAPS, PLUGIN_MAP)).toMatchObject({
+      expect(await fixture.find(CONFIG_MAPS, PLUGIN_MAP)).toMatchObject({
         metadata: { labels: { mine: "1" } },
         data: { n1: expect.stringContaining("resourceList") },
       }),
     );
-    expect((await bed.find(NODE_STATES, "n1"))?.metadata.labels).toEqual({ mine: "1" });
+    expect((await fixture.find(NODE_STATES, "n1"))?.metadata.labels).toEqual({ mine: "1" });
   });
 
   it("reports and skips a malformed policy, and applies the others", async () => {
@@ -149,7 +150,7 @@ describe("the policy controller", () => {
     await createPolicy("bad", { nicSelector: { pfNames: ["ens0#5"] } });
     await eventually(async () => expect(await acceptedOf("bad")).toEqual(["False", "MalformedPolicy"]));
 
-    await bed.edit(POLICIES, "bad", { spec: { nicSelector: { pfNames: ["ens0#0-3"] } } });
+    await fixture.edit(POLICIES, "bad", { spec: { nicSelector: { pfNames: ["ens0#0-3"] } } });
 
     await eventually(async () => expect(await acceptedOf("bad")).toEqual(["True", "Accepted"]));
   });
@@ -161,19 +162,19 @@ describe("the policy controller", () => {
 
     await eventually(() => expect(reasons()).toEqual(["AwaitsConfirmation"]));
     expect(await specOf("n1")).toEqual(["ens0 8"]);
-    const survey = await surveyPolicies(bed.frame.client, NAMESPACE, {});
+    const survey = await surveyPolicies(fixture.frame.client, NAMESPACE, {});
     expect(planReport(survey).nodes).toMatchObject([{ node: "n1", action: "confirm" }]);
-    await expect(confirmNodes(bed.frame.client, survey, { nodes: ["n2"] })).rejects.toMatchObject({
+    await expect(confirmNodes(fixture.frame.client, survey, { nodes: ["n2"] })).rejects.toMatchObject({
       disposition: "user",
       message: expect.stringContaining("nodes with held changes: n1"),
     });
 
-    const condition = async () => fieldOf((await bed.find(NODE_STATES, "n1"))?.status, "conditions");
+    const condition = async () => fieldOf((await fixture.find(NODE_STATES, "n1"))?.status, "conditions");
     await eventually(async () =>
       expect(await condition()).toMatchObject([{ status: "False", reason: "AwaitsConfirmation" }]),
     );
 
-    expect(await confirmNodes(bed.frame.client, survey, { nodes: [] })).toEqual(["n1"]);
+    expect(await confirmNodes(fixture.frame.client, survey, { nodes: [] })).toEqual(["n1"]);
 
     await eventually(async () => expect(await specOf("n1")).toEqual(["ens0 4"]));
     await eventually(async () => expect(await condition()).toMatchObject([{ status: "True" }]));
@@ -181,19 +182,22 @@ describe("the policy controller", () => {
 
   it("changes only field ownership if another program has written the same spec", async () => {
     const group = { resourceName: "a", deviceType: "netdevice", vfRange: "0-3", policyName: "a" };
-    const card = { pciAddress: "0000:86:00.0", name: "ens0", numVfs: 4, vfGroups: [group] };
-    const config = await bed.find(CONFIGS, "default");
+    const nodeNic = { pciAddress: "0000:86:00.0", name: "ens0", numVfs: 4, vfGroups: [group] };
+    const config = await fixture.find(CONFIGS, "default");
     const ownerReferences = config === undefined ? [] : [ownerReferenceOf(parseConfig(config))];
-    await bed.create(NODE_STATES, "n1", { metadata: { ownerReferences }, spec: { interfaces: [card], bridges: {} } });
+    await fixture.create(NODE_STATES, "n1", {
+      metadata: { ownerReferences },
+      spec: { interfaces: [nodeNic], bridges: {} },
+    });
     await report();
     await createPolicy("a");
-    const before = await bed.find(NODE_STATES, "n1");
+    const before = await fixture.find(NODE_STATES, "n1");
 
     run();
 
     await eventually(async () => expect(await pluginLabel()).toBe("Enabled"));
     const metadata = { ...before?.metadata, managedFields: expect.anything(), resourceVersion: expect.anything() };
-    expect(await bed.find(NODE_STATES, "n1")).toEqual({ ...before, metadata });
+    expect(await fixture.find(NODE_STATES, "n1")).toEqual({ ...before, metadata });
   });
 
   it("keeps the state of a node that leaves for a while, and takes the label away", async () => {
@@ -201,22 +205,22 @@ describe("the policy controller", () => {
     await createPolicy("a");
     await eventually(async () => expect(await pluginLabel()).toBe("Enabled"));
 
-    await bed.edit(NODES, "n1", { metadata: { labels: { "node-role.kubernetes.io/worker": null } } });
+    await fixture.edit(NODES, "n1", { metadata: { labels: { "node-role.kubernetes.io/worker": null } } });
 
     await eventually(async () => expect(await pluginLabel()).toBeUndefined());
     await eventually(async () => {
-      const { annotations = {} } = (await bed.find(NODE_STATES, "n1"))?.metadata ?? {};
+      const { annotations = {} } = (await fixture.find(NODE_STATES, "n1"))?.metadata ?? {};
       expect(Date.parse(annotations[KEEP_ANNOTATION] ?? "")).toBeGreaterThan(Date.now());
     });
-    await bed.edit(NODES, "n1", { metadata: { labels: WORKER } });
-    await eventually(async () => expect((await bed.find(NODE_STATES, "n1"))?.metadata.annotations).toBeUndefined());
+    await fixture.edit(NODES, "n1", { metadata: { labels: WORKER } });
+    await eventually(async () => expect((await fixture.find(NODE_STATES, "n1"))?.metadata.annotations).toBeUndefined());
   });
 
   it("deletes the state of a node that leaves at once if the delay is 0", async () => {
     run(0);
     await eventually(async () => expect(await specOf("n1")).toEqual([]));
 
-    await bed.delete(NODES, "n1");
+    await fixture.delete(NODES, "n1");
 
     await eventually(async () => expect(await specOf("n1")).toBeUndefined());
   });
@@ -228,13 +232,13 @@ describe("the policy controller", () => {
     await report();
     await eventually(async () => expect(await specOf("n1")).toEqual(["ens0 4"]));
     const spec = { nodeName: "n1", containers: [{ name: "c", image: "example.test/plugin" }] };
-    await bed.create(PODS, "plugin", { metadata: { labels: { app: "sriov-device-plugin" } }, spec });
+    await fixture.create(PODS, "plugin", { metadata: { labels: { app: "sriov-device-plugin" } }, spec });
 
-    await bed.edit(POLICIES, "a", { spec: { numVfs: 6 } });
+    await fixture.edit(POLICIES, "a", { spec: { numVfs: 6 } });
     await eventually(async () => expect(await specOf("n1")).toEqual(["ens0 6"]));
-    expect(await bed.find(PODS, "plugin")).toBeDefined();
-    await bed.edit(POLICIES, "a", { spec: { excludeTopology: true } });
+    expect(await fixture.find(PODS, "plugin")).toBeDefined();
+    await fixture.edit(POLICIES, "a", { spec: { excludeTopology: true } });
 
-    await eventually(async () => expect(await bed.find(PODS, "plugin")).toBeUndefined());
+    await eventually(async () => expect(await fixture.find(PODS, "plugin")).toBeUndefined());
   });
 });

@@ -16,7 +16,7 @@ import type { NodePlan } from "./plan.ts";
 import { resourcesOf } from "./retained-resources.ts";
 
 interface PlannedVf {
-  readonly card: NodeInterface;
+  readonly nodeNic: NodeInterface;
   readonly id: number;
   /** The VF group that it belongs to, if any. */
   readonly group: JsonObject | undefined;
@@ -37,7 +37,8 @@ export function deviceRemarks(
     if (policy.numVfs === 0 || policy.netFilter !== "") return undefined;
     const judged = new Set<JsonObject>();
     for (const plan of nodes) {
-      if (judged.has(plan.spec) || !plan.state?.cards?.some((card) => selectsInterface(policy, card))) continue;
+      if (judged.has(plan.spec) || !plan.state?.nodeNics?.some((nodeNic) => selectsInterface(policy, nodeNic)))
+        continue;
       judged.add(plan.spec);
       const offered = offers.get(plan.spec) ?? offersOf(plan, nics);
       offers.set(plan.spec, offered);
@@ -54,20 +55,20 @@ function remarkOn(policy: NodePolicy, offered: readonly OfferedVf[]): Omit<Condi
   const apart = "give the policies separate VF ranges in pfNames, or delete one";
   const stray = offered.find(({ group, resource }) => group?.policyName === name && resource !== resourceName);
   if (stray?.resource !== undefined) {
-    const message = `its VFs of ${stray.card.name} are offered as resource ${stray.resource}, not ${resourceName}: ${apart}`;
+    const message = `its VFs of ${stray.nodeNic.name} are offered as resource ${stray.resource}, not ${resourceName}: ${apart}`;
     return { reason: "WrongResource", message };
   }
   if (stray !== undefined) {
-    const message = `resource ${resourceName} does not get its VFs of ${stray.card.name}: the selectors of all policies of a resource must match at once, so select NICs in the same way in each, with one VF range per NIC`;
+    const message = `resource ${resourceName} does not get its VFs of ${stray.nodeNic.name}: the selectors of all policies of a resource must match at once, so select NICs in the same way in each, with one VF range per NIC`;
     return { reason: "NoDevices", message };
   }
   const received = offered.filter(({ resource }) => resource === resourceName);
   const taken = received.find(({ group }) => group !== undefined && group.resourceName !== resourceName);
   if (taken !== undefined) {
-    const message = `resource ${resourceName} gets the VFs of ${taken.card.name} that are configured for policy ${taken.group?.policyName}: ${apart}`;
+    const message = `resource ${resourceName} gets the VFs of ${taken.nodeNic.name} that are configured for policy ${taken.group?.policyName}: ${apart}`;
     return { reason: "WrongResource", message };
   }
-  const winner = offered.find(({ card, group }) => group !== undefined && selectsInterface(policy, card))?.group;
+  const winner = offered.find(({ nodeNic, group }) => group !== undefined && selectsInterface(policy, nodeNic))?.group;
   if (received.length > 0 || winner === undefined || winner.policyName === name) return undefined;
   const message = `resource ${resourceName} gets no devices, because policy ${winner.policyName} takes precedence: ${apart}`;
   return { reason: "NoDevices", message };
@@ -77,35 +78,35 @@ function offersOf({ spec, state, plugin }: NodePlan, nics: SupportedNics): reado
   const resources = [...resourcesOf(plugin?.text)];
   if (resources.length === 0) return [];
   return itemsOf(spec, "interfaces").flatMap((nic) => {
-    const card = state?.cards?.find(({ pciAddress }) => pciAddress === nic.pciAddress);
-    if (card === undefined) return [];
+    const nodeNic = state?.nodeNics?.find(({ pciAddress }) => pciAddress === nic.pciAddress);
+    if (nodeNic === undefined) return [];
     // Without the webhook, numVfs can be any number.
     return Array.from({ length: Math.min(numberOf(nic, "numVfs"), 1024) }, (_, id) => {
       const group = itemsOf(nic, "vfGroups").find((each) => isInRange(id, `#${textOf(each, "vfRange")}`));
-      const vf = { card, id, group };
+      const vf = { nodeNic, id, group };
       return { ...vf, resource: resources.find(([, { selectors }]) => matches(selectors, vf, nics))?.[0] };
     });
   });
 }
 
 /** Link types and RDMA depend on the hardware, and count as matching. */
-function matches(selectors: unknown, { card, id, group }: PlannedVf, nics: SupportedNics): boolean {
+function matches(selectors: unknown, { nodeNic, id, group }: PlannedVf, nics: SupportedNics): boolean {
   const listOf = (name: string): readonly string[] | undefined => {
     const list = fieldOf(selectors, name);
     return Array.isArray(list) ? list.map(String) : undefined;
   };
   const values = {
-    vendors: card.vendor,
-    devices: nics.vfOf(card.deviceID),
+    vendors: nodeNic.vendor,
+    devices: nics.vfOf(nodeNic.deviceID),
     drivers: textOf(group, "deviceType"),
-    rootDevices: card.pciAddress,
-    pciAddresses: card.pciAddress,
+    rootDevices: nodeNic.pciAddress,
+    pciAddresses: nodeNic.pciAddress,
   };
   if (Object.entries(values).some(([name, value]) => value !== undefined && listOf(name)?.includes(value) === false))
     return false;
   const pfNames = listOf("pfNames");
   // The plugin reads only the first entry for a NIC.
-  const entry = pfNames?.find((text) => parsePfName(text)?.name === card.name);
+  const entry = pfNames?.find((text) => parsePfName(text)?.name === nodeNic.name);
   return pfNames === undefined || (entry !== undefined && isInRange(id, entry));
 }
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
 import { type NodePolicy, parseInterface, sortPolicies } from "../api/index.ts";
 import { computeInterfaces } from "./interfaces.ts";
-import { CARDS, pf, policy } from "./samples.case.ts";
+import { NODE_NICS, pf, policy } from "./samples.case.ts";
 
 /** For example, `ens0: 8 VFs, mtu 9000 [b 0-3, a 4-7]`. */
 function outlineOf(entry: JsonObject): string {
@@ -13,7 +13,7 @@ function outlineOf(entry: JsonObject): string {
 }
 
 function outline(...policies: readonly NodePolicy[]): readonly string[] {
-  return computeInterfaces(sortPolicies(policies), CARDS).map(outlineOf);
+  return computeInterfaces(sortPolicies(policies), NODE_NICS).map(outlineOf);
 }
 
 // Recorded from the SR-IOV Network Operator 1.6. A different result would reconfigure nodes during a migration.
@@ -128,7 +128,7 @@ describe("the NICs of a node", () => {
     const group = { isRdma: true, vdpaType: "virtio" };
     const own = { needVhostNet: true, excludeTopology: true, priority: 7 };
 
-    expect(computeInterfaces([policy("a", { ...full, ...group, ...own })], CARDS)).toEqual([
+    expect(computeInterfaces([policy("a", { ...full, ...group, ...own })], NODE_NICS)).toEqual([
       {
         pciAddress: "0000:86:00.0",
         name: "ens0",
@@ -144,7 +144,7 @@ describe("the NICs of a node", () => {
   it("follow the highest-priority policy, even in the fields that it omits", () => {
     const weak = policy("a", { ...pf("ens0#0-1"), priority: 50, linkType: "eth", eSwitchMode: "switchdev" });
 
-    const [entry] = computeInterfaces([weak, policy("b", pf("ens0#2-3"))], CARDS);
+    const [entry] = computeInterfaces([weak, policy("b", pf("ens0#2-3"))], NODE_NICS);
 
     expect([fieldOf(entry, "linkType"), fieldOf(entry, "eSwitchMode")]).toEqual([undefined, undefined]);
   });
@@ -175,7 +175,7 @@ describe("the NICs of a node", () => {
     fc.assert(
       fc.property(fc.array(spec, { maxLength: 6 }), (specs) => {
         const policies = specs.map((each, index) => policy(`p${index}`, each));
-        const [entry] = computeInterfaces(sortPolicies(policies), CARDS);
+        const [entry] = computeInterfaces(sortPolicies(policies), NODE_NICS);
         const groups = (entry?.vfGroups ?? []) as readonly {
           readonly resourceName: string;
           readonly vfRange: string;

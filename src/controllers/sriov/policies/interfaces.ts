@@ -15,7 +15,7 @@ interface Partition {
 
 /** A NIC with the policies merged so far. */
 interface PlannedInterface {
-  readonly card: NodeInterface;
+  readonly nodeNic: NodeInterface;
   /** The highest-priority policy so far. It decides every field except `numVfs` and `mtu`. */
   readonly policy: NodePolicy;
   readonly numVfs: number;
@@ -33,7 +33,7 @@ const NO_PRIORITY = 100;
  */
 export function computeInterfaces(
   policies: readonly NodePolicy[],
-  cards: readonly NodeInterface[],
+  nodeNics: readonly NodeInterface[],
 ): readonly JsonObject[] {
   // A Map keeps a key's position when its value is replaced.
   const planned = new Map<string, PlannedInterface>();
@@ -44,23 +44,23 @@ export function computeInterfaces(
     const isEqual = policy.priority === previous;
     previous = policy.priority;
     if (policy.numVfs === 0) continue;
-    for (const card of cards.filter((each) => selectsInterface(policy, each))) {
-      const { pciAddress } = card;
-      planned.set(pciAddress, mergeInterface(plannedBy(policy, card), planned.get(pciAddress), isEqual));
+    for (const nodeNic of nodeNics.filter((each) => selectsInterface(policy, each))) {
+      const { pciAddress } = nodeNic;
+      planned.set(pciAddress, mergeInterface(plannedBy(policy, nodeNic), planned.get(pciAddress), isEqual));
     }
   }
   return [...planned.values()].map(renderInterface);
 }
 
-function plannedBy(policy: NodePolicy, card: NodeInterface): PlannedInterface {
+function plannedBy(policy: NodePolicy, nodeNic: NodeInterface): PlannedInterface {
   const { numVfs, mtu } = policy;
-  return { card, policy, numVfs, mtu, partitions: [{ policy, range: rangeOf(policy, card) }] };
+  return { nodeNic, policy, numVfs, mtu, partitions: [{ policy, range: rangeOf(policy, nodeNic) }] };
 }
 
 /** The range of the first `pfNames` entry for the NIC, ignoring entries that end with `#`. Default: all VFs. */
 function rangeOf({ pfNames, numVfs }: NodePolicy, { name }: NodeInterface): VfRange {
-  const telling = pfNames.filter((text) => !text.endsWith("#"));
-  const entry = telling.map(parsePfName).find((each) => each?.name === name);
+  const specific = pfNames.filter((text) => !text.endsWith("#"));
+  const entry = specific.map(parsePfName).find((each) => each?.name === name);
   if (entry === undefined || entry.first < 0) return { first: 0, last: numVfs - 1 };
   return { first: entry.first, last: entry.last };
 }
@@ -91,13 +91,13 @@ function holdsEndOf({ first, last }: VfRange, other: VfRange): boolean {
   return [other.first, other.last].some((end) => first <= end && end <= last);
 }
 
-function renderInterface({ card, policy, numVfs, mtu, partitions }: PlannedInterface): JsonObject {
+function renderInterface({ nodeNic, policy, numVfs, mtu, partitions }: PlannedInterface): JsonObject {
   const { linkType, eSwitchMode, externallyManaged } = policy;
   return withoutEmpty({
-    pciAddress: card.pciAddress,
+    pciAddress: nodeNic.pciAddress,
     numVfs,
     mtu,
-    name: card.name,
+    name: nodeNic.name,
     linkType,
     eSwitchMode,
     vfGroups: partitions.map(renderPartition),

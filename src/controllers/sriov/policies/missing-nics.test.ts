@@ -3,18 +3,18 @@ import type { JsonObject } from "../../../object/index.ts";
 import type { NodePolicy } from "../api/index.ts";
 import { retainMissingNics } from "./missing-nics.ts";
 import { computeNodeSpec } from "./node-spec.ts";
-import { CARDS, pf, policy } from "./samples.case.ts";
+import { NODE_NICS, pf, policy } from "./samples.case.ts";
 
 const POLICIES = [policy("a"), policy("b", pf("ens1"))];
-const WITHOUT_ENS0 = CARDS.slice(1);
+const WITHOUT_ENS0 = NODE_NICS.slice(1);
 const BRIDGE = { name: "br", uplinks: [{ pciAddress: "0000:86:00.0" }] };
 const LIVE = {
-  ...computeNodeSpec({ policies: POLICIES, cards: CARDS, rdmaMode: "", managesBridges: true }),
+  ...computeNodeSpec({ policies: POLICIES, nodeNics: NODE_NICS, rdmaMode: "", managesBridges: true }),
   bridges: { ovs: [BRIDGE] },
 };
 
-function specFor(policies: readonly NodePolicy[], cards = WITHOUT_ENS0): JsonObject {
-  const input = { policies, cards, rdmaMode: "", managesBridges: true };
+function specFor(policies: readonly NodePolicy[], nodeNics = WITHOUT_ENS0): JsonObject {
+  const input = { policies, nodeNics, rdmaMode: "", managesBridges: true };
   return retainMissingNics(computeNodeSpec(input), { ...input, live: LIVE });
 }
 
@@ -32,7 +32,7 @@ it.each([
 });
 
 it("follows a NIC that is reported at another address", () => {
-  const moved = CARDS.map((card, at) => (at === 0 ? { ...card, pciAddress: "0000:01:00.0" } : card));
+  const moved = NODE_NICS.map((nodeNic, at) => (at === 0 ? { ...nodeNic, pciAddress: "0000:01:00.0" } : nodeNic));
 
   expect(specFor([policy("a")], moved)).toEqual({
     interfaces: [expect.objectContaining({ pciAddress: "0000:01:00.0" })],

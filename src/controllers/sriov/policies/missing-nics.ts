@@ -5,7 +5,7 @@ import { type NodePolicy, parsePfName, textOf, withoutEmptyContainers } from "..
 import { inLiveOrder, objectsOf } from "./lists.ts";
 import type { NodeSpecInput } from "./node-spec.ts";
 
-interface Input extends Pick<NodeSpecInput, "policies" | "cards" | "managesBridges"> {
+interface Input extends Pick<NodeSpecInput, "policies" | "nodeNics" | "managesBridges"> {
   readonly live: JsonObject;
 }
 
@@ -33,9 +33,9 @@ function includesNic(nics: readonly JsonObject[], { pciAddress }: JsonObject): b
   return nics.some((nic) => nic.pciAddress === pciAddress);
 }
 
-function isMissing(nic: JsonObject, { cards, policies }: Input): boolean {
+function isMissing(nic: JsonObject, { nodeNics, policies }: Input): boolean {
   // The same name at another address is a NIC that was moved.
-  if (cards.some(({ pciAddress, name }) => pciAddress === nic.pciAddress || name === nic.name)) return false;
+  if (nodeNics.some(({ pciAddress, name }) => pciAddress === nic.pciAddress || name === nic.name)) return false;
   const authors = objectsOf(nic.vfGroups).map(({ policyName }) => policyName);
   return policies.some((policy) => authors.includes(policy.name) && maySelect(policy, nic));
 }

@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import type { JsonObject } from "../../../object/index.ts";
 import type { NodePolicy } from "../api/index.ts";
 import { computeNodeSpec } from "./node-spec.ts";
-import { CARDS, pf, policy } from "./samples.case.ts";
-import { faultOfPolicy } from "./validate.ts";
+import { NODE_NICS, pf, policy } from "./samples.case.ts";
+import { errorOfPolicy } from "./validate.ts";
 
 const OVS: JsonObject = {
   ovs: {
@@ -14,13 +14,13 @@ const OVS: JsonObject = {
 const SWITCHDEV = { eSwitchMode: "switchdev" };
 
 function bridges(...policies: readonly NodePolicy[]): unknown {
-  const { bridges: found } = computeNodeSpec({ policies, cards: CARDS, rdmaMode: "", managesBridges: true });
+  const { bridges: found } = computeNodeSpec({ policies, nodeNics: NODE_NICS, rdmaMode: "", managesBridges: true });
   return found;
 }
 
 describe("the spec of a node state", () => {
   it("is empty without policies, and has the RDMA mode of the node's pool", () => {
-    const input = { policies: [], cards: CARDS, rdmaMode: "", managesBridges: true };
+    const input = { policies: [], nodeNics: NODE_NICS, rdmaMode: "", managesBridges: true };
 
     expect(computeNodeSpec(input)).toEqual({});
     expect(computeNodeSpec({ ...input, rdmaMode: "exclusive" })).toEqual({ system: { rdmaMode: "exclusive" } });
@@ -56,7 +56,7 @@ describe("the spec of a node state", () => {
   it("has no bridges without the feature gate", () => {
     const policies = [policy("a", { ...SWITCHDEV, bridge: OVS })];
 
-    const spec = computeNodeSpec({ policies, cards: CARDS, rdmaMode: "", managesBridges: false });
+    const spec = computeNodeSpec({ policies, nodeNics: NODE_NICS, rdmaMode: "", managesBridges: false });
 
     expect(Object.keys(spec)).toEqual(["interfaces"]);
   });
@@ -72,12 +72,12 @@ describe("a malformed policy", () => {
     { name: "another's card", spec: { ...SWITCHDEV, bridge: OVS, externallyManaged: true }, says: "externallyManaged" },
     { name: "a bridge that can be had", spec: { ...SWITCHDEV, bridge: OVS, linkType: "ETH" }, says: undefined },
   ])("is rejected with a reason: $name", ({ spec, says }) => {
-    const fault = faultOfPolicy(policy("a", spec), { managesBridges: true });
+    const fault = errorOfPolicy(policy("a", spec), { managesBridges: true });
 
     expect(fault).toEqual(says === undefined ? undefined : expect.stringContaining(says));
   });
 
   it("is not invalid for its bridge if bridges are not managed", () => {
-    expect(faultOfPolicy(policy("a", { bridge: OVS }), { managesBridges: false })).toBeUndefined();
+    expect(errorOfPolicy(policy("a", { bridge: OVS }), { managesBridges: false })).toBeUndefined();
   });
 });

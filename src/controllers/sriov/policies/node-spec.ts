@@ -8,7 +8,7 @@ import { computeInterfaces } from "./interfaces.ts";
 export interface NodeSpecInput {
   /** The valid policies that select the node, in merge order. */
   readonly policies: readonly NodePolicy[];
-  readonly cards: readonly NodeInterface[];
+  readonly nodeNics: readonly NodeInterface[];
   /** The RDMA mode of the node's pool; "" if it sets none. */
   readonly rdmaMode: string;
   /** The feature gate manageSoftwareBridges. */
@@ -16,8 +16,8 @@ export interface NodeSpecInput {
 }
 
 /** `spec` of a node state: NICs, software bridges and RDMA mode. Empty parts are omitted. Pure. */
-export function computeNodeSpec({ policies, cards, rdmaMode, managesBridges }: NodeSpecInput): JsonObject {
-  const interfaces = computeInterfaces(policies, cards);
-  const ovs = managesBridges ? computeBridges(policies, cards) : [];
+export function computeNodeSpec({ policies, nodeNics, rdmaMode, managesBridges }: NodeSpecInput): JsonObject {
+  const interfaces = computeInterfaces(policies, nodeNics);
+  const ovs = managesBridges ? computeBridges(policies, nodeNics) : [];
   return withoutEmptyContainers({ interfaces, bridges: { ovs }, system: rdmaMode === "" ? {} : { rdmaMode } });
 }

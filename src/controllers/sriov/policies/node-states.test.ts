@@ -9,7 +9,7 @@ function state(keepUntil?: string): PolicyNodeState {
     applied: undefined,
     isDeleting: false,
     spec: {},
-    cards: undefined,
+    nodeNics: undefined,
     owner: "",
     claim: undefined,
     resourceVersion: "1",

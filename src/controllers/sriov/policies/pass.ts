@@ -132,13 +132,13 @@ function isTransient(error: unknown): boolean {
 
 /** Until a node has reported its NICs, nothing shows that its spec is in sync. An empty spec has nothing to lose. */
 function isCompared({ state, spec }: NodePlan): boolean {
-  return state?.cards !== undefined || Object.keys(spec).length === 0;
+  return state?.nodeNics !== undefined || Object.keys(spec).length === 0;
 }
 
 /** If the node state changes too, the config daemon restarts the device plugin. */
 function needsRestart(plan: NodePlan): boolean {
   return (
-    plan.state?.cards !== undefined &&
+    plan.state?.nodeNics !== undefined &&
     plan.plugin?.hasResources === true &&
     !isDifferent(plan) &&
     isPluginDifferent(plan)

@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../object/index.ts";
 import { type NodePolicy, type NodePool, parseConfig, parseSupportedNics } from "../api/index.ts";
 import { changedParts, type PolicyCluster, planPolicies } from "./plan.ts";
 import type { PolicyNode, PolicyNodeState } from "./records.ts";
-import { CARDS, policy } from "./samples.case.ts";
+import { NODE_NICS, policy } from "./samples.case.ts";
 import { isHeldBack } from "./takeover.ts";
 
 const WORKER = { "kubernetes.io/os": "linux", "node-role.kubernetes.io/worker": "" };
@@ -14,7 +14,7 @@ function state(name: string, parts: Partial<PolicyNodeState> = {}): PolicyNodeSt
     applied: undefined,
     isDeleting: false,
     spec: {},
-    cards: CARDS,
+    nodeNics: NODE_NICS,
     owner: "config",
     claim: undefined,
     resourceVersion: "1",
@@ -74,7 +74,7 @@ describe("planPolicies", () => {
   it("keeps the spec of a node that has not reported its NICs", () => {
     const spec = { interfaces: [{ pciAddress: "0000:86:00.0" }] };
 
-    expect(plan({ state: { cards: undefined, spec } }).nodes[0]?.spec).toBe(spec);
+    expect(plan({ state: { nodeNics: undefined, spec } }).nodes[0]?.spec).toBe(spec);
   });
 
   it("keeps the RDMA mode of a node that is in two pools, which would reboot it otherwise", () => {

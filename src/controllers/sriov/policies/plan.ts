@@ -1,8 +1,8 @@
 import { editDistance, equalJson, fieldOf, type JsonObject } from "../../../object/index.ts";
 import {
   type Claim,
-  faultOfLabels,
-  faultOfResourceName,
+  errorOfLabels,
+  errorOfResourceName,
   matchLabelSelector,
   type NodePolicy,
   type NodePool,
@@ -22,7 +22,7 @@ import type { PluginMap } from "./plugin-map.ts";
 import { type PolicyNode, type PolicyNodeState, pluginLabelOf } from "./records.ts";
 import { retainResources } from "./retained-resources.ts";
 import { groupsOf, retainSpec } from "./retained-spec.ts";
-import { faultOfPolicy } from "./validate.ts";
+import { errorOfPolicy } from "./validate.ts";
 
 /** All inputs of {@link planPolicies}. */
 export interface PolicyCluster {
@@ -57,7 +57,7 @@ export interface NodePlan {
 }
 
 /** An invalid policy. */
-export interface PolicyFault {
+export interface PolicyError {
   readonly policy: NodePolicy;
   readonly fault: string;
 }
@@ -69,10 +69,10 @@ export interface PolicyPlan {
   /** Unselected nodes that still have a device plugin label or configuration. */
   readonly departing: readonly NodePlan[];
   /** Settings of the config that are not applied, and why. */
-  readonly configFault: string | undefined;
+  readonly configError: string | undefined;
   /** Valid policies whose VF device ID cannot be looked up, because the NIC list is missing or malformed. */
   readonly unresolved: readonly NodePolicy[];
-  readonly faults: readonly PolicyFault[];
+  readonly faults: readonly PolicyError[];
   readonly nics: SupportedNics;
   /** The valid policies, in merge order. */
   readonly policies: readonly NodePolicy[];
@@ -86,10 +86,10 @@ const BRIDGE_GATE = "manageSoftwareBridges";
 export function planPolicies(cluster: PolicyCluster): PolicyPlan {
   const { featureGates, nodeSelector } = cluster.config.spec;
   const managesBridges = featureGates[BRIDGE_GATE] === true;
-  const faults: PolicyFault[] = [];
+  const faults: PolicyError[] = [];
   const policies = sortPolicies(cluster.policies).filter((policy) => {
     if (policy.name === IGNORED_POLICY) return false;
-    const fault = faultOfPolicy(policy, { managesBridges });
+    const fault = errorOfPolicy(policy, { managesBridges });
     if (fault !== undefined) faults.push({ policy, fault });
     return fault === undefined;
   });
@@ -98,9 +98,9 @@ export function planPolicies(cluster: PolicyCluster): PolicyPlan {
     ({ deviceID, numVfs }) => nics.isIncomplete && deviceID !== "" && numVfs > 0 && !nics.hasDevice(deviceID),
   );
   const selector = operatorNodeSelector(cluster.config.spec);
-  const selectorFault = faultOfLabels("configDaemonNodeSelector", nodeSelector);
+  const selectorError = errorOfLabels("configDaemonNodeSelector", nodeSelector);
   const isSelected = ({ name, labels }: PolicyNode): boolean =>
-    selectorFault === undefined
+    selectorError === undefined
       ? selectsNode(selector, labels)
       : states.has(name) && states.get(name)?.keepUntil === undefined;
   const computed = cachedComputation({ ...cluster, managesBridges });
@@ -108,9 +108,9 @@ export function planPolicies(cluster: PolicyCluster): PolicyPlan {
     BRIDGE_GATE in featureGates
       ? undefined
       : Object.keys(featureGates).find((gate) => editDistance(gate.toLowerCase(), BRIDGE_GATE.toLowerCase()) <= 2);
-  const configFault =
+  const configError =
     [
-      ...(selectorFault === undefined ? [] : [`${selectorFault}, so the selected nodes stay as they are`]),
+      ...(selectorError === undefined ? [] : [`${selectorError}, so the selected nodes stay as they are`]),
       ...(mistyped === undefined
         ? []
         : [`featureGates: "${mistyped}" looks like a misspelling of ${BRIDGE_GATE}, so bridges stay as they are`]),
@@ -128,7 +128,7 @@ export function planPolicies(cluster: PolicyCluster): PolicyPlan {
     .filter((node) => !isSelected(node))
     .map((node) => unselected(node, cluster))
     .filter(({ node, livePlugin }) => livePlugin !== undefined || pluginLabelOf(node) !== undefined);
-  return { nodes, departing, faults, policies, unresolved, configFault, nics };
+  return { nodes, departing, faults, policies, unresolved, configError, nics };
 }
 
 /** The cluster, with only the valid policies in `policies`. */
@@ -150,14 +150,14 @@ function cachedComputation({
   managesBridges,
 }: Pick<Inputs, "nics" | "isPost16" | "managesBridges">): Computation {
   const known = new Map<string, ReturnType<Computation>>();
-  return ({ policies, cards, rdmaMode }) => {
-    const key = JSON.stringify([policies.map(({ name }) => name), cards, rdmaMode]);
+  return ({ policies, nodeNics, rdmaMode }) => {
+    const key = JSON.stringify([policies.map(({ name }) => name), nodeNics, rdmaMode]);
     const cached = known.get(key);
     if (cached !== undefined) return cached;
-    const resolved = policies.map((policy) => resolveAltNames(policy, cards ?? []));
+    const resolved = policies.map((policy) => resolveAltNames(policy, nodeNics ?? []));
     const computed = {
-      spec: computeNodeSpec({ policies: resolved, cards: cards ?? [], rdmaMode, managesBridges }),
-      plugin: computePluginConfig({ policies: resolved, cards, nics, isPost16 }),
+      spec: computeNodeSpec({ policies: resolved, nodeNics: nodeNics ?? [], rdmaMode, managesBridges }),
+      plugin: computePluginConfig({ policies: resolved, nodeNics, nics, isPost16 }),
     };
     known.set(key, computed);
     return computed;
@@ -186,28 +186,28 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
   const { state } = live;
   const selects = ({ nodeSelector }: NodePolicy): boolean => selectsNode(nodeSelector, node.labels);
   const policies = inputs.policies.filter(selects);
-  const cards = state?.cards;
+  const nodeNics = state?.nodeNics;
   const { rdmaMode, problem } = rdmaModeOf(live, inputs.pools);
-  let { spec, plugin } = compute({ policies, cards, rdmaMode });
+  let { spec, plugin } = compute({ policies, nodeNics, rdmaMode });
   const invalid = inputs.invalid.filter((policy) => mayHaveConfigured(policy, live));
   const unresolved = inputs.unresolved.filter(selects);
-  if (invalid.length > 0 && cards !== undefined) {
-    const input = { policies, cards, rdmaMode, managesBridges: inputs.managesBridges };
+  if (invalid.length > 0 && nodeNics !== undefined) {
+    const input = { policies, nodeNics, rdmaMode, managesBridges: inputs.managesBridges };
     spec = retainSpec(spec, { ...input, live: live.spec, invalid: new Set(invalid.map(({ name }) => name)) });
   }
-  if (cards !== undefined) spec = retainMissingNics(spec, { ...inputs, policies, cards, live: live.spec });
+  if (nodeNics !== undefined) spec = retainMissingNics(spec, { ...inputs, policies, nodeNics, live: live.spec });
   if (plugin !== undefined && invalid.length + unresolved.length > 0) {
     plugin = retainResources(plugin, { live: live.livePlugin, groups: groupsOf(live.spec), invalid, unresolved });
   }
   if (plugin?.hasResources === false) {
     // The device plugin does not run here, so an invalid name harms nothing and the entry can be the same as upstream's.
     const misnamed = inputs.invalid.filter(
-      (each) => selects(each) && faultOfResourceName(each.resourceName) !== undefined,
+      (each) => selects(each) && errorOfResourceName(each.resourceName) !== undefined,
     );
-    plugin = { ...plugin, ...compute({ policies: misnamed, cards, rdmaMode }).plugin, hasResources: false };
+    plugin = { ...plugin, ...compute({ policies: misnamed, nodeNics, rdmaMode }).plugin, hasResources: false };
   }
   if (inputs.keepsBridges && live.spec.bridges !== undefined) spec = { ...spec, bridges: live.spec.bridges };
-  if (state !== undefined && cards === undefined) spec = state.spec;
+  if (state !== undefined && nodeNics === undefined) spec = state.spec;
   return { ...live, spec, plugin, problem, isSelected: true };
 }
 

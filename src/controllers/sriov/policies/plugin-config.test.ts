@@ -2,12 +2,12 @@ import { describe, expect, it } from "vitest";
 import type { JsonObject } from "../../../object/index.ts";
 import { type NodePolicy, parseSupportedNics, sortPolicies } from "../api/index.ts";
 import { computePluginConfig } from "./plugin-config.ts";
-import { CARDS, pf, policy } from "./samples.case.ts";
+import { NODE_NICS, pf, policy } from "./samples.case.ts";
 
 const NICS = parseSupportedNics({ Intel_25G: "8086 158b 154c", Nvidia_CX6: "15b3 101d 101e" });
 
 function textOf(...policies: readonly NodePolicy[]): string | undefined {
-  return computePluginConfig({ policies: sortPolicies(policies), cards: CARDS, nics: NICS })?.text;
+  return computePluginConfig({ policies: sortPolicies(policies), nodeNics: NODE_NICS, nics: NICS })?.text;
 }
 
 const NIC = { nicSelector: { vendor: "8086", deviceID: "158b" } };
@@ -58,10 +58,10 @@ describe("the device plugin's configuration", () => {
   });
 
   it("names every NIC of a netFilter, whatever else the policy asks of them", () => {
-    const cards = CARDS.map((card) => ({ ...card, netFilter: card.vendor === "8086" ? "net:1" : "" }));
+    const nodeNics = NODE_NICS.map((nodeNic) => ({ ...nodeNic, netFilter: nodeNic.vendor === "8086" ? "net:1" : "" }));
     const byFilter = policy("a", { nicSelector: { netFilter: "net : 1", pfNames: ["ens0"] } });
 
-    const config = computePluginConfig({ policies: [byFilter], cards, nics: NICS });
+    const config = computePluginConfig({ policies: [byFilter], nodeNics, nics: NICS });
 
     expect(config?.text).toContain('"pciAddresses":["0000:86:00.0","0000:86:00.1"]');
   });
@@ -86,13 +86,17 @@ describe("the device plugin's configuration", () => {
   it("waits for the node's NICs if a policy selects by netFilter, and for nothing else", () => {
     const byFilter = policy("a", { nicSelector: { netFilter: "net:1" } });
 
-    expect(computePluginConfig({ policies: [byFilter], cards: undefined, nics: NICS })).toBeUndefined();
-    expect(computePluginConfig({ policies: [policy("a")], cards: undefined, nics: NICS })?.hasResources).toBe(true);
+    expect(computePluginConfig({ policies: [byFilter], nodeNics: undefined, nics: NICS })).toBeUndefined();
+    expect(computePluginConfig({ policies: [policy("a")], nodeNics: undefined, nics: NICS })?.hasResources).toBe(true);
   });
 });
 
 it("selects vfio-pci devices without a driver after 1.6", () => {
-  const input = { policies: [policy("a", { deviceType: "vfio-pci" })], cards: CARDS, nics: parseSupportedNics({}) };
+  const input = {
+    policies: [policy("a", { deviceType: "vfio-pci" })],
+    nodeNics: NODE_NICS,
+    nics: parseSupportedNics({}),
+  };
 
   expect(computePluginConfig(input)?.text).toContain('"drivers":["vfio-pci"]');
   expect(computePluginConfig({ ...input, isPost16: true })?.text).not.toContain("drivers");

@@ -12,7 +12,7 @@ export interface PluginInput {
   /** The policies that select the node, in merge order. */
   readonly policies: readonly NodePolicy[];
   /** Undefined until the config daemon has reported them. */
-  readonly cards: readonly NodeInterface[] | undefined;
+  readonly nodeNics: readonly NodeInterface[] | undefined;
   readonly nics: SupportedNics;
   /** As upstream after 1.6: no selector for the driver, and no name twice. */
   readonly isPost16?: boolean | undefined;
@@ -45,8 +45,8 @@ type SelectorLists = Readonly<Record<(typeof LISTS)[number], readonly string[]>>
  * reported its NICs yet. Pure.
  */
 export function computePluginConfig(input: PluginInput): PluginConfig | undefined {
-  const { policies, cards } = input;
-  if (cards === undefined && policies.some(({ netFilter }) => netFilter !== "")) return undefined;
+  const { policies, nodeNics } = input;
+  if (nodeNics === undefined && policies.some(({ netFilter }) => netFilter !== "")) return undefined;
   const resources = new Map<string, PluginResource>();
   for (const policy of policies) {
     const resource = resourceOf(policy, input);
@@ -62,12 +62,12 @@ export function pluginConfigOf(list: readonly JsonObject[]): PluginConfig {
   return { text, hasResources: list.length > 0 };
 }
 
-function resourceOf(policy: NodePolicy, { cards = [], nics, isPost16 = false }: PluginInput): PluginResource {
+function resourceOf(policy: NodePolicy, { nodeNics = [], nics, isPost16 = false }: PluginInput): PluginResource {
   const { resourceName, excludeTopology, isRdma, needVhostNet, vdpaType } = policy;
   const { vendor, deviceID, pfNames, rootDevices, netFilter, numVfs, linkType } = policy;
   const isUserspace = policy.deviceType === "vfio-pci";
   const device = numVfs === 0 ? deviceID : nics.vfOf(deviceID);
-  const matching = netFilter === "" ? [] : cards.filter((card) => matchesNetFilter(netFilter, card.netFilter));
+  const matching = netFilter === "" ? [] : nodeNics.filter((nodeNic) => matchesNetFilter(netFilter, nodeNic.netFilter));
   const lists: SelectorLists = {
     vendors: given(vendor),
     devices: given(device),

@@ -10,7 +10,7 @@ import { PLUGIN_MAP, type PluginMap, restartsOf, restartsPatch } from "./plugin-
 const PLUGIN_PODS = "app=sriov-device-plugin";
 /** A node offers no VFs while its plugin restarts, so at most a third of the nodes restart at once. */
 const SHARE = 3;
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** After this time, a Pod that has not come back no longer delays the other restarts. */
 const GIVE_UP_MS = 120_000;
 
@@ -70,7 +70,7 @@ export class PluginRestarts {
     for (const node of this.#restarted.keys())
       if (!pending.has(node) && !underway.has(node)) this.#restarted.delete(node);
     if (failures.length > 0) throw failures[0];
-    return left.length > 0 ? { requeueAfterMs: LOOK_MS } : undefined;
+    return left.length > 0 ? { requeueAfterMs: POLL_MS } : undefined;
   }
 
   async #record(map: PluginMap, left: ReadonlyMap<string, string>, { client }: Term): Promise<void> {

@@ -44,7 +44,7 @@ export interface PolicyNodeState {
   /** Without empty containers, because one program writes `{}` where another omits the field. */
   readonly spec: JsonObject;
   /** Undefined until the config daemon has reported them. */
-  readonly cards: readonly NodeInterface[] | undefined;
+  readonly nodeNics: readonly NodeInterface[] | undefined;
   /** The config's uid if the config is the only owner; otherwise "". */
   readonly owner: string;
   /** The raw deadline for its deletion; undefined if its node is selected. */
@@ -75,14 +75,14 @@ export function projectPolicyNode({ metadata }: KubeObject): PolicyNode {
 export function projectPolicyNodeState(object: KubeObject): PolicyNodeState {
   const { metadata } = object;
   const spec = withoutEmptyContainers(isJsonObject(object.spec) ? object.spec : {});
-  const cards = interfacesOf(object).map(parseInterface);
+  const nodeNics = interfacesOf(object).map(parseInterface);
   return {
     name: metadata.name ?? "",
     uid: metadata.uid ?? "",
     applied: conditionedRefOf(object, CONDITION).condition,
     isDeleting: metadata.deletionTimestamp !== undefined,
     spec,
-    cards: cards.length === 0 ? undefined : cards,
+    nodeNics: nodeNics.length === 0 ? undefined : nodeNics,
     owner: ownerOf(object),
     keepUntil: metadata.annotations?.[KEEP_ANNOTATION],
     claim: claimOf(object, spec),
@@ -104,8 +104,8 @@ function syncOf(object: KubeObject): Pick<PolicyNodeState, "sync"> {
 
 /** The fields whose change needs a reconcile. A shared informer's record has more. */
 export function relevantOfState(state: PolicyNodeState): JsonObject {
-  const { uid, isDeleting, spec, cards, owner, keepUntil, claim } = state;
-  return { uid, isDeleting, spec, cards, owner, keepUntil, claim };
+  const { uid, isDeleting, spec, nodeNics, owner, keepUntil, claim } = state;
+  return { uid, isDeleting, spec, nodeNics, owner, keepUntil, claim };
 }
 
 /** The node's label for the device plugin's DaemonSet. */

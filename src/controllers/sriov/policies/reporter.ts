@@ -69,9 +69,9 @@ export class PolicyReporter {
       if (node.problem !== undefined) warn("PoolUnclear", aboutState(node), node.problem);
     }
     for (const node of held) warn("AwaitsConfirmation", aboutState(node), confirmationNote(node));
-    if (plan.configFault !== undefined) {
+    if (plan.configError !== undefined) {
       const about = { resource: CONFIGS, name: config.name, uid: config.uid };
-      warn("UnsupportedConfiguration", about, plan.configFault);
+      warn("UnsupportedConfiguration", about, plan.configError);
     }
     for (const key of this.#wrong) if (!wrong.has(key)) this.#changeLog.clear(key);
     this.#wrong = wrong;

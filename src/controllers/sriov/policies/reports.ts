@@ -102,7 +102,7 @@ function pluginDiff(plan: NodePlan): readonly FieldChange[] {
 
 function problemsOf(plan: PolicyPlan): readonly SriovProblem[] {
   return [
-    ...(plan.configFault === undefined ? [] : [{ object: "SriovOperatorConfig default", message: plan.configFault }]),
+    ...(plan.configError === undefined ? [] : [{ object: "SriovOperatorConfig default", message: plan.configError }]),
     ...verdictsOf(plan).flatMap(({ policy, remark }) =>
       remark === undefined ? [] : [{ object: `SriovNetworkNodePolicy ${policy.name}`, message: remark.message }],
     ),
@@ -152,16 +152,16 @@ interface Excess {
 }
 
 function excessOf({ node, spec }: NodePlan, state: KubeObject | undefined, canSetFirmware: boolean): readonly Excess[] {
-  const cards = new Map(
-    (state === undefined ? [] : interfacesOf(state)).map((card) => [textOf(card, "pciAddress"), card]),
+  const nodeNics = new Map(
+    (state === undefined ? [] : interfacesOf(state)).map((nodeNic) => [textOf(nodeNic, "pciAddress"), nodeNic]),
   );
   return itemsOf(spec, "interfaces").flatMap((asked) => {
-    const card = cards.get(textOf(asked, "pciAddress"));
-    const [name, wanted, most] = [textOf(asked, "name"), numberOf(asked, "numVfs"), numberOf(card, "totalvfs")];
+    const nodeNic = nodeNics.get(textOf(asked, "pciAddress"));
+    const [name, wanted, most] = [textOf(asked, "name"), numberOf(asked, "numVfs"), numberOf(nodeNic, "totalvfs")];
     // 0: the NIC reports no limit.
     if (most === 0 || wanted <= most) return [];
     const isRaised =
-      canSetFirmware && card?.vendor === MELLANOX && asked.externallyManaged !== true && wanted <= MELLANOX_MAX_VFS;
+      canSetFirmware && nodeNic?.vendor === MELLANOX && asked.externallyManaged !== true && wanted <= MELLANOX_MAX_VFS;
     const message = isRaised
       ? `the firmware of ${name} allows ${most} VFs: the config daemon raises that to ${wanted} and reboots the node`
       : `${name} supports ${most} VFs, but policies request ${wanted}`;

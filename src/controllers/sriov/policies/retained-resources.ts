@@ -1,6 +1,6 @@
 // Device plugin resources that stay in a node's configuration while their policy or the NIC list is invalid.
 import { fieldOf, isJsonObject, type JsonObject } from "../../../object/index.ts";
-import { faultOfResourceName, type NodePolicy, textOf, withoutEmpty } from "../api/index.ts";
+import { errorOfResourceName, type NodePolicy, textOf, withoutEmpty } from "../api/index.ts";
 import { inLiveOrder, objectsOf } from "./lists.ts";
 import { type PluginConfig, pluginConfigOf } from "./plugin-config.ts";
 
@@ -34,7 +34,7 @@ export function retainResources(desired: PluginConfig, retention: ResourceRetent
     const before = live.get(resourceName);
     if (fieldOf(before?.selectors, "devices") !== undefined) kept.push(resourceName);
   }
-  for (const name of new Set(kept.filter((each) => faultOfResourceName(each) === undefined))) {
+  for (const name of new Set(kept.filter((each) => errorOfResourceName(each) === undefined))) {
     const before = live.get(name) ?? resourceOfGroups(name, groups);
     resources.set(name, widen(before, resources.get(name)));
   }

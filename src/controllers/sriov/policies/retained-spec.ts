@@ -70,13 +70,16 @@ function isBeside(one: JsonObject, other: JsonObject): boolean {
 }
 
 /** Bridges do not name their policy: one follows the valid policies only if they alone configure its uplink. */
-function retainBridges(desired: JsonObject, { live, invalid, policies, cards }: SpecRetention): readonly JsonObject[] {
+function retainBridges(
+  desired: JsonObject,
+  { live, invalid, policies, nodeNics }: SpecRetention,
+): readonly JsonObject[] {
   const isKept = (bridge: JsonObject): boolean => {
     const address = objectsOf(bridge.uplinks)[0]?.pciAddress;
     const nic = objectsOf(live.interfaces).find(({ pciAddress }) => pciAddress === address);
     if (nic !== undefined) return keptGroups(nic, invalid).length > 0;
-    return !cards.some(
-      (card) => card.pciAddress === address && policies.some((policy) => selectsInterface(policy, card)),
+    return !nodeNics.some(
+      (nodeNic) => nodeNic.pciAddress === address && policies.some((policy) => selectsInterface(policy, nodeNic)),
     );
   };
   const bridgesOf = (spec: JsonObject): readonly JsonObject[] => objectsOf(fieldOf(spec.bridges, "ovs"));

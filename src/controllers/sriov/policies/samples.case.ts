@@ -1,19 +1,19 @@
 import type { JsonObject } from "../../../object/index.ts";
 import { type NodeInterface, type NodePolicy, parseInterface, parsePolicy } from "../api/index.ts";
 
-function card(name: string, pciAddress: string, vendor: string, deviceID: string): JsonObject {
+function nodeNic(name: string, pciAddress: string, vendor: string, deviceID: string): JsonObject {
   return { name, pciAddress, vendor, deviceID };
 }
 
 /** Two Intel and two Mellanox NICs, as a config daemon reports them. */
 export const INTERFACES: readonly JsonObject[] = [
-  card("ens0", "0000:86:00.0", "8086", "158b"),
-  card("ens1", "0000:86:00.1", "8086", "158b"),
-  card("mlx0", "0000:3b:00.0", "15b3", "101d"),
-  card("mlx1", "0000:3b:00.1", "15b3", "101d"),
+  nodeNic("ens0", "0000:86:00.0", "8086", "158b"),
+  nodeNic("ens1", "0000:86:00.1", "8086", "158b"),
+  nodeNic("mlx0", "0000:3b:00.0", "15b3", "101d"),
+  nodeNic("mlx1", "0000:3b:00.1", "15b3", "101d"),
 ];
 
-export const CARDS: readonly NodeInterface[] = INTERFACES.map(parseInterface);
+export const NODE_NICS: readonly NodeInterface[] = INTERFACES.map(parseInterface);
 
 /** A parsed policy. By default it asks for four VFs on `ens0`. */
 export function policy(name: string, spec: JsonObject = {}): NodePolicy {

@@ -1,12 +1,12 @@
 import {
-  faultOfLabels,
-  faultOfResourceName,
+  errorOfLabels,
+  errorOfResourceName,
   isEmptySelector,
   matchesNetFilter,
   type NodePolicy,
   parsePfName,
 } from "../api/index.ts";
-import { faultOfBridge } from "./bridges.ts";
+import { errorOfBridge } from "./bridges.ts";
 
 const PCI_ID = /^[0-9a-f]{4}$/;
 const PCI_ADDRESS = /^[0-9a-f]{4,}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$/;
@@ -14,20 +14,20 @@ const PCI_ADDRESS = /^[0-9a-f]{4,}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$/;
 const INTERFACE_NAME = /^[^\s/:,]+$/;
 
 /** Why a policy is invalid; undefined if it is valid. The admission webhook may be off. Pure. */
-export function faultOfPolicy(policy: NodePolicy, gates: { readonly managesBridges: boolean }): string | undefined {
+export function errorOfPolicy(policy: NodePolicy, gates: { readonly managesBridges: boolean }): string | undefined {
   const broken = policy.pfNames.find((text) => parsePfName(text) === undefined);
   if (broken !== undefined) return `pfNames: "${broken}" is not of the form NAME#FIRST-LAST`;
   return (
-    faultOfResourceName(policy.resourceName) ??
-    faultOfLabels("nodeSelector", policy.nodeSelector) ??
-    (gates.managesBridges ? faultOfBridge(policy) : undefined) ??
+    errorOfResourceName(policy.resourceName) ??
+    errorOfLabels("nodeSelector", policy.nodeSelector) ??
+    (gates.managesBridges ? errorOfBridge(policy) : undefined) ??
     // In a new policy these remove nothing, and upstream accepts them.
-    (policy.isEdited ? faultOfNicSelector(policy) : undefined)
+    (policy.isEdited ? errorOfNicSelector(policy) : undefined)
   );
 }
 
 /** Parts of a selector that no NIC or VF can ever match. */
-function faultOfNicSelector(policy: NodePolicy): string | undefined {
+function errorOfNicSelector(policy: NodePolicy): string | undefined {
   const { rootDevices, pfNames, netFilter } = policy;
   if (isEmptySelector(policy)) return "nicSelector is empty";
   const id = (["vendor", "deviceID"] as const).find((field) => policy[field] !== "" && !PCI_ID.test(policy[field]));

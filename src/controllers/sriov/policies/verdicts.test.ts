@@ -49,12 +49,12 @@ describe("verdictsOf", () => {
   it.each([
     {
       selector: { vendor: "15b4" },
-      cards: INTERFACES.slice(0, 1),
+      nodeNics: INTERFACES.slice(0, 1),
       message: /matches no NIC .* n1 has ens0 \(vendor 8086/,
     },
-    { selector: {}, cards: INTERFACES, message: /is empty/ },
-  ])("reports a policy that selects no NIC, and lists the NICs: $message", ({ selector, cards, message }) => {
-    const remark = remarks([policy("a", { nicSelector: selector })], cards)[0]?.remark;
+    { selector: {}, nodeNics: INTERFACES, message: /is empty/ },
+  ])("reports a policy that selects no NIC, and lists the NICs: $message", ({ selector, nodeNics, message }) => {
+    const remark = remarks([policy("a", { nicSelector: selector })], nodeNics)[0]?.remark;
 
     expect(remark).toMatchObject({ status: "True", reason: "NoCardSelected", message: expect.stringMatching(message) });
   });

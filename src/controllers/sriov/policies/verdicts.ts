@@ -37,7 +37,7 @@ export function verdictsOf(plan: PolicyPlan): readonly PolicyVerdict[] {
     const outOfRange = remarkOnRanges(policy);
     if (outOfRange !== undefined) return outOfRange;
     const nodes = plan.nodes.filter(({ node }) => selectsNode(policy.nodeSelector, node.labels));
-    if (nodes.length > 0) return remarkOnCards(policy, nodes) ?? remarkOnDevices(policy, nodes);
+    if (nodes.length > 0) return remarkOnNics(policy, nodes) ?? remarkOnDevices(policy, nodes);
     return {
       status: "True",
       reason: "NoNodeSelected",
@@ -65,21 +65,22 @@ function remarkOnRanges({ pfNames, numVfs }: NodePolicy): ConditionText | undefi
 }
 
 /** Lists the NICs that exist, so that the user can correct the selector. */
-function remarkOnCards(policy: NodePolicy, nodes: readonly NodePlan[]): ConditionText | undefined {
-  const first = nodes.find(({ state }) => state?.cards !== undefined);
-  if (first?.state?.cards === undefined) return undefined;
-  if (nodes.some(({ state }) => state?.cards?.some((card) => selectsInterface(policy, card)))) return undefined;
+function remarkOnNics(policy: NodePolicy, nodes: readonly NodePlan[]): ConditionText | undefined {
+  const first = nodes.find(({ state }) => state?.nodeNics !== undefined);
+  if (first?.state?.nodeNics === undefined) return undefined;
+  if (nodes.some(({ state }) => state?.nodeNics?.some((nodeNic) => selectsInterface(policy, nodeNic))))
+    return undefined;
   const message = isEmptySelector(policy)
     ? "its nicSelector is empty, so it matches no NIC"
-    : `its nicSelector matches no NIC that its nodes have reported: ${first.node.name} has ${describeCards(first.state.cards)}`;
+    : `its nicSelector matches no NIC that its nodes have reported: ${first.node.name} has ${describeNics(first.state.nodeNics)}`;
   return { status: "True", reason: "NoCardSelected", message };
 }
 
-function describeCards(cards: readonly NodeInterface[]): string {
-  const named = cards
+function describeNics(nodeNics: readonly NodeInterface[]): string {
+  const named = nodeNics
     .slice(0, MAX_NAMED)
     .map(({ name, vendor, deviceID, pciAddress }) => `${name} (vendor ${vendor}, deviceID ${deviceID}, ${pciAddress})`);
-  const more = cards.length > MAX_NAMED ? [`${cards.length - MAX_NAMED} more`] : [];
+  const more = nodeNics.length > MAX_NAMED ? [`${nodeNics.length - MAX_NAMED} more`] : [];
   return [...named, ...more].join(", ");
 }
 

@@ -1,38 +1,38 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { silentLogger } from "../../../log/index.ts";
 import { fieldOf } from "../../../object/index.ts";
-import { eventually } from "../../../runtime/frame-bed.case.ts";
+import { eventually } from "../../../runtime/runtime-fixture.case.ts";
 import { MACHINE_CONFIG_POOLS, MACHINE_CONFIGS, POOLS } from "../api/index.ts";
-import { NAMESPACE, OperatorBed } from "../api/operator-bed.case.ts";
+import { NAMESPACE, OperatorFixture } from "../api/operator-fixture.case.ts";
 import { createOffloadController } from "./controller.ts";
 
 const NAME = "00-worker-ovs-hw-offload";
 const FINALIZERS = ["poolconfig.finalizers.sriovnetwork.openshift.io"];
 
-let bed: OperatorBed;
+let fixture: OperatorFixture;
 beforeEach(async () => {
-  bed = await OperatorBed.start([MACHINE_CONFIGS, MACHINE_CONFIG_POOLS]);
+  fixture = await OperatorFixture.start([MACHINE_CONFIGS, MACHINE_CONFIG_POOLS]);
 });
 
 function run({ hasMachineConfigs }: { readonly hasMachineConfigs: boolean }): void {
-  const { recorder } = bed;
+  const { recorder } = fixture;
   const options = { log: silentLogger, recorder, namespace: NAMESPACE, hasMachineConfigs };
-  bed.frame.run([createOffloadController(options)]);
+  fixture.frame.run([createOffloadController(options)]);
 }
 
 const offload = (name: string): Promise<unknown> =>
-  bed.create(POOLS, name, { spec: { ovsHardwareOffloadConfig: { name: "worker" } } });
+  fixture.create(POOLS, name, { spec: { ovsHardwareOffloadConfig: { name: "worker" } } });
 
 const isHeld = (name: string): Promise<void> =>
-  eventually(async () => expect((await bed.find(POOLS, name))?.metadata.finalizers).toEqual(FINALIZERS));
+  eventually(async () => expect((await fixture.find(POOLS, name))?.metadata.finalizers).toEqual(FINALIZERS));
 
 describe("the offload controller", () => {
   it("makes the MachineConfig of a pool, puts its own part right, and deletes it with the last pool config", async () => {
-    await bed.create(MACHINE_CONFIG_POOLS, "worker");
+    await fixture.create(MACHINE_CONFIG_POOLS, "worker");
     run({ hasMachineConfigs: true });
     await offload("a");
     const made = await eventually(async () => {
-      const found = await bed.find(MACHINE_CONFIGS, NAME);
+      const found = await fixture.find(MACHINE_CONFIGS, NAME);
       expect(found).toBeDefined();
       return found;
     });
@@ -57,32 +57,34 @@ describe("the offload controller", () => {
     });
 
     const edit = { metadata: { labels: { mine: "1" } }, spec: { config: { ignition: { version: "3.2.0" } } } };
-    await bed.edit(MACHINE_CONFIGS, NAME, edit);
+    await fixture.edit(MACHINE_CONFIGS, NAME, edit);
     await offload("b");
     await isHeld("b");
     await eventually(async () => {
-      const live = await bed.find(MACHINE_CONFIGS, NAME);
+      const live = await fixture.find(MACHINE_CONFIGS, NAME);
       expect(fieldOf(fieldOf(fieldOf(live?.spec, "config"), "ignition"), "version")).toBe("3.4.0");
       expect(live?.metadata.labels).toEqual({ "machineconfiguration.openshift.io/role": "worker", mine: "1" });
     });
 
-    await bed.delete(POOLS, "a");
-    await eventually(async () => expect(await bed.find(POOLS, "a")).toBeUndefined());
-    expect(await bed.find(MACHINE_CONFIGS, NAME)).toBeDefined();
-    await bed.delete(POOLS, "b");
-    await eventually(async () => expect(await bed.find(POOLS, "b")).toBeUndefined());
-    expect(await bed.find(MACHINE_CONFIGS, NAME)).toBeUndefined();
+    await fixture.delete(POOLS, "a");
+    await eventually(async () => expect(await fixture.find(POOLS, "a")).toBeUndefined());
+    expect(await fixture.find(MACHINE_CONFIGS, NAME)).toBeDefined();
+    await fixture.delete(POOLS, "b");
+    await eventually(async () => expect(await fixture.find(POOLS, "b")).toBeUndefined());
+    expect(await fixture.find(MACHINE_CONFIGS, NAME)).toBeUndefined();
   });
 
   it("does not write over another program's, as that reboots nodes", async () => {
-    await bed.create(MACHINE_CONFIG_POOLS, "worker");
-    const theirs = await bed.create(MACHINE_CONFIGS, NAME, { spec: { config: { ignition: { version: "3.2.0" } } } });
+    await fixture.create(MACHINE_CONFIG_POOLS, "worker");
+    const theirs = await fixture.create(MACHINE_CONFIGS, NAME, {
+      spec: { config: { ignition: { version: "3.2.0" } } },
+    });
     run({ hasMachineConfigs: true });
     await offload("a");
 
-    await eventually(() => expect(bed.events.map(({ reason }) => reason)).toEqual(["AwaitsConfirmation"]));
+    await eventually(() => expect(fixture.events.map(({ reason }) => reason)).toEqual(["AwaitsConfirmation"]));
 
-    expect(await bed.find(MACHINE_CONFIGS, NAME)).toEqual(theirs);
+    expect(await fixture.find(MACHINE_CONFIGS, NAME)).toEqual(theirs);
   });
 
   it.each([
@@ -93,10 +95,10 @@ describe("the offload controller", () => {
     await offload("a");
     await isHeld("a");
 
-    await bed.edit(POOLS, "a", { spec: { ovsHardwareOffloadConfig: { name: "" } } });
-    await bed.delete(POOLS, "a");
+    await fixture.edit(POOLS, "a", { spec: { ovsHardwareOffloadConfig: { name: "" } } });
+    await fixture.delete(POOLS, "a");
 
-    await eventually(async () => expect(await bed.find(POOLS, "a")).toBeUndefined());
-    expect(await bed.find(MACHINE_CONFIGS, NAME)).toBeUndefined();
+    await eventually(async () => expect(await fixture.find(POOLS, "a")).toBeUndefined());
+    expect(await fixture.find(MACHINE_CONFIGS, NAME)).toBeUndefined();
   });
 });

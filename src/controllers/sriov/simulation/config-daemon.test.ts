@@ -3,7 +3,7 @@ import type { JsonObject, KubeObject } from "../../../object/index.ts";
 import { CURRENT_ANNOTATION, DESIRED_ANNOTATION, numberOf } from "../api/index.ts";
 import { type DaemonTraits, SimulatedDaemon } from "./config-daemon.ts";
 import { offeredDevices } from "./device-plugin.case.ts";
-import { CARDS, MELLANOX_CARDS, SimulatedHost } from "./node.ts";
+import { MELLANOX_NICS, NICS, SimulatedHost } from "./node.ts";
 
 const vfs = (numVfs: number, more: JsonObject = {}): JsonObject => ({
   interfaces: [{ pciAddress: "0000:3b:00.0", numVfs, ...more }],
@@ -28,7 +28,7 @@ class Scene {
   }
 
   get numVfs(): number {
-    return numberOf(this.host.cards[0], "numVfs");
+    return numberOf(this.host.nics[0], "numVfs");
   }
 
   edit(spec: JsonObject): this {
@@ -147,7 +147,7 @@ describe("a simulated config daemon", () => {
   });
 
   const VFIO = vfs(4, { vfGroups: [{ vfRange: "0-3", deviceType: "vfio-pci" }] });
-  const plainHost = () => new SimulatedHost([...CARDS, ...MELLANOX_CARDS], { hasIommu: false, rdmaMode: "" });
+  const plainHost = () => new SimulatedHost([...NICS, ...MELLANOX_NICS], { hasIommu: false, rdmaMode: "" });
 
   it.each([
     ["Mellanox firmware", { interfaces: [{ pciAddress: "0000:5e:00.1", numVfs: 4 }] }],
@@ -193,7 +193,7 @@ it.each([
 ])("the device plugin gives each VF to the first resource that matches: $counts", async ({ selectors, counts }) => {
   const resourceList = selectors.map((each, index) => ({ resourceName: `r${index}`, selectors: each }));
 
-  const offered = offeredDevices(JSON.stringify({ resourceList }), (await withFourVfs()).host.cards);
+  const offered = offeredDevices(JSON.stringify({ resourceList }), (await withFourVfs()).host.nics);
 
   expect([...offered.values()].map(({ length }) => length)).toEqual(counts);
 });

@@ -1,18 +1,18 @@
 import type { JsonObject } from "../../../object/index.ts";
 import { itemsOf, numberOf, textOf } from "../api/index.ts";
-import type { Card } from "./node.ts";
+import type { Nic } from "./node.ts";
 
 /**
  * The VFs (`NIC#ID`) that upstream's device plugin offers for a node's configuration, by resource name. Each goes to the first
  * resource whose selectors all match.
  */
-export function offeredDevices(config: string, cards: readonly Card[]): ReadonlyMap<string, readonly string[]> {
+export function offeredDevices(config: string, nics: readonly Nic[]): ReadonlyMap<string, readonly string[]> {
   const resources = itemsOf(JSON.parse(config), "resourceList");
   const offered = new Map(resources.map((resource) => [textOf(resource, "resourceName"), [] as string[]]));
-  for (const card of cards) {
-    for (const vf of itemsOf(card, "Vfs")) {
-      const resource = resources.find(({ selectors }) => matches(selectors as Selectors, card, vf));
-      offered.get(textOf(resource, "resourceName"))?.push(`${card.name}#${vf.vfID}`);
+  for (const nic of nics) {
+    for (const vf of itemsOf(nic, "Vfs")) {
+      const resource = resources.find(({ selectors }) => matches(selectors as Selectors, nic, vf));
+      offered.get(textOf(resource, "resourceName"))?.push(`${nic.name}#${vf.vfID}`);
     }
   }
   return offered;
@@ -20,19 +20,19 @@ export function offeredDevices(config: string, cards: readonly Card[]): Readonly
 
 type Selectors = Readonly<Record<string, readonly string[] | undefined>>;
 
-function matches(selectors: Selectors, card: Card, vf: JsonObject): boolean {
+function matches(selectors: Selectors, nic: Nic, vf: JsonObject): boolean {
   const values = {
     vendors: vf.vendor,
     devices: vf.deviceID,
     drivers: vf.driver,
     pciAddresses: vf.pciAddress,
-    rootDevices: card.pciAddress,
-    linkTypes: card.linkType === "IB" ? "infiniband" : "ether",
+    rootDevices: nic.pciAddress,
+    linkTypes: nic.linkType === "IB" ? "infiniband" : "ether",
   };
   if (Object.entries(values).some(([name, value]) => selectors[name]?.includes(String(value)) === false)) return false;
   if (selectors.pfNames === undefined) return true;
   // Only the first entry for a NIC counts.
-  const entry = selectors.pfNames.map((text) => text.split("#")).find(([name]) => name === card.name);
+  const entry = selectors.pfNames.map((text) => text.split("#")).find(([name]) => name === nic.name);
   const [first = 0, last = Number.POSITIVE_INFINITY] = entry?.[1]?.split("-").map(Number) ?? [];
   return entry !== undefined && first <= numberOf(vf, "vfID") && numberOf(vf, "vfID") <= last;
 }

@@ -2,10 +2,10 @@ import { fieldOf, type JsonObject } from "../../../object/index.ts";
 import { itemsOf, numberOf, textOf } from "../api/index.ts";
 
 /** A NIC, as a config daemon reports it. */
-export type Card = JsonObject & { readonly pciAddress: string };
+export type Nic = JsonObject & { readonly pciAddress: string };
 
 /** The two ports of the NIC that a simulated node has by default: an Intel XXV710. */
-export const CARDS: readonly Card[] = [0, 1].map((port) => ({
+export const NICS: readonly Nic[] = [0, 1].map((port) => ({
   name: `ens1f${port}`,
   pciAddress: `0000:3b:00.${port}`,
   vendor: "8086",
@@ -21,8 +21,8 @@ export const CARDS: readonly Card[] = [0, 1].map((port) => ({
 const MAX_MTU = 9702;
 
 /** @internal For the tests. The two ports of a Mellanox ConnectX-6, whose firmware is set to 8 VFs. */
-export const MELLANOX_CARDS: readonly Card[] = CARDS.map((card, port) => ({
-  ...card,
+export const MELLANOX_NICS: readonly Nic[] = NICS.map((nic, port) => ({
+  ...nic,
   name: `mlx${port}`,
   pciAddress: `0000:5e:00.${port}`,
   vendor: "15b3",
@@ -40,26 +40,26 @@ export interface KernelArguments {
 
 /** The NICs and the kernel of one simulated node. They outlive its node state and its config daemon. */
 export class SimulatedHost {
-  #blank: readonly Card[];
-  #cards: readonly Card[];
+  #blank: readonly Nic[];
+  #nics: readonly Nic[];
   #kernel: KernelArguments;
   readonly #isKernelFixed: boolean;
 
   /** With `kernel`, other kernel arguments need a reboot. Without it they take effect at once. */
-  constructor(cards: readonly Card[] = CARDS, kernel?: KernelArguments) {
-    this.#blank = cards;
-    this.#cards = cards;
+  constructor(nics: readonly Nic[] = NICS, kernel?: KernelArguments) {
+    this.#blank = nics;
+    this.#nics = nics;
     this.#kernel = kernel ?? { hasIommu: true, rdmaMode: "" };
     this.#isKernelFixed = kernel !== undefined;
   }
 
-  get cards(): readonly Card[] {
-    return this.#cards;
+  get nics(): readonly Nic[] {
+    return this.#nics;
   }
 
   /** The fields of a node state's status that describe the host. */
   get status(): JsonObject {
-    return { interfaces: this.#cards, system: { rdmaMode: this.#kernel.rdmaMode || "shared" } };
+    return { interfaces: this.#nics, system: { rdmaMode: this.#kernel.rdmaMode || "shared" } };
   }
 
   /** Whether the running kernel lacks the arguments for this spec. */
@@ -70,37 +70,37 @@ export class SimulatedHost {
 
   /** Whether the spec needs another number of VFs in the firmware of a Mellanox NIC. */
   lacksFirmware(spec: unknown): boolean {
-    return this.#cards.some((card) => firmwareFor(card, spec) !== card.totalvfs);
+    return this.#nics.some((nic) => firmwareFor(nic, spec) !== nic.totalvfs);
   }
 
   /** Boots with the firmware settings and kernel arguments for this spec, and without VFs. */
   reboot(spec: unknown, wantsIommu: boolean): void {
     this.#kernel = { hasIommu: wantsIommu || this.#kernel.hasIommu, rdmaMode: rdmaModeOf(spec) };
-    this.#blank = this.#blank.map((card) => ({ ...card, totalvfs: firmwareFor(card, spec) }));
-    this.#cards = this.#blank;
+    this.#blank = this.#blank.map((nic) => ({ ...nic, totalvfs: firmwareFor(nic, spec) }));
+    this.#nics = this.#blank;
   }
 
   /** Whether the spec changes a NIC that has VFs. The first VFs of a NIC need no drain. */
   needsDrain(spec: unknown): boolean {
-    return this.#cards.some((card) => numberOf(card, "numVfs") > 0 && differs(card, entryFor(card, spec)));
+    return this.#nics.some((nic) => numberOf(nic, "numVfs") > 0 && differs(nic, entryFor(nic, spec)));
   }
 
   /** The check between syncs. It covers only the NICs that the spec names, so it misses VFs that should be gone. */
   hasDrifted(spec: unknown): boolean {
-    return this.#cards.some((card) => entryFor(card, spec) !== undefined && differs(card, entryFor(card, spec)));
+    return this.#nics.some((nic) => entryFor(nic, spec) !== undefined && differs(nic, entryFor(nic, spec)));
   }
 
   /** Configures the NICs that differ, and returns the error, if any. A NIC that fails loses the VFs that it had. */
   apply(spec: unknown): string | undefined {
     const errors: string[] = [];
     if (!this.#isKernelFixed) this.#kernel = { ...this.#kernel, rdmaMode: rdmaModeOf(spec) };
-    this.#cards = this.#cards.map((card, port) => {
-      const [asked, blank = card] = [entryFor(card, spec), this.#blank[port]];
-      if (!differs(card, asked)) return card;
+    this.#nics = this.#nics.map((nic, port) => {
+      const [asked, blank = nic] = [entryFor(nic, spec), this.#blank[port]];
+      if (!differs(nic, asked)) return nic;
       if (asked === undefined) return blank;
-      if (numberOf(asked, "mtu") <= MAX_MTU && numberOf(asked, "numVfs") <= numberOf(card, "totalvfs"))
+      if (numberOf(asked, "mtu") <= MAX_MTU && numberOf(asked, "numVfs") <= numberOf(nic, "totalvfs"))
         return configured(blank, asked, port);
-      errors.push(`cannot configure ${card.name}: invalid argument`);
+      errors.push(`cannot configure ${nic.name}: invalid argument`);
       return blank;
     });
     return errors[0];
@@ -112,14 +112,14 @@ function rdmaModeOf(spec: unknown): string {
 }
 
 /** The ports of a Mellanox NIC share one limit, which the daemon sets to the highest number that the spec asks for. */
-function firmwareFor({ vendor, pciAddress, totalvfs }: Card, spec: unknown): unknown {
+function firmwareFor({ vendor, pciAddress, totalvfs }: Nic, spec: unknown): unknown {
   const ports = itemsOf(spec, "interfaces").filter((each) =>
     textOf(each, "pciAddress").startsWith(pciAddress.slice(0, -1)),
   );
   return vendor === "15b3" && ports.length > 0 ? Math.max(...ports.map((each) => numberOf(each, "numVfs"))) : totalvfs;
 }
 
-function entryFor({ pciAddress }: Card, spec: unknown): JsonObject | undefined {
+function entryFor({ pciAddress }: Nic, spec: unknown): JsonObject | undefined {
   return itemsOf(spec, "interfaces").find((each) => each.pciAddress === pciAddress);
 }
 
@@ -134,19 +134,19 @@ function driverOf(group: JsonObject | undefined): string {
   return group?.deviceType === "vfio-pci" ? "vfio-pci" : "iavf";
 }
 
-function differs(card: Card, asked: JsonObject | undefined): boolean {
-  if (numberOf(card, "numVfs") !== numberOf(asked, "numVfs")) return true;
+function differs(nic: Nic, asked: JsonObject | undefined): boolean {
+  if (numberOf(nic, "numVfs") !== numberOf(asked, "numVfs")) return true;
   if (asked === undefined) return false;
-  if (numberOf(asked, "mtu") > numberOf(card, "mtu") || card.linkAdminState === "down") return true;
-  if ((asked.eSwitchMode ?? "legacy") !== (card.eSwitchMode ?? "legacy")) return true;
-  return itemsOf(card, "Vfs").some((vf) => {
+  if (numberOf(asked, "mtu") > numberOf(nic, "mtu") || nic.linkAdminState === "down") return true;
+  if ((asked.eSwitchMode ?? "legacy") !== (nic.eSwitchMode ?? "legacy")) return true;
+  return itemsOf(nic, "Vfs").some((vf) => {
     const group = groupOf(numberOf(vf, "vfID"), asked);
     if (group === undefined) return false;
     return vf.driver !== driverOf(group) || (vf.mtu !== undefined && (group.mtu ?? vf.mtu) !== vf.mtu);
   });
 }
 
-function configured(card: Card, asked: JsonObject, port: number): Card {
+function configured(nic: Nic, asked: JsonObject, port: number): Nic {
   const numVfs = numberOf(asked, "numVfs");
   const Vfs = Array.from({ length: numVfs }, (_, vfID) => {
     const group = groupOf(vfID, asked);
@@ -154,12 +154,12 @@ function configured(card: Card, asked: JsonObject, port: number): Card {
     return {
       vfID,
       pciAddress: `0000:3b:${(2 + port * 8 + Math.floor(vfID / 8)).toString(16).padStart(2, "0")}.${vfID % 8}`,
-      vendor: card.vendor,
+      vendor: nic.vendor,
       deviceID: "154c",
       driver,
-      ...(driver === "iavf" && { name: `${card.name}v${vfID}`, mtu: group?.mtu ?? 1500 }),
+      ...(driver === "iavf" && { name: `${nic.name}v${vfID}`, mtu: group?.mtu ?? 1500 }),
     };
   });
-  const mtu = Math.max(numberOf(card, "mtu"), numberOf(asked, "mtu"));
-  return { ...card, mtu, linkAdminState: "up", eSwitchMode: asked.eSwitchMode ?? "legacy", numVfs, Vfs };
+  const mtu = Math.max(numberOf(nic, "mtu"), numberOf(asked, "mtu"));
+  return { ...nic, mtu, linkAdminState: "up", eSwitchMode: asked.eSwitchMode ?? "legacy", numVfs, Vfs };
 }

@@ -22,21 +22,23 @@ export function explainMismatch(
   selector: NicSelector,
   reported: ReadonlyMap<string, readonly NodeInterface[]>,
 ): string {
-  const nics = [...reported].flatMap(([node, cards]) =>
-    cards.map((card) => ({ node, card, misses: missesOf(selector, card) })),
+  const nics = [...reported].flatMap(([node, nodeNics]) =>
+    nodeNics.map((nodeNic) => ({ node, nodeNic, misses: missesOf(selector, nodeNic) })),
   );
   if (nics.length === 0) return "none has reported a NIC; check that the config daemon runs there";
   const closest = nics.toSorted((a, b) => a.misses.length - b.misses.length).slice(0, MAX_NAMED);
-  const lines = closest.map(({ node, card, misses }) => {
-    const unsupported = `model ${card.vendor} ${card.deviceID} is not in ConfigMap ${SUPPORTED_NICS}`;
-    return `${card.name} on ${node}: ${misses.join(", ") || unsupported}`;
+  const lines = closest.map(({ node, nodeNic, misses }) => {
+    const unsupported = `model ${nodeNic.vendor} ${nodeNic.deviceID} is not in ConfigMap ${SUPPORTED_NICS}`;
+    return `${nodeNic.name} on ${node}: ${misses.join(", ") || unsupported}`;
   });
   return [...lines, ...(nics.length > MAX_NAMED ? [`${nics.length - MAX_NAMED} more`] : [])].join("; ");
 }
 
-function missesOf(selector: NicSelector, card: NodeInterface): readonly string[] {
+function missesOf(selector: NicSelector, nodeNic: NodeInterface): readonly string[] {
   return PARTS.flatMap(([part, field]) => {
     const alone = { ...EMPTY, [part]: selector[part] };
-    return isEmptySelector(alone) || selectsInterface(alone, card) ? [] : [`${part} does not match "${card[field]}"`];
+    return isEmptySelector(alone) || selectsInterface(alone, nodeNic)
+      ? []
+      : [`${part} does not match "${nodeNic[field]}"`];
   });
 }

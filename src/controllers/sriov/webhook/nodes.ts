@@ -23,7 +23,7 @@ import type { PolicyRules } from "./policy.ts";
 const INTEL = "8086";
 
 /** Describes the first rule that a policy violates on the nodes that it selects. */
-export async function faultOnNodes(
+export async function errorOnNodes(
   policy: NodePolicy,
   rules: PolicyRules,
   cluster: Pick<AdmissionCluster, "nodes" | "nodeStates" | "policies">,
@@ -38,12 +38,12 @@ export async function faultOnNodes(
   const reported = new Map<string, readonly NodeInterface[]>();
   for (const node of selected) {
     const state = states.find(({ metadata }) => metadata.name === node.metadata.name);
-    const cards = state === undefined ? [] : interfacesOf(state);
-    const nics = cards.map(parseInterface);
+    const nodeNics = state === undefined ? [] : interfacesOf(state);
+    const nics = nodeNics.map(parseInterface);
     reported.set(node.metadata.name ?? "", nics);
-    for (const card of cards.filter((each) => matches(policy, each, { node, rules }))) {
+    for (const nodeNic of nodeNics.filter((each) => matches(policy, each, { node, rules }))) {
       isMatched = true;
-      const fault = faultOnCard(policy, card);
+      const fault = errorOnNic(policy, nodeNic);
       if (fault !== undefined) return `node ${node.metadata.name}: ${fault}`;
     }
     for (const other of others) {
@@ -62,36 +62,36 @@ interface Place {
 }
 
 function matches(policy: NodePolicy, entry: JsonObject, { node, rules }: Place): boolean {
-  const card = parseInterface(entry);
+  const nodeNic = parseInterface(entry);
   const isVirtual = textOf(node.spec, "providerID").includes("openstack");
   if (isVirtual && policy.netFilter !== "") {
-    return selectsInterface(policy, card) && rules.nics.hasVfModel(card.vendor, card.deviceID);
+    return selectsInterface(policy, nodeNic) && rules.nics.hasVfModel(nodeNic.vendor, nodeNic.deviceID);
   }
-  return matchesIdentity(policy, card) && (rules.isDevMode || rules.nics.hasModel(card.vendor, card.deviceID));
+  return matchesIdentity(policy, nodeNic) && (rules.isDevMode || rules.nics.hasModel(nodeNic.vendor, nodeNic.deviceID));
 }
 
-function faultOnCard(policy: NodePolicy, card: JsonObject): string | undefined {
+function errorOnNic(policy: NodePolicy, nodeNic: JsonObject): string | undefined {
   const { numVfs, vdpaType } = policy;
-  const name = textOf(card, "name") || textOf(card, "pciAddress");
-  const vendor = textOf(card, "vendor");
+  const name = textOf(nodeNic, "name") || textOf(nodeNic, "pciAddress");
+  const vendor = textOf(nodeNic, "vendor");
   if (numVfs === 0) return "numVfs is 0: a policy must create at least one VF";
-  const total = numberOf(card, "totalvfs");
+  const total = numberOf(nodeNic, "totalvfs");
   if (vendor === INTEL && numVfs > total) return `numVfs ${numVfs} is more than the ${total} that ${name} can have`;
   if (vendor === MELLANOX && numVfs > MELLANOX_MAX_VFS) {
     return `numVfs ${numVfs} is more than the ${MELLANOX_MAX_VFS} that ${name} can have`;
   }
   if (vdpaType !== "" && vendor !== MELLANOX) return `vdpaType ${vdpaType} is not supported by ${name} (${vendor})`;
-  return policy.externallyManaged ? faultOfExternal(policy, card, name) : undefined;
+  return policy.externallyManaged ? errorOfExternal(policy, nodeNic, name) : undefined;
 }
 
 /** A policy may use externally managed VFs, but not change them. */
-function faultOfExternal(policy: NodePolicy, card: JsonObject, name: string): string | undefined {
+function errorOfExternal(policy: NodePolicy, nodeNic: JsonObject, name: string): string | undefined {
   const { numVfs, mtu, linkType } = policy;
-  const [vfs, cardMtu, cardLink] = [numberOf(card, "numVfs"), numberOf(card, "mtu"), textOf(card, "linkType")];
+  const [vfs, nicMtu, nicLink] = [numberOf(nodeNic, "numVfs"), numberOf(nodeNic, "mtu"), textOf(nodeNic, "linkType")];
   if (numVfs > vfs) return `externallyManaged: numVfs ${numVfs} is more than the ${vfs} that ${name} has`;
-  if (mtu > cardMtu) return `externallyManaged: mtu ${mtu} is more than ${name}'s ${cardMtu}`;
-  if (linkType !== "" && linkType.toLowerCase() !== cardLink.toLowerCase()) {
-    return `externallyManaged: linkType ${linkType} is not that of ${name}, ${cardLink}`;
+  if (mtu > nicMtu) return `externallyManaged: mtu ${mtu} is more than ${name}'s ${nicMtu}`;
+  if (linkType !== "" && linkType.toLowerCase() !== nicLink.toLowerCase()) {
+    return `externallyManaged: linkType ${linkType} is not that of ${name}, ${nicLink}`;
   }
   return undefined;
 }

@@ -1,6 +1,6 @@
 import { fieldOf, type KubeObject } from "../../../object/index.ts";
 import {
-  faultOfResourceName,
+  errorOfResourceName,
   isEmptySelector,
   type NodePolicy,
   parsePfName,
@@ -31,30 +31,30 @@ export interface PolicyRules {
 }
 
 /** Describes the first rule that a policy violates, whatever its nodes are. Pure. */
-export function faultOfPolicy(policy: NodePolicy, rules: PolicyRules): string | undefined {
+export function errorOfPolicy(policy: NodePolicy, rules: PolicyRules): string | undefined {
   return (
-    faultOfResourceName(policy.resourceName) ??
-    faultOfSelector(policy) ??
-    (rules.isDevMode ? undefined : faultOfModel(policy, rules.nics)) ??
-    faultOfPfNames(policy) ??
-    faultOfMode(policy)
+    errorOfResourceName(policy.resourceName) ??
+    errorOfSelector(policy) ??
+    (rules.isDevMode ? undefined : errorOfModel(policy, rules.nics)) ??
+    errorOfPfNames(policy) ??
+    errorOfMode(policy)
   );
 }
 
-function faultOfSelector(policy: NodePolicy): string | undefined {
+function errorOfSelector(policy: NodePolicy): string | undefined {
   return isEmptySelector(policy)
     ? "nicSelector is empty: it needs at least one of vendor, deviceID, pfNames, rootDevices, netFilter"
     : undefined;
 }
 
-function faultOfModel({ vendor, deviceID }: NodePolicy, nics: SupportedNics): string | undefined {
+function errorOfModel({ vendor, deviceID }: NodePolicy, nics: SupportedNics): string | undefined {
   if (vendor !== "" && !nics.hasVendor(vendor)) return `vendor ${vendor} is not supported`;
   if (deviceID === "") return undefined;
   if (vendor === "") return nics.hasDevice(deviceID) ? undefined : `device ${deviceID} is not supported`;
   return nics.hasModel(vendor, deviceID) ? undefined : `device ${deviceID} of vendor ${vendor} is not supported`;
 }
 
-function faultOfPfNames({ pfNames, numVfs }: NodePolicy): string | undefined {
+function errorOfPfNames({ pfNames, numVfs }: NodePolicy): string | undefined {
   for (const text of pfNames) {
     const entry = parsePfName(text);
     if (entry === undefined || text.endsWith("#")) return `pfNames: "${text}" is not of the form NAME#FIRST-LAST`;
@@ -66,7 +66,7 @@ function faultOfPfNames({ pfNames, numVfs }: NodePolicy): string | undefined {
   return undefined;
 }
 
-function faultOfMode(policy: NodePolicy): string | undefined {
+function errorOfMode(policy: NodePolicy): string | undefined {
   const { deviceType, isRdma, eSwitchMode, linkType, vdpaType, bridge, externallyManaged } = policy;
   const isSwitchdev = eSwitchMode === "switchdev";
   if (deviceType === "vfio-pci" && isRdma) return "a device of type vfio-pci cannot be RDMA";

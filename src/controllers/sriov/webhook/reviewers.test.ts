@@ -397,11 +397,11 @@ describe("answerReview", () => {
 
   it("reads the old object of a delete", async () => {
     const seen: string[] = [];
-    const look = async ({ object: { metadata } }: { object: KubeObject }): Promise<AdmissionVerdict> => {
+    const reviewOf = async ({ object: { metadata } }: { object: KubeObject }): Promise<AdmissionVerdict> => {
       seen.push(metadata.name ?? "");
       return { kind: "allowed" };
     };
-    await answerReview(body({ operation: "DELETE", oldObject: { metadata: { name: "old" } } }), look);
+    await answerReview(body({ operation: "DELETE", oldObject: { metadata: { name: "old" } } }), reviewOf);
 
     expect(seen).toEqual(["old"]);
   });

@@ -1,8 +1,8 @@
-import { faultOfPost16Network, parsePolicy } from "../api/index.ts";
+import { errorOfPost16Network, parsePolicy } from "../api/index.ts";
 import type { AdmissionCluster } from "./cluster.ts";
 import { reviewConfig } from "./config.ts";
-import { faultOnNodes } from "./nodes.ts";
-import { faultOfPolicy, mutatePolicy, type PolicyRules } from "./policy.ts";
+import { errorOnNodes } from "./nodes.ts";
+import { errorOfPolicy, mutatePolicy, type PolicyRules } from "./policy.ts";
 import { reviewPool } from "./pool.ts";
 import { type AdmissionRequest, type AdmissionVerdict, ALLOWED, type Reviewer } from "./review.ts";
 
@@ -43,7 +43,7 @@ async function validate(request: AdmissionRequest, context: AdmissionContext): P
     case "SriovNetwork":
     case "SriovIBNetwork":
     case "OVSNetwork": {
-      const reason = faultOfPost16Network(request.object, context.namespace);
+      const reason = errorOfPost16Network(request.object, context.namespace);
       return reason === undefined ? ALLOWED : { kind: "denied", reason };
     }
     default:
@@ -60,6 +60,6 @@ async function reviewPolicy(request: AdmissionRequest, context: AdmissionContext
       ? []
       : [`it is created in namespace ${policy.namespace}, and has an effect in ${namespace} only`];
   const rules = { nics: await context.readNics(), isDevMode: context.isDevMode };
-  const reason = faultOfPolicy(policy, rules) ?? (await faultOnNodes(policy, rules, cluster));
+  const reason = errorOfPolicy(policy, rules) ?? (await errorOnNodes(policy, rules, cluster));
   return reason === undefined ? { kind: "allowed", warnings } : { kind: "denied", reason, warnings };
 }

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { type ApiResource, defineResource, type EventRecorder, type RecordedEvent } from "../../../kube/index.ts";
 import { apiVersionOf, type KubeObject } from "../../../object/index.ts";
-import { type Bed, frameBed } from "../../../runtime/frame-bed.case.ts";
+import { type Fixture, runtimeFixture } from "../../../runtime/runtime-fixture.case.ts";
 
 /** The operator's namespace. It exists when the server starts. */
 export const NAMESPACE = "default";
@@ -13,8 +13,8 @@ const DEFINITIONS = defineResource("apiextensions.k8s.io/v1", "CustomResourceDef
 });
 
 /** An embedded API server with the operator's CRDs, and a schemaless CRD for each of `others`. */
-export class OperatorBed {
-  readonly frame: Bed;
+export class OperatorFixture {
+  readonly frame: Fixture;
   /** Every recorded Event. */
   readonly events: RecordedEvent[] = [];
   readonly recorder: EventRecorder = {
@@ -24,19 +24,19 @@ export class OperatorBed {
     close: () => {},
   };
 
-  private constructor(frame: Bed) {
+  private constructor(frame: Fixture) {
     this.frame = frame;
   }
 
-  static async start(others: readonly ApiResource[]): Promise<OperatorBed> {
-    const bed = new OperatorBed(await frameBed());
+  static async start(others: readonly ApiResource[]): Promise<OperatorFixture> {
+    const fixture = new OperatorFixture(await runtimeFixture());
     for (const file of readdirSync(FOLDER)) {
       const name = `${file.replace(".yaml", "")}.sriovnetwork.openshift.io`;
       const body = readFileSync(new URL(file, FOLDER), "utf8");
-      await bed.frame.client.apply(DEFINITIONS, { namespace: "", name }, body, { fieldManager: "installation" });
+      await fixture.frame.client.apply(DEFINITIONS, { namespace: "", name }, body, { fieldManager: "installation" });
     }
-    for (const other of others) await bed.#define(other);
-    return bed;
+    for (const other of others) await fixture.#define(other);
+    return fixture;
   }
 
   /** Creates an object as another field manager. */

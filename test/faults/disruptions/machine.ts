@@ -2,7 +2,7 @@ import { closeSync, futimesSync, mkdirSync, openSync, renameSync, rmSync, writeF
 import { join } from "node:path";
 import { eventually } from "../../control-plane/index.ts";
 import { configMapPath, numbered, PATIENT } from "../fixture/index.ts";
-import { followsChange, forEach, type Subject, type Trouble, untilFollowed } from "./trouble.ts";
+import { type Disruption, followsChange, forEach, type Subject, untilFollowed } from "./disruption.ts";
 
 const DAY_MS = 86_400_000;
 /** The kernel queues 16,384 notifications, and drops the rest. */
@@ -12,7 +12,7 @@ const STRANGERS = 200;
 const HANGUPS = 100;
 
 /** Faults of a program's machine. */
-export const machineTroubles: readonly Trouble[] = [
+export const machineDisruptions: readonly Disruption[] = [
   {
     kind: "clock",
     what: "the wall clock jumps a day ahead, and back",
@@ -82,12 +82,12 @@ export const machineTroubles: readonly Trouble[] = [
     kind: "signals",
     what: "a flood of SIGHUP",
     begin: forEach(async (subject) => {
-      let told = 0;
+      let reported = 0;
       const timer = setInterval(() => {
         subject.signal("SIGHUP");
-        told += 1;
+        reported += 1;
       }, 5);
-      await eventually("enough signals were sent", () => told > HANGUPS, PATIENT);
+      await eventually("enough signals were sent", () => reported > HANGUPS, PATIENT);
       return async () => clearInterval(timer);
     }),
   },

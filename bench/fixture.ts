@@ -8,7 +8,7 @@ import { ApiClient } from "./api-client.ts";
 import { collections, MODE_LABEL } from "./load.ts";
 
 /** A fresh control plane for one measurement. The measured program is the user `keelson` in its audit log. */
-export interface Bed {
+export interface Fixture {
   readonly plane: ControlPlane;
   readonly client: ApiClient;
   /** Kubeconfig of the program that is measured. */
@@ -17,11 +17,11 @@ export interface Bed {
   readonly home: string;
 }
 
-/** What a measured program needs of a {@link Bed}. */
-export type Access = Pick<Bed, "home" | "kubeconfigPath">;
+/** What a measured program needs of a {@link Fixture}. */
+export type Access = Pick<Fixture, "home" | "kubeconfigPath">;
 
 /** Runs `measure` on a control plane of its own. */
-export async function withBed<T>(measure: (bed: Bed) => Promise<T>): Promise<T> {
+export async function withFixture<T>(measure: (fixture: Fixture) => Promise<T>): Promise<T> {
   const plane = await startControlPlane({
     auditLog: true,
     // New Deployments and Services create work for the controller manager. At its default limit of 20 requests a
@@ -32,9 +32,9 @@ export async function withBed<T>(measure: (bed: Bed) => Promise<T>): Promise<T> 
   mkdirSync(join(home, ".cache"));
   const client = new ApiClient(plane);
   try {
-    const bed = { plane, client, home, kubeconfigPath: plane.kubeconfigFor("keelson") };
-    await untilQuiet(bed);
-    return await measure(bed);
+    const fixture = { plane, client, home, kubeconfigPath: plane.kubeconfigFor("keelson") };
+    await untilQuiet(fixture);
+    return await measure(fixture);
   } finally {
     client.close();
     await plane.stop();
@@ -47,7 +47,7 @@ const IDLE_REQUESTS_PER_SECOND = 12;
 const QUIET_TIMEOUT_MS = 120_000;
 
 /** Waits until the control plane is idle. Gives up silently after two minutes, since activity only adds noise. */
-export async function untilQuiet({ plane }: Bed): Promise<void> {
+export async function untilQuiet({ plane }: Fixture): Promise<void> {
   const deadline = performance.now() + QUIET_TIMEOUT_MS;
   let before = (await plane.requests()).length;
   while (performance.now() < deadline) {
@@ -59,13 +59,13 @@ export async function untilQuiet({ plane }: Bed): Promise<void> {
 }
 
 /** Returns a function that lists the measured program's requests from now on. */
-export async function markRequests({ plane }: Bed): Promise<() => Promise<readonly AuditedRequest[]>> {
+export async function markRequests({ plane }: Fixture): Promise<() => Promise<readonly AuditedRequest[]>> {
   const mark = (await plane.requests({ user: "keelson" })).length;
   return async () => (await plane.requests({ user: "keelson" })).slice(mark);
 }
 
 /** The number of workload objects in the cluster. */
-export async function countLive({ client }: Bed): Promise<number> {
+export async function countLive({ client }: Fixture): Promise<number> {
   let count = 0;
   for (const collection of Object.values(collections)) {
     const { body } = await client.send({ method: "GET", path: `${collection}?labelSelector=${MODE_LABEL}` });
@@ -75,10 +75,10 @@ export async function countLive({ client }: Bed): Promise<number> {
 }
 
 /** Deletes the workload and everything that Keelson has recorded. */
-export async function emptyCluster(bed: Bed): Promise<void> {
-  const remove = (path: string): Promise<unknown> => bed.client.send({ method: "DELETE", path });
+export async function emptyCluster(fixture: Fixture): Promise<void> {
+  const remove = (path: string): Promise<unknown> => fixture.client.send({ method: "DELETE", path });
   await Promise.all(Object.values(collections).map((path) => remove(`${path}?labelSelector=${MODE_LABEL}`)));
   for (const kind of ["configmaps", "secrets"]) await remove(`/api/v1/namespaces/keelson-system/${kind}`);
-  rmSync(join(bed.home, "state"), { recursive: true, force: true });
-  await untilQuiet(bed);
+  rmSync(join(fixture.home, "state"), { recursive: true, force: true });
+  await untilQuiet(fixture);
 }

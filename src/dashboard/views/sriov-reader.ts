@@ -17,7 +17,7 @@ interface SriovOperator {
 }
 
 /** Provides the report of `keelson sriov status` to the UI. Queries the cluster only on request. */
-export class SriovLook {
+export class SriovReader {
   readonly #client: KubeClient;
   readonly #operator: SriovOperator;
   readonly #clock: Clock;

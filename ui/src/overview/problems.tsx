@@ -20,7 +20,7 @@ const AGAIN_MS = 30_000;
 const SHOWN = 100;
 
 /** Everything that needs attention, each with the reason and the place where it is declared. */
-export function Trouble({ overview }: { readonly overview: Overview }): JSX.Element {
+export function Problems({ overview }: { readonly overview: Overview }): JSX.Element {
   const { attention, held, addons, asDeclared, healthy, pauses } = overview;
   const troubled = addons?.troubled ?? [];
   const asked = new Set(attention.filter(asksForCause).slice(0, ASKED));
@@ -39,13 +39,13 @@ export function Trouble({ overview }: { readonly overview: Overview }): JSX.Elem
         <Panel title="Needs attention">
           <ul class="rows">
             {troubled.map((each) => (
-              <TroubledAddon key={each.status.name} {...each} />
+              <AddonProblem key={each.status.name} {...each} />
             ))}
             {problems.slice(0, SHOWN).map((problem) => (
-              <TroubledFile key={`${problem.file}:${problem.line}:${problem.message}`} problem={problem} />
+              <FileProblem key={`${problem.file}:${problem.line}:${problem.message}`} problem={problem} />
             ))}
             {attention.map((row) => (
-              <TroubledObject key={row.key} row={row} isAsked={asked.has(row)} />
+              <ObjectProblem key={row.key} row={row} isAsked={asked.has(row)} />
             ))}
           </ul>
         </Panel>
@@ -55,7 +55,7 @@ export function Trouble({ overview }: { readonly overview: Overview }): JSX.Elem
   );
 }
 
-function TroubledAddon({ status, cause }: AddonsSummary["troubled"][number]): JSX.Element {
+function AddonProblem({ status, cause }: AddonsSummary["troubled"][number]): JSX.Element {
   const look = lookOfAddon(status);
   const version = versionOf(status);
   const hasLastGood = cause.kind === "error" && status.kind === "package" && status.objects > 0;
@@ -80,7 +80,7 @@ function asksForCause({ hasPods, state, readiness }: AttentionRow): boolean {
   return hasPods && state === "converged" && readiness !== "Current";
 }
 
-function TroubledObject({ row, isAsked }: { readonly row: AttentionRow; readonly isAsked: boolean }): JSX.Element {
+function ObjectProblem({ row, isAsked }: { readonly row: AttentionRow; readonly isAsked: boolean }): JSX.Element {
   const look = lookOfRow(row);
   return (
     <li class={`trouble tone-${look.tone}`}>
@@ -126,7 +126,7 @@ function CauseOf({ subject }: { readonly subject: string }): JSX.Element | null 
   return why === undefined ? null : <p class="trouble-cause">{oneLine(why, 500)}</p>;
 }
 
-function TroubledFile({ problem }: { readonly problem: ProblemView }): JSX.Element {
+function FileProblem({ problem }: { readonly problem: ProblemView }): JSX.Element {
   const { file, line, message } = problem;
   return (
     <li class="trouble tone-bad">

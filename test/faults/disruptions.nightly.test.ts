@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
+import { DISRUPTIONS, type Program, startAddons, startSriov, untilInSync } from "./disruptions/index.ts";
 import { type Admin, adminOf } from "./fixture/index.ts";
-import { type Program, startAddons, startSriov, TROUBLES, untilRight } from "./trouble/index.ts";
 
 // Both programs go through all faults without a restart.
 describeWithControlPlane(
@@ -13,14 +13,14 @@ describeWithControlPlane(
     beforeAll(async () => {
       admin = await adminOf(plane());
       subjects = [await startAddons(plane(), admin), await startSriov(plane(), admin)];
-      await Promise.all(subjects.map(untilRight));
+      await Promise.all(subjects.map(untilInSync));
     });
     afterAll(async () => {
       for (const subject of subjects) await subject.stop();
       admin?.close();
     });
 
-    const rows = TROUBLES.map(({ kind, what, begin }) => [`${kind}: ${what}`, begin] as const);
+    const rows = DISRUPTIONS.map(({ kind, what, begin }) => [`${kind}: ${what}`, begin] as const);
     it.for(rows)("%s", async ([, begin], { onTestFailed }) => {
       onTestFailed(() => {
         for (const { name, keelson } of subjects)
@@ -32,7 +32,7 @@ describeWithControlPlane(
       await end();
 
       for (const { declared } of subjects) await declared.disturb();
-      await Promise.all(subjects.map(untilRight));
+      await Promise.all(subjects.map(untilInSync));
       expect(subjects.map(({ keelson }) => keelson.isRunning)).toEqual(subjects.map(() => true));
     });
   },

@@ -11,7 +11,7 @@ const BUT_SECRETS = [
 const ROLE = "/apis/rbac.authorization.k8s.io/v1/clusterroles/someone";
 
 /** Kinds without RBAC permission, and kinds whose requests hang. */
-export function rightsCases({ admin, proxy, start }: ProxiedFixture): void {
+export function permissionCases({ admin, proxy, start }: ProxiedFixture): void {
   it.concurrent("reports a forbidden kind (403), converges the rest, and converges that kind once it is permitted", async (context) => {
     const set = fresh("rights");
     const through = await proxy();
@@ -57,13 +57,13 @@ export function rightsCases({ admin, proxy, start }: ProxiedFixture): void {
       through.addFault({ path: /\/secrets(\/|$)/ }, { kind: "respond", status });
       const keelson = start(context, through, { set, files: filesOf(set), kubectlOptions: "--request-timeout=3s" });
 
-      const told = await keelson.statusWhere(
+      const reported = await keelson.statusWhere(
         admin(),
         "the ConfigMaps converged, the Secrets are reported",
         ({ summary }) => summary.converged === 2,
       );
 
-      expect(told.phase).not.toBe("converged");
+      expect(reported.phase).not.toBe("converged");
       through.restore();
       await keelson.converged(admin(), 4);
     },

@@ -13,15 +13,15 @@
  *
  * Faults that must be set up at startup (a full disk under the log, a pipe without a reader) are in `machine.case.ts`.
  */
-import { clusterTroubles } from "./cluster.ts";
-import { machineTroubles } from "./machine.ts";
-import { networkTroubles } from "./network.ts";
-import type { Trouble } from "./trouble.ts";
+import { clusterDisruptions } from "./cluster.ts";
+import type { Disruption } from "./disruption.ts";
+import { machineDisruptions } from "./machine.ts";
+import { networkDisruptions } from "./network.ts";
 
 export { DeclaredFiles, declareTen, startAddons } from "./addons.ts";
+export { type Declared, type Disruption, type DisruptionFixture, type Subject, untilInSync } from "./disruption.ts";
 export type { Program } from "./program.ts";
 export { startSriov } from "./sriov.ts";
-export { type Declared, type Subject, type Trouble, type TroubleFixture, untilRight } from "./trouble.ts";
 
 /** All faults, by kind. */
-export const TROUBLES: readonly Trouble[] = [...machineTroubles, ...networkTroubles, ...clusterTroubles];
+export const DISRUPTIONS: readonly Disruption[] = [...machineDisruptions, ...networkDisruptions, ...clusterDisruptions];

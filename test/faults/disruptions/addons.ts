@@ -2,8 +2,8 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ControlPlane } from "../../control-plane/index.ts";
 import { type Admin, configMap, configMapPath, file, fresh } from "../fixture/index.ts";
+import type { Declared } from "./disruption.ts";
 import { type Program, type ProgramOptions, startProgram } from "./program.ts";
-import type { Declared } from "./trouble.ts";
 
 /**
  * Starts the add-on controller on a directory of ten files. Its interval is an hour, so a quick repair proves that it

@@ -7,7 +7,7 @@ import type { ManifestSnapshot } from "../../manifest/index.ts";
 import { DirectorySource, type DirectorySourceOptions } from "./directory-source.ts";
 
 /** Test fixture: a manifest directory and an abort signal, recreated for each test. */
-export interface SourceBed {
+export interface SourceFixture {
   readonly path: string;
   readonly signal: AbortSignal;
   readonly abort: () => void;
@@ -17,7 +17,7 @@ export interface SourceBed {
   readonly putOld: (path: string, text: string | Uint8Array) => void;
 }
 
-export function useSourceBed(): SourceBed {
+export function useSourceFixture(): SourceFixture {
   let path = "";
   let controller = new AbortController();
   beforeEach(() => {
@@ -59,21 +59,21 @@ export interface WatchedSource {
   readonly ended: Promise<void>;
   readonly last: ManifestSnapshot | undefined;
   /** Makes the source scan now. */
-  readonly look: () => Promise<void>;
+  readonly scanNow: () => Promise<void>;
 }
 
 /** A source on a manual clock, so that time passes only through `advance`. */
 export function watched(
-  bed: SourceBed,
+  fixture: SourceFixture,
   options: Partial<Pick<DirectorySourceOptions, "root" | "fileSystem">> = {},
 ): WatchedSource {
   const clock = new ManualClock(Date.now() + 3_600_000);
   const snapshots: ManifestSnapshot[] = [];
   const warnings: string[] = [];
-  const source = new DirectorySource({ root: bed.path, clock, ...options });
+  const source = new DirectorySource({ root: fixture.path, clock, ...options });
   const ended = source.watch(
     { onSnapshot: (snapshot) => snapshots.push(snapshot), onWarning: (message) => warnings.push(message) },
-    bed.signal,
+    fixture.signal,
   );
   return {
     clock,
@@ -84,7 +84,7 @@ export function watched(
     get last(): ManifestSnapshot | undefined {
       return snapshots.at(-1);
     },
-    async look(): Promise<void> {
+    async scanNow(): Promise<void> {
       source.rescan();
       await clock.advance(20);
     },

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { DriftedField } from "../object/index.ts";
-import { type Contest, FIGHT_MEMORY_MS, type Fight, noteRepair } from "./fights.ts";
+import { CONFLICT_MEMORY_MS, type ManagerConflict, noteRepair, type RepairHistory } from "./manager-conflicts.ts";
 
 const MINUTE = 60_000;
 
@@ -11,23 +11,23 @@ function changed(path: string, manager?: string): DriftedField {
 
 /** The repairs of one object. */
 class Repairs {
-  #contest: Contest | undefined;
+  #contest: RepairHistory | undefined;
 
-  note(fields: readonly DriftedField[], now: number): Fight {
+  note(fields: readonly DriftedField[], now: number): ManagerConflict {
     this.#contest = noteRepair(this.#contest, fields, now);
     return this.#contest.worst;
   }
 
   /** The object was gone, and was created again. */
-  recreate(now: number): Fight {
+  recreate(now: number): ManagerConflict {
     this.#contest = noteRepair(this.#contest, "object", now);
     return this.#contest.worst;
   }
 }
 
 /** Records `times` repairs of one field, a minute apart, and returns the last result. */
-function noteOften(repairs: Repairs, fields: readonly DriftedField[], times: number): Fight | undefined {
-  let last: Fight | undefined;
+function noteOften(repairs: Repairs, fields: readonly DriftedField[], times: number): ManagerConflict | undefined {
+  let last: ManagerConflict | undefined;
   for (let n = 0; n < times; n += 1) last = repairs.note(fields, n * MINUTE);
   return last;
 }
@@ -39,9 +39,9 @@ describe("a field manager conflict", () => {
     { repairs: 6, delayMs: 2_000 },
     { repairs: 9, delayMs: 16_000 },
   ])("backs off $delayMs ms after $repairs repairs against one manager", ({ repairs, delayMs }) => {
-    const fight = noteOften(new Repairs(), [changed("spec.replicas", "hpa")], repairs);
+    const conflict = noteOften(new Repairs(), [changed("spec.replicas", "hpa")], repairs);
 
-    expect(fight).toMatchObject({ over: { manager: "hpa", path: "spec.replicas" }, count: repairs, delayMs });
+    expect(conflict).toMatchObject({ over: { manager: "hpa", path: "spec.replicas" }, count: repairs, delayMs });
   });
 
   it("backs off a minute at most, as long as the addon manager would wait, and stays there", () => {
@@ -64,10 +64,10 @@ describe("a field manager conflict", () => {
     const repairs = new Repairs();
     noteOften(repairs, [changed("spec.replicas", "hpa")], 4);
 
-    const later = 3 * MINUTE + FIGHT_MEMORY_MS;
+    const later = 3 * MINUTE + CONFLICT_MEMORY_MS;
 
     expect(repairs.note([changed("spec.replicas", "hpa")], later).count).toBe(5);
-    expect(repairs.note([changed("spec.replicas", "hpa")], later + 1_000 + FIGHT_MEMORY_MS + 1).count).toBe(1);
+    expect(repairs.note([changed("spec.replicas", "hpa")], later + 1_000 + CONFLICT_MEMORY_MS + 1).count).toBe(1);
   });
 
   it.each([
@@ -92,9 +92,9 @@ describe("a field manager conflict", () => {
     const repairs = new Repairs();
     noteOften(repairs, [changed("spec.replicas", "hpa")], 5);
 
-    const fight = repairs.note([changed("spec.new", "x"), changed("spec.replicas", "hpa")], 5 * MINUTE);
+    const conflict = repairs.note([changed("spec.new", "x"), changed("spec.replicas", "hpa")], 5 * MINUTE);
 
-    expect(fight).toMatchObject({ over: { manager: "hpa", path: "spec.replicas" }, count: 6 });
+    expect(conflict).toMatchObject({ over: { manager: "hpa", path: "spec.replicas" }, count: 6 });
   });
 
   it("backs off for an object that changes three times without a changed field or manager", () => {
@@ -109,9 +109,9 @@ describe("a field manager conflict", () => {
   it("attributes a removed field to the manager that changed another one", () => {
     const removed: DriftedField = { path: "metadata.labels", kind: "removed", desired: {}, live: undefined };
 
-    const fight = noteOften(new Repairs(), [removed, changed("spec.replicas", "operator")], 5);
+    const conflict = noteOften(new Repairs(), [removed, changed("spec.replicas", "operator")], 5);
 
-    expect(fight).toMatchObject({ over: { manager: "operator", path: "metadata.labels" }, count: 5 });
+    expect(conflict).toMatchObject({ over: { manager: "operator", path: "metadata.labels" }, count: 5 });
   });
 });
 

@@ -14,7 +14,7 @@ export type Contested =
   | { readonly kind: "object" };
 
 /** A field manager conflict over an object. */
-export interface Fight {
+export interface ManagerConflict {
   readonly over: Contested;
   /** @deprecated Use {@link over}. */
   readonly manager?: string;
@@ -31,11 +31,11 @@ export interface Fight {
 const UNKNOWN = "unknown";
 const OBJECT: Contested = { kind: "object" };
 const NOBODY: Contested = { kind: "field", manager: UNKNOWN, path: "managedFields", subresource: "" };
-const FIGHT_AFTER = 5;
+const CONFLICT_AFTER = 5;
 /** The threshold for an object that keeps changing although no field differs. */
 const NOISY_AFTER = 3;
 /** A conflict is over when its field has been left alone for this long. */
-export const FIGHT_MEMORY_MS: number = 10 * 60_000;
+export const CONFLICT_MEMORY_MS: number = 10 * 60_000;
 const FIRST_DELAY_MS = 1_000;
 /** kube-addon-manager reverts drift once a minute, and drift must not last longer with Keelson. */
 const LONGEST_DELAY_MS = 60_000;
@@ -51,11 +51,11 @@ interface Round {
 export type Repaired = readonly DriftedField[] | "object";
 
 /** The recent repairs of one object, and the managers involved. */
-export interface Contest {
+export interface RepairHistory {
   /** Keyed by the contested field and manager. */
   readonly rounds: ReadonlyMap<string, Round>;
   /** The worst of them. */
-  readonly worst: Fight;
+  readonly worst: ManagerConflict;
   /** Monotonic milliseconds before which the object is not repaired again. */
   readonly truce: number;
 }
@@ -66,16 +66,16 @@ export interface Contest {
  * doubling up to a minute, because a conflict restarts Pods or fills etcd and neither side wins. `now` is monotonic, in
  * milliseconds.
  */
-export function noteRepair(before: Contest | undefined, repaired: Repaired, now: number): Contest {
+export function noteRepair(before: RepairHistory | undefined, repaired: Repaired, now: number): RepairHistory {
   const rounds = new Map<string, Round>();
   // Field changes in between do not reset the count of deletions.
   const deletions = before?.rounds.get(idOf(OBJECT));
   if (deletions !== undefined) rounds.set(idOf(OBJECT), deletions);
-  let worst: Fight = { over: NOBODY, count: 0, delayMs: 0 };
+  let worst: ManagerConflict = { over: NOBODY, count: 0, delayMs: 0 };
   for (const over of repaired === "object" ? [OBJECT] : contested(repaired)) {
     const round = before?.rounds.get(idOf(over));
-    const count = round !== undefined && now - round.resumes <= FIGHT_MEMORY_MS ? round.count + 1 : 1;
-    const delayMs = delayOf(count, over.kind === "field" && over.manager === UNKNOWN ? NOISY_AFTER : FIGHT_AFTER);
+    const count = round !== undefined && now - round.resumes <= CONFLICT_MEMORY_MS ? round.count + 1 : 1;
+    const delayMs = delayOf(count, over.kind === "field" && over.manager === UNKNOWN ? NOISY_AFTER : CONFLICT_AFTER);
     rounds.set(idOf(over), { count, resumes: now + delayMs });
     if (count > worst.count) worst = { over, count, delayMs };
   }
@@ -89,14 +89,14 @@ function idOf(over: Contested): string {
 }
 
 /** Describes a conflict, without advice. */
-export function describeFight({ over }: Fight): string {
+export function describeConflict({ over }: ManagerConflict): string {
   return over.kind === "object" ? "another client keeps deleting it" : `${over.manager} keeps changing ${over.path}`;
 }
 
 /** The object's current or recent conflict. */
-export function fightOf(contest: Contest | undefined, now: number): Fight | undefined {
+export function conflictOf(contest: RepairHistory | undefined, now: number): ManagerConflict | undefined {
   if (contest === undefined || contest.worst.delayMs === 0) return undefined;
-  return contest.truce > now - FIGHT_MEMORY_MS ? contest.worst : undefined;
+  return contest.truce > now - CONFLICT_MEMORY_MS ? contest.worst : undefined;
 }
 
 /**

@@ -22,7 +22,7 @@ export function listed(resourceVersion: string, ...objects: readonly unknown[]):
   return [...objects.map((object) => line("ADDED", object)), bookmark(resourceVersion, endOfList)].join("");
 }
 
-export interface Bed {
+export interface Fixture {
   readonly clock: ManualClock;
   readonly reflector: Reflector<unknown>;
   readonly events: ReflectorEvent<unknown>[];
@@ -46,7 +46,7 @@ export function describeEvent(event: ReflectorEvent<unknown>): string {
 }
 
 /** Runs a reflector on ConfigMaps that keeps their `data`. */
-export function reflect(server: TestServer, options: Partial<ReflectorOptions<unknown>> = {}): Bed {
+export function reflect(server: TestServer, options: Partial<ReflectorOptions<unknown>> = {}): Fixture {
   const clock = new ManualClock();
   const events: ReflectorEvent<unknown>[] = [];
   const stop = new AbortController();
@@ -141,11 +141,11 @@ export function streamAndCut(text: string): (response: ServerResponse) => void {
 }
 
 /** Advances the clock in steps until `holds` returns true, so that the test does not depend on jitter. */
-export async function advanceUntil(bed: Bed, claim: string, holds: () => boolean, stepMs = 100): Promise<void> {
+export async function advanceUntil(fixture: Fixture, claim: string, holds: () => boolean, stepMs = 100): Promise<void> {
   const deadline = performance.now() + 10_000;
   while (!holds()) {
-    if (performance.now() > deadline) throw new Error(`never: ${claim}: ${bed.story().join(", ")}`);
-    await bed.clock.advance(stepMs);
+    if (performance.now() > deadline) throw new Error(`never: ${claim}: ${fixture.story().join(", ")}`);
+    await fixture.clock.advance(stepMs);
     await new Promise((resolve) => setTimeout(resolve, 2));
   }
 }

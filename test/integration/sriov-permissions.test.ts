@@ -77,13 +77,13 @@ describeWithControlPlane(
       const name = "operator-webhook-allow-traffic-api-server";
       await operator.where("NetworkPolicy", name, () => true, 30_000);
 
-      const told = await operator.where(
+      const reported = await operator.where(
         "Config",
         "default",
         (each) => /networkpolicies|NetworkPolicy/.test(conditionOf(each, "Degraded")?.message ?? ""),
         30_000,
       );
-      expect(conditionOf(told, "Degraded").status).toBe("True");
+      expect(conditionOf(reported, "Degraded").status).toBe("True");
       await admin.patch(operator.path("NetworkPolicy", name), { spec: { podSelector: { matchLabels: { app: "x" } } } });
       await operator.where(
         "NetworkPolicy",

@@ -15,8 +15,8 @@ import {
   pathTo,
 } from "../../integration/sriov-fixture/index.ts";
 import type { Admin, Live } from "../fixture/index.ts";
+import type { Declared } from "./disruption.ts";
 import { type Program, startProgram } from "./program.ts";
-import type { Declared } from "./trouble.ts";
 
 const EXAMPLES = join(repositoryRoot, "examples/sriov");
 const NAMESPACE = "sriov-network-operator";
@@ -115,9 +115,9 @@ class DeclaredNetworks implements Declared {
 
 /** Whether the node's NICs have this many VFs, and it is back in service. */
 function isConfigured({ metadata, status }: Live, numVfs: number): boolean {
-  const cards: readonly { readonly numVfs?: number }[] = status?.interfaces ?? [];
+  const nics: readonly { readonly numVfs?: number }[] = status?.interfaces ?? [];
   const isInUse = metadata.annotations?.["sriovnetwork.openshift.io/current-state"] === "Idle";
-  return isInUse && cards.length > 0 && cards.every((card) => card.numVfs === numVfs);
+  return isInUse && nics.length > 0 && nics.every((nic) => nic.numVfs === numVfs);
 }
 
 function vlanOf(definition: Live | undefined): unknown {

@@ -9,7 +9,7 @@ export interface ActionTexts {
 }
 
 /** The labels for an action. */
-export function wordsOf(request: ActionRequest, preview?: ActionPreview): ActionTexts {
+export function textsOf(request: ActionRequest, preview?: ActionPreview): ActionTexts {
   switch (request.kind) {
     case "rollback":
       return {

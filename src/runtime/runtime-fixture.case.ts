@@ -16,7 +16,7 @@ export const LEADING_AGAIN: LeaderState = { kind: "leading", holder: "me", term:
 export const FOLLOWING: LeaderState = { kind: "following", holder: "other", reason: "other holds the Lease" };
 
 /** An elector that the test controls. Assigning `state` skips the listeners, as if no timer had fired yet. */
-export class ToldElector implements LeaderElector {
+export class ManualElector implements LeaderElector {
   readonly #listeners: Set<(state: LeaderState) => void> = new Set();
   state: LeaderState;
   /** Whether the shutdown has reached the release of the Lease. */
@@ -26,7 +26,7 @@ export class ToldElector implements LeaderElector {
     this.state = state;
   }
 
-  tell(state: LeaderState): void {
+  emit(state: LeaderState): void {
     this.state = state;
     for (const listener of [...this.#listeners]) listener(state);
   }
@@ -46,9 +46,9 @@ export class ToldElector implements LeaderElector {
   }
 }
 
-export interface Bed {
+export interface Fixture {
   readonly client: KubeClient;
-  readonly elector: ToldElector;
+  readonly elector: ManualElector;
   /** Runs `runnables` until the test ends, or {@link stop} is called. */
   run(runnables: readonly Runnable[], options?: Partial<ManagerOptions>): Manager;
   /** Requests a graceful shutdown, and resolves when the manager has exited. */
@@ -75,9 +75,9 @@ export async function embeddedClient(): Promise<KubeClient> {
 }
 
 /** A manager with its own cluster. */
-export async function frameBed(state?: LeaderState): Promise<Bed> {
+export async function runtimeFixture(state?: LeaderState): Promise<Fixture> {
   const client = await embeddedClient();
-  const elector = new ToldElector(state);
+  const elector = new ManualElector(state);
   const stop = new AbortController();
   let running: Promise<void> = Promise.resolve();
   onTestFinished(async () => {

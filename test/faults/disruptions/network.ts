@@ -1,4 +1,4 @@
-import { followsChange, forEach, type Trouble, untilMet } from "./trouble.ts";
+import { type Disruption, followsChange, forEach, untilMet } from "./disruption.ts";
 
 /** The collections of the objects that the programs manage. */
 const KEPT = /\/(configmaps|network-attachment-definitions)$/;
@@ -6,7 +6,7 @@ const OLD = { metadata: { resourceVersion: "1" } };
 const END_OF_LIST = { "k8s.io/initial-events-end": "true" };
 
 /** Faults of the network and of the certificates between a program and the API server. */
-export const networkTroubles: readonly Trouble[] = [
+export const networkDisruptions: readonly Disruption[] = [
   {
     kind: "network",
     what: "every connection is cut, and none can be made",

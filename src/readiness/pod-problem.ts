@@ -2,7 +2,7 @@ import { isJsonObject, type JsonObject, type KubeObject } from "../object/index.
 import { conditionOf, numberOf, pathOf, textOf } from "./fields.ts";
 
 /** A container that has run, so its log may explain the problem. */
-export interface TroubledContainer {
+export interface FailingContainer {
   readonly name: string;
   /** If false, it is running but not ready. */
   readonly hasEnded: boolean;
@@ -13,12 +13,12 @@ export interface TroubledContainer {
 }
 
 /** Why a Pod is not running normally. */
-export interface PodTrouble {
+export interface PodProblem {
   /** One word, as `kubectl get pods` has it: `ImagePullBackOff`, `Unschedulable`, `CrashLoopBackOff`. */
   readonly reason: string;
   /** The message of the kubelet or scheduler. "" if the status has none, so that only Events can explain it. */
   readonly message: string;
-  readonly container?: TroubledContainer;
+  readonly container?: FailingContainer;
 }
 
 /** Normal waiting reasons during a start. If a Pod is stuck in one, only its Events show why. */
@@ -28,10 +28,10 @@ const STARTING: ReadonlySet<string> = new Set(["ContainerCreating", "PodInitiali
  * The first problem that blocks a Pod, in startup order: scheduling, then each container. Undefined if it is ready, has
  * completed, or is being deleted (unless `isAfterwards`). Pure.
  */
-export function podTrouble(
+export function podProblem(
   pod: KubeObject,
   { isAfterwards = false }: { readonly isAfterwards?: boolean } = {},
-): PodTrouble | undefined {
+): PodProblem | undefined {
   const phase = textOf(pod, "status", "phase");
   const isWell = phase === "Succeeded" || conditionOf(pod, "Ready").status === "True";
   if (isWell || (pod.metadata.deletionTimestamp !== undefined && !isAfterwards)) return undefined;
@@ -45,18 +45,18 @@ export function podTrouble(
     return Array.isArray(list) ? list : [];
   });
   const failures = [
-    ...(init ?? []).map((each) => waitingTrouble(each) ?? endTrouble(each, hasFailed)),
-    ...(own ?? []).map((each) => waitingTrouble(each) ?? endTrouble(each, isJsonObject)),
-    ...(own ?? []).map(unreadyTrouble),
+    ...(init ?? []).map((each) => waitingProblem(each) ?? endProblem(each, hasFailed)),
+    ...(own ?? []).map((each) => waitingProblem(each) ?? endProblem(each, isJsonObject)),
+    ...(own ?? []).map(unreadyProblem),
   ];
-  const trouble = failures.find((each) => each !== undefined);
-  if (trouble !== undefined) return trouble;
+  const problem = failures.find((each) => each !== undefined);
+  if (problem !== undefined) return problem;
   // For example a readiness gate. Before the containers run, the condition adds no information.
   const { reason: why, message } = conditionOf(pod, "Ready");
   return phase === "Running" ? { reason: why || phase, message } : { reason: phase || "Pending", message: "" };
 }
 
-function waitingTrouble(container: unknown): PodTrouble | undefined {
+function waitingProblem(container: unknown): PodProblem | undefined {
   const reason = textOf(container, "state", "waiting", "reason");
   if (reason === "" || STARTING.has(reason)) return undefined;
   const before = pathOf(container, "lastState", "terminated");
@@ -67,7 +67,7 @@ function waitingTrouble(container: unknown): PodTrouble | undefined {
 }
 
 /** Reports a container that has just terminated, or that failed before its restart and is not ready yet. */
-function endTrouble(container: unknown, isWrong: (end: unknown) => end is JsonObject): PodTrouble | undefined {
+function endProblem(container: unknown, isWrong: (end: unknown) => end is JsonObject): PodProblem | undefined {
   const now = pathOf(container, "state", "terminated");
   if (isWrong(now)) return endedAs(container, now);
   const before = pathOf(container, "lastState", "terminated");
@@ -79,7 +79,7 @@ function hasFailed(end: unknown): end is JsonObject {
   return isJsonObject(end) && numberOf(end, "exitCode") !== 0;
 }
 
-function endedAs(container: unknown, end: JsonObject, reason = textOf(end, "reason") || "Error"): PodTrouble {
+function endedAs(container: unknown, end: JsonObject, reason = textOf(end, "reason") || "Error"): PodProblem {
   const name = textOf(container, "name");
   const why = textOf(end, "reason");
   const more = ["", "Error", reason].includes(why) ? "" : ` (${why})`;
@@ -92,7 +92,7 @@ function endedAs(container: unknown, end: JsonObject, reason = textOf(end, "reas
   };
 }
 
-function unreadyTrouble(container: unknown): PodTrouble | undefined {
+function unreadyProblem(container: unknown): PodProblem | undefined {
   if (!isUnready(container)) return undefined;
   const name = textOf(container, "name");
   const message = `container ${name} runs and is not ready`;

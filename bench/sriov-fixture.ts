@@ -12,7 +12,7 @@ import { keelsonProgram } from "./keelson.ts";
 /** The operator's. */
 export const NAMESPACE = "sriov-network-operator";
 
-export class SriovBed {
+export class SriovBenchFixture {
   readonly #plane: ControlPlane;
   readonly #running: Set<ChildProcess> = new Set();
 

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { findBinaries } from "../test/control-plane/binaries.ts";
 import { eventually } from "../test/control-plane/eventually.ts";
-import type { Access } from "./bed.ts";
 import { BenchError } from "./errors.ts";
+import type { Access } from "./fixture.ts";
 import { keelsonProgram } from "./keelson.ts";
 
 /** Runs `measure` on the embedded API server, which needs far less CPU. Only for results that do not depend on the server. */

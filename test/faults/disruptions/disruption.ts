@@ -1,7 +1,7 @@
 import { type ControlPlane, eventually, type FaultProxy } from "../../control-plane/index.ts";
 import { type Admin, PATIENT } from "../fixture/index.ts";
 
-export type TroubleKind =
+export type DisruptionKind =
   | "API server"
   | "certificates"
   | "clock"
@@ -41,7 +41,7 @@ export interface Subject {
   signal(signal: NodeJS.Signals): void;
 }
 
-export interface TroubleFixture {
+export interface DisruptionFixture {
   readonly plane: ControlPlane;
   readonly admin: Admin;
   /** All of them experience the same fault at the same time. */
@@ -52,16 +52,16 @@ export interface TroubleFixture {
 export type End = () => Promise<void>;
 
 /** One injectable fault. */
-export interface Trouble {
-  readonly kind: TroubleKind;
+export interface Disruption {
+  readonly kind: DisruptionKind;
   /** As a clause: "the API server is killed". */
   readonly what: string;
   /** Starts the fault, and resolves once every program has hit it. */
-  readonly begin: (fixture: TroubleFixture) => Promise<End>;
+  readonly begin: (fixture: DisruptionFixture) => Promise<End>;
 }
 
 /** A fault that is injected separately for each program. */
-export function forEach(begin: (subject: Subject, fixture: TroubleFixture) => Promise<End>): Trouble["begin"] {
+export function forEach(begin: (subject: Subject, fixture: DisruptionFixture) => Promise<End>): Disruption["begin"] {
   return async (fixture) => {
     const ends = await Promise.all(fixture.subjects.map((subject) => begin(subject, fixture)));
     return async () => void (await Promise.all(ends.map((end) => end())));
@@ -77,7 +77,7 @@ export async function untilMet({ name, proxy, isWatching }: Subject, count: () =
 }
 
 /** Waits until everything is in sync. Returns the last difference, or undefined if there never was one. */
-export async function untilRight({ name, declared }: Subject): Promise<string | undefined> {
+export async function untilInSync({ name, declared }: Subject): Promise<string | undefined> {
   let last: string | undefined;
   await eventually(
     `${name}: all is in sync`,
@@ -94,7 +94,7 @@ export async function untilRight({ name, declared }: Subject): Promise<string | 
 
 /** Waits until a program that uses watches has applied all changes. */
 export async function untilFollowed(subject: Subject): Promise<void> {
-  if (subject.isWatching) await untilRight(subject);
+  if (subject.isWatching) await untilInSync(subject);
 }
 
 /** Changes the desired state during a fault that must not prevent it from being applied. */

@@ -1,11 +1,11 @@
 import { eventually } from "../../control-plane/index.ts";
 import { PATIENT, startWebhook } from "../fixture/index.ts";
-import { type Trouble, type TroubleFixture, untilMet } from "./trouble.ts";
+import { type Disruption, type DisruptionFixture, untilMet } from "./disruption.ts";
 
 const WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
 
 /** Faults of the control plane. */
-export const clusterTroubles: readonly Trouble[] = [
+export const clusterDisruptions: readonly Disruption[] = [
   {
     kind: "API server",
     what: "it is killed",
@@ -69,6 +69,6 @@ export const clusterTroubles: readonly Trouble[] = [
   },
 ];
 
-async function allMet({ subjects }: TroubleFixture): Promise<void> {
+async function allMet({ subjects }: DisruptionFixture): Promise<void> {
   await Promise.all(subjects.map((subject) => untilMet(subject, () => subject.proxy.requests().length)));
 }

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ControlPlane, repositoryRoot } from "../../control-plane/index.ts";
 import { KeelsonProcess, type ProcessOptions } from "../fixture/index.ts";
-import type { Declared, Subject } from "./trouble.ts";
+import type { Declared, Subject } from "./disruption.ts";
 
 const PRELOAD = join(repositoryRoot, "test/faults/preload");
 

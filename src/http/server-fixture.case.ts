@@ -26,7 +26,7 @@ export interface Ask {
 }
 
 /** Servers and sockets of one test file; `close` after each test. */
-export class ServerBed {
+export class ServerFixture {
   readonly #stops: (() => Promise<void> | void)[] = [];
 
   async close(): Promise<void> {

@@ -1,8 +1,8 @@
 // "trouble": how soon everything is in sync again after an injected fault, compared with kube-addon-manager's loop.
 import { startControlPlane } from "../../test/control-plane/control-plane.ts";
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
+import { DISRUPTIONS, type Subject, startAddons } from "../../test/faults/disruptions/index.ts";
 import { adminOf } from "../../test/faults/fixture/index.ts";
-import { type Subject, startAddons, TROUBLES } from "../../test/faults/trouble/index.ts";
 import { messageOf } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import { type RunningSubject, startOriginal } from "../original-loop.ts";
@@ -30,7 +30,7 @@ interface Sample {
   readonly original: readonly number[];
 }
 
-export async function measureTrouble({ progress, troubles }: Settings): Promise<readonly Section[]> {
+export async function measureRecovery({ progress, disruptions }: Settings): Promise<readonly Section[]> {
   const plane = await startControlPlane({ suite: "bench-trouble", controllerManager: false });
   const admin = await adminOf(plane);
   const keelson: RunningSubject[] = [];
@@ -45,7 +45,7 @@ export async function measureTrouble({ progress, troubles }: Settings): Promise<
     }
     const subjects = [...keelson, ...original];
     await secondsAfter(async () => {}, subjects);
-    for (const { kind, what, begin } of TROUBLES.slice(0, troubles)) {
+    for (const { kind, what, begin } of DISRUPTIONS.slice(0, disruptions)) {
       progress(`${kind}: ${what}`);
       for (const { declared } of subjects) await declared.change();
       const end = await begin({ plane, admin, subjects });
@@ -70,10 +70,10 @@ async function secondsAfter(end: () => Promise<void>, subjects: readonly Subject
   for (const { declared } of subjects) await declared.disturb();
   return Promise.all(
     subjects.map(async ({ name, declared }) => {
-      const isRight = async (): Promise<boolean> => (await declared.differences()).length === 0;
+      const isInSync = async (): Promise<boolean> => (await declared.differences()).length === 0;
       const options = { timeoutMs: GIVE_UP_MS, intervalMs: 100 };
-      const isRightAgain = await eventually(name, isRight, options).catch(() => false);
-      return isRightAgain ? (performance.now() - ended) / 1000 : Number.POSITIVE_INFINITY;
+      const isInSyncAgain = await eventually(name, isInSync, options).catch(() => false);
+      return isInSyncAgain ? (performance.now() - ended) / 1000 : Number.POSITIVE_INFINITY;
     }),
   );
 }

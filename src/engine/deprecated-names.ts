@@ -1,0 +1,90 @@
+// The engine's interfaces as the library exports them. Programs both call and implement them, so a renamed member
+// stays required under its old name, and is optional under the new one. The engine itself uses only the new names.
+import type { ObjectRef } from "../object/index.ts";
+import type * as current from "./engine-types.ts";
+import type { ManagerConflict } from "./manager-conflicts.ts";
+import type { RemovalSource as CurrentSource } from "./prune/removal-source.ts";
+import type { Step } from "./step.ts";
+
+/** The engine's callbacks. They are called synchronously and must not throw. */
+export interface EngineListener extends Omit<current.EngineListener, "onConflict"> {
+  /** Another field manager keeps undoing Keelson's changes. If present, it is called instead of `onFight`. */
+  onConflict?(key: string, conflict: ManagerConflict, step: Step): void;
+  /** @deprecated Pass {@link onConflict} to `engineListener`. */
+  onFight(key: string, conflict: ManagerConflict, step: Step): void;
+}
+
+/** The part of a set's source that prune uses. */
+interface RemovalSource
+  extends Omit<CurrentSource, "scanNow" | "settlesAt">,
+    Partial<Pick<CurrentSource, "scanNow" | "settlesAt">> {
+  /** @deprecated Implement `scanNow` instead. */
+  look(signal: AbortSignal): Promise<void>;
+  /** @deprecated Implement `settlesAt` instead. */
+  restlessUntil(ref: ObjectRef): number;
+}
+
+/** Options of an {@link Engine}. */
+export interface EngineOptions extends Omit<current.EngineOptions, "listener" | "source"> {
+  readonly listener: EngineListener;
+  /** Extra checks of the source before a removed object is deleted; by default only its snapshots are used. */
+  readonly source?: RemovalSource;
+}
+
+/** The state of a set, for status, health and metrics. */
+export interface EngineStatus
+  extends Omit<current.EngineStatus, "conflicts">,
+    Partial<Pick<current.EngineStatus, "conflicts">> {}
+
+/** Engine options whose listener and source may each use the new names or the deprecated ones. */
+export interface AcceptedOptions extends Omit<current.EngineOptions, "listener" | "source"> {
+  readonly listener: current.EngineListener | EngineListener;
+  /** Extra checks of the source before a removed object is deleted; by default only its snapshots are used. */
+  readonly source?: CurrentSource | RemovalSource;
+}
+
+/** Forwards each new name to the deprecated member, unless the new one is implemented. */
+export function withCurrentNames(options: AcceptedOptions): current.EngineOptions {
+  const { prune, listener, source, admit, gate, beforeDeclared, ...others } = options;
+  return {
+    ...others,
+    prune,
+    // The options may be a class instance, whose methods need their `this`.
+    ...(admit && { admit: admit.bind(options) }),
+    ...(gate && { gate: gate.bind(options) }),
+    ...(beforeDeclared && { beforeDeclared: beforeDeclared.bind(options) }),
+    listener: "onFight" in listener ? currentListener(listener) : listener,
+    ...(source && { source: "look" in source ? currentSource(source) : source }),
+  };
+}
+
+function currentListener(listener: EngineListener): current.EngineListener {
+  return {
+    onChange: (change) => listener.onChange(change),
+    onStatus: () => listener.onStatus(),
+    onAvailability: (resource, error) => listener.onAvailability(resource, error),
+    onDefinitionsUnwatched: (resource, error) => listener.onDefinitionsUnwatched?.(resource, error),
+    onReachable: (isReachable, error) => listener.onReachable(isReachable, error),
+    onConflict: (key, conflict, step) => (listener.onConflict ?? listener.onFight).call(listener, key, conflict, step),
+    onJobFailed: (key, detail) => listener.onJobFailed?.(key, detail),
+    onUnserved: (kinds) => listener.onUnserved(kinds),
+    onSelfCheckMiss: (key) => listener.onSelfCheckMiss(key),
+    onPass: (ms) => listener.onPass?.(ms),
+  } satisfies Required<current.EngineListener>;
+}
+
+function currentSource(source: RemovalSource): CurrentSource {
+  const { lastingDoubtOf, fileOf, recall } = source;
+  return {
+    protectedBy: (ref) => source.protectedBy(ref),
+    doubtOf: (ref, ignored) => source.doubtOf(ref, ignored),
+    settlesAt: (ref) => (source.settlesAt ?? source.restlessUntil).call(source, ref),
+    scanNow: (signal) => (source.scanNow ?? source.look).call(source, signal),
+    ...(lastingDoubtOf && { lastingDoubtOf: lastingDoubtOf.bind(source) }),
+    ...(fileOf && { fileOf: fileOf.bind(source) }),
+    ...(recall && { recall: recall.bind(source) }),
+    get changeBegan() {
+      return source.changeBegan;
+    },
+  };
+}
