@@ -31,7 +31,7 @@ export async function restoreState(world: World, older?: Backup): Promise<void> 
 }
 
 /** Whether every add-on runs its source. A backup also has the pins and pauses of its time, and lacks later ones. */
-function isPlain(simulation: Simulation): boolean {
+export function isPlain(simulation: Simulation): boolean {
   const { addons, source, beliefs } = simulation;
   return addons.every((addon) => {
     const { release, isRemoved, hasTypo } = source.addons[addon.id]!;

@@ -6,6 +6,7 @@ import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
 import { RACE_STEPS } from "./races.ts";
 import { Simulation, type SimulationOptions, type StepKind, Violation } from "./simulation.ts";
 import { SOURCE_STEPS } from "./source-steps.ts";
+import { UPGRADE_STEPS } from "./upgrades.ts";
 
 export const STEPS: Readonly<Record<string, StepKind>> = {
   ...SOURCE_STEPS,
@@ -13,6 +14,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...RACE_STEPS,
   ...BACKUP_STEPS,
   ...DISTURBANCES,
+  ...UPGRADE_STEPS,
 };
 
 /** For a history with environments. */

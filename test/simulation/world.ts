@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import type { StatusReport } from "../../src/controllers/addon/index.ts";
 import { Cluster, pathOf, SYSTEM } from "./cluster.ts";
 import { type Delivery, deliveryOf, tinyAddon } from "./files.ts";
-import type { Machine } from "./machine/machine.ts";
+import type { Machine, Program } from "./machine/machine.ts";
 import { type Addon, isPackage, type Layout, type Source } from "./source.ts";
 
 const BASE_OVERRIDE = "{apiVersion: v1, kind: ConfigMap, metadata: {name: base}, data: {local: value}}\n";
@@ -152,15 +152,15 @@ export class World {
     await this.cluster.apply(`/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`, lease);
   }
 
-  start(node: Node): void {
+  start(node: Node, program: Program = this.#options.machine.program): void {
     if (node.daemon !== undefined) return;
-    const { machine, log } = this.#options;
+    const { log } = this.#options;
     const stop = new AbortController();
     const { kubeconfig, cut } = this.cluster.plane.route(() => stop.signal.aborted || this.onWrite?.(node));
     const print = (text: string): void => void (stop.signal.aborted || log(`${node.name}: ${text.trimEnd()}`));
     const environment = { ...this.#environment(node), KUBECONFIG: kubeconfig };
     const args = ["run", "--http-address=off"];
-    const ended = machine.program
+    const ended = program
       .keelson({ args, environment, hostname: node.name, signal: stop.signal, onOut: print, onErr: print })
       .then((code) => stop.signal.aborted || this.crashes.push(`the daemon on ${node.name} exited with ${code}`));
     node.daemon = { stop, cut, ended };

@@ -22,6 +22,8 @@ export interface Plane {
 /** Everything outside Keelson that a history needs: time, files, programs and clusters. Virtual or real. */
 export interface Machine {
   readonly program: Program;
+  /** Undefined if this machine cannot run the previous release. */
+  readonly previous?: Program | undefined;
   /** An empty folder. */
   readonly root: string;
   /** For every process. */
@@ -38,6 +40,9 @@ export interface Machine {
   startPlane(): Promise<Plane>;
 }
 
+/** The entry of the bundle, relative to the root of the source. */
+export const ENTRY = "test/simulation/machine/program.ts";
+
 /** What `import.meta.url` is in the bundle. */
 export const PROGRAM_URL = "file:///keelson/program.js";
 
@@ -48,9 +53,10 @@ export const PROGRAM_URL = "file:///keelson/program.js";
 export function loadProgram(
   modules: Readonly<Record<string, unknown>> = {},
   globals: Readonly<Record<string, unknown>> = {},
+  root = ".",
 ): Program {
   const { outputFiles } = buildSync({
-    entryPoints: ["test/simulation/machine/program.ts"],
+    entryPoints: [`${root}/${ENTRY}`],
     bundle: true,
     platform: "node",
     format: "cjs",

@@ -6,6 +6,7 @@ import { generator } from "../../seed.ts";
 import { VirtualFiles } from "./files.ts";
 import { loadProgram, type Machine, type Plane, PROGRAM_URL, type Program } from "./machine.ts";
 import { VirtualNetwork } from "./network.ts";
+import { HAS_PREVIOUS_RELEASE, loadPreviousRelease } from "./previous-release.ts";
 import { childProcessModule, encrypt } from "./programs.ts";
 import { VirtualTime } from "./time.ts";
 
@@ -34,10 +35,15 @@ export class VirtualMachine implements Machine {
   readonly #files = new VirtualFiles(this.#time);
   readonly #network = new VirtualNetwork(this.#time, () => Math.floor(this.#random() ** 3 * 8));
   #random: () => number = generator(0);
+  #previous: Program | undefined;
 
   constructor() {
-    const globals = { ...this.#time.globals(), seededRandom: () => this.#random(), process: this.#process() };
-    this.program = loadProgram(this.#modules(), globals);
+    this.program = loadProgram(this.#modules(), this.#globals());
+  }
+
+  get previous(): Program | undefined {
+    if (HAS_PREVIOUS_RELEASE) this.#previous ??= loadPreviousRelease(this.#modules(), this.#globals());
+    return this.#previous;
   }
 
   run<T>(seed: number, work: () => Promise<T>): Promise<T> {
@@ -84,6 +90,10 @@ export class VirtualMachine implements Machine {
       },
       close: () => server.close(),
     };
+  }
+
+  #globals(): Record<string, unknown> {
+    return { ...this.#time.globals(), seededRandom: () => this.#random(), process: this.#process() };
   }
 
   #process(): object {
