@@ -1,8 +1,9 @@
 import type { Clock } from "../../async/index.ts";
 import { overridesName } from "../../history/index.ts";
 import { delayedAddons } from "./health/addon-rows.ts";
-import type { SetOptions, SetParts } from "./parts.ts";
+import type { SetParts } from "./parts.ts";
 import { artifactReport } from "./revisions/artifacts.ts";
+import type { SetOptions } from "./set-options.ts";
 import { SYSTEM_NAMESPACE } from "./state/identity.ts";
 import type { ChangeMemory } from "./status/change-memory.ts";
 import { loadedPinReport, pauseReport, pinReport } from "./status/control-reports.ts";

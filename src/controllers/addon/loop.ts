@@ -15,8 +15,9 @@ import { suspendedByImport, suspendedByInvalidPauses } from "./control/suspensio
 import { packageSteps } from "./install/package-steps.ts";
 import { changeEntry, type Entry } from "./journal-entries.ts";
 import { loopStatus } from "./loop-status.ts";
-import { type LoopMode, type SetOptions, SetParts, type SetPorts } from "./parts.ts";
+import { SetParts } from "./parts.ts";
 import { activeArtifact } from "./revisions/artifacts.ts";
+import type { LoopMode, SetOptions, SetPorts } from "./set-options.ts";
 import { activeRevisionsOf, wereIgnored } from "./state/active-revisions.ts";
 import { type Control, isSamePin, type Pin } from "./state/control.ts";
 import type { OwnConfigMap } from "./state/own-config-map.ts";

@@ -1,24 +1,19 @@
 // The wiring of one set. Nothing here makes a request.
 import { resolve } from "node:path";
-import { type Clock, type Watchdog, withTimeout } from "../../async/index.ts";
+import { withTimeout } from "../../async/index.ts";
 import {
   type DesiredInput,
   type DesiredSet,
   Engine,
   type EngineListener,
   type EngineOptions,
-  type PrunePolicy,
   packageRef,
   resolveDesired,
 } from "../../engine/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
-import { FailureStore, type Journal, OverrideStore, RenderStore, RevisionStore } from "../../history/index.ts";
-import type { KubeClient } from "../../kube/index.ts";
-import type { ChangeLog, Logger } from "../../log/index.ts";
+import { FailureStore, OverrideStore, RenderStore, RevisionStore } from "../../history/index.ts";
 import { refKey } from "../../object/index.ts";
-import type { RenderSettings } from "../../render/index.ts";
 import { type Term, untilAnswered } from "../../runtime/index.ts";
-import type { Source } from "../../source/index.ts";
 import { ActiveVersions } from "./active-versions.ts";
 import { DirectoryEvidence } from "./candidates/directory-evidence.ts";
 import { type AddonSnapshot, Pipeline } from "./candidates/pipeline.ts";
@@ -37,6 +32,7 @@ import { liveObjects } from "./install/live-objects.ts";
 import { Packages } from "./install/packages.ts";
 import { confirmationEntry, type Entry, pauseEntry, pinEntry } from "./journal-entries.ts";
 import { LagCheck, NodeSets, Retention, RevisionRecorder, SetDigests, UnrecordedVersions } from "./revisions/index.ts";
+import type { LoopMode, SetOptions, SetPorts } from "./set-options.ts";
 import { ApplySetKeeper } from "./state/applyset-keeper.ts";
 import { writeEnvironment } from "./state/environment.ts";
 import { addonIdentity, namesOf, type SetNames, SYSTEM_NAMESPACE } from "./state/identity.ts";
@@ -45,64 +41,6 @@ import type { Decided } from "./versions/desired.ts";
 import { AddonRecords, type RecordsPorts } from "./versions/records.ts";
 
 const NOTE_WITHIN_MS = 2_000;
-
-/** The settings of a set. */
-export interface SetOptions {
-  /** The directory, for messages. */
-  readonly path: string;
-  /** A name for the source, if its path is not stable; default: the path. */
-  readonly source?: string | undefined;
-  /** The name of the set; "" for the default one. */
-  readonly set: string;
-  /** `--environment`; default: the one that the cluster remembers. */
-  readonly environment?: readonly string[] | undefined;
-  /** The node whose local directory is the source; omitted for a ConfigMap or a checkout. */
-  readonly node?: string | undefined;
-  /** All nodes pull the same source: none lags behind, but a node's copy is only as new as its last check. */
-  readonly isRemote?: boolean;
-  /** Unique to this process. */
-  readonly instance: string;
-  readonly prune: PrunePolicy;
-  /**
-   * When planning for a daemon: without `--overrides`, use the stored overrides instead of treating them as missing.
-   */
-  readonly usesStoredOverrides?: boolean | undefined;
-  /** How Helm and kustomize are run. */
-  readonly render?: RenderSettings;
-  /** No retry of an API request waits longer; default: a minute. */
-  readonly intervalMs?: number;
-  /** There is no leader election, so another running daemon is detected by a challenge. */
-  readonly isUnelected: boolean;
-  /** Whether the add-ons wait until every admission-control file has succeeded. */
-  readonly admissionWait: boolean;
-  /** The namespace of revisions, and how many are kept; none are stored if it is omitted or 0. */
-  readonly revisions?: { readonly namespace: string; readonly limit: number };
-  /** `--rollback-after`. Default 0: only for add-ons that ask for it. */
-  readonly rollbackAfterMs?: number;
-  /** The name and version of this program, if the set is an ApplySet too. */
-  readonly tooling?: string | undefined;
-}
-
-/** A set's external dependencies. */
-export interface SetPorts {
-  /** The daemon's client is fenced: it writes only during a leadership term. */
-  readonly client: KubeClient;
-  /** For the only write that followers make too: recording their directory's digest. Default: `client`. */
-  readonly noteClient?: KubeClient;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly changeLog: ChangeLog;
-  readonly source: Pick<Source, "scanNow" | "select">;
-  readonly journal?: Pick<Journal, "append" | "flush" | "state"> | undefined;
-  readonly watchdog?: Watchdog | undefined;
-  /** Whether the API server responded to the last request. */
-  readonly health?: { readonly isAnswering: boolean; readonly unansweredAt?: number | undefined };
-}
-
-/**
- * The command that runs the loop: the daemon indefinitely, `apply` until it is idle, and `plan` once without writes.
- */
-export type LoopMode = "daemon" | "apply" | "apply --wait" | "plan";
 
 /** The callbacks and state that the loop passes to its parts. */
 export interface PartsContext {

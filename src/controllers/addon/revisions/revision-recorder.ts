@@ -1,26 +1,18 @@
 import { type Clock, Limiter, withTimeout } from "../../../async/index.ts";
 import type { DesiredInput, DesiredSet, Engine } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
-import type {
-  Journal,
-  RevisionDraft,
-  RevisionObject,
-  RevisionSource,
-  RevisionStore,
-  RevisionSummary,
-  SetDifference,
-} from "../../../history/index.ts";
-import { describeChange, FIRST_REVISION, layoutDigest, listed, setDigest, sourceName } from "../../../history/index.ts";
+import type { Journal, RevisionDraft, RevisionSource, RevisionStore, RevisionSummary } from "../../../history/index.ts";
+import { layoutDigest, setDigest } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { type Digest, equalJson } from "../../../object/index.ts";
 import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
-import { isUnderWay } from "../versions/decide.ts";
-import { activeChart, activeRender, type Decided } from "../versions/desired.ts";
-import { activeArtifact } from "./artifacts.ts";
+import { activeRender, type Decided } from "../versions/desired.ts";
+import { withHidden } from "./hidden-objects.ts";
 import type { Retention } from "./retention.ts";
+import { describeVersions } from "./revision-details.ts";
 import { objectsOf, type SetDigests, sourceOf } from "./set-digests.ts";
 import type { UnrecordedVersions } from "./unrecorded-versions.ts";
 
@@ -63,9 +55,6 @@ interface SeenSet {
 const MIN_CHECK_INTERVAL_MS = 100;
 /** Checks may take at most one part in this many of the time. */
 const CHECK_INTERVAL_FACTOR = 20;
-
-/** The summary of a revision is an annotation, whose size is limited. */
-const MAX_FAILED_ADDONS = 20;
 
 /**
  * One change should give one revision, so its renders are awaited, but at most this long once other add-ons have
@@ -235,7 +224,7 @@ export class RevisionRecorder {
     if (keys === before && !this.#hasBeenApplied()) return;
     // A lagging node applies a revision, which already has the objects that were hidden.
     const isLagging = decided.decisions.of().stage === "lagging";
-    const objects = isLagging ? objectsOf(desired) : await this.#withHidden(desired, hidden, signal);
+    const objects = isLagging ? objectsOf(desired) : await withHidden(desired, hidden, { ...this.#ports, signal });
     if (objects !== undefined) await this.#store(desired, { objects, decided, isFirst: before === undefined }, signal);
     const revision = objects && this.newest;
     this.#settled = { desired, hidden: keys, revision };
@@ -317,46 +306,6 @@ export class RevisionRecorder {
     return isApplied ? new Set([...hidden, ...unknown].map(({ live }) => live.key)) : undefined;
   }
 
-  /**
-   * The set with its hidden objects, as the newest revision that has them stored them; undefined if none has. EnsureExists objects
-   * are never prune candidates, so they count as hidden if their file has an error.
-   */
-  async #withHidden(
-    desired: DesiredSet,
-    hidden: ReadonlySet<string>,
-    signal: AbortSignal,
-  ): Promise<readonly RevisionObject[] | undefined> {
-    const { store, evidence, changeLog } = this.#ports;
-    const objects = [...objectsOf(desired)];
-    const faulty = desired.isHeld ? new Set() : evidence.invalidFiles;
-    if (hidden.size + faulty.size === 0) return objects;
-    const lacking = new Set(hidden);
-    const revisions = (await store.list(signal)).filter(({ isImported }) => !isImported).toReversed();
-    for (const [age, { revision }] of revisions.entries()) {
-      const members = await store.members(revision, signal);
-      const ensured =
-        age > 0
-          ? []
-          : [...members].filter(
-              ([key, { mode, file }]) => mode === "EnsureExists" && faulty.has(file) && !desired.objects.has(key),
-            );
-      for (const [key] of ensured) lacking.add(key);
-      if ([...lacking].some((key) => members.has(key)))
-        objects.push(...(await store.load(revision, signal)).contents.filter(({ key }) => lacking.delete(key)));
-      if (lacking.size === 0) break;
-    }
-    if (lacking.size === 0) return objects;
-    const message =
-      "no revision is stored while an error in the directory hides {objects}: a rollback to it would delete them";
-    changeLog.report({
-      key: "revision hidden",
-      level: "warn",
-      message,
-      fields: { objects: listed([...lacking].sort()) },
-    });
-    return undefined;
-  }
-
   async #record(
     {
       desired,
@@ -369,45 +318,17 @@ export class RevisionRecorder {
     signal: AbortSignal,
   ): Promise<void> {
     const { store, engine, clock, log, instance, limit, retention, journal, onRevision } = this.#ports;
-    const { stage, version } = decided.decisions.of();
-    const names = [
-      ...decided.decisions.all.keys(),
-      ...Object.keys((version.kind === "revision" && version.revision.charts) || {}),
-    ];
-    const charts = names.flatMap((name) =>
-      [activeChart(name, decided) ?? []].flat().map((chart) => [name, chart] as const),
-    );
-    const ofRenders = (field: "id" | "input"): Readonly<Record<string, string>> =>
-      Object.fromEntries(
-        charts.flatMap(([name]) => [activeRender(name, decided)[field] ?? []].flat().map((each) => [name, each])),
-      );
-    const isUnfinished = decided.decisions.some(isUnderWay) || (desired.delayed?.size ?? 0) > 0;
     journal?.flush();
     const draft = {
+      ...describeVersions(desired, decided, limit),
       digest,
       layout,
       objects,
-      cause: (difference: SetDifference, before: RevisionSummary | undefined) =>
-        decided.cause ?? causeOf(desired, difference, before),
       now: clock.now(),
       instance,
       failed: engine.status().failures.size,
-      failedAddons: [...decided.decisions.in("failed")]
-        .filter((name) => name !== "")
-        .sort()
-        .slice(0, MAX_FAILED_ADDONS),
-      unserved: unservedOf(desired),
-      rollbackTo: stage === "pinned" && version.kind === "revision" ? version.revision.revision : undefined,
-      charts: charts.length === 0 ? undefined : Object.fromEntries(charts),
-      details: {
-        limit,
-        ...(charts.length > 0 && { renders: ofRenders("id"), inputs: ofRenders("input") }),
-        ...(isUnfinished && { isUnfinished }),
-      },
       stuck: this.#stuck(),
-      isRequested: decided.cause !== undefined,
       source,
-      artifact: activeArtifact(decided),
       journal: journal?.state.tail,
     };
     const { summary, isNew, total } = await store.record(draft, signal);
@@ -426,20 +347,4 @@ export class RevisionRecorder {
 function replaces(next: Decided, before: Decided, addon: string): boolean {
   const [first, second] = [before, next].map((decided) => activeRender(addon, decided));
   return first?.input !== undefined && !equalJson(first, second);
-}
-
-function unservedOf({ objects }: DesiredSet): readonly string[] {
-  const unserved = [...objects.values()].filter(({ resource }) => resource === undefined);
-  return [...new Set(unserved.map(({ apiVersion, ref }) => `${apiVersion} ${ref.kind}`))].sort();
-}
-
-/** The cause of a revision that a change of the source led to. */
-function causeOf(desired: DesiredSet, difference: SetDifference, before: RevisionSummary | undefined): string {
-  if (before === undefined) return FIRST_REVISION;
-  const objects = [...difference.changed, ...difference.added].flatMap((key) => desired.objects.get(key) ?? []);
-  const files = objects.map(({ origin, manifest }) => sourceName({ file: origin.file, package: manifest.package }));
-  return describeChange(
-    { files, removed: difference.removed },
-    objects.some(({ manifest }) => manifest.overridden),
-  );
 }

@@ -1,0 +1,52 @@
+import type { DesiredSet } from "../../../engine/index.ts";
+import type { RevisionObject, RevisionStore } from "../../../history/index.ts";
+import { listed } from "../../../history/index.ts";
+import type { ChangeLog } from "../../../log/index.ts";
+import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
+import { objectsOf } from "./set-digests.ts";
+
+interface HiddenObjectsContext {
+  readonly store: Pick<RevisionStore, "list" | "load" | "members">;
+  readonly evidence: Pick<DirectoryEvidence, "invalidFiles">;
+  readonly changeLog: ChangeLog;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * The set with its hidden objects, as the newest revision that has them stored them; undefined if none has. EnsureExists objects
+ * are never prune candidates, so they count as hidden if their file has an error.
+ */
+export async function withHidden(
+  desired: DesiredSet,
+  hidden: ReadonlySet<string>,
+  { store, evidence, changeLog, signal }: HiddenObjectsContext,
+): Promise<readonly RevisionObject[] | undefined> {
+  const objects = [...objectsOf(desired)];
+  const faulty = desired.isHeld ? new Set() : evidence.invalidFiles;
+  if (hidden.size + faulty.size === 0) return objects;
+  const lacking = new Set(hidden);
+  const revisions = (await store.list(signal)).filter(({ isImported }) => !isImported).toReversed();
+  for (const [age, { revision }] of revisions.entries()) {
+    const members = await store.members(revision, signal);
+    const ensured =
+      age > 0
+        ? []
+        : [...members].filter(
+            ([key, { mode, file }]) => mode === "EnsureExists" && faulty.has(file) && !desired.objects.has(key),
+          );
+    for (const [key] of ensured) lacking.add(key);
+    if ([...lacking].some((key) => members.has(key)))
+      objects.push(...(await store.load(revision, signal)).contents.filter(({ key }) => lacking.delete(key)));
+    if (lacking.size === 0) break;
+  }
+  if (lacking.size === 0) return objects;
+  const message =
+    "no revision is stored while an error in the directory hides {objects}: a rollback to it would delete them";
+  changeLog.report({
+    key: "revision hidden",
+    level: "warn",
+    message,
+    fields: { objects: listed([...lacking].sort()) },
+  });
+  return undefined;
+}

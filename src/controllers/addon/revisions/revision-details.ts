@@ -1,0 +1,65 @@
+import type { DesiredSet } from "../../../engine/index.ts";
+import type { RevisionDraft, RevisionSummary, SetDifference } from "../../../history/index.ts";
+import { describeChange, FIRST_REVISION, sourceName } from "../../../history/index.ts";
+import { isUnderWay } from "../versions/decide.ts";
+import { activeChart, activeRender, type Decided } from "../versions/desired.ts";
+import { activeArtifact } from "./artifacts.ts";
+
+/** The summary of a revision is an annotation, whose size is limited. */
+const MAX_FAILED_ADDONS = 20;
+
+type Details = Pick<
+  RevisionDraft,
+  "cause" | "failedAddons" | "unserved" | "rollbackTo" | "charts" | "details" | "isRequested" | "artifact"
+>;
+
+/** The fields of a revision that follow from the decisions. `limit` is `--revisions`. */
+export function describeVersions(desired: DesiredSet, decided: Decided, limit: number): Details {
+  const { stage, version } = decided.decisions.of();
+  const names = [
+    ...decided.decisions.all.keys(),
+    ...Object.keys((version.kind === "revision" && version.revision.charts) || {}),
+  ];
+  const charts = names.flatMap((name) =>
+    [activeChart(name, decided) ?? []].flat().map((chart) => [name, chart] as const),
+  );
+  const ofRenders = (field: "id" | "input"): Readonly<Record<string, string>> =>
+    Object.fromEntries(
+      charts.flatMap(([name]) => [activeRender(name, decided)[field] ?? []].flat().map((each) => [name, each])),
+    );
+  const isUnfinished = decided.decisions.some(isUnderWay) || (desired.delayed?.size ?? 0) > 0;
+  return {
+    cause: (difference: SetDifference, before: RevisionSummary | undefined) =>
+      decided.cause ?? causeOf(desired, difference, before),
+    failedAddons: [...decided.decisions.in("failed")]
+      .filter((name) => name !== "")
+      .sort()
+      .slice(0, MAX_FAILED_ADDONS),
+    unserved: unservedOf(desired),
+    rollbackTo: stage === "pinned" && version.kind === "revision" ? version.revision.revision : undefined,
+    charts: charts.length === 0 ? undefined : Object.fromEntries(charts),
+    details: {
+      limit,
+      ...(charts.length > 0 && { renders: ofRenders("id"), inputs: ofRenders("input") }),
+      ...(isUnfinished && { isUnfinished }),
+    },
+    isRequested: decided.cause !== undefined,
+    artifact: activeArtifact(decided),
+  };
+}
+
+function unservedOf({ objects }: DesiredSet): readonly string[] {
+  const unserved = [...objects.values()].filter(({ resource }) => resource === undefined);
+  return [...new Set(unserved.map(({ apiVersion, ref }) => `${apiVersion} ${ref.kind}`))].sort();
+}
+
+/** The cause of a revision that a change of the source led to. */
+function causeOf(desired: DesiredSet, difference: SetDifference, before: RevisionSummary | undefined): string {
+  if (before === undefined) return FIRST_REVISION;
+  const objects = [...difference.changed, ...difference.added].flatMap((key) => desired.objects.get(key) ?? []);
+  const files = objects.map(({ origin, manifest }) => sourceName({ file: origin.file, package: manifest.package }));
+  return describeChange(
+    { files, removed: difference.removed },
+    objects.some(({ manifest }) => manifest.overridden),
+  );
+}
