@@ -1,20 +1,16 @@
 import type { Settings } from "../../config/index.ts";
 import type { PinReport } from "../../controllers/addon/index.ts";
-import { namesOf, pinReport, readOwn, unrecordedOf, unrecordedSince, writePin } from "../../controllers/addon/index.ts";
-import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { equalJson, type KubeObject, MASKED_ANNOTATION, parseJson } from "../../object/index.ts";
+import { namesOf, pinReport, writePin } from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import { requireServed } from "../served-kind.ts";
 import { revisionOfAddon, versionInRevision } from "../status/addon-name.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
-import { unappliedOfAddon } from "./addon-history.ts";
-import { type AddonInRevision, readLineage, readRollbackScope } from "./addon-lineage.ts";
+import { readRollbackScope } from "./addon-lineage.ts";
 import type { HistoryPorts, Request } from "./history-ports.ts";
-import { controlOf, historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
+import { historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
 import { isAlreadyActive } from "./imported-revision.ts";
-import { maySkipVersion, rollbackTarget } from "./rollback-target.ts";
-import { ifUnreadable } from "./stored-version.ts";
 
 /** What to roll back, and to which revision. */
 export interface RollbackTarget {
@@ -24,87 +20,6 @@ export interface RollbackTarget {
   readonly reason?: string | undefined;
   /** The user has confirmed it, which an imported revision needs. */
   readonly isAgreed?: boolean;
-}
-
-/**
- * The revision that `keelson rollback ADDON` goes back to: the last version that ran before the newest one. If the newest has not
- * been applied, that is the version which runs. It is never a rejected version, nor one that is newer than the current pin.
- */
-export function previousRevision(settings: Settings, addon: string, io: OperationIo): Promise<number> {
-  return withClient(settings, io, (client) => findPreviousRevision(historyPorts(settings, client, io), addon));
-}
-
-/** See {@link previousRevision}. */
-export async function findPreviousRevision(ports: HistoryPorts, text: string): Promise<number> {
-  const [all, { pins = [], setPin, rejected }] = await Promise.all([
-    storeOf(ports).list(ports.signal),
-    controlOf(ports),
-  ]);
-  const { addon, stored } = await readLineage(ports, all, { text });
-  const pin = pins.find((each) => stored.some(({ name }) => name === each.addon)) ?? setPin;
-  if (pin?.rejected !== undefined) {
-    const message = `${addon} was already rolled back to revision ${pin.revision}: fix its files, or name an older revision from keelson history ${addon}`;
-    throw new KeelsonError("Refused", message);
-  }
-  const versions = stored.filter(
-    ({ change, summary }) => change !== undefined && summary.revision <= (pin?.revision ?? summary.revision),
-  );
-  const [newest, changedIn = 0] = [all.at(-1)?.revision, versions.at(-1)?.summary.revision];
-  const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn }));
-  // The leader may have stored the newer version between these reads.
-  if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return findPreviousRevision(ports, text);
-  while (!hasNewer && (await isOnlyMasked(ports, versions.at(-2), versions.at(-1)))) versions.pop();
-  const latest = versions.at(-1)?.summary.revision ?? 0;
-  const target = rollbackTarget(stored, {
-    latest,
-    hasNewer,
-    isRejected: (name, version) => rejected?.get(name)?.versions?.includes(version) === true,
-  });
-  if (target !== undefined && maySkipVersion(stored, target, latest)) {
-    const message = `the previous version of ${addon} may have expired: name a revision from keelson history ${addon}`;
-    throw new KeelsonError("Refused", message);
-  }
-  if (target !== undefined) return target;
-  throw new KeelsonError(
-    "Refused",
-    `the history has no earlier version of ${addon} to return to: fix or restore its files`,
-  );
-}
-
-/** Encrypting values marks their fields in the objects. That creates a revision, but is not a new version. */
-async function isOnlyMasked(ports: HistoryPorts, before?: AddonInRevision, after?: AddonInRevision): Promise<boolean> {
-  if (before === undefined || after?.change?.added !== 0 || after.change.removed.length > 0) return false;
-  const [first, second] = await Promise.all(
-    [before, after].map(async ({ summary, members }) => {
-      const stored = await storeOf(ports).load(summary.revision, ports.signal).catch(ifUnreadable);
-      const own = stored?.contents.filter(({ key }) => members.has(key));
-      return own && Object.fromEntries(own.map(({ key, mode, manifest }) => [key, [mode, withoutMask(manifest.body)]]));
-    }),
-  );
-  return first !== undefined && equalJson(first, second);
-}
-
-function withoutMask(body: string): KubeObject {
-  const object = parseJson(body) as KubeObject;
-  const kept = Object.entries(object.metadata.annotations ?? {}).filter(([key]) => !key.startsWith(MASKED_ANNOTATION));
-  return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } };
-}
-
-/** Whether an add-on has a version that the newest revision lacks: it waits, has failed, or has only just been applied. */
-async function hasNewerVersion(
-  ports: HistoryPorts,
-  addon: string,
-  { newest, changedIn }: { readonly newest: number | undefined; readonly changedIn: number },
-): Promise<boolean> {
-  // Checks the stages in the order in which an upgrade passes through them, so that one in progress is not missed.
-  if ((await unappliedOfAddon(ports, addon, changedIn)).pending !== undefined) return true;
-  const status = await readOwn(ports.client, namesOf(ports.set).statusConfigMap, ports.signal).catch(
-    (error: unknown) => {
-      if (!isKeelsonError(error, "Forbidden")) throw error;
-      return undefined;
-    },
-  );
-  return unrecordedSince(newest, unrecordedOf(status)).includes(addon);
 }
 
 /** Pins the set or one add-on to a revision. */
