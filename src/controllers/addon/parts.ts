@@ -5,7 +5,6 @@ import {
   type DesiredInput,
   type DesiredSet,
   Engine,
-  type EngineListener,
   type EngineOptions,
   packageRef,
   resolveDesired,
@@ -13,10 +12,10 @@ import {
 import { isAborted, messageOf } from "../../errors/index.ts";
 import { FailureStore, OverrideStore, RenderStore, RevisionStore } from "../../history/index.ts";
 import { refKey } from "../../object/index.ts";
-import { type Term, untilAnswered } from "../../runtime/index.ts";
+import { untilAnswered } from "../../runtime/index.ts";
 import { ActiveVersions } from "./active-versions.ts";
 import { DirectoryEvidence } from "./candidates/directory-evidence.ts";
-import { type AddonSnapshot, Pipeline } from "./candidates/pipeline.ts";
+import { Pipeline } from "./candidates/pipeline.ts";
 import { sourceNameOf } from "./candidates/source-facts.ts";
 import { Confirmations } from "./control/confirmations.ts";
 import { Pauses } from "./control/pauses.ts";
@@ -32,7 +31,7 @@ import { liveObjects } from "./install/live-objects.ts";
 import { Packages } from "./install/packages.ts";
 import { confirmationEntry, type Entry, pauseEntry, pinEntry } from "./journal-entries.ts";
 import { LagCheck, NodeSets, Retention, RevisionRecorder, SetDigests, UnrecordedVersions } from "./revisions/index.ts";
-import type { LoopMode, SetOptions, SetPorts } from "./set-options.ts";
+import type { PartsContext, SetOptions, SetPorts } from "./set-options.ts";
 import { ApplySetKeeper } from "./state/applyset-keeper.ts";
 import { writeEnvironment } from "./state/environment.ts";
 import { addonIdentity, namesOf, type SetNames, SYSTEM_NAMESPACE } from "./state/identity.ts";
@@ -41,26 +40,6 @@ import type { Decided } from "./versions/desired.ts";
 import { AddonRecords, type RecordsPorts } from "./versions/records.ts";
 
 const NOTE_WITHIN_MS = 2_000;
-
-/** The callbacks and state that the loop passes to its parts. */
-export interface PartsContext {
-  readonly mode: LoopMode;
-  readonly state: SavedState | undefined;
-  readonly engine: Pick<EngineOptions, "admit" | "selfCheckMs"> & { readonly listener: EngineListener };
-  /** Appends to the journal during a term. */
-  readonly note: (entry: Entry) => void;
-  /** The running term, if this process leads. */
-  readonly term: () => Term | undefined;
-  /** Stores the state that must be saved before new objects are applied. Must not reject. */
-  readonly store: () => Promise<void>;
-  readonly onDirectory: (directory: AddonSnapshot) => void;
-  readonly onDeclared: () => void;
-  readonly onDeclareError: (error: unknown) => void;
-  readonly onRollback: (addon: string, cause: string) => void;
-  /** Something that the status shows may have changed. */
-  readonly onChange: () => void;
-  readonly signal: AbortSignal;
-}
 
 /** The parts of one set. */
 export class SetParts {

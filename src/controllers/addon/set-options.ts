@@ -1,10 +1,15 @@
+// What a command passes to the loop of a set, and the loop to its parts.
 import type { Clock, Watchdog } from "../../async/index.ts";
-import type { PrunePolicy } from "../../engine/index.ts";
+import type { EngineListener, EngineOptions, PrunePolicy } from "../../engine/index.ts";
 import type { Journal } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import type { RenderSettings } from "../../render/index.ts";
+import type { Term } from "../../runtime/index.ts";
 import type { Source } from "../../source/index.ts";
+import type { AddonSnapshot } from "./candidates/pipeline.ts";
+import type { Entry } from "./journal-entries.ts";
+import type { SavedState } from "./state/saved-state.ts";
 
 /** The settings of a set. */
 export interface SetOptions {
@@ -63,3 +68,23 @@ export interface SetPorts {
  * The command that runs the loop: the daemon indefinitely, `apply` until it is idle, and `plan` once without writes.
  */
 export type LoopMode = "daemon" | "apply" | "apply --wait" | "plan";
+
+/** The callbacks and state that the loop passes to its parts. */
+export interface PartsContext {
+  readonly mode: LoopMode;
+  readonly state: SavedState | undefined;
+  readonly engine: Pick<EngineOptions, "admit" | "selfCheckMs"> & { readonly listener: EngineListener };
+  /** Appends to the journal during a term. */
+  readonly note: (entry: Entry) => void;
+  /** The running term, if this process leads. */
+  readonly term: () => Term | undefined;
+  /** Stores the state that must be saved before new objects are applied. Must not reject. */
+  readonly store: () => Promise<void>;
+  readonly onDirectory: (directory: AddonSnapshot) => void;
+  readonly onDeclared: () => void;
+  readonly onDeclareError: (error: unknown) => void;
+  readonly onRollback: (addon: string, cause: string) => void;
+  /** Something that the status shows may have changed. */
+  readonly onChange: () => void;
+  readonly signal: AbortSignal;
+}

@@ -13,9 +13,10 @@ import type { DesiredRow, Unready } from "./addon-rows.ts";
 import { delayedAddons, isSettled, partlyHiddenAddons, rowsByAddon } from "./addon-rows.ts";
 import { CrashWatch, type CrashWatchPorts } from "./crash-watch.ts";
 import { HealthTimer } from "./health-timer.ts";
+import { OutageCheck } from "./outage-check.ts";
 import { Renames, type RenamesPorts } from "./renames.ts";
-import { clusterOutage, podError } from "./rollback-requests.ts";
-import { UpgradeFacts, type UpgradeFactsPorts } from "./upgrade-facts.ts";
+import { podError } from "./rollback-requests.ts";
+import { UpgradeFacts, type UpgradeFactsPorts, type UpgradeReport } from "./upgrade-facts.ts";
 
 /** The dependencies of {@link AutomaticRollback}. */
 export interface AutomaticRollbackPorts
@@ -37,19 +38,6 @@ export interface AutomaticRollbackPorts
   readonly onRollback: (addon: string, note: string) => void;
   /** The reports or the healthy versions have changed. */
   readonly onChange: () => void;
-}
-
-/** An upgrade that is rolled back unless it becomes healthy. */
-export interface UpgradeReport {
-  readonly addon: string;
-  /** The last healthy revision. */
-  readonly revision: number;
-  /** A duration: `5m`. */
-  readonly rollbackAfter: string;
-  /** Why it is not healthy; absent if it has only just become healthy. */
-  readonly reason?: string;
-  /** Why its timer is suspended. */
-  readonly suspended?: string;
 }
 
 /** An add-on whose version is not the healthy one. */
@@ -76,9 +64,9 @@ export class AutomaticRollback {
   readonly #timers: Map<string, HealthTimer> = new Map();
   readonly #crashes: CrashWatch;
   readonly #renames: Renames;
+  readonly #outages: OutageCheck;
   #reports: readonly UpgradeReport[] = [];
   #warnings: readonly (readonly [addon: string, message: string])[] = [];
-  #checked: { readonly at: number; readonly outage: string | undefined } | undefined;
   /** The healthy versions in the saved state, which the next leader would use. Their revisions are not deleted. */
   #stored: ReadonlyMap<string, HealthyVersion>;
 
@@ -89,6 +77,13 @@ export class AutomaticRollback {
     this.#renames = new Renames(ports, (addon) => this.facts.versionOf(addon));
     this.#crashes = new CrashWatch(ports);
     this.#crashes.noteOutage();
+    this.#outages = new OutageCheck({
+      ...ports,
+      onOutage: () => this.#crashes.noteOutage(),
+      onLasted: (until) => {
+        for (const timer of this.#timers.values()) timer.restart(until);
+      },
+    });
   }
 
   /** Whether automatic rollback is or was enabled for any add-on. */
@@ -136,7 +131,7 @@ export class AutomaticRollback {
     for (const [addon, version] of stored) healthy.set(addon, version);
     this.#stored = new Map(stored);
     this.#timers.clear();
-    this.#checked = undefined;
+    this.#outages.reset();
     this.#crashes.noteOutage();
   }
 
@@ -199,7 +194,7 @@ export class AutomaticRollback {
         !this.facts.isPinned(addon) &&
         this.facts.limitOf(addon) > 0 &&
         this.#suspensionOf(addon, rows.get(addon) ?? []) === undefined;
-      if (isBlamed()) await this.#check(term);
+      if (isBlamed()) await this.#outages.check(term);
       const current = healthy.get(addon);
       if (current?.previous === undefined || !isBlamed()) continue;
       const { until: _, ...previous } = current.previous;
@@ -328,30 +323,18 @@ export class AutomaticRollback {
     if (refusal !== undefined) return refusal;
     if (rows.some(({ pausedUntil }) => pausedUntil !== undefined)) return "it is paused";
     if (delayedAddons(engine.desired).has(addon)) return "it waits for a dependency";
-    return engine.health.isReachable && isAnswering() ? this.#checked?.outage : "the API server does not respond";
+    return engine.health.isReachable && isAnswering() ? this.#outages.current : "the API server does not respond";
   }
 
+  /** Checks the cluster for an outage while a timer runs. */
   async #checkCluster(term: Term): Promise<void> {
-    const { clock } = this.#ports;
     const running = this.#reports.filter(
       ({ reason, suspended }) =>
-        reason !== undefined && (suspended === undefined || suspended === this.#checked?.outage),
+        reason !== undefined && (suspended === undefined || suspended === this.#outages.current),
     );
-    if (this.#reports.length === 0) this.#checked = undefined;
+    if (this.#reports.length === 0) this.#outages.reset();
     const everyMs = Math.min(CHECK_MS, ...running.map(({ addon }) => this.facts.limitOf(addon) * CHECK_SHARE));
-    if (running.length > 0 && clock.monotonic() >= (this.#checked?.at ?? Number.NEGATIVE_INFINITY) + everyMs)
-      await this.#check(term);
-  }
-
-  async #check(term: Term): Promise<void> {
-    const outage = await clusterOutage(term);
-    const at = this.#ports.clock.monotonic();
-    if (outage !== undefined && this.#checked?.outage === undefined)
-      this.#ports.log.warn("Automatic rollback is suspended: {reason}", { reason: outage });
-    // The outage may have lasted until now.
-    if (outage !== undefined) this.#crashes.noteOutage();
-    if (this.#checked?.outage !== undefined) for (const timer of this.#timers.values()) timer.restart(at);
-    this.#checked = { outage, at };
+    if (running.length > 0) await this.#outages.check(term, everyMs);
   }
 
   async #rollBackIfDue({ addon, timer, healthy, unready, rows }: Upgrade, term: Term): Promise<void> {
@@ -367,7 +350,7 @@ export class AutomaticRollback {
     if (!isDue()) return;
     const [detail] = await Promise.all([
       timer.crash === undefined ? podError(term, unready?.ref) : undefined,
-      this.#check(term),
+      this.#outages.check(term),
       pods.read(this.facts.suspectsIn(addon, rows), 0),
     ]);
     // The files or the cluster may have changed during these requests.

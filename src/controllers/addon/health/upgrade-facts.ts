@@ -135,3 +135,16 @@ export class UpgradeFacts {
     return stableMsOf(this.limitOf(addon)) || undefined;
   }
 }
+
+/** An upgrade that is rolled back unless it becomes healthy. */
+export interface UpgradeReport {
+  readonly addon: string;
+  /** The last healthy revision. */
+  readonly revision: number;
+  /** A duration: `5m`. */
+  readonly rollbackAfter: string;
+  /** Why it is not healthy; absent if it has only just become healthy. */
+  readonly reason?: string;
+  /** Why its timer is suspended. */
+  readonly suspended?: string;
+}
