@@ -51,7 +51,7 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn }));
   // The leader may have stored the newer version between these reads.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
-  while (!hasNewer && (await isOnlyMasked(ports, versions.at(-2), versions.at(-1)))) versions.pop();
+  while (!hasNewer && (await isSameVersion(ports, versions.at(-2), versions.at(-1)))) versions.pop();
   const latest = versions.at(-1)?.summary.revision ?? 0;
   const target = rollbackTarget(stored, {
     latest,
@@ -69,13 +69,16 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   );
 }
 
-/** Encrypting values marks their fields in the objects. That creates a revision, but is not a new version. */
-async function isOnlyMasked(ports: HistoryPorts, before?: AddonInRevision, after?: AddonInRevision): Promise<boolean> {
+/**
+ * Some changes create a revision, but no version that a rollback could undo: encrypting values marks their fields, and an
+ * object that moves between packages gets other labels.
+ */
+async function isSameVersion(ports: HistoryPorts, before?: AddonInRevision, after?: AddonInRevision): Promise<boolean> {
   if (before === undefined || after?.change?.added !== 0 || after.change.removed.length > 0) return false;
   const [first, second] = await Promise.all(
-    [before, after].map(async ({ summary, members }) => {
+    [before, after].map(async ({ summary }) => {
       const stored = await storeOf(ports).load(summary.revision, ports.signal).catch(ifUnreadable);
-      const own = stored?.contents.filter(({ key }) => members.has(key));
+      const own = stored?.contents.filter(({ key }) => before.members.has(key) && after.members.has(key));
       return own && Object.fromEntries(own.map(({ key, mode, manifest }) => [key, [mode, withoutMask(manifest.body)]]));
     }),
   );
