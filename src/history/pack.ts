@@ -1,9 +1,8 @@
-import { createHash } from "node:crypto";
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import type { ManifestObject } from "../manifest/index.ts";
-import { type Digest, gunzipOptions } from "../object/index.ts";
+import { type Digest, gunzipOptions, sha256 } from "../object/index.ts";
 
 /**
  * The size of one Secret's value. Even in base64 and with metadata and managedFields, this stays well below the API
@@ -90,7 +89,7 @@ async function unpackBytes({ name, chunks }: Pack): Promise<Buffer> {
 }
 
 function packName(bytes: Buffer): string {
-  return createHash("sha256").update(bytes).digest("hex").slice(0, 20);
+  return sha256(bytes).slice(0, 20);
 }
 
 /** Splits bodies into groups of one pack each. Sorts by digest, so that equal sets produce equal packs. */

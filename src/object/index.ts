@@ -77,6 +77,7 @@ export {
   maskFields,
   withMaskedLeaves,
 } from "./masked-fields.ts";
+export { memoizeByText } from "./memoize.ts";
 export { parseObjectHead } from "./object-head.ts";
 export { ParentRepair } from "./parent-repair.ts";
 export { parseReadyWhen, READY_WHEN_ANNOTATION, type ReadyWhen } from "./ready-when.ts";

@@ -10,7 +10,9 @@ export function parseApiVersion(apiVersion: string): { readonly group: string; r
 
 /** The group, version and kind of an object. */
 export function groupVersionKindOf(object: Pick<KubeObject, "apiVersion" | "kind">): GroupVersionKind {
-  return { ...parseApiVersion(object.apiVersion), kind: object.kind };
+  // No spread: Node.js 20 takes a microsecond for one that is followed by a new field.
+  const { group, version } = parseApiVersion(object.apiVersion);
+  return { group, version, kind: object.kind };
 }
 
 /** The `apiVersion` text of a group and version. */
@@ -43,7 +45,8 @@ export function refKey(ref: ObjectRef): string {
 /** The inverse of {@link refKey}. */
 export function parseRefKey(key: string): ObjectRef {
   const [gk = "", namespace = "", ...name] = key.split("/");
-  return { ...parseGroupKindKey(gk), namespace, name: name.join("/") };
+  const { group, kind } = parseGroupKindKey(gk);
+  return { group, kind, namespace, name: name.join("/") };
 }
 
 /** Formats a reference for users: `Deployment kube-system/dns`, `ClusterRole admin`. Built-in groups are omitted. */

@@ -1,5 +1,4 @@
-import { createHash } from "node:crypto";
-import { type JsonObject, stringifyJson } from "../../object/index.ts";
+import { type JsonObject, sha256, stringifyJson } from "../../object/index.ts";
 import type { Api, ApiRegistry } from "../rest/index.ts";
 
 /** The content type of aggregated discovery. */
@@ -11,8 +10,25 @@ interface Group {
   readonly versions: readonly string[];
 }
 
+/** A document as JSON, with its entity tag. */
+export interface TaggedDocument {
+  readonly text: string;
+  readonly etag: string;
+}
+
+const documents = new WeakMap<ApiRegistry["all"], Readonly<Record<"core" | "groups", TaggedDocument>>>();
+
 /** Aggregated discovery of the core group (`/api`) or of all others (`/apis`). */
-export function aggregated(apis: ApiRegistry, core: boolean): JsonObject {
+export function aggregated(apis: ApiRegistry, core: boolean): TaggedDocument {
+  const both = documents.get(apis.all) ?? {
+    core: tagged(discoveryList(apis, true)),
+    groups: tagged(discoveryList(apis, false)),
+  };
+  documents.set(apis.all, both);
+  return core ? both.core : both.groups;
+}
+
+function discoveryList(apis: ApiRegistry, core: boolean): JsonObject {
   const items = groupsOf(apis)
     .filter((group) => (group.name === "") === core)
     .map((group) => ({
@@ -26,9 +42,9 @@ export function aggregated(apis: ApiRegistry, core: boolean): JsonObject {
   return { kind: "APIGroupDiscoveryList", apiVersion: "apidiscovery.k8s.io/v2", metadata: {}, items };
 }
 
-/** An entity tag for a document. */
-export function etagOf(document: JsonObject): string {
-  return `"${createHash("sha256").update(stringifyJson(document)).digest("hex").toUpperCase()}"`;
+function tagged(document: JsonObject): TaggedDocument {
+  const text = stringifyJson(document);
+  return { text, etag: `"${sha256(text).toUpperCase()}"` };
 }
 
 function aggregatedResource(api: Api): JsonObject {

@@ -3,7 +3,15 @@ import { type JsonObject, stringifyJson } from "../../object/index.ts";
 import { type Api, ApiError, methodNotAllowed, type ServedCluster, tooLarge, unknownResource } from "../rest/index.ts";
 import type { BuiltinTypes } from "../schema/index.ts";
 import type { Answer, ResourceCall } from "./call.ts";
-import { AGGREGATED, aggregated, coreVersions, etagOf, groupDocument, groupList, resourceList } from "./discovery.ts";
+import {
+  AGGREGATED,
+  aggregated,
+  coreVersions,
+  groupDocument,
+  groupList,
+  resourceList,
+  type TaggedDocument,
+} from "./discovery.ts";
 import { negotiate, wantsAggregated } from "./negotiate.ts";
 import { openApiIndex, openApiV2, openApiV3 } from "./openapi.ts";
 import { decodeProtobuf, PROTOBUF } from "./protobuf.ts";
@@ -142,11 +150,10 @@ function versionDocument(gitVersion: string): JsonObject {
   };
 }
 
-function sendAggregated(response: ServerResponse, document: JsonObject, known: string | undefined): void {
-  const etag = etagOf(document);
+function sendAggregated(response: ServerResponse, { text, etag }: TaggedDocument, known: string | undefined): void {
   const headers = { etag, vary: "Accept", "content-type": AGGREGATED };
   if (known === etag) response.writeHead(304, headers).end();
-  else response.writeHead(200, headers).end(stringifyJson(document));
+  else response.writeHead(200, headers).end(text);
 }
 
 function sendOpenApi(

@@ -6,24 +6,24 @@ export class ApiRegistry {
   readonly #builtin: readonly Api[];
   /** The type of autoscaling/v1 Scale objects. */
   readonly scaleType: TypeNode;
-  #custom: readonly Api[] = [];
+  #all: readonly Api[] = [];
   #byPath: Map<string, Api> = new Map();
   #byKind: Map<string, Api> = new Map();
 
   constructor(builtin: readonly Api[], scaleType: TypeNode) {
     this.#builtin = builtin;
     this.scaleType = scaleType;
-    this.#index();
+    this.setCustom([]);
   }
 
-  /** Every served API, built-in ones first. */
+  /** Every served API, built-in ones first. It is the same array until they change. */
   get all(): readonly Api[] {
-    return [...this.#builtin, ...this.#custom];
+    return this.#all;
   }
 
   /** Replaces the custom APIs. */
   setCustom(apis: readonly Api[]): void {
-    this.#custom = apis;
+    this.#all = [...this.#builtin, ...apis];
     this.#index();
   }
 

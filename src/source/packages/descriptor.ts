@@ -9,6 +9,7 @@ import {
   isJsonObject,
   isMaskAnnotation,
   type JsonObject,
+  memoizeByText,
   ROLLBACK_AFTER_ANNOTATION,
 } from "../../object/index.ts";
 import { referenceFields, type ValuesReference } from "../values-from/reference.ts";
@@ -205,8 +206,18 @@ const SCHEMA = mapping({
   spec: SPEC,
 });
 
+/** Every scan and every snapshot reads all descriptors. */
+const MAX_CACHED_CHARACTERS = 128 * 1024;
+const parseText = memoizeByText(parse, MAX_CACHED_CHARACTERS);
+const parseLatin1 = memoizeByText((text) => parse(Buffer.from(text, "latin1")), MAX_CACHED_CHARACTERS);
+
 /** Reads a `keelson.yaml`. Never throws. */
 export function parseDescriptor(source: string | Uint8Array): ParsedDescriptor {
+  if (source.length > MAX_CACHED_CHARACTERS) return parse(source);
+  return typeof source === "string" ? parseText(source) : parseLatin1(Buffer.from(source).toString("latin1"));
+}
+
+function parse(source: string | Uint8Array): ParsedDescriptor {
   const documents = [...readDocuments(source)];
   const document = documents.find(isMeant);
   if (document === undefined) return { kind: "other" };
