@@ -125,8 +125,8 @@ test-model: test-programs build-program control-plane-where-possible ## COUNT ra
 	KEELSON_MODEL_SEQUENCES=$(or $(COUNT),120) KEELSON_SEED=$(SEED) npm run test:model -- $(call REPORTERS,model)
 
 .PHONY: test-simulation
-test-simulation: node_modules/.package-lock.json ## COUNT random histories from SEED on a virtual clock, checked against the six laws
-	tools/simulate --count $(or $(COUNT),100) $(if $(SEED),--seed $(SEED))
+test-simulation: node_modules/.package-lock.json ## COUNT random histories from SEED on a virtual clock and all cores (or JOBS), checked against the six laws
+	tools/simulate --jobs $(or $(JOBS),$$(getconf _NPROCESSORS_ONLN)) --count $(or $(COUNT),100) $(if $(SEED),--seed $(SEED))
 
 test-soak: build-program control-plane-where-possible ## 30 minutes (or MINUTES) of churn and faults: must end in sync, with flat memory
 	KEELSON_SOAK_MINUTES=$(or $(MINUTES),30) npm run test:soak

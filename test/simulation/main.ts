@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { generate, type History } from "./history.ts";
+import { inJobs, type Totals } from "./jobs.ts";
 import { VirtualMachine } from "./machine/virtual-machine.ts";
 import { ALL_STEPS, play, STEPS } from "./play.ts";
 import { describeFailure, shrink } from "./shrink.ts";
@@ -13,6 +14,7 @@ const { values } = parseArgs({
   options: {
     seed: { type: "string", default: String(Math.trunc(Math.random() * 2 ** 30)) },
     count: { type: "string", default: "100" },
+    jobs: { type: "string", default: "1" },
     replay: { type: "string" },
     without: { type: "string", default: "" },
     "no-shrink": { type: "boolean", default: false },
@@ -22,9 +24,7 @@ const { values } = parseArgs({
 });
 const without = values.without.split(",");
 const skips = (name: string): boolean => without.includes(name);
-const machine = new VirtualMachine();
 const hasLog = values.log || values.replay !== undefined;
-const run = (history: History, log: (line: string) => void = () => {}) => play({ machine, history, skips, log });
 const choices = Object.fromEntries(
   Object.entries(values.environments ? ALL_STEPS : STEPS).filter(([name]) => !skips(name)),
 );
@@ -38,30 +38,38 @@ const histories: History[] =
       )
     : [JSON.parse(values.replay)].flat();
 
-const cpuSeconds = (): string => ((process.cpuUsage().user + process.cpuUsage().system) / 1e6).toFixed(1);
-const seen = new Set<string>();
-let [failed, steps] = [0, 0];
-for (const history of histories) {
-  const lines = [JSON.stringify(history)];
-  const failure = await run(history, hasLog ? console.log : (line) => lines.push(line));
-  steps += failure?.steps ?? history.steps.length;
-  if (failure === undefined) {
-    console.log(`Seed ${history.seed} passes (${cpuSeconds()} s of CPU time so far)`);
-    continue;
+const cpuSeconds = (): number => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
+
+async function playAll(share: readonly History[]): Promise<Totals> {
+  const machine = new VirtualMachine();
+  const run = (history: History, log: (line: string) => void = () => {}) => play({ machine, history, skips, log });
+  const seen = new Set<string>();
+  let [failed, steps] = [0, 0];
+  for (const history of share) {
+    const lines = [JSON.stringify(history)];
+    const failure = await run(history, hasLog ? console.log : (line) => lines.push(line));
+    steps += failure?.steps ?? history.steps.length;
+    if (failure === undefined) {
+      console.log(`Seed ${history.seed} passes (${cpuSeconds().toFixed(1)} s of CPU time so far)`);
+      continue;
+    }
+    failed += 1;
+    if (!hasLog) {
+      mkdirSync(LOGS, { recursive: true });
+      writeFileSync(`${LOGS}/${history.seed}.log`, lines.join("\n"));
+    }
+    // Shrinking takes long, so failures that look alike are shrunk once.
+    const last = history.steps[failure.steps - 1];
+    const likeness = `${failure.check} ${last?.do} ${last?.how ?? ""}`;
+    if (seen.has(likeness) || values["no-shrink"] || hasLog)
+      console.log(`Seed ${history.seed}, step ${failure.steps}: ${likeness}: ${failure.message}`);
+    else console.log(`${describeFailure(await shrink({ history, failure }, run))}\n`);
+    seen.add(likeness);
   }
-  failed += 1;
-  if (!hasLog) {
-    mkdirSync(LOGS, { recursive: true });
-    writeFileSync(`${LOGS}/${history.seed}.log`, lines.join("\n"));
-  }
-  // Shrinking takes long, so failures that look alike are shrunk once.
-  const last = history.steps[failure.steps - 1];
-  const likeness = `${failure.check} ${last?.do} ${last?.how ?? ""}`;
-  if (seen.has(likeness) || values["no-shrink"] || hasLog)
-    console.log(`Seed ${history.seed}, step ${failure.steps}: ${likeness}: ${failure.message}`);
-  else console.log(`${describeFailure(await shrink({ history, failure }, run))}\n`);
-  seen.add(likeness);
+  return { failed, steps, seconds: cpuSeconds() };
 }
+
+const { failed, steps, seconds } = await inJobs(Number(values.jobs), histories, playAll);
 const from = `${histories.length} histories from seed ${histories[0]?.seed}`;
-console.log(`${failed} of ${from} failed; ${steps} steps in ${cpuSeconds()} s of CPU time`);
+console.log(`${failed} of ${from} failed; ${steps} steps in ${seconds.toFixed(1)} s of CPU time`);
 process.exitCode = failed === 0 ? 0 : 1;

@@ -76,7 +76,7 @@ class Connection extends EventEmitter {
   destroy(error?: Error): void {
     if (this.destroyed) return;
     this.destroyed = true;
-    queueMicrotask(() => {
+    void Promise.resolve().then(() => {
       this.emit("close");
       if (this.#isAnswered) this.#incoming.emit("close");
       else this.outgoing.emit("error", error ?? reset());

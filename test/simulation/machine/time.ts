@@ -1,4 +1,5 @@
 import { setImmediate as realImmediate } from "node:timers/promises";
+import { abortGlobals } from "./abort.ts";
 
 const EPOCH_MS = Date.UTC(2030, 0, 1);
 /** More callbacks than this without time passing are a busy loop. */
@@ -48,7 +49,8 @@ export class VirtualTime {
     });
     result.catch(() => {});
     for (let [atOnce, count] = [0, 0]; ; ) {
-      await realImmediate();
+      // A tick that a promise callback requests comes after all promise callbacks, and is cheaper than a turn of the event loop.
+      await (count % 500 === 0 ? realImmediate() : new Promise((resolve) => process.nextTick(resolve)));
       while (this.#timers.length > 0 && this.#timers.at(-1)?.callback === undefined) this.#timers.pop();
       const timer = this.#timers.pop();
       if (isDone && (timer === undefined || timer.at > this.#now)) return result;
@@ -89,15 +91,7 @@ export class VirtualTime {
 
         static override now = wallClock;
       },
-      AbortSignal: {
-        any: (signals: AbortSignal[]) => AbortSignal.any(signals),
-        abort: (reason: unknown) => AbortSignal.abort(reason),
-        timeout: (ms: number) => {
-          const late = new AbortController();
-          this.after(ms, () => late.abort(new DOMException("timed out", "TimeoutError")));
-          return late.signal;
-        },
-      },
+      ...abortGlobals((ms, callback) => this.after(ms, callback)),
     };
   }
 

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import * as zlib from "node:zlib";
+import { memoizeByText } from "../../../src/object/index.ts";
 import { generator } from "../../seed.ts";
 import { VirtualFiles } from "./files.ts";
 import { loadProgram, type Machine, type Plane, PROGRAM_URL, type Program } from "./machine.ts";
@@ -24,6 +25,16 @@ function only(name: string, replacements: Record<string, unknown>): Record<strin
     /^[a-z]/.test(key) && key !== "constants" ? refused(key) : module[key],
   ]);
   return { ...Object.fromEntries(entries), ...replacements };
+}
+
+/** Each call of zlib sets up a stream, and all processes of a history read the same few Secrets. */
+function cached(work: (input: Buffer, options: object) => Buffer): typeof work {
+  const outputOf = memoizeByText((key) => {
+    const end = key.indexOf("\n");
+    return Buffer.from(work(Buffer.from(key.slice(end + 1), "latin1"), JSON.parse(key.slice(0, end))));
+  }, 4_000_000);
+  return (input, options) =>
+    Buffer.from(outputOf(`${JSON.stringify(options)}\n${Buffer.from(input).toString("latin1")}`));
 }
 
 /** A machine in memory, on which a seed determines everything. */
@@ -53,6 +64,7 @@ export class VirtualMachine implements Machine {
       this.#network.reset();
       this.#files.mkdir("/keelson");
       this.#files.write(new URL("builtin.json", PROGRAM_URL).pathname, BUILTIN_KINDS);
+      this.write("/proc/self/mountinfo", "1 0 0:1 / / rw - tmpfs tmpfs rw");
       return work();
     });
   }
@@ -131,7 +143,8 @@ export class VirtualMachine implements Machine {
       child_process: only("child_process", childProcessModule({ files, network, sleep, random })),
       "timers/promises": only("timers/promises", { setTimeout: sleep, setImmediate: () => sleep() }),
       os: { ...real("node:os"), hostname: () => "workstation", tmpdir: () => "/tmp" },
-      zlib: { ...zlib, gzip: later(zlib.gzipSync), gunzip: later(zlib.gunzipSync) },
+      events: { ...real("node:events"), setMaxListeners: () => {} },
+      zlib: { ...zlib, gzip: later(cached(zlib.gzipSync)), gunzip: later(cached(zlib.gunzipSync)) },
       crypto: { ...real("node:crypto"), randomBytes, randomUUID: () => [4, 2, 2, 2, 6].map(hex).join("-") },
       // Keelson uses it to limit the CPU time of a parser, which costs a thread for each file.
       vm: {

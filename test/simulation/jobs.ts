@@ -1,0 +1,46 @@
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import type { History } from "./history.ts";
+
+export interface Totals {
+  readonly failed: number;
+  readonly steps: number;
+  /** CPU time. */
+  readonly seconds: number;
+}
+
+/**
+ * Divides the histories among `jobs` copies of this program. In such a copy, the call plays the share that the parent sends,
+ * and then ends the process.
+ */
+export async function inJobs(
+  jobs: number,
+  histories: readonly History[],
+  play: (share: readonly History[]) => Promise<Totals>,
+): Promise<Totals> {
+  if (!Number.isInteger(jobs) || jobs < 1) throw new Error("--jobs must be a whole number of at least 1");
+  if (jobs === 1) return play(histories);
+  if (process.send !== undefined) {
+    process.once("disconnect", () => process.exit());
+    const [share] = await once(process, "message");
+    process.send(await play(share));
+    return new Promise(() => {});
+  }
+  const all = await Promise.all(
+    Array.from({ length: jobs }, (_, job) => inChild(histories.filter((_, at) => at % jobs === job))),
+  );
+  const sum = (key: keyof Totals): number => all.reduce((total, each) => total + each[key], 0);
+  return { failed: sum("failed"), steps: sum("steps"), seconds: sum("seconds") };
+}
+
+function inChild(share: readonly History[]): Promise<Totals> {
+  return new Promise((resolve, reject) => {
+    const child = fork(process.argv[1]!, process.argv.slice(2), { serialization: "advanced" });
+    child.send(share);
+    child.once("message", (totals: Totals) => {
+      resolve(totals);
+      child.disconnect();
+    });
+    child.once("exit", (code, signal) => reject(new Error(`a job ended early with ${signal ?? code}`)));
+  });
+}
