@@ -83,10 +83,10 @@ const indexRules = Object.keys(LAYERS).map((folder) => ({
 /** The engine's files, top to bottom. Each imports only lower ones, and they share state through the object table at the bottom. */
 const ENGINE = [
   ["engine"],
-  ["worker"],
+  ["worker", "scheduler", "declarations", "initial-search", "saved-state"],
   ["live/lookups", "live/unserved-kinds", "live/self-check", "status", "object-status", "metric-values"],
   ["live/watches", "prune/removal-judge"],
-  ["prune/reads", "prune/memory", "prune/recall"],
+  ["live/live-records", "prune/reads", "prune/memory", "prune/recall"],
   ["prune/situation"],
   ["objects"],
 ];

@@ -2,13 +2,15 @@ import { WorkQueue } from "../async/index.ts";
 import type { KeelsonError } from "../errors/index.ts";
 import type { ApiResource } from "../kube/index.ts";
 import { addonOf } from "../manifest/index.ts";
-import { groupKindKey, parseRefKey } from "../object/index.ts";
+import { groupKindKey } from "../object/index.ts";
 import { HeldChange } from "./actions/held-change.ts";
 import type { Change } from "./change-set.ts";
 import type { Cluster } from "./cluster.ts";
+import { Declarations } from "./declarations.ts";
 import { type AcceptedOptions, withCurrentNames } from "./deprecated-names.ts";
 import { type DesiredInput, type DesiredSet, resolveDesired } from "./desired.ts";
 import type { EngineOptions, EngineState, EngineStatus } from "./engine-types.ts";
+import { InitialSearch } from "./initial-search.ts";
 import { watchDefinitions } from "./live/discovery-watch.ts";
 import { FinishedJobs } from "./live/finished-jobs.ts";
 import { KnownKinds } from "./live/known-kinds.ts";
@@ -16,7 +18,6 @@ import { Lookups } from "./live/lookups.ts";
 import { Reachability } from "./live/reachability.ts";
 import type { LiveRecord } from "./live/record.ts";
 import type { Scope } from "./live/scope.ts";
-import { searchElsewhere } from "./live/search.ts";
 import { checkForever } from "./live/self-check.ts";
 import { UnservedKinds } from "./live/unserved-kinds.ts";
 import { Watches } from "./live/watches.ts";
@@ -27,13 +28,11 @@ import { type Plan, phaseOfDecision, planOf } from "./plan.ts";
 import type { PausedUntil } from "./prune/facts.ts";
 import { clusterRequests } from "./prune/reads.ts";
 import { RemovalJudge, type RemovalJudgePorts } from "./prune/removal-judge.ts";
+import { restoreState, savedState } from "./saved-state.ts";
+import { Scheduler } from "./scheduler.ts";
 import { engineStatus } from "./status.ts";
-import { recheckAt } from "./step.ts";
 import { Worker } from "./worker.ts";
 
-/** A one-shot run waits for retries that are due within this time: the first steps of a back-off. */
-const SOON_MS = 2_500;
-const MAX_QUICK = 3;
 /** A one-shot run continues without a watch that takes longer to open. */
 const WATCH_OPENS_MS = 30_000;
 
@@ -56,11 +55,10 @@ export class Engine {
   readonly #reachability: Reachability;
   readonly #unserved: UnservedKinds;
   readonly #kinds: KnownKinds;
-  #input: DesiredInput | undefined;
+  readonly #declarations: Declarations = new Declarations((input) => this.#adopt(input));
+  readonly #scheduler: Scheduler;
+  readonly #search: InitialSearch;
   #scope: Scope = { kinds: [], unserved: [] };
-  #turn: Promise<void> = Promise.resolve();
-  /** The declaration of the latest set, until it starts. */
-  #queued: Promise<void> | undefined;
   #signal: AbortSignal | undefined;
   #mode: "watch" | "list" = "watch";
   /** In list mode: {@link sync} has listed everything. */
@@ -69,7 +67,6 @@ export class Engine {
   #wasQuiet = false;
   /** A desired set is active. Before that, nothing is watched or known. */
   #isDeclared = false;
-  #isSearching = false;
   #hasOpenedWatches = false;
 
   constructor(given: Cluster, givenOptions: AcceptedOptions, state?: EngineState) {
@@ -87,7 +84,7 @@ export class Engine {
       phaseOf: (key) => phaseOfDecision(objects.get(key)?.decision),
       heartbeat: watchdog?.heart("worker"),
     });
-    const queue = { add: (key: string, at?: number) => this.#ask(key, at) };
+    const queue = { add: (key: string, at?: number) => this.#scheduler.queue(key, at) };
     const jobs = new FinishedJobs(clock, state?.finished);
     const objects = new Objects({
       queue,
@@ -114,11 +111,26 @@ export class Engine {
       isInitialSearch,
       requests: clusterRequests(cluster, objects, source !== undefined),
       isExecuting: () => this.#worker.isLeading,
-      onChange: () => this.#askForAll(),
+      onChange: () => this.#scheduler.queueAll(),
     };
     this.#judge = new RemovalJudge(judgePorts, state);
+    this.#scheduler = new Scheduler({
+      clock,
+      queue: this.#queue,
+      objects,
+      watches,
+      judge: this.#judge,
+      isLeading: () => this.#worker.isLeading,
+    });
+    this.#search = new InitialSearch(cluster, options, {
+      judge: this.#judge,
+      kinds: this.#kinds,
+      scope: () => this.#scope,
+      redeclare: () => this.redeclare(),
+      whenIdle: () => this.whenIdle(),
+    });
     this.#reachability = new Reachability(cluster, (isReachable, error) => this.#onReachable(isReachable, error));
-    const seen: Cluster["seen"] = (desired, state) => watches.seen(desired, state);
+    const seen: Cluster["seen"] = (desired, state) => watches.records.seen(desired, state);
     this.#worker = new Worker({ ...cluster, seen, maskSecrets: (text) => objects.maskSecrets(text) }, options, {
       objects,
       watches,
@@ -164,19 +176,12 @@ export class Engine {
 
   /** Sets a new desired set, and resolves when it is active. Calls are processed in order. */
   declare(input: DesiredInput): Promise<void> {
-    this.#input = input;
-    const turn: Promise<void> = this.#turn.then(() => {
-      if (this.#queued === turn) this.#queued = undefined;
-      return this.#adopt(input);
-    });
-    this.#queued = turn;
-    this.#turn = turn.catch(() => {});
-    return turn;
+    return this.#declarations.declare(input);
   }
 
   /** Resolves the latest set again, because the served kinds or the gate's result have changed. */
-  async redeclare(): Promise<void> {
-    if (this.#input !== undefined) await (this.#queued ?? this.declare(this.#input));
+  redeclare(): Promise<void> {
+    return this.#declarations.redeclare();
   }
 
   /**
@@ -215,13 +220,13 @@ export class Engine {
     if (signal === undefined) return;
     const { clock } = this.#cluster;
     const started = clock.monotonic();
-    this.#askForAll();
+    this.#scheduler.queueAll();
     const isQuiet = this.#objects.open.size === 0 && this.#objects.candidates.size === 0;
     // Skip the status update if everything was in sync and still is.
     if (!isQuiet || !this.#wasQuiet) this.#options.listener.onStatus();
     this.#wasQuiet = isQuiet;
-    if (this.#judge.isInitialSearch && this.#isSynced && this.#worker.isLeading)
-      this.#searchLater(signal).catch(() => {});
+    if (this.#mode === "watch" && this.#judge.isInitialSearch && this.#isSynced && this.#worker.isLeading)
+      this.#search.runWhenIdle(signal).catch(() => {});
     const asked = await Promise.allSettled([this.#unserved.checkOnce(), this.#lookups.runAll(signal)]);
     this.#options.listener.onPass?.(clock.monotonic() - started);
     for (const answer of asked) if (answer.status === "rejected") throw answer.reason;
@@ -229,7 +234,7 @@ export class Engine {
 
   /** List mode: lists all kinds once, and looks up the desired objects that no selector finds. */
   async sync(signal: AbortSignal): Promise<void> {
-    const found = this.#judge.isInitialSearch ? await this.#search(signal) : [];
+    const found = this.#judge.isInitialSearch ? await this.#search.run(signal) : [];
     await this.#watches.list(this.#scope.kinds, signal);
     this.#isListed = true;
     this.#judge.endInitialSearch(found);
@@ -258,20 +263,13 @@ export class Engine {
   }
 
   /** Starts no new work. Resolves when running work has finished, or after `withinMs`. */
-  async drain(withinMs: number): Promise<void> {
-    this.#queue.close();
-    const late = new Promise<void>((resolve) => this.#cluster.clock.after(withinMs, resolve));
-    await Promise.race([this.#queue.whenIdle(), late]);
+  drain(withinMs: number): Promise<void> {
+    return this.#scheduler.drain(withinMs);
   }
 
   /** Resolves when no set is being declared and no step is ready or running. Objects in back-off are ignored. */
-  async whenIdle(): Promise<void> {
-    for (;;) {
-      const turn = this.#turn;
-      await turn;
-      await this.#queue.whenIdle();
-      if (turn === this.#turn) return;
-    }
+  whenIdle(): Promise<void> {
+    return this.#declarations.whenIdle(this.#queue);
   }
 
   /** Whether steps are ready or running, so that {@link status} is about to change. */
@@ -281,10 +279,7 @@ export class Engine {
 
   /** Whether a failed object will be retried shortly (after a conflict) rather than after a long back-off. */
   hasQuickRetries(): boolean {
-    const soon = this.#cluster.clock.monotonic() + SOON_MS;
-    return [...this.#objects.failed].some(
-      ({ failure }) => failure !== undefined && failure.notBefore <= soon && failure.count <= MAX_QUICK,
-    );
+    return this.#scheduler.hasQuickRetries();
   }
 
   /** The current desired set. */
@@ -332,32 +327,15 @@ export class Engine {
 
   /** Restores the previous leader's state, so that its holds remain. */
   remember(state: EngineState): void {
-    this.#judge.remember(state);
-    this.#objects.remember(state.finished ?? []);
-    this.#objects.rememberVerified(state.verified);
-    this.#kinds.add(state.kinds);
+    restoreState(state, { judge: this.#judge, objects: this.#objects, kinds: this.#kinds });
   }
 
   /** The state that must survive a restart. */
   state(): EngineState {
-    const isUnavailable = (key: string): boolean => this.#watches.unavailable.has(groupKindKey(parseRefKey(key)));
-    const { missing, ...judged } = this.#judge.state(this.#isSynced, isUnavailable);
-    if (this.#isDeclared)
-      this.#jobs.retain(
-        (key) => this.desired.objects.has(key) || this.desired.delayed?.has(key) || !this.#judge.hasLeft(key),
-      );
-    const kinds = new Set(this.#kinds.all);
-    for (const { key } of missing.missing) kinds.add(groupKindKey(parseRefKey(key)));
-    const isSearched = this.#options.isSearching === true && !this.#judge.isInitialSearch;
-    const verified = this.#objects.verified(this.#isSynced);
-    const state = {
-      missing,
-      kinds: [...kinds].sort(),
-      ...judged,
-      finished: this.#jobs.state,
-      ...(verified.length > 0 && { verified }),
-    };
-    return isSearched ? { ...state, isSearched } : state;
+    return savedState(
+      { judge: this.#judge, objects: this.#objects, kinds: this.#kinds, jobs: this.#jobs, watches: this.#watches },
+      { isDeclared: this.#isDeclared, isSynced: this.#isSynced, isSearched: this.#search.isDone },
+    );
   }
 
   /** The state for health probes, without iterating over objects. */
@@ -394,7 +372,7 @@ export class Engine {
     const desired = (signal && (await this.#options.gate?.(resolved, signal))) ?? resolved;
     const changed = [...desired.objects.values()].filter((object) => previous.objects.get(object.key) !== object);
     this.#kinds.add(changed.map(({ ref }) => groupKindKey(ref)));
-    const isComplete = this.#mode === "list" && this.#options.isSearching === true && !this.#judge.isInitialSearch;
+    const isComplete = this.#mode === "list" && this.#search.isDone;
     const scope = await this.#kinds.scopeOf(desired, isComplete);
     await this.#options.beforeDeclared?.(desired, input);
     this.#judge.take(desired);
@@ -406,49 +384,11 @@ export class Engine {
     if (this.#mode === "watch") this.#watches.watch(scope.kinds, signal);
     else if (this.#hasOpenedWatches) await this.openWatches(signal);
     // Prunes that the previous set held may be allowed now.
-    this.#askForAll();
+    this.#scheduler.queueAll();
     this.#options.listener.onStatus();
     // Not awaited: the next snapshot must not wait for a lookup that hangs.
     if (this.#mode === "watch") this.#lookups.run(signal).catch(() => {});
     else if (this.#isListed) await this.#lookups.run(signal);
-  }
-
-  /** Searches the unwatched kinds, and adds those with objects of the set to the scope. */
-  async #search(signal: AbortSignal): Promise<readonly string[]> {
-    const { kinds, keys } = await searchElsewhere(this.#cluster, this.#scope.kinds, signal);
-    this.#kinds.add(kinds);
-    if (kinds.length > 0) await this.redeclare();
-    return keys;
-  }
-
-  /** Searches only after the initial reconciliation, which has priority. */
-  async #searchLater(signal: AbortSignal): Promise<void> {
-    if (this.#isSearching || this.#mode === "list") return;
-    this.#isSearching = true;
-    try {
-      await this.whenIdle();
-      this.#judge.endInitialSearch(await this.#search(signal));
-      this.#options.listener.onStatus();
-    } finally {
-      this.#isSearching = false;
-    }
-  }
-
-  /** Queues an object, if this instance is the leader. */
-  #ask(key: string, at?: number): void {
-    if (this.#worker.isLeading) this.#queue.add(key, at);
-  }
-
-  #askForAll(): void {
-    for (const { key, decision, jobBackoff } of this.#objects.open)
-      if (decision.kind === "step" || jobBackoff !== undefined) this.#ask(key);
-    if (!this.#watches.isSynced) return;
-    for (const [key, removal] of this.#judge.judge()) {
-      const at = recheckAt(removal);
-      if (removal.kind === "step" || at !== undefined) this.#ask(key, at);
-    }
-    const { unexplained } = this.#judge;
-    if (unexplained !== undefined) this.#ask(unexplained);
   }
 
   get #isSynced(): boolean {

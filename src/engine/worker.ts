@@ -90,7 +90,7 @@ export class Worker {
     const step = this.#admitted(due);
     if (step === undefined) return;
     const started = this.#cluster.clock.monotonic();
-    if (step.kind === "create" || step.kind === "ensure") this.#ports.watches.clearTombstone(key);
+    if (step.kind === "create" || step.kind === "ensure") this.#ports.watches.records.clearTombstone(key);
     try {
       const held = await heldChangeOf(this.#led, step, term);
       if (held !== undefined && !this.#ports.judge.isConfirmed(held.digest)) throw held;
@@ -183,7 +183,7 @@ export class Worker {
     else if (reason.kind === "deleted" && outcome === "created") this.#noteRepair(step, "object");
     else if (reason.kind === "deleted" && step.kind === "create") this.#noteRepair(step, []);
     const isApplied = (step.kind === "apply" || step.kind === "create") && live.terminating === undefined;
-    watches.put(live, { applied: isApplied ? step.desired.digest : undefined, sentAt });
+    watches.records.put(live, { applied: isApplied ? step.desired.digest : undefined, sentAt });
     if (outcome === "created" && live.ref.kind === "Namespace") {
       const { name } = live.ref;
       objects.retry((error, retried) => error.code === "NamespaceNotFound" && retried.includes(`/${name}/`));
@@ -253,7 +253,7 @@ export class Worker {
       const servedVersions = await client.discovery.versions(ref, signal);
       const sentAt = clock.monotonic();
       const object = await client.get(resource, targetOf(ref), { signal });
-      watches.putRead(object, resource, { servedVersions, metadataOnly: false, sentAt });
+      watches.records.putRead(object, resource, { servedVersions, metadataOnly: false, sentAt });
     } catch (error) {
       if (isKeelsonError(error, "NotFound") && "live" in step) objects.drop(step.key, step.live.uid);
     }

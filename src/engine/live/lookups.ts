@@ -148,7 +148,8 @@ async function getEach(cluster: Cluster, group: ServedGroup): Promise<void> {
     const known = objects.get(desired.key)?.live;
     const sentAt = cluster.clock.monotonic();
     const object = await cluster.client.get(resource, targetOf(desired.ref), { signal }).catch(absent);
-    if (object !== undefined) watches.putRead(object, resource, { servedVersions, metadataOnly: false, sentAt });
+    if (object !== undefined)
+      watches.records.putRead(object, resource, { servedVersions, metadataOnly: false, sentAt });
     // If the kind cannot be watched, this is the only way to notice a deletion.
     else if (known !== undefined) objects.drop(known.key, known.uid);
   }
@@ -168,7 +169,7 @@ async function list(cluster: Cluster, group: ServedGroup): Promise<boolean> {
         const name = object.metadata.name ?? "";
         if (!wanted.has(name)) continue;
         wanted.delete(name);
-        watches.putRead(object, resource, { servedVersions, metadataOnly, sentAt });
+        watches.records.putRead(object, resource, { servedVersions, metadataOnly, sentAt });
       }
     }
   } catch (error) {

@@ -1,0 +1,42 @@
+import type { WorkQueue } from "../async/index.ts";
+import type { DesiredInput } from "./desired.ts";
+
+/** Activates desired sets one at a time, in the order in which they were declared. */
+export class Declarations {
+  readonly #adopt: (input: DesiredInput) => Promise<void>;
+  #input: DesiredInput | undefined;
+  #turn: Promise<void> = Promise.resolve();
+  /** The declaration of the latest set, until it starts. */
+  #queued: Promise<void> | undefined;
+
+  constructor(adopt: (input: DesiredInput) => Promise<void>) {
+    this.#adopt = adopt;
+  }
+
+  /** Resolves when the set is active. */
+  declare(input: DesiredInput): Promise<void> {
+    this.#input = input;
+    const turn: Promise<void> = this.#turn.then(() => {
+      if (this.#queued === turn) this.#queued = undefined;
+      return this.#adopt(input);
+    });
+    this.#queued = turn;
+    this.#turn = turn.catch(() => {});
+    return turn;
+  }
+
+  /** Declares the latest set again, unless it is still waiting for its turn. */
+  async redeclare(): Promise<void> {
+    if (this.#input !== undefined) await (this.#queued ?? this.declare(this.#input));
+  }
+
+  /** Resolves when no set is being declared and `queue` is idle. */
+  async whenIdle(queue: WorkQueue): Promise<void> {
+    for (;;) {
+      const turn = this.#turn;
+      await turn;
+      await queue.whenIdle();
+      if (turn === this.#turn) return;
+    }
+  }
+}

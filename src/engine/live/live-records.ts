@@ -1,0 +1,218 @@
+import { type ApiResource, isOlder } from "../../kube/index.ts";
+import {
+  type Digest,
+  groupKindKey,
+  type KubeObject,
+  type ResourceVersion,
+  refKey,
+  trackingReliable,
+} from "../../object/index.ts";
+import type { Cluster } from "../cluster.ts";
+import type { DesiredObject } from "../desired.ts";
+import type { ObjectRow, Objects } from "../objects.ts";
+import { observe } from "./observe.ts";
+import { type Baseline, baselineOf, equalsBaseline, type LiveRecord } from "./record.ts";
+import type { ScopedKind } from "./scope.ts";
+
+/** An open watch reports an applied object well within this time. */
+const REPORTED_WITHIN_MS = 5_000;
+
+/** Responses arrive quickly, so old tombstones are not needed. */
+const MAX_GONE = 1_000;
+
+const NOTHING_KNOWN: Partial<ObjectRow> = {};
+
+/** The watch that reported an event. */
+interface EventSource {
+  readonly id: string;
+  readonly scoped: ScopedKind;
+}
+
+/**
+ * Writes live records into the object table. Watch events, lists and the responses to our own requests can arrive in
+ * any order, so it decides which of them is the newest.
+ */
+export class LiveRecords {
+  readonly #cluster: Cluster;
+  readonly #objects: Objects;
+  readonly #onPut: (key: string) => void;
+  /** Tombstones: the resourceVersion of each watched deletion. The response to an earlier request may arrive later. */
+  readonly #gone: Map<string, ResourceVersion> = new Map();
+  /** The last list of each kind, and its monotonic end time. A response may arrive after that too. */
+  readonly #lists: Map<string, { readonly resourceVersion: ResourceVersion; readonly endedAt: number }> = new Map();
+
+  /** `onPut` is called for each record that {@link put} stores. */
+  constructor(cluster: Cluster, objects: Objects, onPut: (key: string) => void) {
+    this.#cluster = cluster;
+    this.#objects = objects;
+    this.#onPut = onPut;
+  }
+
+  /**
+   * Stores an object's state from one of our responses, unless a watch has reported a newer state or its deletion.
+   * `applied` is the digest that was applied, if this state is the result. `sentAt` is the request's monotonic start
+   * time.
+   */
+  put(
+    record: LiveRecord,
+    { applied, sentAt }: { readonly applied?: Digest | undefined; readonly sentAt?: number } = {},
+  ): void {
+    const { key } = record;
+    const row = this.#objects.get(key);
+    const known = row?.live;
+    // The watch delivered this state first, and it was found in sync.
+    if (applied !== undefined && isSameState(record, known) && row?.decision.kind === "converged") return;
+    const baseline = applied === undefined ? undefined : baselineOf(record, applied);
+    const newest = known?.resourceVersion ?? this.#gone.get(key);
+    const isUnlisted = known === undefined && sentAt !== undefined && this.#isOlderThanList(record, sentAt);
+    if (isUnlisted || (newest !== undefined && isOlder(record.resourceVersion, newest))) {
+      if (baseline !== undefined) this.#objects.setBaseline(key, baseline);
+      else if (isUnlisted) this.#objects.reconsider(key);
+      return;
+    }
+    const live = known?.isSelected === true && !record.isSelected ? { ...record, isSelected: true } : record;
+    this.#objects.put(live, { baseline });
+    this.#onPut(key);
+  }
+
+  /**
+   * Clears the tombstone before an object is recreated, so that only later deletions override the response. A restored
+   * etcd may return the deleted object with a much older version.
+   */
+  clearTombstone(key: string): void {
+    this.#gone.delete(key);
+  }
+
+  /** See {@link Cluster.seen}. */
+  seen(desired: DesiredObject, state: KubeObject["metadata"]): LiveRecord | undefined {
+    const row = this.#objects.get(desired.key);
+    const known = row?.live;
+    if (known === undefined || known.uid !== state.uid || known.resourceVersion !== state.resourceVersion)
+      return undefined;
+    return known.holdsDesired && known.isSelected && row?.desired === desired ? known : undefined;
+  }
+
+  /** Stores an object that was read outside a watch. See {@link put} for `sentAt`. */
+  putRead(
+    object: KubeObject,
+    resource: ApiResource,
+    read: { readonly servedVersions: readonly string[]; readonly metadataOnly: boolean; readonly sentAt: number },
+  ): void {
+    const { servedVersions, metadataOnly, sentAt } = read;
+    // A selector finds an object with these labels, so a later list without it means that it was deleted.
+    const isSelected = this.#cluster.identity.classLabels(object.metadata.labels ?? {}).length > 0;
+    this.put(this.observe(object, { scoped: { resource, metadataOnly }, servedVersions, isSelected }), { sentAt });
+  }
+
+  /** A list that ended during the request would have had this state, unless the object was deleted. No event reports that. */
+  #isOlderThanList({ ref, resourceVersion, isSelected }: LiveRecord, sentAt: number): boolean {
+    const list = this.#lists.get(groupKindKey(ref));
+    return isSelected && list !== undefined && list.endedAt > sentAt && isOlder(resourceVersion, list.resourceVersion);
+  }
+
+  /** Reduces an object to its record, without storing it. */
+  observe(
+    object: KubeObject,
+    how: { readonly scoped: ScopedKind; readonly servedVersions: readonly string[]; readonly isSelected: boolean },
+  ): LiveRecord {
+    const { resource } = how.scoped;
+    const { namespace = "", name = "" } = object.metadata;
+    const key = refKey({ group: resource.group, kind: resource.kind, namespace, name });
+    const { desired, baseline, live: known } = this.#objects.get(key) ?? NOTHING_KNOWN;
+    // The event for our own apply, whose response was already processed.
+    const isEcho = known !== undefined && isAnswered(known, object, baseline) && baseline?.digest === desired?.digest;
+    if (isEcho && trackingReliable(object, how.servedVersions)) {
+      return known.isSelected || !how.isSelected ? known : { ...known, isSelected: true };
+    }
+    return observe(object, {
+      identity: this.#cluster.identity,
+      desired,
+      baseline,
+      servedVersions: how.servedVersions,
+      isSelected: how.isSelected,
+      isPartial: how.scoped.metadataOnly,
+      maskSecrets: this.#objects.maskSecrets,
+    });
+  }
+
+  /** Stores a record from a watch, or from its list (`isInitial`). `isSettled` is false while the first lists run. */
+  onUpsert(
+    watch: EventSource,
+    record: LiveRecord,
+    { isInitial, isSettled }: { readonly isInitial: boolean; readonly isSettled: boolean },
+  ): void {
+    const { key } = record;
+    const { desired, live: known } = this.#objects.get(key) ?? NOTHING_KNOWN;
+    // If a kind is watched in several versions, only the manifest's version counts for a desired object.
+    if (desired?.resource !== undefined && desired.resource.version !== watch.scoped.resource.version) return;
+    // A relist wins even with lower versions, because etcd may have been restored from a backup.
+    if (!isInitial && known !== undefined && isOlder(record.resourceVersion, known.resourceVersion)) return;
+    if (!record.isSelected && known?.isSelected === true) return;
+    this.#objects.put(record, { source: watch.id, isSettled });
+  }
+
+  /** Drops the record of an object whose deletion a watch reported. */
+  onDelete({ id }: EventSource, key: string, resourceVersion: string): void {
+    const row = this.#objects.get(key);
+    if (row?.live === undefined || (row.source !== "" && row.source !== id)) return;
+    if (isOlder(resourceVersion, row.live.resourceVersion)) {
+      // The object was applied after this deletion. If it exists, the watch reports it again; if not, the next list
+      // drops it.
+      this.#objects.disown(key);
+      return;
+    }
+    this.#addTombstone(key, resourceVersion);
+    this.#objects.drop(key);
+  }
+
+  #addTombstone(key: string, resourceVersion: ResourceVersion): void {
+    this.#gone.delete(key);
+    this.#gone.set(key, resourceVersion);
+    const [oldest] = this.#gone.keys();
+    if (this.#gone.size > MAX_GONE && oldest !== undefined) this.#gone.delete(oldest);
+  }
+
+  /** An object that was looked up may have been deleted before its watch started, and then no event reports that. */
+  dropUnseen(key: string, id: string): void {
+    const row = this.#objects.get(key);
+    if (row?.live !== undefined && !row.live.isSelected && row.source !== id) this.#objects.drop(key);
+  }
+
+  /**
+   * Drops objects that were applied while a watch was broken, and were deleted before the relist. An
+   * object that is newer than the list was either applied since, and the watch reports it shortly, or lost in an etcd
+   * restore.
+   */
+  dropUnlisted(kind: string, listedAt: string, signal: () => AbortSignal | undefined): void {
+    this.#lists.set(kind, { resourceVersion: listedAt, endedAt: this.#cluster.clock.monotonic() });
+    const newer: LiveRecord[] = [];
+    for (const { key, live, source } of [...this.#objects.all]) {
+      if (live === undefined || source !== "" || !live.isSelected || groupKindKey(live.ref) !== kind) continue;
+      if (isOlder(listedAt, live.resourceVersion)) newer.push(live);
+      else this.#objects.drop(key);
+    }
+    if (newer.length > 0) this.#cluster.clock.after(REPORTED_WITHIN_MS, () => this.#dropUnreported(newer, signal));
+  }
+
+  #dropUnreported(records: readonly LiveRecord[], signal: () => AbortSignal | undefined): void {
+    if (signal()?.aborted !== false) return;
+    for (const live of records) {
+      const row = this.#objects.get(live.key);
+      if (row?.live === live && row.source === "") this.#objects.drop(live.key);
+    }
+  }
+}
+
+function isSameState(a: LiveRecord, b: LiveRecord | undefined): boolean {
+  return a.uid === b?.uid && a.resourceVersion === b.resourceVersion;
+}
+
+/** Whether both the record and the object are still in the state that our last apply returned. */
+function isAnswered(known: LiveRecord, { metadata }: KubeObject, baseline: Baseline | undefined): boolean {
+  return (
+    known.resourceVersion === metadata.resourceVersion &&
+    known.uid === metadata.uid &&
+    baseline?.resourceVersion === known.resourceVersion &&
+    equalsBaseline(known, baseline)
+  );
+}

@@ -1,0 +1,45 @@
+import { groupKindKey, parseRefKey } from "../object/index.ts";
+import type { EngineState } from "./engine-types.ts";
+import type { FinishedJobs } from "./live/finished-jobs.ts";
+import type { KnownKinds } from "./live/known-kinds.ts";
+import type { Watches } from "./live/watches.ts";
+import type { Objects } from "./objects.ts";
+import type { RemovalJudge } from "./prune/removal-judge.ts";
+
+/** The parts of an engine whose state must survive a restart. */
+interface StatefulParts {
+  readonly judge: RemovalJudge;
+  readonly objects: Objects;
+  readonly kinds: KnownKinds;
+}
+
+/** Adds the previous leader's state to the parts. */
+export function restoreState(state: EngineState, { judge, objects, kinds }: StatefulParts): void {
+  judge.remember(state);
+  objects.remember(state.finished ?? []);
+  objects.rememberVerified(state.verified);
+  kinds.add(state.kinds);
+}
+
+/** Collects the state of the parts. It first forgets the finished Jobs that were removed from the source. */
+export function savedState(
+  parts: StatefulParts & { readonly jobs: FinishedJobs; readonly watches: Watches },
+  { isDeclared, isSynced, isSearched }: Readonly<Record<"isDeclared" | "isSynced" | "isSearched", boolean>>,
+): EngineState {
+  const { judge, objects, jobs, watches } = parts;
+  const isUnavailable = (key: string): boolean => watches.unavailable.has(groupKindKey(parseRefKey(key)));
+  const { missing, ...judged } = judge.state(isSynced, isUnavailable);
+  if (isDeclared)
+    jobs.retain((key) => objects.desired.objects.has(key) || objects.desired.delayed?.has(key) || !judge.hasLeft(key));
+  const kinds = new Set(parts.kinds.all);
+  for (const { key } of missing.missing) kinds.add(groupKindKey(parseRefKey(key)));
+  const verified = objects.verified(isSynced);
+  const state = {
+    missing,
+    kinds: [...kinds].sort(),
+    ...judged,
+    finished: jobs.state,
+    ...(verified.length > 0 && { verified }),
+  };
+  return isSearched ? { ...state, isSearched } : state;
+}
