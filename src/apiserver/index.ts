@@ -6,7 +6,7 @@
  * structured-merge-diff 6 and kube-apiserver's field managers, and a differential test compares them with the real
  * server.
  *
- * Invariants: it shares no code with `kube` or `converge`, so that client and test oracle cannot have the same bug.
+ * Invariants: it shares no code with `kube` or `engine`, so that client and test oracle cannot have the same bug.
  * Requests are atomic. It only uses 127.0.0.1.
  *
  * Not implemented, besides what `docs/reference/sandbox.md` lists: authentication and authorization, admission webhooks

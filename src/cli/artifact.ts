@@ -7,7 +7,10 @@ export function describeArtifact({ digest, revision, source }: NonNullable<Statu
   return notes.length === 0 ? digest : `${digest} (${notes.join(", ")})`;
 }
 
-/** Reads `--digest`, which may follow a repository as flux prints it. An empty variable must not match every artifact. */
+/**
+ * Parses `--digest`, either alone or as `REPOSITORY@DIGEST` from flux. An empty value is an error, so that an unset
+ * variable does not match every artifact.
+ */
 export function parseDigest(text: string | undefined): string | undefined {
   const digest = /(?:^|@)(sha256:[0-9a-f]{64})$/.exec(text?.trim() ?? "")?.[1];
   if (text === undefined || digest !== undefined) return digest;
@@ -26,10 +29,7 @@ export function lackOfArtifact(report: StatusReport, digest: string | undefined)
   return error === undefined ? active : `${active}: ${error}`;
 }
 
-/**
- * Why this artifact will never be applied, if it was rejected. A rollback counts only for the add-ons that the status
- * covers.
- */
+/** Why this artifact will never be applied, if it was rejected. Rollbacks of add-ons that are not in the status are ignored. */
 export function rejectionOf(report: StatusReport | undefined, digest: string | undefined): string | undefined {
   const isCovered = (addon: string | undefined): boolean =>
     addon === undefined || report?.pins?.some((pin) => pin.addon === addon) === true;

@@ -16,13 +16,16 @@ export class Delivered {
       throw new KeelsonError("InvalidFlag", '--for-source="": expected a directory', { object: "--for-source" });
   }
 
-  /** Changes when the daemon reads other files. Undefined if no files are expected, so that other add-ons may change. */
+  /** A value that changes when the daemon reads other files. Undefined if the command expects no particular files. */
   versionOf(report: StatusReport | undefined): string | undefined {
     const isExpected = this.#directory !== undefined || report?.sources?.some(({ configMaps }) => configMaps);
     return isExpected ? JSON.stringify([report?.sources, report?.environment]) : undefined;
   }
 
-  /** Reads the expected files, and says how a status differs from them. Rejects if the directory cannot be read. */
+  /**
+   * Reads the expected files, and describes how the daemon's files differ from them. Rejects if the directory cannot be
+   * read.
+   */
   async lack(report: StatusReport | undefined): Promise<string | undefined> {
     const { operations, settings, io, host } = this.#invocation;
     if (this.versionOf(report) === undefined) return undefined;
@@ -32,7 +35,7 @@ export class Delivered {
     return lack;
   }
 
-  /** With `--for-source`: explains why the daemon runs another version than the files that it has read. */
+  /** With `--for-source`: explains why the daemon has read the expected files but runs another version. */
   overruled({ hold, pins = [], addons = [] }: StatusReport): string | undefined {
     if (this.#directory === undefined) return undefined;
     const pin = [...(hold === undefined ? [] : [hold]), ...pins].find(({ automatic, waiting }) => {

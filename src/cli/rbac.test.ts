@@ -137,7 +137,7 @@ it("lets an admission policy's author read its parameters, whose kind the direct
   );
 
   expect(rows).toContain("* limits.example.dev get");
-  // Its objects are rewritten before it drops a version.
+  // Keelson rewrites a CRD's objects before it removes a stored version.
   expect(rows).toContain("* limits.example.dev patch");
   expect(rows).toContain("* customresourcedefinitions/status.apiextensions.k8s.io patch one");
 });

@@ -88,7 +88,10 @@ function suggester(options: SuggesterOptions): Suggest {
   return (text) => text.replace(/[^\n]+/g, completed);
 }
 
-/** `-n` is the default namespace of `plan` and `apply`, but something else for each other command. */
+/**
+ * Whether `-n` means the same in both commands. It is the default namespace in `plan` and `apply`, and differs in all
+ * others.
+ */
 function sharesNamespace(suggested: Command | undefined, given = ""): boolean {
   const name = suggested?.name ?? "";
   return name === given || [name, given].every((each) => each === "plan" || each === "apply");
@@ -100,7 +103,7 @@ function keptFlags({ args, commands, backend, host }: SuggesterOptions): readonl
   const flags = command === undefined ? [] : flagsOf(command, backend);
   const given = flags.flatMap((flag): KeptFlag[] => {
     const setting = Object.values(backend.settings).find((each) => each.flag === `--${flag.name}`);
-    // A variable may have been set for this one command.
+    // Repeat variables as flags, because they may have been set for this one command only.
     const value = host.environment[setting?.environment[0] ?? ""]?.trim();
     return SET_FLAGS.includes(flag.name) && value ? [{ flag, value }] : [];
   });

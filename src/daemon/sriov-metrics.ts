@@ -21,7 +21,7 @@ export interface Functions {
   readonly asked: number;
   /** The number that the config daemon reports. */
   readonly made: number;
-  /** From a comparison NIC by NIC: the sums can be equal by chance. */
+  /** Compared NIC by NIC, because the totals can be equal by chance. */
   readonly problem: SyncProblem | undefined;
 }
 

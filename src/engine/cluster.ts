@@ -34,7 +34,7 @@ export async function recordOf(cluster: Cluster, object: KubeObject, desired?: D
   const seen = desired === undefined ? undefined : cluster.seen?.(desired, object.metadata);
   if (seen !== undefined) return seen;
   const ref = desired?.ref;
-  // Each write of a CRD invalidates discovery, and the kind itself has only one version.
+  // Skip discovery for a CRD: each write of one invalidates it, and the kind CustomResourceDefinition has only one version.
   const isCrd = object.apiVersion === "apiextensions.k8s.io/v1";
   const servedVersions = isCrd ? ["v1"] : ((ref && (await client.discovery.versions(ref))) ?? []);
   return observe(object, { identity, desired, baseline: undefined, servedVersions, isSelected: true, maskSecrets });

@@ -13,10 +13,10 @@ export interface ObjectFacts {
   readonly isVerified?: boolean;
   /** It has been seen in the cluster since it became desired. */
   readonly wasThere: boolean;
-  /** It is a Job that has succeeded and is gone or going, and does not run again: see `FinishedJobs`. */
+  /** It is a Job that has succeeded, is deleted or being deleted, and must not run again: see `FinishedJobs`. */
   readonly isDone: boolean;
   readonly jobBackoff?: JobBackoff | undefined;
-  /** Whether it exists is known, from a watch or a lookup. */
+  /** A watch or a lookup has shown whether the object exists. */
   readonly isKnown: boolean;
   /** The end of its pause (wall clock, milliseconds); undefined if it is not paused. */
   readonly pausedUntil: number | undefined;
@@ -92,7 +92,7 @@ function decideAbsence(desired: DesiredObject, { wasThere }: ObjectFacts): Decis
 
 function decideReconcile(desired: DesiredObject, live: LiveRecord, facts: ObjectFacts): Decision {
   const { key } = desired;
-  // Another leader has applied this manifest since, so our baseline of an earlier one says nothing.
+  // Another leader has applied this manifest since, so our baseline, from an earlier manifest, no longer applies.
   const isSuperseded = facts.baseline?.digest !== desired.digest && live.applied === desired.digest;
   const baseline = isSuperseded ? undefined : facts.baseline;
   if (isConverged(desired, live, baseline, facts.isVerified)) return CONVERGED;
@@ -146,7 +146,7 @@ export function readinessIn({
   jobBackoff,
 }: Pick<ObjectFacts, "live" | "jobBackoff"> & { readonly decision: Decision }): ReadinessKind | "NotFound" | undefined {
   if (jobBackoff !== undefined) return "Failed";
-  // A Job that has succeeded may be gone, or going.
+  // A Job that has succeeded counts as ready even if it is deleted or being deleted.
   if (decision.kind === "converged" && (live === undefined || isLeavingJob(live))) return "Current";
   return live === undefined ? "NotFound" : live.readiness;
 }

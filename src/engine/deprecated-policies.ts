@@ -31,7 +31,7 @@ interface PackageFacts {
 /** Holds every deletion of a package's objects until a user confirms it. */
 interface PackageHold {
   readonly reason: string;
-  /** What confirmed deletions still wait for. */
+  /** The condition that confirmed deletions still wait for. */
   readonly waitsFor?: string;
 }
 

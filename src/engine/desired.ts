@@ -67,7 +67,7 @@ export interface SetRemark {
 /** The installation or upgrade of a chart that is active. As under Helm, each one creates the Jobs that are missing. */
 export interface ChartRelease {
   readonly id: string;
-  /** The Jobs that it had already deleted when it was taken over, as `NAMESPACE/NAME`. */
+  /** The release's Jobs that had already been deleted when Keelson took it over, as `NAMESPACE/NAME`. */
   readonly succeededJobs?: readonly string[] | undefined;
 }
 
@@ -372,7 +372,10 @@ export function ignoresFields({ manifest }: DesiredObject): boolean {
   return manifest.initial !== undefined || manifest.annotations[IGNORE_FIELDS_ANNOTATION] !== undefined;
 }
 
-/** A tree with `keelson.dev/applied` as the first release wrote it. That format alone is no reason to write. */
+/**
+ * A tree whose `keelson.dev/applied` has the format of the first release. A difference in that format alone must not
+ * cause a write.
+ */
 export function withBareDigest(tree: KubeObject, { digest }: DesiredObject): KubeObject {
   const annotations = { ...tree.metadata.annotations, [APPLIED_ANNOTATION]: digest };
   return { ...tree, metadata: { ...tree.metadata, annotations } };

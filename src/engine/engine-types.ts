@@ -46,7 +46,7 @@ export interface EngineState {
   readonly kinds: readonly string[];
   /** Jobs that must not run again. Absent in state from older releases. */
   readonly finished?: readonly FinishedJob[];
-  /** See `LiveRecord.fingerprint`: those of objects that are in sync. Left out if there are none. */
+  /** The fingerprints of the objects that are in sync: see `LiveRecord.fingerprint`. Left out if there are none. */
   readonly verified?: readonly string[];
   /** All kinds in the cluster were searched once, so the set has no objects outside `kinds`. */
   readonly isSearched?: boolean;

@@ -185,8 +185,9 @@ export class Engine {
   }
 
   /**
-   * Confirms the prune of objects by uid, or a {@link HeldChange} by digest. `shown` has, by uid, the ids of the findings that the
-   * user saw: any other still holds the object. Default: all that it has now.
+   * Confirms the prune of objects by uid, or a {@link HeldChange} by digest. `shown` has the ids of the findings that
+   * the user saw for each uid. Any other finding still holds the object. By default, all current findings are
+   * confirmed.
    */
   confirm(uids: Iterable<string>, shown?: ReadonlyMap<string, readonly string[]>): void {
     this.#judge.confirm(uids, shown);

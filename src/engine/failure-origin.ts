@@ -11,7 +11,7 @@ export function failureOrigin(
   return overridden.findLast(({ path }) => isNamed(comparable(path)))?.origin ?? origin;
 }
 
-/** The API server names list items by index or by key, so they are left out. */
+/** Drops list indexes and keys from a path, because the API server may use either. */
 function comparable(path: string): string {
   return `${path.replace(/^\.|\[[^\]]*\]/g, "")}.`;
 }

@@ -1,5 +1,5 @@
-// Charts read Helm's label and annotations with `lookup` to recognise their own objects. They are added when an object is
-// sent and are in no digest, so that their arrival ends no pin and runs no Job again. Pure.
+// Charts read Helm's label and annotations with `lookup` to recognise their own objects. These marks are added only
+// when an object is sent. No digest includes them, so adding them neither ends a pin nor reruns a Job. Pure.
 
 import type { ManifestObject } from "../manifest/index.ts";
 import { type DriftedField, formatPath, type KubeObject } from "../object/index.ts";

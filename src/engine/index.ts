@@ -1,5 +1,5 @@
 /**
- * # converge: the engine
+ * # engine: reconciliation
  *
  * Reconciles one set of objects in one cluster: ownership, plan, policy, order, apply, prune, change set.
  *

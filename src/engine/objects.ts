@@ -114,7 +114,7 @@ export class Objects {
     this.maskSecrets = secretsMaskOf(desired);
     for (const key of before.objects.keys()) if (!desired.objects.has(key)) this.#declare(key, undefined);
     for (const object of changed) this.#declare(object.key, object);
-    // An upgrade of a chart concerns its unchanged Jobs too.
+    // A chart upgrade may rerun its Jobs, even if their manifests are unchanged.
     for (const { key } of this.#ports.jobs.state) this.reconsider(key);
     this.#generation += 1;
   }
@@ -143,7 +143,7 @@ export class Objects {
     if (isKnown && hasNews) this.#ports.onStatus();
     const wasStalled = isStalled(row);
     this.#change(row, { live, isKnown: isKnown || isSettled, baseline: baseline ?? row.baseline });
-    // No step follows that would report this change.
+    // No step will follow to report this change.
     if (wasStalled || isStalled(row)) this.#ports.onStatus();
   }
 
@@ -176,13 +176,13 @@ export class Objects {
       if (row.source === source) this.#change(row, { live: undefined, source: "", isKnown: false });
   }
 
-  /** Another process has seen these Jobs finish. */
+  /** Adds the Jobs that another process saw finish. */
   remember(jobs: readonly FinishedJob[]): void {
     this.#ports.jobs.remember(jobs);
     for (const { key } of jobs) this.reconsider(key);
   }
 
-  /** Another process found the objects with these fingerprints in sync. */
+  /** Adds the fingerprints of the objects that another process found in sync. */
   rememberVerified(fingerprints: readonly string[] = []): void {
     this.#verified = new Set(fingerprints);
     for (const row of [...this.#open]) if (this.#verified.has(row.live?.fingerprint ?? "")) this.#change(row, {});

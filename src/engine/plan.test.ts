@@ -27,7 +27,7 @@ describe("decide, for a Reconcile object", () => {
   });
 
   it("finds it converged where the record equals what our last apply left", () => {
-    // Text may differ (a quantity): the baseline alone decides.
+    // The text may differ from the manifest (a quantity), so only the baseline is compared.
     const record = live({}, { holdsDesired: false, resourceVersion: "99" });
 
     expect(decide(key, planInput({ desired: [desired({})], live: [record], baselines: [record] }))).toEqual({

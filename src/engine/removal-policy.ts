@@ -1,6 +1,6 @@
 import type { Digest } from "../object/index.ts";
 
-/** What the owner of a set says about the objects that one add-on no longer declares. An empty policy leaves them to the prune rules. */
+/** How to treat the objects that one add-on no longer declares. With an empty policy, the prune rules alone decide. */
 export interface RemovalPolicy {
   /** The add-on is still in the source. Default: not known. */
   readonly isPresent?: boolean | undefined;
@@ -14,9 +14,9 @@ export interface RemovalPolicy {
   readonly unknown?: string | undefined;
   /** Its objects are still being taken over: they are declared, but not desired yet. */
   readonly isTakingOver?: boolean | undefined;
-  /** Why nothing of it is deleted, even if a user confirms. */
+  /** Why none of its objects is deleted, even if a user confirms. */
   readonly keep?: string | undefined;
-  /** The keys of the Secrets whose generated values its remaining volumes need. They are leftovers like those. */
+  /** The keys of the Secrets with generated values that its remaining volumes need. They are kept like those volumes. */
   readonly passwords?: ReadonlySet<string> | undefined;
   readonly hold?: RemovalHold | undefined;
   readonly wait?: RemovalWait | undefined;
@@ -46,7 +46,10 @@ export interface PendingVersion {
   readonly isNew: boolean;
   /** It waits for a dependency. */
   readonly isDelayed: boolean;
-  /** `soon`: in a moment; `waiting`: by itself, but it can take long; `failed`: not until something is fixed. */
+  /**
+   * `soon`: applied in a moment. `waiting`: applied without intervention, but it can take long. `failed`: an error must
+   * be fixed first.
+   */
   readonly state: "soon" | "waiting" | "failed";
   /** A clause that names it and its error. */
   readonly reason: string;
@@ -54,9 +57,12 @@ export interface PendingVersion {
 
 /** The removal policies of a set's add-ons. */
 export interface RemovalPolicies {
-  /** `undefined` stands for an object whose add-on is not known. Asked at each judgement, so a hold or wait can end by itself. */
+  /**
+   * The policy of an add-on; `undefined` means that the add-on is unknown. Called each time the rules run, so a hold or
+   * wait can expire.
+   */
   of(addon: string | undefined): RemovalPolicy;
   readonly pending: readonly PendingVersion[];
-  /** The source is not followed at the moment, so `pending` is empty whatever waits in it. */
+  /** The source is currently not followed, so `pending` is empty even if the source has new versions. */
   readonly isSuspended?: boolean;
 }

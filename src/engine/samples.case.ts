@@ -139,7 +139,7 @@ export function baseline(of: LiveRecord, options: Partial<Baseline> = {}): Basel
 /** The facts of a prune, with the uids that were confirmed for any finding. */
 export type PruneContext = PruneFacts & { readonly confirmed: ReadonlySet<string> };
 
-/** What becomes of some removed objects. */
+/** The outcomes of the prune rules for some removed objects. */
 export function judgeIn(candidates: readonly LiveRecord[], context: PruneContext): ReadonlyMap<string, Removal> {
   return judgeRemovals(candidates, context, new Confirmations(new Inventory(), [...context.confirmed]));
 }

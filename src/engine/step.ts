@@ -123,7 +123,7 @@ export interface Kept {
   readonly reason: string;
   /** The reason of `filter` alone, if there are others. */
   readonly ownReason?: string;
-  /** What the prune rules have found and no confirmation covers. The first is that of `filter`. */
+  /** The findings of the prune rules that no confirmation covers. The first is that of `filter`. */
   readonly findings?: readonly Finding[];
   /** `prune --confirm` can confirm its deletion. */
   readonly isConfirmable: boolean;
@@ -139,9 +139,7 @@ export interface Kept {
   readonly untilMs?: number;
 }
 
-/**
- * Something in the cluster that a deletion would harm: others' objects in a Namespace, a rollout that needs a Secret.
- */
+/** An obstacle to a deletion, such as other users' objects in a Namespace, or a rollout that needs a Secret. */
 export interface Obstacle {
   /** A description, as a clause. */
   readonly reason: string;
@@ -163,7 +161,7 @@ export interface Waiting {
   readonly kind: "waiting";
   readonly live: LiveRecord;
   readonly untilMs: number;
-  /** What it waits for, in words; undefined: only for the source to settle. */
+  /** Why it waits; undefined if it only waits for the source to settle. */
   readonly reason?: string | undefined;
   /** It has no `reason`, and is listed anyway, because it was removed a while ago. */
   readonly isOverdue?: true;

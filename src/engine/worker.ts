@@ -295,7 +295,10 @@ function isContested({ reason }: Step, { worst }: RepairHistory): boolean {
   return reason.kind === "drifted" || (reason.kind === "deleted" && worst.over.kind === "object");
 }
 
-/** A write to an ignored field inside an atomic list takes the list's ownership. Applying it again reverts nothing. */
+/**
+ * Whether another client only wrote an ignored field inside an atomic list. That takes the list's ownership, but
+ * applying again reverts no value.
+ */
 function isIgnoredChange(step: Step): boolean {
   if (step.kind !== "apply" || !ignoresFields(step.desired)) return false;
   return step.live.drift.length > 0 && step.live.drift.every(({ kind }) => kind === "unowned");

@@ -79,7 +79,7 @@ export function isNewVersion(change: AddonChange | undefined): change is AddonCh
   return change !== undefined && change.added + change.changed + change.removed.length > 0;
 }
 
-/** The revisions in which the last versions of these add-ons began to run. An add-on with one version needs none. */
+/** The revisions in which the latest versions of these add-ons became active. An add-on with only one version needs none. */
 export function revisionsOfVersions(
   history: readonly (Pick<RevisionSummary, "revision" | "unapplied"> & { readonly changes: AddonChanges })[],
   addons: Iterable<string>,

@@ -66,8 +66,8 @@ export class FailureStore {
   }
 
   /**
-   * Replaces the failure of an add-on, and resolves to the Pods that are stored for it. A Pod that has lost its log since, or is gone,
-   * does not erase what is known of the same failure.
+   * Replaces the failure of an add-on, and returns its stored Pods. For the same failure, stored logs are kept even if
+   * a Pod or its log is gone by now.
    */
   save(failure: Failure, signal: AbortSignal): Promise<readonly PodFailure[]> {
     return this.#writes.run(async () => {

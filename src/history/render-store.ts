@@ -21,7 +21,7 @@ type InMemory = (render: RenderDetails) => readonly ManifestObject[] | undefined
 const RENDER_LABEL = "keelson.dev/render";
 const PARALLEL_READS = 4;
 
-/** A pack has two lines for each object: this one, and the body. A chart's hooks have no package. */
+/** The first of the two lines that a pack has for each object; the second is the body. A chart's hooks have no package. */
 const ENTRY = v.pipe(
   v.string(),
   v.parseJson(),

@@ -59,7 +59,10 @@ export interface RevisionSummary extends RevisionCounts {
   readonly unserved?: readonly string[];
   /** It was copied from a namespace that other users can write to, so it is applied only after a user confirms it. */
   readonly isImported?: true;
-  /** Identifies its source directory. Set if there are packages or pinned add-ons, because `digest` then does not. */
+  /**
+   * Identifies its source directory. Set if there are packages or pinned add-ons, because `digest` alone then cannot
+   * identify it.
+   */
   readonly source?: RevisionSource;
   /** The chart of each add-on that has one. Absent in revisions of earlier releases. */
   readonly charts?: Readonly<Record<string, ChartVersion>>;

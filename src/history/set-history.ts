@@ -27,7 +27,7 @@ export function oldestListed(all: readonly RevisionSummary[], limit: number): nu
   return (expired?.revision ?? 0) + 1;
 }
 
-/** The last `--revisions` changes, and the pinned revisions. An earlier release stored only these. */
+/** The last `--revisions` changes, and the pinned revisions. Earlier releases stored no other revisions. */
 export function listedRevisions(
   all: readonly RevisionSummary[],
   pinned: ReadonlySet<number>,

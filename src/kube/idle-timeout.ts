@@ -1,6 +1,6 @@
 import type { Clock } from "../async/index.ts";
 
-/** A stream that is cut after less silence was not idle. */
+/** A stream that is cut after a shorter silence was not cut for being idle. */
 const MIN_IDLE_MS = 4_000;
 /** Bookmarks arrive every minute, so a longer silence has another cause. */
 const MAX_IDLE_MS = 75_000;
@@ -42,7 +42,7 @@ export class IdleTimeout {
     const last = this.#lastSilenceMs;
     this.#lastSilenceMs = ms;
     const isIdle = ms >= MIN_IDLE_MS && ms <= MAX_IDLE_MS && Math.abs(ms - last) <= ms * TOLERANCE;
-    // If the server should have ended this watch sooner, the server is gone.
+    // The server should have ended this watch by now. If it did not, it is down, and no idle timeout explains the cut.
     if (!isIdle || ms >= (this.watchSeconds ?? Number.POSITIVE_INFINITY) * 1000) return false;
     this.#detected = { ms: Math.min(ms, last), at };
     return true;

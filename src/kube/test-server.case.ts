@@ -179,7 +179,7 @@ export const deployments: ApiResource = {
 
 export const namespaces: ApiResource = { ...configMaps, kind: "Namespace", resource: "namespaces", namespaced: false };
 
-/** Polls until `holds` gives true. */
+/** Polls until `holds` returns true. */
 export async function until(claim: string, holds: () => boolean, timeoutMs = 10_000): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   while (!holds()) {

@@ -118,7 +118,7 @@ export async function readSystemRoots({
   for (const directory of rootsDirectories.split(delimiter).filter(Boolean)) {
     for (const name of await readdir(directory).catch(() => [])) roots += `\n${await read(join(directory, name))}`;
   }
-  // Any root in a context replaces Node's own, which stand in for the system's on macOS.
+  // Setting any root certificate replaces Node's bundled ones. Keep those, because they stand in for the system's on macOS.
   if (extraRootsFile) roots = `${roots || rootCertificates.join("\n")}\n${await read(extraRootsFile)}`;
   return roots || undefined;
 }

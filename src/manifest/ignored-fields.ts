@@ -51,7 +51,7 @@ export function withLiveIgnoredFields(object: JsonObject, live: KubeObject): Jso
   return stripEmptyContainers(ignoredFieldsOf(object).paths.reduce((rest, path) => inObject(rest, path, root), object));
 }
 
-/** A part of the live object, with what any manager owns of it. */
+/** A part of the live object, with the managedFields of all managers for that part. */
 interface Live {
   readonly value: unknown;
   readonly fields: FieldSet | undefined;

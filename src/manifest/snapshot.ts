@@ -61,7 +61,7 @@ export interface OverriddenField extends FieldChange {
   readonly origin: Origin;
 }
 
-/** What a package's descriptor says about each of its objects. */
+/** The settings of a package's descriptor that apply to each of its objects. */
 export interface PackageRef {
   readonly name: string;
   /** For namespaced objects that name none. */
@@ -74,7 +74,7 @@ export interface PackageRef {
 
 /** One manifest file of a directory, as it was last read. */
 export interface SourceFile {
-  /** Of its bytes. */
+  /** The digest of its bytes. */
   readonly digest: string;
   readonly objects: readonly ManifestObject[];
   readonly problems: readonly Problem[];
@@ -143,7 +143,7 @@ export type SnapshotState =
 
 /** The OCI artifact that files came from. */
 export interface Artifact {
-  /** Of its manifest: `sha256:HEX`. */
+  /** The digest of its OCI manifest: `sha256:HEX`. */
   readonly digest: string;
   /** Its annotation `org.opencontainers.image.revision`, usually a Git commit. */
   readonly revision?: string | undefined;
@@ -211,7 +211,10 @@ export interface ManifestSnapshot {
    * Its own `overrides` is the next directory, which wins over it.
    */
   readonly overrides?: ManifestSnapshot;
-  /** Of the paths and stored bytes of its manifests, packages and selected environments. Absent if it could not be read. */
+  /**
+   * The digest of the paths and stored bytes of its manifests, packages and selected environments. Absent if it could
+   * not be read.
+   */
   readonly contentDigest?: string;
   /** Present if the directory is a volume: the ConfigMaps that it names as its origin, as `NAMESPACE/NAME`. */
   readonly configMaps?: readonly string[];

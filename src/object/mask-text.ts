@@ -6,7 +6,7 @@ import type { KubeObject } from "./types.ts";
 
 /** Masking shorter values would garble every message. */
 const MIN_VALUE = 4;
-/** A message that shares so many characters in a row with a value quotes it. */
+/** A message counts as quoting a value if they share this many consecutive characters. */
 const MIN_RUN = 12;
 
 /** The forms in which programs write a value: quoted, URL-encoded, in base64, and line by line. */
@@ -24,7 +24,7 @@ export function formsOf(value: string): readonly string[] {
   ].filter(({ length }) => length >= MIN_VALUE);
 }
 
-/** The values of an object's masked fields. Those of a Secret also decoded. */
+/** The values of an object's masked fields. For a Secret, also their base64-decoded form. */
 export function maskedValuesOf(object: KubeObject): readonly string[] {
   return maskedLeaves(object).flatMap(({ keys, value }) => {
     if (typeof value === "boolean") return [];
@@ -45,7 +45,7 @@ export function maskText(message: string, values: readonly unknown[]): string {
     for (let from = 0; from + MIN_RUN <= form.length; from += 1)
       for (const at of runs.get(form.slice(from, from + MIN_RUN)) ?? []) hide(at, MIN_RUN);
   }
-  // A shorter part counts if it is no plain word, such as the password of a URL.
+  // A shorter part is masked too unless it is a plain word. An example is the password in a URL.
   for (const pattern of [/[^\s"']{4,}/g, /[\p{L}\p{N}]{6,}/gu])
     for (const { 0: word, index = 0 } of message.matchAll(pattern))
       if (/[^a-z]/i.test(word) && forms.some((form) => form.includes(word))) hide(index, word.length);

@@ -12,7 +12,7 @@ export function parseObjectHead(text: string): ObjectHead {
   return (isComplete ? head : parseJson(text)) as ObjectHead;
 }
 
-/** The text is no JSON if that `spec` was not a top-level field. */
+/** Parsing fails if the text was cut at a `spec` that is not a top-level field. */
 function tryParse(text: string): Partial<ObjectHead> | undefined {
   try {
     return parseJson(text) as Partial<ObjectHead>;

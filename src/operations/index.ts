@@ -1,7 +1,7 @@
 /**
  * # operations: what commands do with a set of add-ons
  *
- * One file per command, named after it. `pass.ts` is the single pass that `plan`, `apply`, `explain` and `fsck` share. If the
+ * One file per command, named after it. `apply/open-loop.ts` starts the loop that `plan`, `apply`, `explain` and `fsck` share. If the
  * dashboard offers a command too, its file also exports a function that takes an open client.
  *
  * Invariants: an operation returns plain data (`reports.ts`) without the values of Secrets, unless the user asks for them; the

@@ -2,7 +2,7 @@
 import { isJsonObject, type KubeObject } from "../object/index.ts";
 import { conditionOf, numberOf, pathOf, section, textOf } from "./fields.ts";
 
-/** What the status of a Deployment, DaemonSet or StatefulSet says about its Pods. */
+/** The Pod counts in the status of a Deployment, DaemonSet or StatefulSet. */
 export interface PodCounts {
   readonly generation: number;
   /** Milliseconds since the epoch. */
@@ -122,7 +122,7 @@ export function podFacts(pod: KubeObject): PodFacts {
   };
 }
 
-/** Since when a Node's `Ready` is `Unknown`, or 0 if its status does not say when. Undefined if its kubelet reports. */
+/** When a Node's `Ready` became `Unknown`, or 0 if its status has no time for that. Undefined if its kubelet is reporting. */
 export function lostSince(node: KubeObject): number | undefined {
   return conditionOf(node, "Ready").status === "Unknown" ? (readyChangedAt(node) ?? 0) : undefined;
 }
@@ -137,7 +137,7 @@ function intendedNode(pod: KubeObject): string {
   return new Set(names).size === 1 ? String(names[0]) : "";
 }
 
-/** During much of a back-off the kubelet reports the second exit in a row, and not `CrashLoopBackOff`. */
+/** During much of a back-off, the kubelet reports the container's second consecutive exit instead of `CrashLoopBackOff`. */
 function crashOf(container: unknown): PodFacts["crash"] {
   const [now, before] = [pathOf(container, "state", "terminated"), pathOf(container, "lastState", "terminated")];
   const hasFailed = (end: unknown): boolean => isJsonObject(end) && numberOf(end, "exitCode") !== 0;
@@ -147,7 +147,7 @@ function crashOf(container: unknown): PodFacts["crash"] {
   const exit = isJsonObject(end) ? ` ended with exit code ${numberOf(end, "exitCode")}` : "";
   return {
     message: `container ${textOf(container, "name")}${exit}`,
-    // A container that cannot be started has the epoch as its start.
+    // A container that cannot be started reports the Unix epoch as its start time.
     startedAt: timeOf(pathOf(end, "startedAt")) || timeOf(pathOf(end, "finishedAt")),
   };
 }

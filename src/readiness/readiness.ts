@@ -61,7 +61,7 @@ export function readinessOf(object: KubeObject | undefined): Readiness {
   const declared = declaredReadiness(object);
   const verdict =
     declared === undefined || (declared.kind === "InProgress" && usual.kind === "Failed") ? usual : declared;
-  // Controllers quote the spec in their conditions.
+  // Mask the message, because controllers quote the spec in their conditions.
   return verdict.kind === "Current"
     ? verdict
     : { ...verdict, message: maskText(verdict.message, maskedValuesOf(object)) };

@@ -26,7 +26,7 @@ export async function withApiGateway<T>(
   workspace: Workspace,
   work: (kubeconfig: string) => Promise<T>,
 ): Promise<T> {
-  // client-go sends no token over plain HTTP, so the secret that keeps other local processes out is a path prefix.
+  // client-go sends no token over plain HTTP, so a secret path prefix keeps other local processes out instead.
   const prefix = `/${randomBytes(24).toString("hex")}`;
   workspace.secrets.addValues(prefix);
   const forward = async ({ method, url = "", headers }: IncomingMessage): Promise<RawResponse> => {

@@ -100,7 +100,10 @@ export function runProgram(
   });
 }
 
-/** Both programs print warnings first. Helm's advice to use a flag does not apply here. */
+/**
+ * Extracts the error from stderr. Both programs print warnings before it. Helm's advice to use a flag is dropped,
+ * because it does not apply here.
+ */
 function errorIn(stderr: string): string {
   return stderr
     .slice(Math.max(0, stderr.search(/^Error: /m)))

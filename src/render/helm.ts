@@ -55,7 +55,7 @@ export interface ChartTraits {
   /** This render has called `lookup`. */
   readonly looksUp: boolean;
   readonly usesRevision: boolean;
-  /** The APIs from its `crds/` that it was shown before the cluster served them. */
+  /** The APIs from its `crds/` that Helm was shown before the cluster served them. */
   readonly promised: readonly CustomApi[];
 }
 

@@ -11,7 +11,7 @@ export async function buildKustomization(
   workspace: Workspace,
 ): Promise<readonly ManifestObject[]> {
   const file = kustomizationIn(tree, kustomize) ?? kustomize;
-  // It rejects the paths that leave the package.
+  // kustomize follows paths out of the package, so this rejects them first.
   kustomizationFiles(tree, file);
   await workspace.copy(tree);
   try {

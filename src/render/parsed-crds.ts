@@ -1,9 +1,9 @@
 import { contentDigest, inPackage, type ManifestObject } from "../manifest/index.ts";
 import { parseObjectHead } from "../object/index.ts";
 
-/** A smaller text is parsed at once. */
+/** A smaller text is parsed directly, without a cache lookup. */
 const MIN_CHARACTERS = 4096;
-/** What Helm puts before each document. */
+/** The header that Helm puts before each document. */
 const HEADER = /^---\n(?:# Source: .*\n)?/;
 
 type Parse = (text: string) => Promise<readonly ManifestObject[]>;
@@ -50,7 +50,7 @@ export class ParsedCrds {
   }
 }
 
-/** An object of a render as it was parsed; undefined if anything but its package has changed it since. */
+/** An object of a render as it was parsed. Undefined if it has been changed since, other than by adding its package. */
 function asParsed({ package: ref, ...object }: ManifestObject): ManifestObject | undefined {
   if (ref === undefined || object.parsedFrom === undefined) return undefined;
   const parsed = { ...object, digest: object.parsedFrom.digest };

@@ -111,7 +111,7 @@ async function keep(archive: Uint8Array, path: string, temporary: string): Promi
     await rename(temporary, path);
     return true;
   } catch {
-    // A read-only state directory only costs another download.
+    // Ignore the error: a read-only state directory only costs another download.
     return false;
   }
 }

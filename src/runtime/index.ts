@@ -1,5 +1,5 @@
 /**
- * # controller: the controller runtime
+ * # runtime: the controller runtime
  *
  * An {@link Informer} caches a projection of the objects of one kind. A {@link watch} maps their changes to keys. A
  * {@link Controller} reconciles by key. A {@link Manager} runs controllers, or any other {@link Runnable}, under one

@@ -20,7 +20,7 @@ export function artifactSource(
     keys: settings.verifyKeys,
     config: settings.registryConfig,
     environment,
-    // A daemon reports the failure and checks again later. A command has only this chance.
+    // A daemon reports the failure and checks again later. A command cannot, so it waits longer.
     maxWaitMs: isCached ? 5_000 : 60_000,
     isPlainHttp: settings.registryPlainHttp,
     dial: dialAny(environment, settings.registryCa, clock),

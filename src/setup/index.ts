@@ -1,7 +1,7 @@
 /**
  * # setup: from settings to clients, sources and journals
  *
- * Builds what the daemon and the one-off operations both need: the API client, the elector, the sources, the journal.
+ * Builds the parts that the daemon and the one-off operations share: the API client, the elector, the sources, the journal.
  *
  * Invariants: the environment is passed in; whatever is opened here is closed by the caller, or by `withClient`.
  *

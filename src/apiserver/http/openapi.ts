@@ -2,7 +2,7 @@ import { isJsonObject, type JsonObject } from "../../object/index.ts";
 import type { Api, ApiRegistry } from "../rest/index.ts";
 import type { BuiltinTypes, FieldNode, TypeNode } from "../schema/index.ts";
 
-/** Names, types and merge keys of one group and version as OpenAPI 3; without descriptions, which the data file has none of. */
+/** The OpenAPI 3 document of one group and version: names, types and merge keys. The data file has no descriptions. */
 export function openApiV3(apis: ApiRegistry, types: BuiltinTypes, group: string, version: string): JsonObject {
   const writer = new SchemaWriter("#/components/schemas/");
   const paths: Record<string, unknown> = {};

@@ -26,7 +26,7 @@ export function decodeProtobuf(body: Buffer, types: BuiltinTypes): JsonObject {
   return { ...decodeStruct(readMessage(raw), type), apiVersion, kind };
 }
 
-/** Splits a message into its fields. */
+/** Splits a protobuf message into its fields. */
 function readMessage(bytes: Buffer): Message {
   const fields = new Map<number, WireValue[]>();
   let at = 0;

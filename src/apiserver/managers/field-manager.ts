@@ -67,7 +67,7 @@ export interface ManagedApi {
   readonly fieldSets: FieldSetCache;
   /** The object in the request's version with its type. */
   typed(object: JsonObject): TypedObject;
-  /** A new object with nothing set, in the form in which the server holds it. */
+  /** A new object with no fields set, in the server's internal form. */
   empty(): JsonObject;
   /** Seconds since the epoch as RFC 3339. */
   now(): string;

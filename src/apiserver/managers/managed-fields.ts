@@ -51,7 +51,7 @@ export interface ManagerKey {
   readonly subresource?: string;
 }
 
-/** The identifier of a manager, as JSON: unique, and readable back by {@link parseManagerId}. */
+/** A manager's unique identifier, as JSON. {@link parseManagerId} reads it. */
 export function managerId(key: ManagerKey): string {
   return JSON.stringify([
     key.manager,

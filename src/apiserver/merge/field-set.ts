@@ -94,7 +94,7 @@ export class FieldSet {
     return new FieldSet(members, children);
   }
 
-  /** The set with every declared field on the way to a member made a member too. */
+  /** Returns the set with the parents of its members added, if they are fields that the schema declares. */
   ensureNamedFieldsAreMembers(type: TypeNode | undefined): FieldSet {
     const members = new Set(this.members);
     const children = new Map<PathElement, FieldSet>();

@@ -5,7 +5,10 @@ import { keyElement, type PathElement, valueElement } from "./path-element.ts";
 /** Why a list item has no valid key, in the API server's words. */
 export type ItemProblem = { readonly problem: string };
 
-/** The path element of a list item: of a map list by its keys (omitted ones completed by schema defaults), of a set by value. */
+/**
+ * The path element of a list item. A map list uses the item's keys, with schema defaults for omitted ones. A set uses
+ * its value.
+ */
 export function elementOfItem(list: ListNode, item: unknown): PathElement | ItemProblem {
   if (list.atomic) return { problem: "invalid indexing of non-associative list" };
   return list.keys.length > 0 ? elementByKeys(list, item) : elementByValue(item);

@@ -132,7 +132,7 @@ function interleave(live: IndexedList, applied: IndexedList, emit: Emit): void {
     const left = live.elements[l];
     const right = applied.elements[r];
     if (left !== undefined && !applied.byElement.has(left)) {
-      // Only live: it stays where it is.
+      // The item is only in the live list, so it keeps its position.
       emit(left, live.items[l], undefined);
       l += 1;
     } else if (left !== undefined && left === right) {
@@ -142,7 +142,7 @@ function interleave(live: IndexedList, applied: IndexedList, emit: Emit): void {
       r += 1;
       nextShared = shared.shift();
     } else if (left !== undefined && right !== undefined && nextShared !== undefined && nextShared !== left) {
-      // Shared, but the applied order wants another one first.
+      // The item is in both lists, but another one comes first in the applied order.
       l += 1;
     } else {
       if (left !== undefined && merged.has(left)) l += 1;

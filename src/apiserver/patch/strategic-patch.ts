@@ -133,7 +133,7 @@ function mergeList(original: readonly unknown[], patch: readonly unknown[], stra
   return ordered({ merged, order: special.patch, server: special.original, key: strategy.key });
 }
 
-/** Items with `$patch: delete` remove, one with `$patch: replace` empties the list first. */
+/** Handles directive items: `$patch: delete` removes an item, and `$patch: replace` empties the list first. */
 function applySpecialItems(
   original: readonly unknown[],
   patch: readonly unknown[],
@@ -190,7 +190,7 @@ function ordered({ merged, order, server, key }: Ordering): readonly unknown[] {
   return out;
 }
 
-/** `$setElementOrder/x` with what the patch has for x. */
+/** Applies the directive `$setElementOrder/x` together with the patch's items for the list x. */
 function applyOrder(
   out: Record<string, unknown>,
   rest: Map<string, unknown>,

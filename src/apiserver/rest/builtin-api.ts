@@ -106,7 +106,7 @@ function buildCodec(of: {
   readonly conversion: Conversion | undefined;
 }): Codec {
   const { apiVersion, kind, type, conversion } = of;
-  // The phase of these is defaulted when they are read, not when they are created: their next write stores it.
+  // The phase of these kinds is defaulted on read, not on creation. Their next write stores it.
   const defaultsOnRead = kind === "PersistentVolumeClaim" || kind === "PersistentVolume";
   return {
     decode(object) {

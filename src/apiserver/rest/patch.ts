@@ -135,7 +135,7 @@ function applyFormat(request: WriteRequest, { existing, patch, contentType }: Pa
   }
 }
 
-/** A patch that does not apply: the server does not say why. */
+/** The error for a patch that cannot be applied. Like the real server's, it gives no reason. */
 function unusablePatch(): ApiError {
   return new ApiError(422, "Invalid", "the server rejected our request due to an error in our request", {
     details: {},

@@ -62,7 +62,7 @@ export function updateObject(
   const key = objectKey(api.namespaced ? request.namespace : "", name);
   const stored = cluster.store.get(api.table, key);
   if (stored === undefined) {
-    // A kind that PUT may create is created through its status, too, if it is valid without a spec.
+    // If PUT may create this kind, a PUT of its status may too, provided that the object is valid without a spec.
     const isCreatable = subresource === "" || subresource === "status";
     const mayCreate =
       (subresource === "" && change.allowCreate) || (isCreatable && api.strategy.createOnUpdate === true);

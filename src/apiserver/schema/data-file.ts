@@ -25,7 +25,7 @@ export interface CompactMap {
   readonly a?: string;
 }
 
-/** A named type with a map type of its own. */
+/** A reference to a named type. `a` overrides whether it is atomic or granular. */
 export interface CompactRef {
   readonly r: string;
   readonly a?: string;

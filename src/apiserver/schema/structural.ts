@@ -72,7 +72,7 @@ function compileMap(schema: JsonObject, preserve: boolean): NonNullable<TypeNode
   };
 }
 
-/** What the server adds to an embedded resource. */
+/** The fields that the server adds to the schema of an embedded resource. */
 const EMBEDDED = {
   apiVersion: { type: "string" },
   kind: { type: "string" },

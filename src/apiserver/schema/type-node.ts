@@ -53,7 +53,7 @@ export interface MapNode {
   readonly atomic: boolean;
 }
 
-/** A type; several atoms mean that the value decides. */
+/** A type. If it has several of `scalar`, `list` and `map`, the value decides which one applies. */
 export interface TypeNode {
   readonly name?: string;
   readonly scalar?: ScalarKind;

@@ -19,7 +19,7 @@ export interface Strategy {
   /** An empty list or map differs from none when generations are compared (reflect.DeepEqual). */
   readonly strictGeneration?: boolean;
   readonly nameProblem?: (name: string) => string | undefined;
-  /** Paths that only the status subresource writes, else only the main resource; default `status` and `spec`. */
+  /** Paths that only the status subresource may write, and the reverse. Default: `status` and `spec`. */
   readonly statusResets?: readonly (readonly string[])[];
   /** PUT may leave out `metadata.resourceVersion`; default true. */
   readonly unconditionalUpdate?: boolean;

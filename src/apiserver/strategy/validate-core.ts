@@ -149,7 +149,7 @@ function validateTargetPort(target: unknown, path: string, errors: FieldErrors):
   }
 }
 
-/** A Service keeps its first cluster IP, unless it comes from or goes to ExternalName. */
+/** A Service's first cluster IP is immutable, unless its type changes from or to ExternalName. */
 export function validateServiceUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   const spec = objectAt(object, "spec") ?? {};
   const before = objectAt(old, "spec") ?? {};
@@ -216,7 +216,7 @@ const BESIDE_SOURCE: ReadonlySet<string> = new Set([
   "volumeMode",
 ]);
 
-/** A volume's source and mode never change. The real message goes on with a diff of Go's structs. */
+/** A volume's source and mode are immutable. The real server's message also includes a diff of its Go structs. */
 export function validateVolumeUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   const spec = objectAt(object, "spec") ?? {};
   const before = objectAt(old, "spec") ?? {};
@@ -226,7 +226,7 @@ export function validateVolumeUpdate(object: JsonObject, old: JsonObject, errors
   if (spec.volumeMode !== before.volumeMode) errors.invalid("volumeMode", spec.volumeMode, "field is immutable");
 }
 
-/** The source, without the one field of it that may be filled in once. */
+/** A volume's source. An unset `controllerExpandSecretRef` may be set later, so it is then left out. */
 function sourceOf(spec: JsonObject, before: JsonObject): JsonObject {
   const source = Object.fromEntries(Object.entries(spec).filter(([name]) => !BESIDE_SOURCE.has(name)));
   const csi = objectAt(spec, "csi");
@@ -235,7 +235,7 @@ function sourceOf(spec: JsonObject, before: JsonObject): JsonObject {
   return { ...source, csi: rest };
 }
 
-/** Checks a ResourceQuota or LimitRange as far as quantities must not be negative. */
+/** Checks that the quantities of a ResourceQuota are not negative. */
 export function validateQuota(object: JsonObject, errors: FieldErrors): void {
   for (const [name, value] of Object.entries(objectAt(objectAt(object, "spec"), "hard") ?? {})) {
     if (quantityValue(String(value)) < 0)

@@ -82,7 +82,10 @@ export const applyCommand: Command = {
   },
 };
 
-/** Shows the plan and asks, unless it is empty. Resolves to the uids whose deletion it listed, or to null after a no. */
+/**
+ * Shows the plan and, unless it is empty, asks for confirmation. Returns the uids of the listed deletions, or null if
+ * the user declines.
+ */
 async function agreedDeletions(invocation: BackedInvocation): Promise<ReadonlySet<string> | null> {
   const { operations, settings, io, host, options } = invocation;
   const report = await operations.plan(settings, io, undefined, { isForApply: true });

@@ -2,7 +2,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import type { PlanReport } from "../../operations/index.ts";
 import type { CommandOption } from "../command.ts";
 
-/** For a pipeline: a wrong path in `flux push` looks like a release that removes most add-ons. */
+/** A guard for pipelines, where a wrong path in `flux push` looks like a release that removes most add-ons. */
 export const MAY_REMOVE_OPTION: CommandOption = {
   name: "may-remove",
   value: "ADDONS",

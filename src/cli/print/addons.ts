@@ -26,7 +26,7 @@ function isSpecial({ stage = "current" }: AddonStatus): boolean {
   return stage !== "current";
 }
 
-/** The status of an earlier release has only files. */
+/** Earlier releases list only files in the status, so this derives the add-ons from those. */
 function addonsOfFiles({ files = [] }: Pick<StatusReport, "files">): readonly AddonStatus[] {
   return [...filesByAddon(files)].map(([name, own]) => {
     const sum = (key: "objects" | "converged" | "ready"): number => own.reduce((total, file) => total + file[key], 0);
@@ -73,7 +73,7 @@ export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): str
   return `${active} is ${stage === "failed" ? "still " : ""}active${next}`;
 }
 
-/** For an add-on without desired objects. One that has failed or waits is still in the source. */
+/** Describes an add-on that has no desired objects. If it has failed or is waiting, it was not removed from the source. */
 function describeAbsence({ held, stage, pending }: AddonStatus): string {
   if (held !== undefined)
     return stage === "failed" || pending ? "" : "removed from the source, and still in the cluster";

@@ -74,7 +74,7 @@ function titled(title: string, body: string): string {
   return body === "" ? "" : `${title}\n${body}`;
 }
 
-/** One digest covers the objects of all reasons, so its purpose counts them. */
+/** Describes the effect of confirming. One digest covers the objects of all reasons, so the text counts all of them. */
 function purposeOf(own: HeldReport): string {
   const { objects, more = [], digest, addons = [] } = own;
   const confirmable = [...objects, ...more].filter(canConfirm);

@@ -75,7 +75,7 @@ export function printPlanMarkdown(report: PlanReport, view: MarkdownView = { isW
   return joinSections([head, describeCuts(details, view), ...details.map(({ text }) => text)]);
 }
 
-/** A whole version of a CRD that is added or removed stays, without its schema. */
+/** Removes the schemas from a CRD's diff. A version that is added or removed is still shown. */
 function withoutSchema(step: StepReport): StepReport {
   if (step.object.kind !== "CustomResourceDefinition") return step;
   const strip = (value: unknown): unknown => {

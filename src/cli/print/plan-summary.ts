@@ -17,7 +17,7 @@ const ACTIONS: readonly string[] = [
   "wait",
   "unchanged",
 ];
-/** Lines of one kind in the summary of an add-on, if the steps below show the rest. */
+/** The maximum number of lines of one kind in an add-on's summary, if the full steps are printed below it. */
 const MAX_LINES = 5;
 const NAMES_PER_LINE = 8;
 const VALUE_VERBS = { added: "sets", changed: "changes", removed: "removes" } as const;
@@ -76,7 +76,7 @@ function printGroup(group: PlanGroup, paint: Paint, isComplete: boolean): string
   ].join("");
 }
 
-/** One line for each object. A long list is cut, or if it must be complete, has the names of one kind and namespace together. */
+/** One line for each object. A long list is truncated or, if `isComplete`, grouped by kind and namespace. */
 function listed(objects: readonly ObjectRef[], prefix: string, isComplete: boolean): readonly string[] {
   if (!isComplete || objects.length <= MAX_LINES + 1)
     return firstOf(objects.map((object) => prefix + describeRef(object)));

@@ -23,7 +23,7 @@ const SIGN: Readonly<Record<StepAction, string>> = {
   wait: ".",
 };
 
-/** A chart changes these on every object with each version. */
+/** Matches label fields. Every new chart version changes the labels of all its objects. */
 const LABEL = /^metadata\.labels[.[]/;
 
 /** How much of a plan to print. */
@@ -68,7 +68,7 @@ function printWarnings({ warnings = [] }: PlanReport, paint: Paint): string {
     .join("");
 }
 
-/** A digest is compared with the status, which knows nothing of files that are only planned. */
+/** Warns that a digest is not valid yet: it is checked against the status, which does not include the planned files. */
 function describeWhen({ held: { digest, changes } }: PlanReport): string {
   if (digest === undefined && changes === undefined) return "";
   return "A confirmation works only after the daemon or keelson apply has read these files.\n";

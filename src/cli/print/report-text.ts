@@ -49,7 +49,10 @@ function prepared<T>(value: T, role: "data" | "message" | "content"): T {
   return Object.fromEntries(entries) as T;
 }
 
-/** The reason of a pin or pause is the user's text. The reason of a write quotes that text, or the values that drifted. */
+/**
+ * Whether a field may contain users' text: the reason of a pin or pause, or the reason of a write, which quotes that
+ * reason or drifted values.
+ */
 function quotesUser(key: string, owner: object): boolean {
   if (key === "reason") return "by" in owner || ("action" in owner && owner.action !== "wait");
   return key === "message" && "outcome" in owner && owner.outcome !== "failed" && owner.outcome !== "skipped";

@@ -40,7 +40,7 @@ function printChange({ object, action, diff, note }: SriovObjectChange, paint: P
   return `${head}${note === undefined ? "" : ` (${note})`}\n${diff.map((change) => printFieldChange(change, paint)).join("")}`;
 }
 
-/** Policies, nodes and what they wait for. */
+/** Prints the policies, the nodes, and the reason why each node is waiting. */
 export function printSriovStatus({ policies, nodes, problems }: SriovStatusReport, paint: Paint): string {
   const parts = [
     formatTitledTable(

@@ -21,7 +21,7 @@ const SHORT_LOG_LINES = 3;
 /** A suggested command and its purpose. */
 export type NextStep = readonly [purpose: string, command: string];
 
-/** The entries of a status as sentences, in lists of one kind each. Causes come before their effects. */
+/** Converts the entries of a status to sentences, with one list for each kind of entry. Causes come before their effects. */
 export function causesIn(report: StatusReport, now: number): readonly (readonly string[])[] {
   const { problems, objects, files = [], pins = [], dependencies = [], pauses = [] } = report;
   const listed = new Set(objects.map(({ object }) => refKey(object)));
@@ -88,7 +88,10 @@ export function describeHeld(held: HeldReport): readonly string[] {
   ];
 }
 
-/** Conditions that differ by object would not fit into a summary. `keelson prune` lists them. */
+/**
+ * Merges the waiting deletions into one entry, because each object's condition would not fit a summary. `keelson prune`
+ * lists them.
+ */
 function withOneWait(outcomes: readonly ExplainedOutcome[]): readonly ExplainedOutcome[] {
   const waits = outcomes.filter(({ outcome }) => outcome === "delete");
   if (waits.length < 2) return outcomes;
@@ -131,7 +134,7 @@ export function nextSteps(addon: AddonStatus, own: StatusReport, directory: stri
     [
       problems.length > 0 || isRejected,
       "To check a fix",
-      // A fix is made in a checkout: the artifact has the error.
+      // An artifact cannot be edited, so suggest planning the fix from a checkout.
       `keelson plan ${directory.startsWith("oci://") ? "DIR" : shellQuote(directory)} ${name}${overrides.join("")}`,
     ],
     [addon.stage === "failed" && addon.chart !== undefined, "To retry as it is", `keelson retry ${name}`],

@@ -57,14 +57,17 @@ interface View {
   readonly isWhole: boolean;
   readonly columns: number;
   readonly directory: string;
-  /** Messages that many add-ons have, such as that of a node with older files. They are printed once. */
+  /** Messages that many add-ons share, for example that a node has older files. They are printed once. */
   readonly common: ReadonlySet<string>;
 }
 
 /** Limits of the short status: table rows, add-ons with causes, causes of one kind, lines of a cause, width in a pipe. */
 const SHORT = { rows: 50, addons: 10, causes: 2, lines: 7, columns: 120 } as const;
 
-/** One line for each add-on with failures first, then their causes and what to type, then the set and its daemon. */
+/**
+ * Prints one line for each add-on, failures first. Then prints the causes with suggested commands, and the state of the
+ * set and its daemon.
+ */
 export function printStatus(report: Shown, paint: Paint, options: PrintStatusOptions = {}): string {
   const { now = Date.now(), isWhole = false, directory = "DIR" } = options;
   const columns = options.columns ?? (isWhole ? Number.POSITIVE_INFINITY : SHORT.columns);
@@ -175,7 +178,7 @@ function printSetCauses(report: StatusReport, names: ReadonlySet<string>, view: 
   return `${view.paint.strong("The set:")}\n${printCauses(causes, { steps, details }, view)}`;
 }
 
-/** `details` is suggested too if a cause was left out or cut. */
+/** Prints causes and next steps. If a cause was omitted or truncated, it also suggests the command `details`. */
 function printCauses(
   causes: readonly (readonly string[])[],
   { steps, details }: { readonly steps: readonly NextStep[]; readonly details: NextStep },

@@ -27,7 +27,7 @@ export function valuesOfAddon(
   try {
     return shownValues(found, canReadFiles || render?.input === found.input ? rendered : undefined);
   } catch (error) {
-    // The render meets the same error, and reports it.
+    // Ignore the error here. The render hits the same one, and reports it.
     if (isKeelsonError(error)) return undefined;
     throw error;
   }

@@ -96,9 +96,9 @@ export interface AddonsSummary {
   readonly count: number;
   /** In sync and ready. */
   readonly ready: number;
-  /** All but those that are ready in the source's version; failures first. */
+  /** Groups of add-ons by state, failures first. Add-ons that are ready in the source's version are left out. */
   readonly groups: readonly AddonGroup[];
-  /** The first 30 whose first cause is not a single object. */
+  /** The first 30 add-ons with a problem whose main cause is not a single object. */
   readonly troubled: readonly { readonly status: AddonStatusView; readonly cause: CauseText }[];
 }
 

@@ -20,7 +20,7 @@ export interface SriovNode {
   readonly sync: string;
   readonly vfsAsked: number;
   readonly vfsThere: number;
-  /** Absent while the config daemon waits for a drain, and if all is well. */
+  /** Absent if there is no problem, or while the config daemon waits for a drain. */
   readonly problem?: "failed" | "in_progress" | "out_of_sync" | "unrequested_vfs" | "no_nics";
   /** What the node is waiting for, or the operation in progress; "" if neither applies. */
   readonly note: string;

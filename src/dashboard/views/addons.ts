@@ -75,7 +75,7 @@ export function addonsOf(
   });
 }
 
-/** What the overview says about the add-ons. Pure. */
+/** The summary of the add-ons on the overview page. Pure. */
 export function summaryOf(input: Omit<AddonsInput, "rows">): AddonsSummary {
   const all = sorted(input.status);
   const notable = all.filter((addon) => !isQuiet(addon));

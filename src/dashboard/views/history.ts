@@ -117,7 +117,7 @@ function previousOfSet(newestFirst: readonly RevisionView[], pin?: { readonly re
   return newestFirst.find(({ revision, rejected }) => revision < active && rejected === undefined)?.revision;
 }
 
-/** What `keelson rollback ADDON` would choose; undefined if it would fail. */
+/** The revision that `keelson rollback ADDON` would choose; undefined if that command would fail. */
 function previousOfAddon(ports: HistoryPorts, addon: string): Promise<number | undefined> {
   return findPreviousRevision(ports, addon).catch((error: unknown): undefined => {
     if (!isKeelsonError(error, "Refused")) throw error;

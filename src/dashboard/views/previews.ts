@@ -31,7 +31,7 @@ export function refusal(refused: string): Preview {
   return { summary: "Nothing would be done.", steps: [], more: 0, warnings: [], refused };
 }
 
-/** Everything that a digest confirms. The list is as long as in the status, and never shortened further. Pure. */
+/** Previews everything that a digest confirms. The list is as long as in the status, and is never shortened further. Pure. */
 export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: string): Preview {
   const { kept, failures, waiting } = engine.status();
   const held = heldReport(kept, failures, waiting);
@@ -72,7 +72,7 @@ export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: stri
   return { summary, steps, more: unnamed, warnings, reasons: reasonViews(explanation) };
 }
 
-/** What to store for a digest whose preview a user has just accepted. Pure. */
+/** The confirmation to store after a user has accepted the preview of a digest. Pure. */
 export function confirmedNow({ engine }: Pick<AddonView, "engine">, given: string): Confirmed {
   const { kept, failures, waiting } = engine.status();
   const [digest, covered] = [shortDigestOf(given), confirmationOf(heldReport(kept, failures, waiting), given)];

@@ -54,7 +54,7 @@ interface Attempt {
   readonly needsLive: boolean;
   readonly remarks: string[];
   readonly warnings: Set<string>;
-  /** Fields of entries that a take-over dropped. Those that no manager owns after the apply are removed. */
+  /** Fields of the managedFields entries that a take-over dropped. They are removed if no manager owns them after the apply. */
   readonly orphaned: FieldSet[];
 }
 
@@ -95,7 +95,7 @@ export async function applyObject(
 
 /** Edits managedFields so that the apply drops the fields that were removed from the manifest, and no others. */
 async function prepareOwnership(attempt: Attempt, { live, desired, reason }: ApplyStep): Promise<void> {
-  // The record may be older than the object's move into or out of a package.
+  // The live record may be from before the object moved into or out of a package.
   const hasMoved = live.hasApplyEntry && (live.package === undefined) !== (desired.manifest.package === undefined);
   if (live.needsTakeover || hasMoved) await takeOver(attempt);
   if (!live.isTrackingReliable) await migrateVersions(attempt);
@@ -228,7 +228,10 @@ async function sendTree(attempt: Attempt, onto?: KubeObject["metadata"]): Promis
   return result;
 }
 
-/** After our first apply onto an existing or restored object. Returns the object if other managers shared fields with us. */
+/**
+ * Completes our first apply to an existing or restored object. Returns the patched object if other managers shared
+ * fields with us.
+ */
 async function completeAdoption(
   attempt: Attempt,
   step: ApplyStep | CreateStep,

@@ -66,7 +66,10 @@ export async function droppedValues(
   return `the change would drop stored values of ${firstOf(objects)}`;
 }
 
-/** The installer of a CRD may need its versions and fields, even if no object has them yet. */
+/**
+ * Describes the versions and fields that a take-over would remove from a CRD. Its installer may need them, even if no
+ * object uses them yet.
+ */
 function narrowedTakeOver(live: KubeObject, wanted: KubeObject): string | undefined {
   if (live.metadata.annotations?.[APPLIED_ANNOTATION] !== undefined) return undefined;
   const removed = removedFromCrd(live, wanted);
@@ -84,7 +87,7 @@ function firstOf(names: readonly string[]): string {
   return names.length > NAMED ? `${shown} and ${names.length - NAMED} more` : shown;
 }
 
-/** The schema changes that stored objects go through and that may lose values, by the live version to read the objects in. */
+/** The schema changes that may drop values from stored objects, keyed by the live version in which to read the objects. */
 function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string, readonly SchemaChange[]> {
   const [before, after] = [schemasOf(live), schemasOf(wanted)];
   const [oldStorage, newStorage] = [storageOf(live), storageOf(wanted)];
@@ -92,8 +95,8 @@ function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string,
   if (oldStorage === undefined || newStorage === undefined) return found;
   for (const version of new Set([oldStorage, newStorage, ...storedVersions(live)])) {
     const isKept = after.has(version);
-    // A webhook moves values between versions, and a storage migration keeps the old webhook until it is done. But values
-    // that only the current storage version can express have nowhere to go if that version is removed.
+    // A conversion webhook moves values between versions, and a storage migration keeps the old webhook until it is
+    // done. But if the current storage version is removed, values that only it can express are lost.
     const isConverted = isKept ? hasWebhook(wanted) : version !== oldStorage && [live, wanted].some(hasWebhook);
     const isMoved = (!isKept || oldStorage !== newStorage || hasWebhook(live)) && !isConverted;
     const targets = new Set([...(isKept ? [version] : []), ...(isMoved ? [newStorage] : [])]);
@@ -105,8 +108,8 @@ function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string,
 }
 
 /**
- * If the change removes the conversion webhook: each version that stays and may have stored objects, with the storage
- * version. Those objects would be read unconverted, even if the schemas prune nothing.
+ * If the change removes the conversion webhook, returns each remaining version that may have stored objects, paired
+ * with the storage version. Those objects would be read without conversion, even if the schemas prune nothing.
  */
 function lostConversions(live: KubeObject, wanted: KubeObject): readonly (readonly [from: string, to: string])[] {
   const [storage, kept] = [storageOf(wanted), schemasOf(wanted)];
@@ -117,7 +120,7 @@ function lostConversions(live: KubeObject, wanted: KubeObject): readonly (readon
     .filter(([from, to]) => from !== to);
 }
 
-/** Each object with the fields that the webhook moves or changes between two lists of the same objects. */
+/** Compares two lists of the same objects, and returns the fields of each that the conversion webhook moves or changes. */
 async function* converted(
   from: AsyncIterable<KubeObject>,
   to: AsyncIterable<KubeObject>,

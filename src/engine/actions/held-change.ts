@@ -9,7 +9,7 @@ import { droppedValues } from "./dropped-values.ts";
 
 /** An apply that would drop values from users' custom resources. Like a deletion of them, it needs a confirmation. */
 export class HeldChange extends KeelsonError {
-  /** What `keelson prune --confirm` takes. It covers the CRD, its new manifest and the loss that the user saw. */
+  /** The value for `keelson prune --confirm`. It covers the CRD, its new manifest and the loss that the user saw. */
   readonly digest: Digest;
   /** The objects and fields, in words. */
   readonly loss: string;

@@ -25,7 +25,7 @@ export interface Previewed {
   readonly live: KubeObject | undefined;
 }
 
-/** The object as its apply or create would leave it, from dry runs. Rejects as the write would before any repair. */
+/** The result of the object's apply or create, from dry runs. Rejects with the error that the first write would get. */
 export async function previewWrite(
   cluster: Pick<Cluster, "client" | "identity"> & { readonly onWarning?: (text: string) => void },
   { desired, resource, live }: Previewed,
@@ -76,7 +76,7 @@ function migrated(live: KubeObject, migration: Pick<ManagersMigration, "managedF
     : { ...live, metadata: { ...live.metadata, managedFields: migration.managedFields } };
 }
 
-/** `applied` without the fields that only we own in `prepared` and that `kept` lacks. */
+/** `applied` without the fields that only Keelson owns in `prepared`, unless they are in `kept`. */
 function withoutTakenFields(
   applied: KubeObject,
   { prepared, kept, manager }: { readonly prepared: KubeObject; readonly kept: KubeObject; readonly manager: string },

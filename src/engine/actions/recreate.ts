@@ -72,7 +72,7 @@ export async function recreate(
   }
 }
 
-/** `tree` without the cluster-wide unique values that `live` occupies until it is deleted. */
+/** `tree` without the values that must be unique in the cluster, which `live` uses until it is deleted. */
 function withoutClaimsOf(live: KubeObject, tree: KubeObject): KubeObject {
   if (tree.kind === "PriorityClass" && live.globalDefault === true) return { ...tree, globalDefault: false };
   const { spec } = tree;

@@ -43,7 +43,10 @@ function hasLastApplied(live: KubeObject): boolean {
 /** Field managers of tools that install an object once and do not reconcile it. */
 const INSTALLERS: ReadonlySet<string> = new Set(["kubectl", "kubectl-create", "kubectl-replace", "helm", "kubeadm"]);
 
-/** Whether such a tool owns fields of the object. So does one that restored it from a backup, with Keelson's annotation. */
+/**
+ * Whether one of the {@link INSTALLERS} owns fields of the object, or a tool that restored it from a backup with
+ * Keelson's annotation.
+ */
 export function hasInstaller({ metadata }: KubeObject): boolean {
   return metadata.managedFields?.some(isOfInstaller) === true;
 }

@@ -6,7 +6,7 @@ import type { LiveRecord } from "./record.ts";
 /** A finished Job that its TTL deletes, or a chart's Job that has succeeded. JSON. */
 export interface FinishedJob {
   readonly key: string;
-  /** Of the manifest that it ran from. */
+  /** The digest of the manifest that it ran from. */
   readonly digest: Digest;
   /** See {@link expiryOf}. 0 for a chart's Job that has succeeded: any deletion is final. */
   readonly expires: number;
@@ -14,7 +14,7 @@ export interface FinishedJob {
   readonly release?: string;
   /** How many runs of this manifest failed in a row. Absent if the Job succeeded. */
   readonly failures?: number;
-  /** Of the last run that failed. */
+  /** The uid of the last run that failed. */
   readonly uid?: string;
   /** When (wall clock, milliseconds) it may run again. */
   readonly retryAt?: number;
@@ -22,9 +22,9 @@ export interface FinishedJob {
 
 /** A failed Job that its TTL removed, and that waits for its next run. */
 export interface JobBackoff {
-  /** For the status. */
+  /** The text for the status. */
   readonly detail: string;
-  /** Monotonic. */
+  /** When the back-off ends, in monotonic milliseconds. */
   readonly untilMs: number;
 }
 
@@ -64,9 +64,10 @@ export function expiryOf(object: KubeObject): number | undefined {
 }
 
 /**
- * Remembers finished Jobs until their manifests change. A Job that its TTL removed does not run again. One that
- * disappeared earlier was deleted by a user who wants it rerun. A failed Job runs again after a back-off.
- * A chart's Job that has succeeded runs again only with the next upgrade, whoever deletes it: the chart's own hooks may.
+ * Remembers finished Jobs until their manifests change. A Job that its TTL removed does not run again. If it
+ * disappeared before its TTL, a user deleted it to rerun it. A failed Job runs again after a back-off. A chart's Job
+ * that has succeeded runs again only with the next upgrade, regardless of who deletes it, because the chart's own hooks
+ * may do so.
  */
 export class FinishedJobs {
   readonly #clock: Pick<Clock, "now" | "monotonic">;
@@ -103,7 +104,7 @@ export class FinishedJobs {
     if (job?.digest !== digest || job.retryAt === undefined) return undefined;
     const now = this.#clock.now();
     const waitMs = job.retryAt - now;
-    // A wait beyond the longest means that the wall clock was set back.
+    // If the wait exceeds the longest back-off, the wall clock was set back.
     if (job.expires > now || !(waitMs > 0 && waitMs < 2 * LONGEST_RETRY_MS)) return undefined;
     const at = new Date(job.retryAt).toISOString().replace(/\.\d+/, "");
     const detail = `the Job failed (run ${job.failures}) and its TTL removed it: it runs again at ${at}, or when its manifest changes`;

@@ -9,7 +9,7 @@ import type { Watches } from "./watches.ts";
 /** From this many objects of one kind and namespace, one list is cheaper than a GET for each. */
 const LIST_FROM = 4;
 
-/** The same as the time for which the queue blocks higher phases. */
+/** Equal to the time for which a running key blocks higher phases in the work queue. */
 const PATIENCE_MS = 3_000;
 
 /** Options of {@link Lookups}. */

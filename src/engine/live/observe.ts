@@ -78,7 +78,7 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   }
   const { emptyLeaves } = baseline;
   Object.assign(record, { emptyLeaves }, entry === undefined ? undefined : ownedRecord(object, entry, emptyLeaves));
-  // If an autoscaler loses spec.replicas to a user, the field is ours again, although no field that we own has changed.
+  // If a user takes spec.replicas from an autoscaler, Keelson must reclaim it, although no field that Keelson owns has changed.
   const hasEnded = yieldsFields(desired, baseline) && record.mayYield !== true;
   if (hasEnded || (yieldsFields(desired, record) && !(baseline.mayYield && equalsBaseline(record, baseline)))) {
     const compared = compareWithText(record, { object, entry, tree: expected(), desired, identity });

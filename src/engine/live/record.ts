@@ -37,11 +37,11 @@ export interface LiveRecord {
   readonly hasInstaller?: boolean;
   /** `keelson.dev/applied` has the format of the first release: the digest alone. */
   readonly hasBareDigest?: boolean;
-  /** Keelson applied it, but its managedFields no longer say so, as after a restore from a backup. */
+  /** Keelson applied it, but its managedFields no longer show that, for example after a restore from a backup. */
   readonly isRestored?: boolean;
   /** In a package, other managers may take over one of its fields: see `withoutYieldedFields`. */
   readonly mayYield?: boolean;
-  /** It differs from its baseline only in such a field, and is the new baseline. */
+  /** It differs from its baseline only in a field that another manager may take over, and becomes the new baseline. */
   readonly hasYielded?: boolean;
   /**
    * If its text differs from the manifest that it was applied from: a hash of both. The API server drops empty values, adds

@@ -36,7 +36,10 @@ async function checkOne(cluster: Cluster, objects: Objects, signal: AbortSignal)
   }
 }
 
-/** The record of what an apply would leave. Undefined with ignored or yielded fields: that apply depends on live values, which are not kept. */
+/**
+ * The record that an apply would produce. Undefined if the object has ignored or yielded fields, because the apply then
+ * depends on live values, which are not kept.
+ */
 async function dryRunRecord(
   cluster: Cluster,
   known: { readonly desired: DesiredObject; readonly baseline: Baseline; readonly live: LiveRecord },

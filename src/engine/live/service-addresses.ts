@@ -11,7 +11,7 @@ export function serviceAddresses({ group, kind }: GroupKind, object: unknown): r
     .map(String);
 }
 
-/** The cluster IP or node port that the API server's error calls taken, if it is such an error. Pure. */
+/** If the error says that a cluster IP or node port is already allocated, returns that address or port. Pure. */
 export function takenAddress(message: string): string | undefined {
   return /(\S+): provided (?:IP|port) is already allocated/.exec(message)?.[1];
 }

@@ -7,7 +7,7 @@ export interface ChangesState {
   /** Keys of removed objects, by change, newest first. A key may belong to several. */
   readonly removed: readonly (readonly [change: number, keys: readonly string[]])[];
   readonly unapplied: readonly (readonly [key: string, digest: Digest, change: number])[];
-  /** For each row of `unapplied`: its add-on, and all changes since that add-on was last fully applied. */
+  /** For each row of `unapplied`: its add-on, and the numbers of all changes since that add-on was last fully applied. */
   readonly joined?: readonly (readonly [addon: string, changes: readonly number[]])[];
 }
 
@@ -24,7 +24,7 @@ interface Earlier extends Omit<Version, "key"> {
   readonly joined: readonly number[];
 }
 
-/** An add-on that is edited repeatedly without being applied keeps its first change and this many of its latest. */
+/** If an add-on is edited repeatedly without being applied, only its first change and this many of its latest are stored. */
 const MAX_JOINED = 20;
 const NOTHING: ChangesState = { removed: [], unapplied: [] };
 
@@ -38,7 +38,7 @@ export class Changes {
   #begun: ChangesState | undefined;
   #earlier: ReadonlyMap<string, Earlier> = new Map();
   #byAddon: ReadonlyMap<string | undefined, readonly number[]> = new Map();
-  /** By key: the changes that removed an object which a rollback has brought back. They still count after the resume. */
+  /** By key: the changes that removed an object before a rollback restored it. They apply again after the rollback ends. */
   #restored: Map<string, readonly number[]> = new Map();
 
   constructor(inventory: Inventory) {
@@ -56,7 +56,7 @@ export class Changes {
     const removing = removed.map(([change]) => change);
     const [earlier, byAddon] = [new Map<string, Earlier>(), new Map<string | undefined, readonly number[]>()];
     for (const [at, [key, digest, change]] of unapplied.entries()) {
-      // Earlier releases stored no more than this: a version delayed every removal up to its own change.
+      // Earlier releases did not store `joined`. In them, an unapplied version delayed every removal up to its own change.
       const [addon, changes] = joined?.[at] ?? ["", [change, ...removing.filter((each) => each < change)]];
       earlier.set(key, { digest, change, addon: addon || undefined, joined: changes });
       if (addon !== "") byAddon.set(addon, union(byAddon.get(addon) ?? [], changes));
@@ -77,7 +77,10 @@ export class Changes {
     return [...this.#restored.keys()];
   }
 
-  /** Takes a new desired set, which `advance` gives to the inventory. `isRestored`: the set has the object from a revision. */
+  /**
+   * Switches to a new desired set; `advance` passes it to the inventory. `isRestored`: the object comes from a pinned
+   * revision.
+   */
   follow(removed: readonly string[], isRestored: (key: string) => boolean, advance: () => void): void {
     const restored = [...removed, ...this.restored]
       .filter(isRestored)
@@ -92,13 +95,16 @@ export class Changes {
     return changes.length > 0 ? changes : (this.#restored.get(key) ?? [this.#current]);
   }
 
-  /** The change that brought this version. */
+  /** The change that introduced this version. */
   thatBrought({ key, digest }: Version): number {
     const known = this.#earlier.get(key);
     return known?.digest === digest ? known.change : this.#current;
   }
 
-  /** All changes that are incomplete until this version is applied: a failed attempt to fix an add-on completes none. */
+  /**
+   * The changes that remain incomplete until this version is applied. A failed attempt to fix an add-on completes none
+   * of them.
+   */
   joinedBy(version: Version): readonly number[] {
     const known = this.#earlier.get(version.key);
     if (known?.digest === version.digest) return known.joined;

@@ -55,7 +55,7 @@ export class Confirmations implements Confirmed {
     for (const each of listed) this.#add(each.live.uid, shown.get(each.live.uid) ?? reasonsOf(each, keys));
     const others = held.filter(({ live }) => !this.has(live.uid));
     const packages = new Set(listed.flatMap(({ live }) => live.package ?? []));
-    // The user has answered the doubts about the package's removal, so its data is a leftover and delays no delete hook.
+    // The user has confirmed the package's removal, so its data counts as a leftover and does not delay delete hooks.
     for (const { live } of others.filter(isData))
       if (packages.has(live.package ?? "")) this.#inventory.note(live.key, { isRemoved: true });
     const after = judge();

@@ -26,7 +26,7 @@ const NOT_COUNTED: ReadonlySet<string> = new Set([
   "PodMetrics.metrics.k8s.io",
   "EndpointSlice.discovery.k8s.io",
 ]);
-/** Claims contain data, so they always count and are never deleted without a confirmation. */
+/** PersistentVolumeClaims contain data, so they always count, and are never deleted without a confirmation. */
 const ALWAYS_COUNTED = "PersistentVolumeClaim";
 
 /** The number of objects that one reason names. */
@@ -104,8 +104,8 @@ export async function foreignContents(
 }
 
 /**
- * If their operator is deleted with the Namespace, nothing removes these finalizers, and the Namespace stays
- * terminating.
+ * Contents with finalizers. If their operator is deleted with the Namespace, nothing removes the finalizers, and the
+ * Namespace stays terminating.
  */
 function unfinalized(found: readonly Found[], isBeingRemoved: (key: string) => boolean): Obstacle | undefined {
   const keys = found

@@ -32,7 +32,7 @@ export interface RemovalOrder {
   readonly isEmpty: boolean;
   /** The add-on of an object; may be undefined if that add-on neither has nor is a dependency. */
   addonOf(live: LiveRecord): string | undefined;
-  /** If an add-on was removed: one in the source that still depends on it. */
+  /** For a removed add-on: an add-on in the source that still depends on it. */
   neededBy(addon: string): string | undefined;
   /** Whether `addon` was removed and `dependent` depended on it, directly or not. */
   goesBefore(dependent: string, addon: string): boolean;
@@ -60,9 +60,9 @@ export interface PruneFacts {
 
   /** The obstacles that `ClusterReads` has found, by uid. */
   readonly obstacles?: ReadonlyMap<string, Obstacle & { readonly untilMs: number }>;
-  /** Only those of objects that exist, or are about to be created. */
+  /** The dependencies of objects that exist or are about to be created. */
   readonly needs?: readonly Need[];
-  /** Monotonic milliseconds at which the needs are read again. */
+  /** When `needs` is read from the cluster again, in monotonic milliseconds. */
   readonly needsUntil?: number;
 
   /** Whether the kind is in the prune list, or every kind is pruned. */
@@ -78,7 +78,7 @@ export interface PruneFacts {
   readonly pruneSettleMs: number;
   /** Default: any number of objects. */
   readonly pruneLimit?: PruneLimit | undefined;
-  /** How many objects of the cluster are the set's. Only called if the limit is a percentage. */
+  /** The number of the set's objects in the cluster. Only called if the limit is a percentage. */
   readonly countOurs: () => number;
   readonly pausedUntil?: PausedUntil | undefined;
   /** The removals are being executed. A plan lists steps in order instead of waiting between them. */
@@ -101,17 +101,17 @@ export interface Removed {
 
 /** All removed objects, as the rules have judged them so far. */
 export interface Batch {
-  /** Without those that are ignored. */
+  /** All removed objects except the ignored ones. */
   readonly objects: readonly Removed[];
   get(key: string): Removed | undefined;
   outcomeOf(key: string): Outcome | undefined;
-  /** Nothing holds the object. It may still wait. */
+  /** Whether no rule holds the object. Its deletion may still be delayed. */
   isDeleting(key: string): boolean;
-  /** It is deleted now, or reported as waiting. */
+  /** Whether the object is deleted now, or is reported as waiting for deletion. */
   isBeingRemoved(key: string): boolean;
-  /** It is being deleted or is held: it is neither a leftover nor kept permanently. */
+  /** Whether the object is being deleted or is held, as opposed to left over or kept permanently. */
   mayGo(key: string): boolean;
-  /** Whether a user asked for this deletion. No rule uses it to waive a reason that the user was not shown. */
+  /** Whether a user confirmed this deletion. Rules must not use it to skip a finding that the user was not shown. */
   isRequested(live: LiveRecord): boolean;
 }
 

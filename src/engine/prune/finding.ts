@@ -13,7 +13,7 @@ export interface Finding {
   readonly effect: "ignore" | "keep" | "orphan" | "confirm" | "wait";
   /** The cause, as a clause. Empty for a wait that ends in a moment, which is not reported. */
   readonly message: string;
-  /** Completes "will be deleted when". */
+  /** The condition that ends the finding. It completes the sentence "will be deleted when …". */
   readonly until?: string | undefined;
   /** The user's alternative to confirming. */
   readonly remedy?: string | undefined;
@@ -34,8 +34,8 @@ export interface Finding {
   /** The object counts as data although its kind does not: it is confirmed with its add-on's volumes. */
   readonly isData?: boolean | undefined;
   /**
-   * Set if the object may not really be removed. It is `first` until a source without errors has lacked the object, and
-   * `late` afterwards.
+   * Set if the object may not really have been removed from the source. It is `first` until the object has been missing
+   * from a source without errors, and `late` afterwards.
    */
   readonly doubt?: "first" | "late" | undefined;
   /** Monotonic milliseconds at which the rule has to run again, because no event reports its end. */
@@ -55,7 +55,10 @@ export interface Outcome {
   readonly lead: Finding | undefined;
 }
 
-/** How a confirmation names a finding. It is stored. A leftover has the same id while it waits to go with its Namespace. */
+/**
+ * The id under which a confirmation stores a finding. A leftover keeps its id while it waits to be deleted with its
+ * Namespace.
+ */
 export function idOf({ rule, effect, message, isLeftOver, isExact, subject }: Finding): string {
   return [isLeftOver === true ? "confirm" : effect, rule, (isExact === true ? message : subject) ?? []]
     .flat()
@@ -69,7 +72,7 @@ export function isOverridable({ effect, isFirm }: Finding): boolean {
 
 /**
  * The id that a confirmation must list to override a finding. A wait that ends by itself has no id, so it cannot be
- * skipped. Neither have the two rules that only ask for a confirmation, because any confirmation satisfies them.
+ * skipped. `prune-limit` and `not-confirmed` have none either, because any confirmation satisfies them.
  */
 export function reasonIdOf(finding: Finding): string | undefined {
   const isReason = isOverridable(finding) && isHolding(finding);

@@ -9,11 +9,14 @@ export interface InventoryEntry {
   readonly files: readonly string[];
   /** Its add-on, if only that is known and not its file. */
   readonly addon?: string | undefined;
-  /** The source's number for the last desired set that had it. Undefined if that is not known. */
+  /** The sequence number of the last desired set that contained the object. Undefined if that is not known. */
   readonly set?: number | undefined;
   /** Monotonic milliseconds of the snapshot that first lacked it. */
   readonly sinceMs: number;
-  /** The change that removed it, then the earlier ones that its package had not applied by then. Empty: the current change. */
+  /**
+   * The number of the change that removed it, followed by the earlier changes that its package had not applied by then.
+   * Empty for the current change.
+   */
   readonly changes: readonly number[];
   /** Problems that already existed, with the same bytes, when it was last in a snapshot. They cannot be hiding it. */
   readonly knownBroken: ReadonlySet<string>;
@@ -21,9 +24,9 @@ export interface InventoryEntry {
   readonly sinceEmpty: boolean;
   /** It was removed before the first scan of the cluster, or while its kind was not pruned. */
   readonly isLeftOver: boolean;
-  /** A quiet source without errors has lacked it. An error that appears later does not make it declared again. */
+  /** The object was missing from a settled source without errors. It then stays removed, even if an error appears later. */
   readonly isRemoved?: boolean;
-  /** It was reported as needing a confirmation, or the confirmation of other objects would have ended its hold. */
+  /** The object was reported as needing a confirmation, or confirming other objects would have ended its hold. */
   readonly needsConfirmation?: boolean;
 }
 
@@ -54,7 +57,10 @@ export interface InventoryOptions {
 /** Where an object was declared last. */
 export type Origin = Pick<InventoryEntry, "files" | "set">;
 
-/** Stands for the record and the hook objects of a package, which are removed on the same evidence as its objects. */
+/**
+ * A placeholder reference for a package's record and hook objects. They are deleted on the same evidence as its other
+ * objects.
+ */
 export function packageRef(name: string): ObjectRef {
   return { group: "keelson.dev", kind: "Addon", namespace: "", name };
 }
@@ -92,12 +98,15 @@ export class Inventory {
     return this;
   }
 
-  /** Whether the whole cluster is still to be scanned. */
+  /** Whether the one-time search of the whole cluster is still pending. */
   get isInitialSearch(): boolean {
     return this.#isInitialSearch;
   }
 
-  /** The scan of the whole cluster has found these objects. Any that is found later was removed since. */
+  /**
+   * Ends the search of the whole cluster, which found `live`. An object that is found later counts as removed after the
+   * search.
+   */
   endInitialSearch(live: Iterable<string>): void {
     if (!this.#isInitialSearch) return;
     for (const key of live) this.note(key, {});
@@ -105,7 +114,7 @@ export class Inventory {
   }
 
   /**
-   * Takes a new snapshot. `now` is monotonic. `changesOf` returns the change numbers for objects that a package or a
+   * Updates the inventory from a new snapshot. `now` is monotonic. `changesOf` returns the change numbers for objects that a package or a
    * plain file drops now.
    */
   advance(
@@ -148,7 +157,7 @@ export class Inventory {
   /** The entry of an object that the current snapshot lacks. */
   of(key: string): InventoryEntry {
     const known = this.#entries.get(key);
-    // The rules ask several times for each object in each judgement, and most entries need no default.
+    // Avoid a copy if no default is needed: the rules call this several times for each object.
     if (known !== undefined && hasAllFields(known)) return known;
     return {
       files: [],
@@ -161,7 +170,7 @@ export class Inventory {
     };
   }
 
-  /** The problems that hold an object: those that did not exist, with these bytes, when it was last declared. */
+  /** The problems that may hide an object: those that are new or have changed since the object was last declared. */
   holdersOf(key: string): readonly string[] {
     if (this.#broken.size === 0) return [];
     const { knownBroken } = this.of(key);
@@ -184,7 +193,7 @@ export class Inventory {
     for (const key of keys) if (this.#desired?.objects.has(key) !== true) this.#update(key, { addon });
   }
 
-  /** Takes `EngineState.passedOver`, which names objects by uid. */
+  /** Restores `EngineState.passedOver`: the uids of the objects that need a confirmation. */
   requireConfirmation(uids: readonly string[] = []): void {
     for (const uid of uids) this.#unseen.add(uid);
   }
@@ -217,7 +226,10 @@ export class Inventory {
     for (const [key, origin] of origins) this.#update(key, origin);
   }
 
-  /** Forgets the objects that are not `live`, except for an origin that the source has noted: a restore of etcd can bring them back. */
+  /**
+   * Forgets the objects that are not in `live`. It keeps an origin that the source has recorded, because an etcd
+   * restore can bring the object back.
+   */
   retain(live: ReadonlySet<string>): void {
     this.#unseen.clear();
     for (const [key, { files = [], set }] of this.#entries) {

@@ -27,7 +27,7 @@ export class PruneMemory {
   readonly #situation: Situation;
   /** See `RemovalEvidence.changeBegan`; undefined before the first set. */
   #changeBegan: number | undefined;
-  /** What was not applied when this process stopped following the source. */
+  /** The versions that were still unapplied when this process stopped following the source. */
   #suspended: readonly Pending[] = [];
 
   constructor(situation: Situation, state: EngineState | undefined, isInitialSearch: boolean) {
@@ -39,7 +39,7 @@ export class PruneMemory {
     this.confirmations = new Confirmations(inventory, state?.confirmed, state?.confirmedFindings);
   }
 
-  /** Another set is about to be desired. */
+  /** Called before a new desired set takes effect. */
   take(desired: DesiredSet): void {
     const { source, clock, objects, inventory, changes } = this.#situation;
     // An object that is desired again loses its confirmation: a later removal is evaluated again.
@@ -50,7 +50,7 @@ export class PruneMemory {
       changes.begin(changes.state(removed, this.#unapplied()));
     this.#changeBegan = source?.changeBegan;
     this.#suspended = desired.policies?.isSuspended === true ? this.#unapplied() : [];
-    // A source knows better what its errors hide, and stores it in less room.
+    // If there is a source, it tracks which objects its errors may hide, more precisely and in less space.
     const said = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
     changes.follow(
       removed,
@@ -60,8 +60,8 @@ export class PruneMemory {
   }
 
   /**
-   * Records which objects a judgement has kept. Only the leader's findings are binding, because only those are reported
-   * to the user.
+   * Records which objects the prune rules have kept. Only the leader's findings are binding, because only those are
+   * reported to the user.
    */
   noteKept(kept: readonly Kept[], isExecuting: boolean): void {
     for (const { live, findings = [] } of kept.filter(({ isHidden }) => isHidden !== true)) {
@@ -78,7 +78,7 @@ export class PruneMemory {
     this.#situation.inventory.requireConfirmation(passedOver);
   }
 
-  /** What has to survive a restart. `removals` is the current judgement. */
+  /** The state that must survive a restart. `removals` is the current result of the prune rules. */
   state({ isComplete, isUnavailable }: Knowledge, removals: readonly Removal[]): PruneState {
     const { objects, source, clock, inventory } = this.#situation;
     const candidates = [...objects.candidates].flatMap(({ live }) => live ?? []);
@@ -90,7 +90,7 @@ export class PruneMemory {
     const missing = inventory.state(keys, isComplete);
     const removed = missing.missing.map(({ key }) => key);
     const isOpen = removed[0] !== undefined && (source?.settlesAt(parseRefKey(removed[0])) ?? 0) > clock.monotonic();
-    // What is applied in a moment is worth a write only if a removal waits for it.
+    // Store a version that is about to be applied only if a removal waits for it. This saves a write.
     const isAwaited = removals.some(({ kind }) => kind === "waiting");
     const stored = unapplied.filter(({ state }) => isAwaited || state !== "soon");
     const changes = source && this.#situation.changes.state(removed, stored, isOpen);
@@ -105,8 +105,8 @@ export class PruneMemory {
   }
 
   /**
-   * The changes that are not applied. While the leader lags or the set is pinned, it does not follow the source, so
-   * they stay as they were.
+   * The changes that are not applied yet. They are frozen while the leader lags or the set is pinned, because the
+   * source is not followed then.
    */
   #unapplied(): readonly Pending[] {
     const { objects, changes } = this.#situation;
@@ -132,7 +132,10 @@ function passedOverUid(removal: Removal): readonly string[] {
   return removal.findings?.some(({ rule }) => rule === "not-confirmed") ? [removal.live.uid] : [];
 }
 
-/** The other leftovers last until a user changes a prune setting, which is a decision about them. */
+/**
+ * Whether a finding tells the user that the object is deleted only after a confirmation. Other leftovers make no such
+ * promise: changing a prune setting is enough to delete them.
+ */
 function promisesConfirmation(finding: Finding): boolean {
   const { effect, rule, isLeftOver } = finding;
   return (

@@ -43,7 +43,7 @@ export function isCustomResource({ group }: GroupKind): boolean {
   return group.includes(".") && !group.endsWith(".k8s.io");
 }
 
-/** Finds the needs that may concern the objects in `going`. Makes no request if there can be none. */
+/** Finds the dependencies that may involve the objects in `toRemove`. Makes no request if there can be none. */
 export async function findNeeds(
   cluster: Cluster,
   { objects, toRemove }: { readonly objects: readonly SetObject[]; readonly toRemove: readonly ObjectRef[] },

@@ -28,7 +28,7 @@ export interface Requests {
 export interface ReadsPorts {
   readonly clock: Clock;
   readonly requests: Requests;
-  /** The objects that are deleted unless something needs them, and those that a user can confirm. */
+  /** The objects that will be deleted unless another object needs them, and those that a user can confirm. */
   readonly subjects: () => { readonly due: readonly LiveRecord[]; readonly held: readonly LiveRecord[] };
   readonly isBeingRemoved: (key: string) => boolean;
   /** Called when the facts have changed. */
@@ -50,7 +50,7 @@ export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: b
     const { desired, decision } = objects.get(key) ?? {};
     return desired === undefined || decision?.kind === "converged";
   };
-  // A new desired set may start rollouts, so it shares no reading with the previous one.
+  // A new desired set may start rollouts, so it does not reuse the previous set's scan.
   const bySet = new WeakMap<object, Rollouts>();
   const rollouts = (): Rollouts => {
     const known = bySet.get(objects.desired) ?? new Rollouts({ ...cluster, isAsDeclared });
@@ -92,14 +92,17 @@ export class ClusterReads {
     this.#ports = ports;
   }
 
-  /** The needs stay valid for holds until the next reading replaces them. */
+  /** The cached results. Expired needs still hold objects until the next read replaces them. */
   get facts(): Required<Pick<PruneFacts, "obstacles" | "needs" | "needsUntil">> {
     const now = this.#ports.clock.monotonic();
     for (const [uid, { untilMs }] of this.#obstacles) if (untilMs <= now) this.#obstacles.delete(uid);
     return { obstacles: this.#obstacles, needs: this.#needs, needsUntil: this.#until };
   }
 
-  /** Another set is desired, or a step of it was executed. A step changes nothing that a held object was shown with. */
+  /**
+   * Expires the cached needs, after a new desired set or an executed step. Only a new set requires reading them again
+   * for held objects.
+   */
   invalidate(by: "set" | "step"): void {
     this.#until = Number.NEGATIVE_INFINITY;
     if (by === "set") this.#covered = new Set();
@@ -114,7 +117,7 @@ export class ClusterReads {
   async beforeDeleting({ key, ref, uid }: LiveRecord, signal: AbortSignal): Promise<void> {
     const { requests, isBeingRemoved, clock, onChange } = this.#ports;
     const read = async (): Promise<Obstacle | undefined> => {
-      // A reading that began while the object was held may have left it out.
+      // A read that began while the object was held may have skipped it.
       if (!(await this.#cover(key, signal)).has(key)) await this.#renew(signal);
       return isContainer(ref) || isMounted(ref) ? requests.obstacleTo(ref, isBeingRemoved, signal) : undefined;
     };

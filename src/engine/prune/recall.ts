@@ -33,7 +33,10 @@ export class Recall {
     await this.#answered;
   }
 
-  /** A package's object has its add-on in a label, so its file only matters if an error in some file could hide it. */
+  /**
+   * Whether to ask the source about an object. A package's object names its add-on in a label, so its file only matters
+   * if an error could hide the object.
+   */
   readonly #isDue = ({ key, ref, hasApplyEntry, package: of }: LiveRecord): boolean => {
     const { source, inventory } = this.#situation;
     if (!hasApplyEntry || this.#asked.has(key) || inventory.of(key).files.length > 0) return false;

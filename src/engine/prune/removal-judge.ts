@@ -18,13 +18,13 @@ import { candidatesIn, factsOf, type Situation } from "./situation.ts";
 /** The dependencies of a {@link RemovalJudge}. */
 export interface RemovalJudgePorts extends Omit<Situation, "inventory" | "changes"> {
   readonly requests: Requests;
-  /** Shared with the source. Default: one of its own. */
+  /** Shared with the source. Default: a new inventory. */
   readonly inventory?: Inventory | undefined;
   /** See `InventoryOptions.isInitialSearch`. */
   readonly isInitialSearch?: boolean;
   /** Whether steps are being executed, rather than planned. Default: they are not. */
   readonly isExecuting?: () => boolean;
-  /** Candidates other than the one that was asked about may be judged differently now. */
+  /** Called when the outcome of other candidates may have changed. */
   readonly onChange?: () => void;
 }
 
@@ -37,7 +37,7 @@ const SOURCE_MS = 1_000;
 /** Steps that end within this many milliseconds cause one new judgement. */
 const TOGETHER_MS = 100;
 
-/** The rules whose holds the step of another object can end. */
+/** The rules whose hold may end when another object's step finishes. */
 const AWAITS_STEPS: ReadonlySet<string> = new Set(["change-incomplete", "dependency", ...NEED_RULE_NAMES]);
 
 /** The cached result for all candidates. */
@@ -48,7 +48,7 @@ interface Judgement {
   readonly until: number;
 }
 
-/** Decides when the prune rules run, and keeps their result for as long as no fact has changed. */
+/** Decides when the prune rules run, and caches their result until one of their inputs changes. */
 export class RemovalJudge {
   readonly #ports: RemovalJudgePorts & Situation;
   readonly #memory: PruneMemory;
@@ -176,7 +176,7 @@ export class RemovalJudge {
     });
   }
 
-  /** A confirmed change was applied: the same loss at another time needs another confirmation. */
+  /** Uses up the confirmation of an applied change, so that the same data loss needs a new confirmation next time. */
   spend(digest: string): void {
     this.#memory.confirmations.delete(digest);
   }
@@ -231,7 +231,7 @@ export class RemovalJudge {
     this.#forget();
   }
 
-  /** What has to survive a restart. For the arguments see `Knowledge`. */
+  /** The state that must survive a restart. For the arguments see `Knowledge`. */
   state(isComplete: boolean, isUnavailable: (key: string) => boolean): PruneState {
     return this.#memory.state({ isComplete, isUnavailable }, [...this.#current().values()]);
   }
@@ -259,7 +259,7 @@ export class RemovalJudge {
   }
 }
 
-/** Whether an object is held for a need, which has to be read again before the hold can end. */
+/** Whether an object is held because another one needs it. The hold ends only after the needs are read again. */
 export function isNeeded(removal: Removal | undefined): removal is Kept & { readonly untilMs: number } {
   return removal?.kind === "kept" && NEED_RULE_NAMES.has(removal.filter);
 }

@@ -31,14 +31,17 @@ export function judgeRemovals(
 ): ReadonlyMap<string, Removal> {
   const objects = [...candidates].map((live) => removedOf(live, facts));
   const first = new Judgement(objects, facts, confirmed);
-  // Findings only accumulate, so an object whose kind no longer keeps it needs a second judgement.
+  // A finding cannot be withdrawn, so run the rules again if leftovers turn out to be deleted with another object.
   const taken = takenAlong(first, facts);
   const withTaken = (each: Removed): Removed => ({ ...each, takenBy: taken.get(each.live.key) });
   const judged = taken.size === 0 ? first : new Judgement(objects.map(withTaken), facts, confirmed);
   return new Map(objects.map((object) => [object.live.key, removalOf(object, judged, facts.now)]));
 }
 
-/** All objects are judged again before each group of deletes. Most have no finding, and those allocate next to nothing. */
+/**
+ * The rules run for all objects before each group of deletes. Most objects have no finding, so their rows allocate
+ * almost nothing.
+ */
 interface Row {
   readonly object: Removed;
   /** By the rule's index in the table. Undefined until there is a finding. */
@@ -152,7 +155,7 @@ function takenAlong(batch: Batch, { needs = [], isListExplicit }: PruneFacts): R
     for (const each of leftovers)
       if (isWithin(live, each.live)) taken.set(each.live.key, { ref: live.ref, isDue: false });
   }
-  // Ignore the backend's hold by this very webhook, and the prune limit, which holds both alike.
+  // Ignore the hold that this webhook puts on its own backend, and the prune limit, which holds both.
   const isDue = (key: string): boolean =>
     batch.mayGo(key) && openOf(key).every((each) => !isHolding(each) || ["backend", "prune-limit"].includes(each.rule));
   for (const need of isListExplicit === true ? [] : needs) {

@@ -1,4 +1,4 @@
-// The third question about a removed object: is the rest of its change applied?
+// The third group of prune rules: is the rest of the change that removed the object applied?
 
 import { holdsData, parseRefKey } from "../../object/index.ts";
 import type { LiveRecord } from "../live/record.ts";
@@ -14,7 +14,6 @@ const LATER_MS = 1_000;
 /** A dependency may need this very prune to become ready, so a user can confirm it after this time. */
 const DEADLOCK_MS = 5 * 60_000;
 
-/** The rules of the third question. */
 export const CHANGE_RULES: readonly ObjectRule[] = [
   {
     name: "change-incomplete",

@@ -1,4 +1,4 @@
-// The fourth question about a removed object: does something that stays still need it?
+// The fourth group of prune rules: does a remaining object still need the removed one?
 
 import { describeRef, parseRefKey } from "../../object/index.ts";
 import { declaredWithin, describeSome, isContainer } from "./contents.ts";
@@ -16,7 +16,6 @@ export const INTERVAL_MS = 60_000;
 /** The rules whose findings come from a {@link Need}, and end only when the needs are read again. */
 export const NEED_RULE_NAMES: ReadonlySet<string> = new Set(["finalizers", "backend", "in-pod-template"]);
 
-/** The rules of the fourth question. */
 export const NEED_RULES: readonly Rule[] = [
   {
     name: "still-needed",
@@ -119,7 +118,7 @@ function* backends(batch: Batch, facts: PruneFacts): Findings {
 
 function* configuration(batch: Batch, facts: PruneFacts): Findings {
   const staying = (facts.needs ?? []).filter(({ by }) => !batch.isDeleting(by));
-  // A workload that stays whatever is confirmed comes first: its finding never ends with a confirmation.
+  // Check workloads that are not being removed first, because no confirmation of other objects ends their finding.
   const isRemoved = ({ by }: Need): number => Number(batch.mayGo(by));
   for (const need of staying.sort((a, b) => isRemoved(a) - isRemoved(b))) {
     if (need.kind !== "template") continue;
@@ -129,7 +128,7 @@ function* configuration(batch: Batch, facts: PruneFacts): Findings {
   }
 }
 
-/** Holds operators, and what was removed with them, while custom resources that stay have finalizers. */
+/** Holds operators, and the objects that were removed with them, while remaining custom resources have finalizers. */
 function* operators(batch: Batch, facts: PruneFacts): Findings {
   if (!facts.needs?.some(({ kind }) => kind === "finalizers")) return;
   const mayOperate = operatorsAmong(batch.objects);

@@ -1,4 +1,4 @@
-// The last question about a removed object: does something have to be deleted first? No confirmation changes the order.
+// The last group of prune rules: must another object be deleted first? A confirmation does not change the order.
 
 import { describeRef, parseRefKey } from "../../object/index.ts";
 import type { LiveRecord } from "../live/record.ts";
@@ -22,7 +22,6 @@ const RESOURCE_MS = 1_000;
  */
 const TOGETHER_MS = 10 * 60_000;
 
-/** The rules of the last question. */
 export const ORDER_RULES: readonly Rule[] = [
   {
     name: "dependents-first",
@@ -121,10 +120,10 @@ function* webhooksFirst(batch: Batch, facts: PruneFacts): Findings {
   if (facts.isExecuting !== true) return;
   for (const [key, backends] of callersOf(batch, facts)) {
     const caller = batch.get(key);
-    // A caller that cannot be deleted holds its backend by the rule `backend`, which a user can override.
+    // If a webhook or APIService cannot be deleted, the rule `backend` holds its backend instead, which a user can override.
     if (caller === undefined || !batch.isDeleting(key) || facts.errorOf?.(key) !== undefined) continue;
     const { message = "", until, untilMs = facts.now + WEBHOOK_MS } = batch.outcomeOf(key)?.lead ?? {};
-    // The delete hooks of the caller's package wait for its dependents.
+    // Avoid a deadlock: the delete hooks of the webhook's package wait for the add-ons that depend on it.
     for (const { live } of backends)
       if (
         batch.isBeingRemoved(live.key) &&
@@ -140,7 +139,7 @@ export function isWithin(container: LiveRecord, { ref }: LiveRecord, only?: "CRD
   return definedGroup(container) === ref.group;
 }
 
-/** The set's leftovers hold a Namespace or CRD only against a confirmation that did not list them. */
+/** Deletes a Namespace or CRD after its contents. Leftovers inside hold it only if the confirmation did not list them. */
 function* contentsFirst(batch: Batch, { now }: PruneFacts): Findings {
   const containers = batch.objects.filter(({ live }) => isContainer(live.ref));
   if (containers.length === 0) return;

@@ -1,4 +1,4 @@
-// The second question about a removed object: is it Keelson's to delete?
+// The second group of prune rules: does the removed object belong to Keelson?
 
 import type { PackageRef } from "../../manifest/index.ts";
 import { describeRef, groupKindKey, holdsData, refKey, SYSTEM_NAMESPACES } from "../../object/index.ts";
@@ -13,7 +13,7 @@ export function leftOver(message: string): Found {
   return { effect: "confirm", message, isLeftOver: true };
 }
 
-/** These rules come before all questions: they match objects that are not the set's to delete. */
+/** These rules run before all other groups. They match objects that the set must not delete. */
 export const FOREIGN_RULES: readonly ObjectRule[] = [
   {
     name: "unmanaged",
@@ -23,7 +23,7 @@ export const FOREIGN_RULES: readonly ObjectRule[] = [
   { name: "same-object", find: ({ live }, { isDesiredUid }) => (isDesiredUid(live.uid) ? IGNORE : undefined) },
   { name: "terminating", find: ({ live }) => (live.terminating === undefined ? undefined : IGNORE) },
   {
-    // Every set sees the objects of all others, and its own files say nothing about those.
+    // Every set also watches the objects of other sets, and its own files cannot show whether those were removed.
     name: "never-ours",
     find: ({ live: { hasApplyEntry, hasLastApplied, isRestored, keeper, hasController } }, { legacyPrune }) => {
       // Controllers copy labels and annotations to what they create, such as ControllerRevisions.
@@ -34,7 +34,6 @@ export const FOREIGN_RULES: readonly ObjectRule[] = [
   },
 ];
 
-/** The rules of the second question. */
 export const OWNERSHIP_RULES: readonly Rule[] = [
   {
     name: "protected",
@@ -199,7 +198,7 @@ function isProtected({ isKeelsonOwn, ref }: LiveRecord): boolean {
   return isKeelsonOwn || (ref.kind === "Namespace" && ref.group === "" && SYSTEM_NAMESPACES.has(ref.name));
 }
 
-/** An object is left over for its kind, unless the deletion of another object takes it along. */
+/** The finding for an object whose kind is not pruned. It is a leftover, unless it is deleted together with another object. */
 function forItsKind({ takenBy }: Removed, message: string): Found | undefined {
   if (takenBy === undefined) return leftOver(message);
   if (takenBy.isDue) return undefined;
@@ -231,7 +230,7 @@ function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string,
     if (of !== undefined && live.package !== undefined) moves.set(of.name, { of, from: live.ref.namespace });
   }
   for (const live of objects) {
-    // Other objects of a moved package may have its namespace in their names, and so have no successor by name.
+    // A moved package may put its namespace into object names. Those objects have no successor of the same name.
     const move = moves.get(live.package ?? "");
     const of = move?.of ?? successorOf(live);
     if (of === undefined) continue;

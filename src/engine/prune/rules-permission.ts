@@ -1,4 +1,4 @@
-// The fifth question about a removed object: may Keelson delete it now, without asking?
+// The fifth group of prune rules: may Keelson delete the object now, without a confirmation?
 
 import { holdsData } from "../../object/index.ts";
 import { describePause } from "../step.ts";
@@ -7,7 +7,6 @@ import { type Finding, type Found, isBrief, isHolding } from "./finding.ts";
 
 const BY_OTHERS: ReadonlySet<string> = new Set(["dependency", "backend", "in-pod-template", "holds-kept"]);
 
-/** The rules of the fifth question. */
 export const PERMISSION_RULES: readonly Rule[] = [
   {
     name: "switched-off",
@@ -59,7 +58,7 @@ export const PERMISSION_RULES: readonly Rule[] = [
 /** Waiting objects count too: each file has its own settle time, and a large prune must not slip through one object at a time. */
 function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterable<readonly [string, Found]> {
   if (pruneLimit === undefined) return;
-  // A hold for a need may end at any moment, so it does not make the prune smaller.
+  // Also count objects that are held because another one needs them: that hold may end at any moment.
   const counts = (finding: Finding): boolean => !isHolding(finding) || BY_OTHERS.has(finding.rule);
   const due = batch.objects.filter(({ live }) => {
     const open = batch.outcomeOf(live.key)?.open ?? [];
@@ -74,7 +73,7 @@ function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterab
     if (!isBrief(batch.outcomeOf(live.key)?.lead)) yield [live.key, { effect: "confirm", message }];
 }
 
-/** Keeps the promise that an object which needs a confirmation is not deleted without one. */
+/** Holds an object that was once reported as needing a confirmation, until a confirmation lists it. */
 function* notConfirmed(batch: Batch): Iterable<readonly [string, Found]> {
   const message = "it was held for a confirmation, and none has listed it";
   for (const { live, entry } of batch.objects) {

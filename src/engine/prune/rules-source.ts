@@ -1,4 +1,4 @@
-// The first question about an object that is not desired: does the source really say that it was removed?
+// The first group of prune rules: was the object really removed from the source?
 
 import type { ObjectRule, PruneFacts, Removed } from "./facts.ts";
 import type { Found } from "./finding.ts";
@@ -23,7 +23,10 @@ function isReviewed({ policy }: Removed, { desired }: PruneFacts): boolean {
   return desired.isHeld || policy.isReviewed === true;
 }
 
-/** A doubt also holds an object that was found to be removed before: a user may just be restoring its file. */
+/**
+ * Wraps a rule that doubts a removal. It also holds an object that already counted as removed, because a user may be
+ * restoring its file.
+ */
 function doubt(find: ObjectRule["find"]): ObjectRule["find"] {
   return (object, facts) => {
     const found = isReviewed(object, facts) ? undefined : find(object, facts);
@@ -37,7 +40,6 @@ function untilFixed(message: string | undefined): Found | undefined {
     : { effect: "wait", isStuck: true, message, until: UNTIL_FIXED, remedy: FIX_FIRST };
 }
 
-/** The rules of the first question. */
 export const SOURCE_RULES: readonly ObjectRule[] = [
   { name: "taking-over", find: ({ policy }) => (policy.isTakingOver ? { effect: "ignore", message: "" } : undefined) },
   {
@@ -136,7 +138,7 @@ function untilSettled(
   return untilMs > now ? { effect: "wait", message: "", isFirm: true, untilMs } : undefined;
 }
 
-/** The object may belong to an add-on whose objects are not known: its own, or one that it has just moved into. */
+/** Holds an object that may belong to an add-on whose objects are unknown: its own, or one that it has just moved into. */
 function ofUnknownAddon(object: Removed, facts: PruneFacts): Found | undefined {
   const coming = unappliedFor(object, facts).find(({ file, isNew }) => file === undefined && isNew);
   if (coming !== undefined && coming.state !== "failed") return awaiting(coming, object, facts);

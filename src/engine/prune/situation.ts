@@ -11,7 +11,7 @@ import type { Inventory } from "./inventory.ts";
 import type { RemovalSource } from "./removal-source.ts";
 import { sameChangeAs, type Unapplied, unappliedOf } from "./unapplied.ts";
 
-/** What the facts of the prune rules are collected from. */
+/** The parts of the engine from which the inputs of the prune rules are collected. */
 export interface Situation {
   readonly clock: Clock;
   readonly prune: PrunePolicy;
@@ -21,7 +21,7 @@ export interface Situation {
   readonly changes: Changes;
 }
 
-/** The facts that only the judge knows. */
+/** The inputs of the prune rules that `RemovalJudge` supplies. */
 type GivenFacts = Required<Pick<PruneFacts, "obstacles" | "needs" | "needsUntil" | "isExecuting" | "isOff">> &
   Pick<PruneFacts, "pausedUntil">;
 
@@ -72,7 +72,7 @@ export function leavingIn({ open }: Objects): readonly LiveRecord[] {
   return [...open].flatMap(({ desired, live }) => (desired === undefined && live ? [live] : []));
 }
 
-/** What is not applied yet. Only a set with a source has changes: other sets are computed as a whole. */
+/** The objects and packages that are not applied yet. Empty for a set without a source, which is computed as a whole. */
 export function unappliedIn(situation: Situation): readonly Unapplied[] {
   const { objects, source, changes } = situation;
   if (source === undefined) return [];
@@ -106,7 +106,7 @@ function unappliedWith(situation: Situation, isExecuting: boolean): (object: Rem
   };
 }
 
-/** Asks once for each add-on. */
+/** Caches the policy of each add-on. */
 function cached(policies: RemovalPolicies): Pick<RemovalPolicies, "of"> {
   const known = new Map<string | undefined, RemovalPolicy>();
   return {

@@ -122,7 +122,7 @@ function byteAt(item: StringValue, at: number): number {
   return toBytes(item.value)[at] ?? outOfRange("string");
 }
 
-/** reflect's own panic: the index check of `index` lets the length itself through. */
+/** The panic of Go's reflect package. Go's `index` wrongly accepts an index that equals the length. */
 function outOfRange(kind: "slice" | "string"): never {
   throw failure(`reflect: ${kind} index out of range`);
 }

@@ -105,7 +105,7 @@ export function sortedEntries(map: MapValue): readonly (readonly [string, Value]
   return [...map.entries].sort(([left], [right]) => compareStrings(left, right));
 }
 
-/** There are no addresses here; Go's differ from run to run, so nothing can depend on them. */
+/** A constant stands in for a pointer's address. Go's addresses differ between runs, so no template can depend on them. */
 function address(flags: Flags): string {
   return pad(flags.sharp ? "c000000000" : "0xc000000000", flags);
 }

@@ -187,7 +187,7 @@ const FLAG_NAMES: ReadonlyMap<string, FlagName> = new Map<string, FlagName>([
   ["0", "zero"],
 ]);
 
-/** `%+v` and `%#v` are formats of their own, in which the flags do not reach the numbers inside. */
+/** `%+v` and `%#v` are separate formats: their flag does not apply to the numbers inside the value. */
 function valueFlags(flags: Flags): Flags {
   return { ...flags, plusV: flags.plus, sharpV: flags.sharp, plus: false, sharp: false };
 }

@@ -92,7 +92,7 @@ function elements(value: Value, complaint: string): readonly Value[] {
   return itemsOf(sliceIn(value, complaint));
 }
 
-/** A list without some of its elements; of an empty list Go makes a nil one. */
+/** A list without its first `skipped` and last `dropped` elements. As in Go, an empty list gives a nil slice. */
 function part(items: readonly Value[], skipped: number, dropped: number): Value {
   return items.length === 0 ? nilSlice() : sliceOf(items.slice(skipped, items.length - dropped));
 }

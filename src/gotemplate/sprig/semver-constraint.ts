@@ -144,7 +144,7 @@ function isTildeOrEqual(version: Version, comparison: Comparison): boolean {
   return comparison.isDirty ? isTilde(version, comparison) : compareVersions(version, comparison.version) === 0;
 }
 
-/** The first number that is not zero must stay. */
+/** The constraint `^`: the first non-zero part of the version must be equal. */
 function isCaret(version: Version, comparison: Comparison): boolean {
   const wanted = comparison.version;
   if (compareVersions(version, wanted) < 0) return false;

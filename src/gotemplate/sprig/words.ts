@@ -136,7 +136,7 @@ function connected(str: string, connector: string): string {
   return new WordJoiner(splitWords(str), connector).run();
 }
 
-/** Goes through the words with one of look-ahead, and decides between each two whether a connector belongs there. */
+/** Reads the words with a look-ahead of one, and decides whether to put a connector between each pair. */
 class WordJoiner {
   readonly #words: readonly Word[];
   readonly #connector: string;

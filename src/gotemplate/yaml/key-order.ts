@@ -18,7 +18,7 @@ function compareAt(lefts: readonly string[], rights: readonly string[], index: n
   const right = rights[index] ?? "";
   const byCode = (left.codePointAt(0) ?? 0) - (right.codePointAt(0) ?? 0);
   if (isLetter(left) || isLetter(right)) return isLetter(left) && isLetter(right) ? byCode : isLetter(right) ? -1 : 1;
-  // A zero within a number counts as a digit; at its start it does not.
+  // A zero inside a number counts as a digit, but a leading zero does not.
   const isInNumber = (left === "0" || right === "0") && followsNonZeroDigit(lefts, index);
   const leftNumber = numberAt(lefts, index, isInNumber);
   const rightNumber = numberAt(rights, index, isInNumber);

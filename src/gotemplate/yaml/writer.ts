@@ -178,7 +178,7 @@ export class YamlWriter {
   }
 }
 
-/** How many breaks at the end belong to the text: none, one, or all. */
+/** The chomping indicator: whether none, one or all of the trailing line breaks belong to the text. */
 function chompingHint(text: string): string {
   if (!isBreak(text.at(-1))) return "-";
   return text.length === 1 || isBreak(text.at(-2)) ? "+" : "";

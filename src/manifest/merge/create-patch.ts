@@ -28,7 +28,7 @@ function fieldPatch(name: string, { from, to }: Pair<unknown>, strategy: Strateg
   if (equalJson(from, to)) return [];
   if (isJsonObject(from) && isJsonObject(to) && strategy.kind === "default")
     return [[name, mappingPatch({ from, to }, strategy.type)]];
-  // Items are removed one by one even if none is left, so that the patch keeps those that an upgrade adds.
+  // Delete the items one by one, even if none remains, so that the patch keeps any item that an upgrade adds.
   const items = to ?? [];
   if (Array.isArray(from) && Array.isArray(items)) {
     if (strategy.kind === "keyed") return keyedPatch(name, { from, to: items }, strategy);

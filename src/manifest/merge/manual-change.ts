@@ -72,7 +72,7 @@ function editedValue(field: Field): unknown {
   const isAtomic = shape !== undefined && isLeaf(shape);
   if (isJsonObject(live) && !isAtomic) return editedMapping(field);
   if (Array.isArray(live) && shape !== undefined && !isAtomic) return editedList(field, live, shape);
-  // A change takes the field from us. If it is still ours, the API server or a webhook rewrote our value.
+  // A manual change transfers the field to another manager. If we still own it, the API server or a webhook rewrote our value.
   return ours === undefined ? live : declared;
 }
 

@@ -95,7 +95,7 @@ function mergeObject(target: JsonObject, patch: JsonObject, place: Place): JsonO
   throw patchError([PATCH], "cannot delete the whole object: use the annotation keelson.dev/override: disabled");
 }
 
-/** The `stringData` of a loaded Secret is in `data`, but the author of the patch sees the file. */
+/** Handles a patch that removes a key of `stringData`: the file has it there, but the loaded Secret has it in `data`. */
 function withoutRemovedData(secret: JsonObject, patch: JsonObject): JsonObject {
   if (!isJsonObject(secret.data)) return secret;
   const kept = Object.entries(secret.data).filter(([key]) => fieldOf(patch.stringData, key) !== null);

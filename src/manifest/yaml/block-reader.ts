@@ -37,7 +37,7 @@ const UNSUPPORTED = new YamlError("not plain block style", 0);
 class BlockReader {
   readonly #cursor: Cursor;
   readonly #positions: Positions = newPositions(false);
-  /** Of the token at the cursor; -1 at the end. */
+  /** The column of the token at the cursor; -1 at the end. */
   #column = 0;
   #values = 0;
 

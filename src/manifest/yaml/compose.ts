@@ -35,7 +35,7 @@ const MERGE_TAG = "tag:yaml.org,2002:merge";
 
 type NodeKind = "scalar" | "sequence" | "mapping";
 
-/** A node that an alias can name, with what an alias of it costs. */
+/** An anchored node, with the cost of expanding an alias to it. */
 interface Anchor {
   readonly kind: NodeKind;
   readonly value: unknown;

@@ -13,7 +13,7 @@ export const BACKSLASH = 0x5c;
 
 /** Marks the end of the text. Documents cannot contain NUL: control characters are rejected before scanning. */
 const END = 0;
-/** As many as the longest look-ahead (`--- `), so that reading ahead never leaves the text. */
+/** Padding as long as the longest look-ahead (`--- `), so that reading ahead never passes the end of the text. */
 const PADDING = "\0\0\0\0";
 
 const SPACES = / */y;
@@ -100,8 +100,9 @@ export class Cursor {
   }
 
   /**
-   * The end of a sticky pattern's match at the cursor; the cursor's position if there is none. A pattern runs as machine
-   * code at once, while a loop is interpreted for much of a short command. Half of a large CRD is indentation.
+   * The end of a sticky pattern's match at the cursor; the cursor's position if there is none. A regular expression is
+   * compiled to machine code immediately, while a loop is interpreted for most of a short command. That matters because
+   * half of a large CRD is indentation.
    */
   endOf(pattern: RegExp): number {
     pattern.lastIndex = this.pos;

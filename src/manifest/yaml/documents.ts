@@ -148,7 +148,7 @@ function invalidDocument(fault: YamlError, text: string, firstLine: number): Inv
   if (mark === undefined) {
     return { kind: "fault", code: fault.code, message: fault.message, text, firstLine, start: fault.offset };
   }
-  // A password can look like a placeholder.
+  // Do not quote the text of a Secret, where a password can look like a placeholder.
   const form = mark.text.startsWith("{{") ? "{{ … }}" : "__NAME__";
   const message = `looks like an unrendered template: ${form} is left in it (${fault.message})`;
   return { kind: "fault", code: "UnrenderedTemplate", message, text, firstLine, start: mark.index };

@@ -5,7 +5,10 @@ const ANCHOR_ENDS = "?:,]}%@`";
 /** Characters allowed in a tag besides word characters and `%` escapes. */
 const TAG_CHARACTERS = ";/?:@&=+$,.!~*'()[]";
 
-/** The prefix of `!!`. Documents of this dialect cannot declare others: `%TAG` would need a `---`, at which they end. */
+/**
+ * The prefix of `!!`. A document cannot declare other prefixes, because `%TAG` must be followed by `---`, where kubectl
+ * ends the document.
+ */
 const STANDARD_PREFIX = "tag:yaml.org,2002:";
 
 /** Reads the name of the anchor or alias whose `&` or `*` is at the cursor. */

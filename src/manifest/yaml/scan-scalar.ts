@@ -12,7 +12,7 @@ import {
   TAB,
 } from "./cursor.ts";
 
-/** Characters that end a plain scalar inside `[]` or `{}`. `?` is among them in this dialect, without a blank after it. */
+/** Characters that end a plain scalar inside `[]` or `{}`. For kubectl, `?` ends it even if no blank follows. */
 const FLOW_ENDS = ",?[]{}";
 
 /** Printable ASCII without `#` and `:`, up to the end of a word: nothing in it ends a plain scalar in a block. */

@@ -74,7 +74,7 @@ export class TokenList {
   }
 }
 
-/** A document of so many values would take more memory than a small machine has. */
+/** The error for a document with so many values that parsing it could exhaust a small machine's memory. */
 export function tooManyValues(offset: number): YamlError {
   return new YamlError("too many values for one document: split it by lines of ---", offset, "LimitExceeded");
 }

@@ -23,7 +23,7 @@ function covers(fields: FieldSet | undefined, value: unknown, level: Level): boo
 
 function coversObject(fields: FieldSet, value: object, level: Level): boolean {
   const names = appliedNames(value, level);
-  // A leaf stands for a whole atomic map or for an empty map. The root and `metadata` are never either.
+  // A leaf is either a whole atomic map or an empty map. The root and `metadata` are never leaves.
   if (level === "content" && (names.length === 0 || isLeaf(fields))) return isLeaf(fields);
   let covered = 0;
   for (const name of names) {

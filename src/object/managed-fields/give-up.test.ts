@@ -19,7 +19,7 @@ const liveOf = (applied: KubeObject): KubeObject => ({
   metadata: { ...applied.metadata, resourceVersion: "7", managedFields: [appliedEntry(applied)] },
 });
 
-/** What our entry owns after the patch. */
+/** The fields that our entry owns after the patch. */
 const ownedAfter = (patch: ReturnType<typeof giveUpPatch>): string => JSON.stringify(patch?.at(-1));
 
 describe("giving fields up", () => {

@@ -37,7 +37,8 @@ export function becomeSoleOwner(live: KubeObject, options: SoleOwnerOptions): Ma
 
 /**
  * An Update entry also owns the server's defaults in the list items that it created (`created-item`), such as a probe's
- * `timeoutSeconds`. They lose their owner, or they would keep half a probe alive after the manifest drops it.
+ * `timeoutSeconds`. Remove that ownership too. Otherwise those defaults would remain after the manifest drops the
+ * probe.
  */
 function unshared(theirs: FieldSet, ours: FieldSet, within: "apply" | "update" | "created-item"): FieldSet {
   const rest: Record<string, FieldSet> = {};

@@ -31,7 +31,7 @@ export interface PermissionsInput {
   readonly admission: DesiredSet;
   /** The hooks of charts. */
   readonly hooks?: readonly DesiredObject[];
-  /** The namespaces of charts: a Helm release there is looked for, and migrated. */
+  /** The namespaces of charts. Keelson looks there for Helm releases to migrate. */
   readonly releaseNamespaces?: readonly string[];
   /** Served kinds of the prune list. */
   readonly pruned: readonly ApiResource[];
@@ -122,7 +122,10 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
   return withoutImplied(permissions);
 }
 
-/** Dependencies and automatic rollback read nodes, a rollback reads logs, and a StatefulSet's stuck Pod is deleted. */
+/**
+ * Permissions on nodes and Pods: dependencies and automatic rollback read nodes, a rollback reads logs, and Keelson
+ * deletes a StatefulSet's stuck Pod.
+ */
 function podPermissions(
   { rollsBack, hasDependencies, desired, set, revisionNamespace }: PermissionsInput,
   place: (namespace: string) => string,

@@ -84,7 +84,7 @@ async function report(
     rights,
     objects: rbacObjects(rights, { name, namespace, serviceAccount, madeNamespaces }),
     pruneList: prunedKindsOf(desired, pruned),
-    // An explicit prune list would also limit what is pruned of packages, so none is suggested for them.
+    // Suggest no prune list if there are packages, because an explicit list would also limit their pruning.
     watchedForPruneOnly: snapshot.objects.some((each) => each.package !== undefined)
       ? 0
       : pruned.length - prunedKindsOf(desired, pruned).length,

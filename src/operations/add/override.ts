@@ -79,7 +79,7 @@ export function overrideFile({ root, name, environment, variant }: OverridePlace
   };
 }
 
-/** Merging an empty mapping into a mapping changes nothing. */
+/** Whether the value is an empty mapping over an existing mapping, so that merging it changes nothing. */
 function isEmptyOver(text: string, [path, value]: Field): boolean {
   const [document] = isJsonObject(value) ? readDocuments(text) : [];
   return document?.kind === "value" && isJsonObject(path.reduce(fieldOf, document.value));

@@ -54,7 +54,7 @@ export interface AddReport {
   /** The environment that was changed, and the file of its override. */
   readonly environment?: string;
   readonly override?: string;
-  /** Present if that environment did not exist: the others. */
+  /** Present if that environment is new: the names of the existing ones. */
   readonly newBeside?: readonly string[];
   /** The origin that the package had, if its new chart is from a file. */
   readonly lostOrigin?: string;
@@ -251,7 +251,7 @@ function listedFiles(descriptor: string): readonly string[] {
   return paths.filter((path) => path !== DESCRIPTOR_FILE && (isChart(path) || isManifest(path)));
 }
 
-/** A file that is left out by mistake would have all of its objects pruned. */
+/** Rejects an upgrade that omits one of the package's files, because all objects of that file would be pruned. */
 function requireSuccessors(folder: string, previous: readonly string[], inputs: readonly Input[]): void {
   const idOf = ({ kind, name }: ManifestObject): string => `${kind}/${name}`;
   const next = new Set(inputs.flatMap(({ objects }) => objects.map(idOf)));

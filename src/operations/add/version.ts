@@ -14,7 +14,7 @@ export function versionOfPackage(folder: string, descriptor: string, otherChart?
     if (chart !== undefined) return versionOfChart(join(folder, chart));
     return versionOfObjects(manifests.flatMap((path) => loadText(readFileSync(join(folder, path)), path).objects));
   } catch {
-    // Replacing a missing or damaged file is a reason to run `keelson add`.
+    // Ignore the error: the user may be running `keelson add` to replace this missing or damaged file.
     return undefined;
   }
 }

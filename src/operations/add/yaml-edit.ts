@@ -6,7 +6,7 @@ import { descriptorTree } from "./descriptor.ts";
 
 /**
  * A document with the field at `path` set, or removed if `value` is undefined. The edit is checked by parsing the result;
- * if the layout defeats it, the document is formatted again.
+ * if that check fails, the document is formatted again.
  */
 export function withPath(text: string, path: readonly string[], value: unknown): string {
   const tree = descriptorTree(text);

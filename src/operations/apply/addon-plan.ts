@@ -26,7 +26,7 @@ export function planOfAddon(report: PlanReport, { parts: { engine }, directory }
   );
   const paused = report.paused?.filter(({ object }) => engine.addonOf(refKey(object)) === addon);
   const planned = new Set([...steps, ...(paused ?? [])].map(({ object }) => refKey(object)));
-  // A step of the engine that the report lacks was rejected in its dry run, unless it only checks the object.
+  // If the report lacks one of the engine's steps, the API server rejected its dry run, or the step only verifies the object.
   const pending = new Set(
     engine
       .plan()

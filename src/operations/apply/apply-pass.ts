@@ -54,7 +54,7 @@ export function applyPass(ports: PassPorts, options: ApplyPassOptions, stop: Abo
   const { deletable } = options;
   return withClaim(ports, options, stop, async (signal) => {
     const mode = modeOf(options);
-    // With the wrong environment, not even the admission controls are applied. Waiting for them may outdate the inputs.
+    // Check the environment before applying the admission controls. Waiting for those may make the inputs stale.
     const checked = await readInputs(ports, { ...options, mode }, signal);
     const inputs = options.admissionWait ? undefined : checked;
     const refused = await applyControls(ports, options, signal);
@@ -120,7 +120,7 @@ async function withClaim<T>(
   } finally {
     controller.abort();
     unlink();
-    // Also after Ctrl-C: otherwise the next run has to wait for its challenge to expire.
+    // Release the claim after Ctrl-C too. Otherwise the next run has to wait before it can take the set over.
     await claim.release(AbortSignal.timeout(RELEASE_WITHIN_MS));
   }
 }

@@ -1,5 +1,5 @@
-// Builds the report of `keelson apply` once its loop is idle. Anything that an error keeps from being applied is a
-// problem.
+// Builds the report of `keelson apply` once its loop is idle. Everything that was not applied because of an error is
+// reported as a problem.
 import {
   errorsOf,
   heldChangesOf,
@@ -62,7 +62,7 @@ export function reportApply(
   };
 }
 
-/** A lagging node applies the newest revision, so its own files do not run. */
+/** Reports a node whose files are older than the cluster's. It applies the newest revision instead of its own files. */
 function lagging({ versions }: SetParts): readonly ProblemReport[] {
   const { stage, reason } = versions.decisions.of();
   return stage === "lagging" ? [{ ...NO_PLACE, message: `these files were not applied: ${reason}` }] : [];
@@ -91,7 +91,7 @@ function unfinishedPackages({ packages, versions }: SetParts, awaitsReadiness: b
   return [...progressing, ...removing];
 }
 
-/** An invalid dependency is a problem of its file already. */
+/** Reports add-ons that still wait for a dependency. An invalid dependency is already reported for its file. */
 function unfinishedWaits({ dependencies, pipeline }: SetParts): readonly ProblemReport[] {
   const errors = new Set(pipeline.current?.rules.dependencies.map(({ error }) => error));
   return dependencies.reports
@@ -112,7 +112,7 @@ function unreadyAddons({ engine }: SetParts): readonly ProblemReport[] {
     }));
 }
 
-/** Objects whose CRD is in the set and was never served. Any other missing kind is a problem of its file already. */
+/** Objects whose CRD is in the set and was never served. Any other missing kind is already reported for its file. */
 function unservedObjects({ engine }: SetParts, { blocked, remarks }: EngineStatus): readonly ProblemReport[] {
   const reported = new Set(remarks.filter(({ code }) => code === "NoMatch").map(({ key }) => key));
   return [...blocked.keys()].flatMap((key) => {

@@ -50,7 +50,7 @@ function withPass(
   return withClient(settings, io, async (client, clusterName) => {
     const isWorkstation =
       maySkipElection && !settings.forceLeader && !(await isControlPlaneNode(client, settings.hostname, io.signal));
-    // Without an election the pass still challenges a running daemon, but an older release does not respond to that.
+    // Without an election, the pass still checks for a running daemon with a challenge, but older releases do not answer it.
     if (isWorkstation) await rejectOlderDaemon({ client, set: settings.set, signal: io.signal });
     const used: Settings = isWorkstation ? { ...settings, leaderElect: "always" } : settings;
     const options = { ...passOptions(used, io), waitMs, deletable, onProgress };
@@ -64,7 +64,10 @@ function withPass(
   });
 }
 
-/** Also false for a user who may not list Nodes, because the credentials on a control-plane node can. */
+/**
+ * Whether this host is a control-plane node. False if the user may not list Nodes, because a control-plane node's
+ * credentials may.
+ */
 async function isControlPlaneNode(client: KubeClient, hostname: string, signal: AbortSignal): Promise<boolean> {
   const nodes = defineResource("v1", "Node", "nodes", { namespaced: false });
   const query = { labelSelector: "node-role.kubernetes.io/control-plane", metadataOnly: true, signal };

@@ -162,7 +162,7 @@ export function admitPlanned(
     if (of.action === "wait") return isCreationOf(of, step) ? "execute" : "refuse";
     if (!isWrite(of.action)) return "leave";
     if (isSameStep(of, step)) return "execute";
-    // While the planned version waits for a dependency, the applied one is desired.
+    // While the planned version waits for a dependency, the previously applied version remains the desired one.
     return isMereCheck(step) ? "leave" : "refuse";
   };
 }

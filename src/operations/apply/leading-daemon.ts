@@ -34,8 +34,9 @@ const LED = v.pipe(
 );
 
 /**
- * The daemon that has claimed the set and written its status, if any. A daemon gives up its claim when it stops. One that was killed
- * still counts: its Pod is restarted with the same settings, and a plan as for `apply` would show holds for what it then deletes.
+ * The daemon that has claimed the set and written its status, if any. A daemon releases its claim when it stops. A
+ * killed daemon still counts, because its Pod restarts with the same settings. Planning as for `apply` would then show
+ * objects as held that the daemon deletes.
  */
 export function leadingDaemon<Options extends SetOptions>(
   stored: OwnConfigMap | undefined,

@@ -60,7 +60,7 @@ export interface PassPorts {
 export interface PassOptions extends SetOptions {
   /** Writes without being the leader, even if another instance is running. */
   readonly isForced: boolean;
-  /** A plan predicts this command, even if a daemon leads the set. */
+  /** Plans for `keelson apply`, even if a daemon leads the set. */
   readonly isForApply?: boolean;
 }
 
@@ -168,7 +168,10 @@ export async function openPrediction(
   return { opened, client, ...(daemon && { daemon: daemon.report }) };
 }
 
-/** Reads the files and the cluster, and decides. A plan, also a saved one, shows the result after all hooks and waits. */
+/**
+ * Reads the files and the cluster, and chooses each add-on's version. A plan, including a saved one, shows the result
+ * after all hooks and waits.
+ */
 export async function openLoop(
   ports: PassPorts,
   options: PassOptions & OpenOptions,
@@ -225,7 +228,7 @@ function required(directory: AddonSnapshot | undefined): AddonSnapshot {
   throw new KeelsonError("Unreadable", errors?.join("; ") || "the overrides are still being written: try again");
 }
 
-/** If something was removed from the directory a moment ago, waits for a while until the directory has stopped changing. */
+/** If something was just removed from the directory, waits a limited time for the directory to stop changing. */
 async function untilSettled({ engine, evidence }: SetParts, clock: Clock, signal: AbortSignal): Promise<void> {
   const deadline = clock.monotonic() + SETTLES_WITHIN_MS;
   for (;;) {
@@ -238,7 +241,7 @@ async function untilSettled({ engine, evidence }: SetParts, clock: Clock, signal
   }
 }
 
-/** A command reports in its result, not in a log. */
+/** A listener that logs nothing, because a command reports through its result. */
 function quietListener(changeLog: ChangeLog, onChange: (change: Change) => void): LoopListener {
   const ignore = (): void => {};
   return {

@@ -77,7 +77,7 @@ export async function reportPlan(
       const addon = engine.addonOf(refKey(step.object));
       const after = awaitedBy(engine.object(refKey(step.object)), rules);
       const isOnlyValues = packages.some((each) => each.name === addon && each.isOnlyValues);
-      // The file is the template that the object comes from, and that has not changed.
+      // Do not name the object's file as the cause: it is the chart's template, which has not changed.
       const reason = isOnlyValues
         ? step.reason.replace(`file ${step.file}:${step.line}`, "the chart's values")
         : step.reason;

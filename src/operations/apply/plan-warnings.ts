@@ -2,7 +2,7 @@ import { rowsByAddon, type SetParts } from "../../controllers/addon/index.ts";
 import { refKey } from "../../object/index.ts";
 import type { PlanReport, StepReport } from "../reports.ts";
 
-/** What a plan's steps do not show: upgrades that would not be rolled back, and the stuck Pods of StatefulSets. */
+/** Warnings that a plan's steps do not show: upgrades that would not be rolled back, and stuck Pods of StatefulSets. */
 export async function planWarnings(
   { engine, rollback, stuckPods }: SetParts,
   steps: readonly StepReport[],

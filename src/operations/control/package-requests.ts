@@ -63,7 +63,10 @@ export function adoptRelease(
   });
 }
 
-/** Whether the status reports an error of the add-on. If it does not list the add-on, the source has to have the package. */
+/**
+ * Whether the package may be waiting for its take-over: the status reports an error for it, or does not list it
+ * although the source has it.
+ */
 async function mayBeWaiting(
   name: string,
   { client, settings }: { readonly client: KubeClient; readonly settings: Settings },

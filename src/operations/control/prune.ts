@@ -22,10 +22,10 @@ import { statusOfAddon } from "../status/addon-status.ts";
 import { readStatus } from "../status/status.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
 
-/** A confirmation with all that it deletes. */
+/** A confirmation, with all objects that it deletes. */
 export type Confirmation = ConfirmReport & Covered;
 
-/** Confirms what `digest` covers: one list of deletions, or held changes. With `addon`, it must be a digest of that add-on. */
+/** Confirms the deletions or held changes that `digest` covers. With `addon`, it must be a digest of that add-on. */
 export async function confirmPrune(
   settings: Settings,
   digest: string,
@@ -43,7 +43,8 @@ export async function confirmPrune(
     if (covered.change === undefined) rejectUnlisted(status);
     const { by, now } = await requestOf(client, io);
     const earlier = await storedConfirmation(client, { set: settings.set, now, signal });
-    // The control ConfigMap has one entry, and without a daemon an earlier confirmation waits there for the next apply.
+    // The control ConfigMap holds only one confirmation. Without a daemon, an earlier one may still be waiting for the
+    // next apply.
     const pending = (earlier?.digest.split(" ") ?? []).filter(
       (each) => status.held.addons && each !== covered.digest && isListed(status.held, each),
     );
@@ -63,7 +64,10 @@ function otherReasons(digest: string): KeelsonError {
   return new KeelsonError("Refused", message);
 }
 
-/** Earlier releases shortened a long list, but not what its digest covers. */
+/**
+ * Rejects a digest that covers unlisted objects. Earlier releases truncated a long list, but their digest still covered
+ * all of it.
+ */
 function rejectUnlisted({ instance, held, leftOut }: StatusReport): void {
   if (leftOut?.held === undefined || held.leftOut !== undefined) return;
   const message = `the status does not list ${leftOut.held} held objects that the digest may cover: upgrade Keelson on ${instance}, or run keelson apply of this release, and review the list again; nothing was deleted`;

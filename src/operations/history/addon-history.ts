@@ -69,8 +69,8 @@ async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevisi
 }
 
 /**
- * The upgrades of an add-on that no revision has, because their objects were not applied. `changedIn` is the last revision that
- * changed it: a status from before that may still call the upgrade pending.
+ * The upgrades of an add-on that are in no revision, because their objects were not applied. `changedIn` is the last
+ * revision that changed the add-on. A status that is older than it may still report the upgrade as pending.
  */
 export async function unappliedOfAddon(
   ports: HistoryPorts,

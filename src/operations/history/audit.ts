@@ -80,7 +80,10 @@ async function clusterPart(
   };
 }
 
-/** Whether the local journal has the set's last change. A pass that changed nothing also writes the status, so its name proves nothing. */
+/**
+ * Whether the local journal has the set's last change. The status's instance name does not show that, because a pass
+ * without changes writes the status too.
+ */
 async function isWrittenHere(settings: Settings, { lastChange }: StatusReport): Promise<boolean> {
   if (lastChange === undefined) return false;
   const lines = await searchJournal(placeOf(settings), { since: Date.parse(lastChange.at) }).catch(() => []);

@@ -269,7 +269,7 @@ async function patchLive(
   await client.patch(resource, object, { type: "json", body }, { fieldManager: manager, signal });
 }
 
-/** Findings for marked objects that are not declared. Those that a pass handles are left to it. */
+/** Findings for objects that have the set's labels but are not declared. Objects that a pass would handle are skipped. */
 function strayFindings({ client, opened, marked }: Compared, { prune }: FsckOptions): readonly Finding[] {
   const {
     parts: { engine, names, identity },

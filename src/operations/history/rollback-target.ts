@@ -1,4 +1,4 @@
-// Which revision `keelson rollback ADDON` goes to. Pure.
+// Chooses the target revision of `keelson rollback ADDON`. Pure.
 import { type IndexEntry, type Members, VERSIONS_PER_ADDON } from "../../history/index.ts";
 import type { Digest } from "../../object/index.ts";
 import { isFromCrds } from "../../source/index.ts";
@@ -6,7 +6,7 @@ import { outcomeOf } from "./addon-history.ts";
 import type { AddonInRevision } from "./addon-lineage.ts";
 import { storedVersionOf } from "./stored-version.ts";
 
-/** What decides the target, beside the add-on's history. */
+/** The inputs for choosing the target, other than the add-on's history. */
 export interface TargetFacts {
   /** The revision in which its newest stored version begins, or the one that it is pinned to. */
   readonly latest: number;
@@ -31,7 +31,10 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
   return found?.[1].summary.revision;
 }
 
-/** A revision may have only a chart's Namespace and `crds/`, which precede its install hooks. A rollback to it would uninstall. */
+/**
+ * Whether the add-on was really installed in a revision. A revision may have only a chart's Namespace and `crds/`,
+ * which precede its install hooks. A rollback to it would uninstall the chart.
+ */
 function hasRun(members: Members): boolean {
   const precedesHooks = (key: string, { file, mode, package: of }: IndexEntry): boolean =>
     of !== undefined &&

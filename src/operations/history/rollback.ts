@@ -12,7 +12,7 @@ import type { HistoryPorts, Request } from "./history-ports.ts";
 import { historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
 import { isAlreadyActive } from "./imported-revision.ts";
 
-/** What to roll back, and to which revision. */
+/** The target of a rollback: the set or an add-on, and a revision. */
 export interface RollbackTarget {
   readonly revision: number;
   /** Undefined: the whole set. */

@@ -7,7 +7,8 @@ import { originKey, packBundle, partName, readDirectory } from "../../source/ind
 /** The bytes of data in one ConfigMap. The API server's limit is 1 MiB including metadata. */
 const BUDGET = 900_000;
 /**
- * The number that the Deployment mounts (deploy/base). Empty ones are printed too, so that none keeps removed files.
+ * The number of ConfigMaps that the Deployment mounts (deploy/base). Empty ones are printed too, so that none keeps
+ * removed files.
  */
 const COUNT = 8;
 const MAX_KEY_LENGTH = 253;

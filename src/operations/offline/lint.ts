@@ -39,7 +39,7 @@ export async function lint(settings: Settings, io: OperationIo): Promise<LintRep
   };
 }
 
-/** A file is unread only if neither the descriptor nor any environment names it. */
+/** A file counts as unused only if neither the descriptor nor any environment names it. */
 async function adviceFor(
   packages: readonly OfflinePackage[],
   load: () => Promise<Variants>,

@@ -153,7 +153,7 @@ export async function renderPackage(
     return undefined;
   const folder = await realpath(written);
   const root = (selected.length > 0 ? folderWithEnvironments(dirname(folder)) : undefined) ?? dirname(folder);
-  // Only sub-folders are packages, so a folder above is read, without its other add-ons.
+  // Only sub-folders can be packages, so read the parent folder and ignore its other add-ons.
   const list: typeof nodeFileSystem.list = (directory) => {
     if (!folder.startsWith(join(directory, sep))) return nodeFileSystem.list(directory);
     const [name = ""] = relative(directory, folder).split(sep);

@@ -220,7 +220,10 @@ async function comparedObjects(
   return { operands, previews, problems: [...problems, ...previews.flatMap((preview) => preview.problems)] };
 }
 
-/** Once Keelson has taken over, it publishes what it holds. Until then the operands are rendered here. */
+/**
+ * Plans the operands. After Keelson has taken over, the controller publishes its held changes. Until then, the operands
+ * are rendered here.
+ */
 async function planOperands(
   cluster: SriovCluster,
   { installation, variables, manifests, isExplicit }: Inputs,

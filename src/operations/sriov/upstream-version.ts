@@ -11,7 +11,7 @@ import type { InspectOptions } from "../../controllers/sriov/config/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import { containerOf, type Installation, podOf, readInstallation, resolveVariables } from "./installation.ts";
 
-/** If the upstream operator is newer than 1.6: the evidence. Image tags alone often say nothing. */
+/** The evidence that the upstream operator is newer than 1.6, if it is. Image tags alone often do not show that. */
 export function describeNewerUpstream(
   { upstream, daemonSets }: Installation,
   variables: Environment,

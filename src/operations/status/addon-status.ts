@@ -112,7 +112,7 @@ function verdictOf(own: StatusReport): Pick<StatusReport, "summary" | "phase" | 
     leftOver: kept.filter(({ leftOver }) => leftOver).length,
     problems: problems.filter(({ file }) => file !== "").length,
   };
-  // The files of an add-on that the status had no room for do not show a version that waits.
+  // If the status was too large to list the add-on, its files alone do not show a pending version.
   const isKnown = own.leftOut?.addons === undefined || own.asDeclared;
   const asDeclared =
     addon?.asDeclared ??

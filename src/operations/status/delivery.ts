@@ -11,7 +11,7 @@ import { configMapNames, configMaps } from "../offline/config-maps.ts";
 
 /** The result of a comparison; empty if the status is that of the delivered files. */
 export interface Delivery {
-  /** What is missing. */
+  /** Describes the files that have not arrived yet. */
   readonly lack?: string | undefined;
   /** Why nothing could be compared. */
   readonly warning?: string | undefined;
@@ -103,7 +103,7 @@ async function readConfigMap(client: KubeReader, path: string, signal: AbortSign
   }
 }
 
-/** As in a projected volume, the last of two equal keys counts. */
+/** As in a projected volume, the last of two equal keys wins. */
 function keysOf(maps: readonly KubeObject[]): ReadonlyMap<string, Uint8Array> {
   const decoded = (data: unknown, encoding: BufferEncoding): readonly (readonly [string, Uint8Array])[] =>
     Object.entries(isJsonObject(data) ? data : {}).map(([key, text]) => [key, Buffer.from(String(text), encoding)]);

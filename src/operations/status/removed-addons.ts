@@ -4,15 +4,15 @@ import type { OpenLoop } from "../apply/open-loop.ts";
 import type { PlanReport } from "../reports.ts";
 
 /**
- * The add-ons that the cluster has and the source has not. A hold, a pause or a pin does not hide one, because another cluster
- * may have none. An add-on whose objects have all moved to others is not removed.
+ * The add-ons that are in the cluster but not in the source. Holds, pauses and pins do not exclude an add-on, because
+ * other clusters may not have them. An add-on whose objects have all moved to other add-ons does not count as removed.
  */
 export function removedAddons(
   { steps }: Pick<PlanReport, "steps">,
   { parts: { engine }, directory }: OpenLoop,
 ): Pick<PlanReport, "removedAddons"> {
   const declared = new Set([...directory.snapshot.objects.map(addonOf), ...directory.packages.map(({ name }) => name)]);
-  // An object that is never pruned would report its add-on in every later plan.
+  // Skip objects that are never pruned. Otherwise every later plan would report their add-on.
   const staysForGood = (key: string): boolean => {
     const objectStatus = engine.statusOfObject(key);
     return (

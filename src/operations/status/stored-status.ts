@@ -22,7 +22,10 @@ export interface StoredStatus {
   readonly isOlder: boolean;
 }
 
-/** Reads a set's status. kube-system counts only until a current release has run: many users may write there. */
+/**
+ * Reads a set's status. The copy in kube-system is used only until a current release has run, because many users can
+ * write there.
+ */
 export async function findStatus({ client, set, signal }: SetPorts): Promise<StoredStatus> {
   const names = namesOf(set);
   const own = (await readOwn(client, names.statusConfigMap, signal))?.data[STATUS_KEY];
@@ -63,7 +66,7 @@ export function parseStatus(text: string, { statusConfigMap }: SetNames): Status
   }
 }
 
-/** Throws `AnotherInstance` if a daemon of the first release runs: it would not see anything that this release writes for it. */
+/** Throws `AnotherInstance` if a daemon of the first release is running, because it would ignore this release's requests. */
 export async function rejectOlderDaemon(ports: SetPorts): Promise<void> {
   const { client, signal } = ports;
   const { names, report, isOlder } = await findStatusIfReadable(ports);

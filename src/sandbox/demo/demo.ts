@@ -21,7 +21,7 @@ import { guideTour, printTitle, type TourHistory } from "./demo-tour.ts";
 /** Workloads become ready by simulation, because no node runs them. */
 const READY_AFTER_MS = 100;
 
-/** What the parts of the demo share. */
+/** The state that the parts of the demo share. */
 interface Stage {
   readonly options: DemoOptions;
   readonly io: OperationIo;

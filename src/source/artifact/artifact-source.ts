@@ -91,7 +91,7 @@ export class ArtifactSource implements Source {
     if (this.#watch !== undefined) this.#wake.notify();
   }
 
-  /** A node that has no artifact yet tries again sooner: its network may just be starting. */
+  /** A node that has no artifact yet retries sooner, because its network may still be starting. */
   #pauseMs(round: number): number {
     const { intervalMs, clock } = this.#options;
     const { current, failure } = this.#puller;

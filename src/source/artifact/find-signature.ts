@@ -7,7 +7,7 @@ import { judge, type Signature, signaturesInBundle, type Verdict } from "./signa
 
 const BUNDLE = "application/vnd.dev.sigstore.bundle";
 const SIGNATURE = "dev.cosignproject.cosign/signature";
-/** An index may give a bundle's type as `empty`, which is that of its config. */
+/** The artifact types that are likely to be signatures. An index may list a bundle as `empty`, the type of its config. */
 const LIKELY = /sigstore|cosign|empty|^$/;
 
 /** Most informative first. */

@@ -75,7 +75,7 @@ export async function bodyOf(response: IncomingMessage, limit: number): Promise<
   return Buffer.concat(chunks);
 }
 
-/** A temporary failure. */
+/** The error for a temporary failure. */
 export function unavailable(message: string, retryAfterMs?: number): KeelsonError {
   return new KeelsonError("RegistryUnavailable", message, retryAfterMs === undefined ? {} : { retryAfterMs });
 }

@@ -145,7 +145,7 @@ export class Registry {
     this.#anonymousLogins.clear();
   }
 
-  /** Undefined if the connection broke. @throws KeelsonError if the registry asks for a pause */
+  /** Undefined if the connection broke. @throws KeelsonError if the registry asks the client to slow down */
   async #head(tag: string, signal: AbortSignal): Promise<Reply | undefined> {
     const reply = await this.#send({ ...this.#requestFor("manifests", tag), method: "HEAD" }, signal).catch(
       (error: unknown) => {

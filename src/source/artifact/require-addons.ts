@@ -7,7 +7,7 @@ import { TREE_ROOT } from "./file-tree.ts";
 import { invalid } from "./manifest.ts";
 
 /**
- * Rejects an artifact that was pushed from the wrong path. If it were used, it would replace every add-on by nothing.
+ * Rejects an artifact that was pushed from the wrong path. If it were used, every add-on would be removed.
  *
  * @throws KeelsonError InvalidArtifact
  */

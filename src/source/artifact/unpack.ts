@@ -11,7 +11,7 @@ import { ScratchFile } from "./scratch-file.ts";
 import type { Signature } from "./signature.ts";
 import { damaged, type TarEntry, tarEntries } from "./tar.ts";
 
-/** An artifact as the registry has it. */
+/** An artifact as it was downloaded, before unpacking. */
 export interface Downloaded {
   readonly manifest: Buffer;
   readonly signature: Signature | undefined;

@@ -81,7 +81,7 @@ function unpack(
     const changedMs = Math.max(...stats.map((stat) => stat?.changedMs ?? 0));
     return { identity, ...treeOf(directory, unpackBundle(parts), changedMs) };
   } catch (error) {
-    // To the scan, ENOENT would mean that the directory itself was removed.
+    // Do not report ENOENT: the scan would take it to mean that the directory itself was removed.
     if (error instanceof FileError && error.errno === "ENOENT") throw new FileError("EAGAIN", error.message, error);
     throw error;
   }

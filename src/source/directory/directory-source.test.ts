@@ -9,7 +9,7 @@ import { configMap, names, useSourceFixture, watched } from "./source-fixture.ca
 
 const fixture = useSourceFixture();
 
-/** Waits until `look` returns a result. */
+/** Polls until the callback returns a result. */
 async function eventually<T>(scanNow: () => T | undefined | false, patienceMs = 5_000): Promise<T> {
   const deadline = Date.now() + patienceMs;
   for (;;) {

@@ -71,7 +71,7 @@ export class DirectorySource implements Source {
   readonly #sops: SopsOptions | undefined;
   readonly #newLedger: () => FileLedger;
   #ledger: FileLedger;
-  /** The environments that the ledger has, those that the next pass reads, and those that exist. */
+  /** Three lists of environments: those in the ledger, those that the next pass reads, and those that exist. */
   #selected: readonly string[] = [];
   #wanted: readonly string[] = [];
   #available: readonly string[] | undefined;
@@ -253,7 +253,10 @@ export class DirectorySource implements Source {
     return scan;
   }
 
-  /** Reuses the last scan if the only news is that written files have settled. Each is verified when it is read. */
+  /**
+   * Reuses the last scan if nothing has happened since, except that written files have settled. Each is verified when
+   * it is read.
+   */
   #stillScanned(): { readonly scan: ScanResult; readonly now: number } | undefined {
     if (this.#scanned?.news !== this.#news || !this.#ledger.isMerelyWritten) return undefined;
     return { scan: this.#scanned.scan, now: this.#clock.monotonic() };

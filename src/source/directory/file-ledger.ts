@@ -262,7 +262,10 @@ export class FileLedger {
     if (this.#reduced.has(entry.path)) this.#reduced.set(entry.path, now);
   }
 
-  /** When all files are quiet, if a file of an environment is changing. A file that never rests delays the others only for a while. */
+  /**
+   * If a file of an environment is changing: the time at which all files will have settled. A file that keeps changing
+   * delays the others only for a limited time.
+   */
   #togetherAt(): number {
     const moving = [...this.#entries.values()].filter(({ isUnsettled }) => isUnsettled);
     const ofEnvironments = moving.filter(({ path }) => isEnvironmentPath(path));

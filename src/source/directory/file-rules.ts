@@ -14,7 +14,10 @@ const EDITOR_FILES: readonly (readonly [RegExp, string])[] = [
   [/\.tmp$/i, "a temporary file"],
 ];
 
-/** A volume does not show which ConfigMaps it has, so they have an empty key `NAMESPACE.NAME.keelson-configmaps`. */
+/**
+ * A volume does not show which ConfigMaps it was built from, so each has an empty marker key
+ * `NAMESPACE.NAME.keelson-configmaps`.
+ */
 const ORIGIN_KEY = /^([^.]+)\.(.+)\.keelson-configmaps$/;
 
 const PLAIN_MANIFEST = /^[a-z0-9].*\.(?:yaml|yml|json)$/;

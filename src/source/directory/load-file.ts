@@ -35,7 +35,7 @@ export interface LoadOptions {
   readonly isRaw?: boolean;
   /** The CPU time limit for parsing one file. */
   readonly limit: TimeLimit;
-  /** What was loaded from this path before. */
+  /** The previously loaded content of this path. */
   readonly previous: LoadedFile | undefined;
 }
 

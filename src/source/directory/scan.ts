@@ -71,7 +71,7 @@ export function scanDirectory(fileSystem: FileSystem, root: string, scope: ScanS
   return new Scan(fileSystem, root, scope).run();
 }
 
-/** What a scan looks for. */
+/** The options of a scan. */
 export interface ScanScope {
   /** Default: `addons`. */
   readonly role?: DirectoryRole;
@@ -173,7 +173,7 @@ class Scan {
     if (this.#seenDirectories.has(seenAs)) return;
     this.#seenDirectories.add(seenAs);
     const listsEnvironments = path === ENVIRONMENTS_FOLDER && this.#role !== "overrides";
-    // Another environment that comes or goes is not a change of the source.
+    // Adding or removing an environment that is not selected does not change the source.
     this.#targets.set(real, { inode: stat.inode, changedMs: listsEnvironments ? 0 : stat.changedMs, names: undefined });
     if (this.#mountPoints.has(real)) this.#mounts.add(path);
     // A container runtime creates a directory for a bind mount of a missing file. That must not count as a removed
@@ -194,7 +194,7 @@ class Scan {
     }
   }
 
-  /** Environments may share files through links, so each one takes a real path once for itself. */
+  /** Environments may share files through links, so each has its own set of visited real paths. */
   #scopeOf(path: string): string {
     return isEnvironmentPath(path) ? `${path.split("/", 2)[1]}/` : "";
   }
@@ -248,7 +248,7 @@ class Scan {
       const parsed = parseDescriptor(bytes);
       return parsed.kind === "valid" ? needsPrograms(parsed.descriptor) : undefined;
     } catch (error) {
-      // Loading the descriptor reports it.
+      // Ignore the error here. It is reported when the descriptor is loaded.
       if (error instanceof FileError) return undefined;
       throw error;
     }

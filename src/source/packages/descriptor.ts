@@ -103,7 +103,7 @@ const NAME = label(53);
 /** The annotations of Keelson that apply to a whole package. */
 export const DESCRIPTOR_ANNOTATIONS: readonly string[] = [AFTER_ANNOTATION, ROLLBACK_AFTER_ANNOTATION];
 
-/** Labels or annotations. An ordering or protection that is silently ignored would be worse than an error. */
+/** Validates labels or annotations. A mistyped dependency or prune protection must be an error, not silently ignored. */
 function texts(allowed: readonly string[]): v.OptionalSchema<v.GenericSchema<Record<string, string>>, undefined> {
   const message = `has no effect on a descriptor, which takes the annotations ${DESCRIPTOR_ANNOTATIONS.join(" and ")}: remove it, or add it to objects with spec.patches`;
   const key = v.pipe(
@@ -238,7 +238,7 @@ function parse(source: string | Uint8Array): ParsedDescriptor {
   return { kind: "invalid", errors, name: v.is(NAME, name) ? name : undefined };
 }
 
-/** No API server serves this group, so a wrong kind or version in it is a mistake in a descriptor. */
+/** Whether a document is meant as a descriptor. No API server serves this group, so any kind or version in it is. */
 function isMeant(document: Document): boolean {
   if (document.kind === "fault") return GROUP_IN_TEXT.test(document.text);
   return String(fieldOf(document.value, "apiVersion")).split("/")[0] === "keelson.dev";

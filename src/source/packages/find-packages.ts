@@ -75,7 +75,10 @@ export function findPackages(
   return found.map((each) => withFilesAsInput(withoutTwin(each, found), snapshot));
 }
 
-/** Any edit of an invalid package is a change, also if its errors stay the same: an object may have moved into it. */
+/**
+ * Every edit of an invalid package counts as a change, even if its errors stay the same, because an object may have
+ * moved into it.
+ */
 function withFilesAsInput(found: FoundPackage, { nested }: ManifestSnapshot): FoundPackage {
   if (found.kind !== "invalid") return found;
   const files = [...(nested ?? [])].filter(([path]) => isInFolder(path, found.folder));
@@ -113,7 +116,7 @@ function packageIn(
   if ("problems" in descriptor) return invalid(folder, parsed.descriptor.metadata.name, descriptor.problems);
   // If the descriptor on disk needs a program, the scan has not parsed the manifests.
   const isTreeNeeded = [parsed.descriptor, descriptor].some(needsPrograms) && descriptor.spec.mode !== "Unmanaged";
-  // Only with an overrides directory does the scan read all files of such a package.
+  // The scan reads all files of such a package only if there is an overrides directory.
   if (
     isTreeNeeded &&
     !needsPrograms(parsed.descriptor) &&

@@ -48,7 +48,7 @@ export function digestsOfTree(descriptor: Descriptor, tree: PackageFiles): Input
     return { legacyInput, input: digestOf(inputsOf(descriptor, tree)) };
   } catch (error) {
     if (error instanceof FileError || !isKeelsonError(error)) throw error;
-    // The render meets the same error, and reports it.
+    // Ignore the error here. The render hits the same one, and reports it.
     return { legacyInput, input: legacyInput };
   }
 }
@@ -58,7 +58,7 @@ export function mergedInputOf(descriptor: Descriptor, tree: PackageFiles): Diges
   try {
     return digestOf(inputsOf(descriptor, tree));
   } catch (error) {
-    // The render meets the same error, and reports it.
+    // Ignore the error here. The render hits the same one, and reports it.
     if (!(error instanceof FileError || isKeelsonError(error))) throw error;
     return undefined;
   }

@@ -55,7 +55,7 @@ function fileLayers({ folder, descriptor, tree }: ValidPackage): readonly Values
     return [...readDocuments(file.read(), { lastKeyWins: true })].flatMap((document): ValuesLayer[] => {
       if (document.kind === "fault") return [];
       const [source, lines] = [posix.join(folder, written), new DocumentLines(document)];
-      // The lines of the plain text are not those of the encrypted file.
+      // Line numbers in the decrypted text do not match the encrypted file.
       if ("decrypted" in file) return [{ source, values: document.value, isConfidential: true }];
       return [{ source, values: document.value, lineOf: (keys) => lines.ofPath(keys) }];
     });

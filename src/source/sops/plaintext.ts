@@ -105,7 +105,7 @@ function standInFor(document: Document): unknown {
   return { apiVersion: "v1", kind: "Encrypted", metadata: { name: visit(rest.kind) } };
 }
 
-/** The scalars of `plain` that the stored document does not have in clear. */
+/** The scalars of `plain` that are encrypted in the stored document. */
 function decryptedLeaves(plain: unknown, stored: unknown, keys: readonly string[] = []): readonly Leaf[] {
   if (equalJson(plain, stored) || plain === null || plain === undefined) return [];
   if (Array.isArray(plain))

@@ -14,7 +14,7 @@ export interface SopsOptions {
   readonly onPlaceholders?: ((file: string) => void) | undefined;
 }
 
-/** For age, PGP, Vault and the key services of clouds. */
+/** The variables that sops inherits, for age, PGP, Vault and cloud key services. */
 const INHERITED =
   /^(?:PATH|HOME|GNUPGHOME|MSI_ENDPOINT|(?:SOPS|XDG|GPG|VAULT|AWS|AZURE|IDENTITY|GOOGLE|GCE|CLOUDSDK|HUAWEICLOUD|SSL_CERT)_.*|(?:HTTPS?|NO)_PROXY)$/i;
 const WITHIN_MS = 30_000;

@@ -20,7 +20,7 @@ export interface PackageWithValues extends ValidPackage {
   readonly optionalValues?: OptionalValues;
   /** The values that came from Secrets. */
   readonly confidential?: readonly string[];
-  /** The optional references that are gone, and whose last values are used. */
+  /** The optional references whose objects no longer exist, and whose last values are used. */
   readonly kept?: readonly string[];
   /**
    * The input digest that an earlier release computed, if it gave Helm other values. It applied each `targetPath` in
@@ -45,7 +45,7 @@ export function keptValuesOf(found: FoundPackage | PackageWithValues | undefined
 /**
  * Adds the values of `valuesFrom` to a package and to its input digest. A reference that cannot be used makes it invalid. Pure.
  *
- * @param last stands in for optional references that have disappeared
+ * @param last the stored values of optional references whose objects were deleted
  */
 export function withClusterValues(
   found: FoundPackage,
@@ -90,7 +90,7 @@ export function withClusterValues(
   };
 }
 
-/** The digest is stored, so it keeps the form of earlier releases: all additions in their order, as one values file. */
+/** The digest is stored, so it keeps the format of earlier releases: all additions in order, as one values file. */
 function withAdditions(
   { input: files, descriptor: written, tree = new Map() }: ValidPackage,
   additions: readonly Addition[],

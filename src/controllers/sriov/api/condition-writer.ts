@@ -61,7 +61,7 @@ export class ConditionWriter {
       await client.apply(resource, { namespace, name }, body, { fieldManager, subresource: "status", signal });
     } catch (error) {
       if (isKeelsonError(error, "NotFound")) return;
-      // Events report the same, so a CRD without conditions or a missing permission must not block other work.
+      // Events carry the same information, so a CRD without conditions or a missing permission must not block other work.
       if (!isKeelsonError(error, "SchemaError", "BadRequest", "Forbidden")) throw error;
       this.#isWritable = false;
     }

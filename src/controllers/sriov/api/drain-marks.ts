@@ -6,17 +6,23 @@ import { SRIOV_GROUP } from "./resources.ts";
 export const REQUEST_ANNOTATION: string = `${SRIOV_GROUP}/state`;
 /** On a node state: a copy of the request on the Node. */
 export const DESIRED_ANNOTATION: string = `${SRIOV_GROUP}/desired-state`;
-/** On a node state: the operator's answer, which the config daemon waits for. */
+/**
+ * On a node state: the operator's answer to a drain request (Idle, Draining or DrainComplete). The config daemon waits
+ * for it.
+ */
 export const CURRENT_ANNOTATION: string = `${SRIOV_GROUP}/current-state`;
 /** On a node state: `true` if another controller drains the node. */
 export const EXTERNAL_DRAINER_ANNOTATION: string = `${SRIOV_GROUP}/use-external-drainer`;
 /**
- * On a node state, until its config daemon's sync is over: during the sync, a spec that needed work was replaced by one that
- * needs none. The daemon never withdraws the request that it made for the earlier spec. Together with `DrainComplete`, this
- * annotation shows that the drain was skipped.
+ * On a node state, until its config daemon finishes the current sync. It records that the spec which caused a drain
+ * request was replaced by one that needs no work. The daemon never withdraws that request. Together with
+ * `DrainComplete`, this annotation shows that the drain was skipped.
  */
 export const RESTORED_ANNOTATION = "keelson.dev/spec-restored";
-/** On a node state, until its next drain ends: an earlier spec may have left a need for a reboot, so that drain is not skipped. */
+/**
+ * On a node state, until its next drain ends. An earlier spec may still require a reboot, so that drain must not be
+ * skipped.
+ */
 export const MAY_REBOOT_ANNOTATION = "keelson.dev/may-reboot";
 
 /** The request for a drain of the Pods that use VFs. */
@@ -30,7 +36,7 @@ export const DRAINING = "Draining";
 /** The config daemon may reconfigure or reboot the Node. */
 export const DRAIN_COMPLETE = "DrainComplete";
 
-/** Whether a node with this answer counts as unavailable. */
+/** Whether a node with this drain state counts as unavailable. */
 export function isUnavailable(current: string | undefined): boolean {
   return current === DRAINING || current === DRAIN_COMPLETE;
 }
@@ -40,7 +46,7 @@ export function isSkipped({ metadata: { annotations = {} } }: KubeObject): boole
   return annotations[CURRENT_ANNOTATION] === DRAIN_COMPLETE && RESTORED_ANNOTATION in annotations;
 }
 
-/** The answer as it counts against the pool's limit. A skipped drain disrupts nothing, so it has no slot. */
+/** The drain state that counts against the pool's limit. A skipped drain disrupts no Pods, so it counts as Idle. */
 export function slotAnswerOf(state: KubeObject): string | undefined {
   return isSkipped(state) ? IDLE : state.metadata.annotations?.[CURRENT_ANNOTATION];
 }

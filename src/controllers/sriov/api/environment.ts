@@ -159,7 +159,7 @@ export function requireEnvironment(environment: Environment): OperatorEnvironmen
   return read;
 }
 
-/** A malformed number gives the default, so that a typo deletes no node state early. */
+/** If the number is malformed, the default applies, so that a typo cannot delete node states early. */
 function minutesOf(text: string): number {
   return /^\d{1,9}$/.test(text) ? Number(text) : 30;
 }

@@ -12,7 +12,10 @@ export interface NodePool {
   readonly maxUnavailable: unknown;
   /** `shared`, `exclusive`, or "" if it is not set. */
   readonly rdmaMode: string;
-  /** It has both `rdmaMode` and an offload name. No node is a member, but nodes that have its mode keep it. */
+  /**
+   * The pool sets both `rdmaMode` and an offload name. It has no members, but nodes that already use its RDMA mode keep
+   * that mode.
+   */
   readonly isOffload?: true;
 }
 

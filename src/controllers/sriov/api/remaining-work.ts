@@ -1,5 +1,5 @@
-// A config daemon takes DrainComplete as permission to do whatever it finds to do, including a reboot. These rules predict
-// whether it finds anything. If in doubt, it does.
+// After DrainComplete, a config daemon may do any pending work, including a reboot. These rules predict whether any
+// work is pending. If they cannot tell, they assume that it is.
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
 import { itemsOf, numberOf, textOf } from "./fields.ts";
 import { nicDifferences, nicNameOf, type SpecAndStatus } from "./nic-differences.ts";
@@ -27,14 +27,14 @@ export function reportsVfio(status: unknown): boolean {
   return nested(status, "Vfs").some(({ driver }) => driver === "vfio-pci");
 }
 
-/** Whether replacing the spec with `next` may leave a need for a reboot that no status shows. Pure. */
+/** Whether the node may still need a reboot after its spec is replaced with `next`, although no status shows that. Pure. */
 export function mayLeaveReboot(
   { spec, hasVfio }: { readonly spec: JsonObject; readonly hasVfio: boolean },
   next: JsonObject,
 ): boolean {
   // The mode is a kernel argument. The status shows the same for `shared` and for no argument.
   if (rdmaModeOf(spec) !== rdmaModeOf(next)) return true;
-  // Once a daemon has read a spec with vfio-pci, it wants the IOMMU's kernel arguments, whatever later specs say.
+  // Once a config daemon has read a spec with vfio-pci, it requires the IOMMU kernel arguments, even if later specs do not.
   return !hasVfio && nested(spec, "vfGroups").some(({ deviceType }) => deviceType === "vfio-pci");
 }
 

@@ -9,7 +9,7 @@ export const SYNC_PROBLEMS = ["failed", "in_progress", "out_of_sync", "unrequest
 /** Why a node is not configured as its spec asks. In daemon mode, a failure shows only as `in_progress` that never ends. */
 export type SyncProblem = (typeof SYNC_PROBLEMS)[number];
 
-/** Judges the status of a node state; undefined if all is well, or if the config daemon has not reported yet. Pure. */
+/** Why a node is not configured as specified; undefined if it is, or if its config daemon has not reported yet. Pure. */
 export function syncProblemOf(state: KubeObject): SyncProblem | undefined {
   const sync = textOf(state.status, "syncStatus");
   if (sync === "Failed" || textOf(state.status, "lastSyncError") !== "") return "failed";

@@ -48,7 +48,8 @@ export function manages({ metadata }: KubeObject, manager: string, path: Managed
 }
 
 /**
- * Who manages `spec`. Another writer's edit is drift and leaves it ours. Only upstream takes it over, after a rollback.
+ * Who manages `spec`. An edit by another client is only drift. The upstream operator alone can take it back, after a
+ * rollback.
  */
 export function claimOnSpec(object: KubeObject, manager: string, fields: readonly ManagedPath[]): Claim {
   if (fields.some((path) => manages(object, UPSTREAM_MANAGER, path) && !manages(object, manager, path)))

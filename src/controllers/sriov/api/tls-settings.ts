@@ -42,7 +42,7 @@ const CURVES: ReadonlyMap<string, Algorithm> = new Map([
   ["X25519MLKEM768", { flag: "4588", openssl: "X25519MLKEM768" }],
 ]);
 
-/** Reads lists separated by commas. If a setting is invalid, `fault` says why, and the entry is left out. Pure. */
+/** Reads lists separated by commas. If a setting is invalid, `fault` gives the reason, and the entry is left out. Pure. */
 export function parseTlsSettings(
   texts: Readonly<Record<keyof TlsSettings, string>>,
 ): TlsSettings & { readonly fault: string | undefined } {

@@ -21,7 +21,7 @@ function problemOf({ metadata, spec, status }: KubeObject): string | undefined {
   const desired = numberOf(status, "desiredNumberScheduled");
   const ready = Math.min(numberOf(status, "numberAvailable"), numberOf(status, "updatedNumberScheduled"));
   if (ready < desired) return `${ready} of ${desired} Pods are updated and available`;
-  // No node needs the device plugin until a policy gives it resources.
+  // Zero Pods is normal: no node runs the device plugin until a policy gives it resources.
   if (desired > 0 || metadata.name === "sriov-device-plugin") return undefined;
   const pod = fieldOf(fieldOf(spec, "template"), "spec");
   const affinity = fieldOf(fieldOf(pod, "affinity"), "nodeAffinity") === undefined ? "" : " and its node affinity";

@@ -86,7 +86,10 @@ async function cluster(spec: JsonObject = {}) {
   };
 }
 
-/** Upstream has one entry per webhook configuration, and leaves it at Ignore when it stops. */
+/**
+ * The webhook configuration as the upstream operator leaves it when it stops: a single entry with the failure policy
+ * Ignore.
+ */
 function asUpstream(object: KubeObject): KubeObject {
   const all = webhooksOf(object);
   if (all.length === 0) return object;

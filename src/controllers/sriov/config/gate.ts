@@ -15,7 +15,7 @@ export type Hold = Pick<Inspection, "change" | "error">;
  * gate only remembers which operands it need not read again.
  */
 export class OperandGate {
-  /** By key: {@link inputsOf} the operand when it passed. */
+  /** By key: the result of {@link inputsOf} when the operand was last allowed through. */
   readonly #passed: Map<string, string> = new Map();
 
   /** The operands to leave unchanged, by key. Those that `isSafe` pass without a request. */

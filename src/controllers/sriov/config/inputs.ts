@@ -22,7 +22,7 @@ const GATES: ReadonlyMap<string, ComponentName | undefined> = new Map([
   ["resourceInjectorMatchCondition", "injector"],
   ["metricsExporter", "metrics-exporter"],
   ["mellanoxFirmwareReset", undefined],
-  // On by default, so a misspelling switches nothing off.
+  // This gate is on by default, so misspelling it disables no component.
   [BLOCK_GATE, undefined],
 ]);
 

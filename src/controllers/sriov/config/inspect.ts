@@ -140,7 +140,7 @@ async function dryRun({ desired, resource, live }: Pair, { client, signal }: Ins
   const object = withLiveBundles(desired, live);
   const options = { fieldManager: MANAGER, dryRun: true, signal };
   if (!isForeign(live)) return (await client.apply(resource, refOf(live), stringifyJson(object), options)).object;
-  // Custom resources require the version. A DaemonSet's changes with each of its Pods.
+  // Custom resources require a resourceVersion. Omit it for a DaemonSet, where it changes whenever a Pod does.
   const version = live.kind === "DaemonSet" ? {} : { resourceVersion: live.metadata.resourceVersion };
   const body = stringifyJson({ ...object, metadata: { ...object.metadata, ...version } });
   return (await client.update(resource, refOf(live), body, options)).object;
@@ -164,7 +164,10 @@ function contentOf(object: KubeObject): KubeObject {
   return { ...content, metadata: { annotations: Object.fromEntries(annotations), labels: Object.fromEntries(labels) } };
 }
 
-/** Either operator sets them to Ignore when it stops, for the next start to restore. */
+/**
+ * Clears the failure policies before a comparison. Both operators set them to Ignore on shutdown and restore them on
+ * startup.
+ */
 function withoutFailurePolicies(object: KubeObject): KubeObject {
   return {
     ...object,
@@ -179,8 +182,8 @@ function held(change: OperandChange, live: KubeObject | undefined, config: Opera
 }
 
 /**
- * Creating a MachineConfig that the upstream operator failed to create reboots the pool. The config daemon is not adopted
- * until that is confirmed: after a restart, it is the evidence that the migration is unfinished.
+ * Holds a MachineConfig that the upstream operator failed to create, because creating it reboots the pool. The config
+ * daemon is not adopted until the user confirms, so that it still shows an unfinished migration after a restart.
  */
 function holdFirstMachineConfig(found: readonly Inspection[], config: OperatorConfig): readonly Inspection[] {
   const daemon = found.find(({ desired }) => desired.kind === "DaemonSet" && desired.metadata.name === CONFIG_DAEMON);

@@ -87,15 +87,16 @@ export class OperandSet {
     return this.#componentOf.get(key);
   }
 
-  /** Nothing is watched before the first declaration, and nothing is deleted until the gate has passed one. */
+  /** The engine watches nothing before the first declaration, and deletes nothing until a declaration has passed the gate. */
   start(signal: AbortSignal): void {
     this.engine.setPrune(false);
     this.engine.start(signal);
   }
 
   /**
-   * Gives the engine the operands without letting it write. It verifies an object without an apply only if it knows the
-   * desired one when it lists it, so this comes before the first list and before the gate's requests.
+   * Gives the engine the operands without letting it write. The engine can verify an object without an apply only if it
+   * knows the desired state when it lists the object. So call this before the first list, and before the gate's
+   * requests.
    */
   async preload(context: RenderContext): Promise<void> {
     await this.#declarePaused(desiredOperands(this.#templates, context).input);
@@ -127,7 +128,7 @@ export class OperandSet {
     if (this.#isPaused) this.engine.setPauses(undefined);
     this.#isPaused = false;
     this.#active = { components, generation: config.generation, holds };
-    // Not before the declaration: every operand would have counted as removed.
+    // Enable pruning only after the declaration. Before it, every operand would count as removed.
     this.engine.setPrune(isComplete);
     await this.engine.pass();
   }

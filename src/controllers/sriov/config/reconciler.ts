@@ -162,7 +162,7 @@ export class SriovOperatorConfigController implements Runnable {
     this.gates.init(config?.spec.featureGates ?? {});
     const isAbsent = config === undefined || config.isDeleting;
     const declared = isAbsent ? this.#operands.declareNothing() : this.#operands.preload(this.#renderContext(config));
-    // The first reconcile of a term declares again, and reports what fails.
+    // The first reconcile of a term declares the operands again, and reports any error then.
     declared.catch(() => {});
   }
 

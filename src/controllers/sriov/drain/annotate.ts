@@ -8,7 +8,7 @@ export const DRAIN_MANAGER = "keelson-sriov-drain";
 /** An annotation to write. */
 export interface Annotation {
   readonly key: string;
-  /** Null removes it. */
+  /** Null removes the annotation. */
   readonly value: string | null;
   /** Other annotations for the same write. */
   readonly along?: Readonly<Record<string, string | null>>;

@@ -25,9 +25,9 @@ export interface LoadOptions extends Term {
 const WATCH_LAG_MS = 10_000;
 
 /**
- * The drain state of every node, as current as a fresh list, for one list request per leadership term. The informer may
- * lag behind the previous leader's writes, which that list covers, and behind our own, whose responses are recorded
- * here.
+ * The drain state of every node, as current as a fresh list. It costs one list request per leadership term. The
+ * informer may lag behind two kinds of write: that list covers the previous leader's, and the responses to our own are
+ * recorded here.
  */
 export class Answers {
   readonly #clock: Clock;
@@ -65,7 +65,7 @@ export class Answers {
     this.#ahead.set(name, { slotAnswer: slotAnswerOf(state), resourceVersion, since });
   }
 
-  /** Call after a failed write, which may have been applied all the same. The next {@link load} lists again. */
+  /** Call after a failed write, because the server may still have applied it. The next {@link load} then lists again. */
   doubt(): void {
     this.#isListed = false;
   }

@@ -165,7 +165,7 @@ describe("a drain with nothing in its way", () => {
 });
 
 describe("a drain that another operator began", () => {
-  /** What the SR-IOV Network Operator leaves when it stops in the middle of a drain. */
+  /** Sets up the state that the SR-IOV Network Operator leaves behind when it stops in the middle of a drain. */
   async function takeOver(current: string): Promise<Leader> {
     await cluster.addNode("n1");
     await cluster.addNode("n2");

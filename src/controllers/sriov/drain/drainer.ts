@@ -40,7 +40,7 @@ export interface DrainerOptions extends Term {
   readonly isRestoreDue?: ((state: KubeObject) => boolean) | undefined;
 }
 
-/** When to reconcile a node again even if nothing changes. */
+/** The delay until a node is reconciled again, even if nothing changes. */
 export interface Requeue {
   readonly requeueAfterMs: number;
 }
@@ -236,7 +236,7 @@ export class Drainer {
   async #complete({ name, state }: Subject): Promise<undefined> {
     // Keep the field manager that began the drain: it shows whose cordon to remove at the end.
     const manager = writerOf(state, CURRENT_ANNOTATION);
-    // Guarded: the daemon may have requested a reboot since the scope of the drain was chosen.
+    // Fail if the object changed: the daemon may have requested a reboot since the Pods to evict were chosen.
     await this.#slots.answer(state, DRAIN_COMPLETE, { manager, along: UNMARKED, isGuarded: true });
     this.#running.delete(name);
     await this.#options.reporter.drained(stateRefOf(state));
@@ -245,7 +245,7 @@ export class Drainer {
   async #skip(subject: Subject): Promise<undefined> {
     const { name, state } = subject;
     const manager = marksOf(subject).current === IDLE ? DRAIN_MANAGER : writerOf(state, CURRENT_ANNOTATION);
-    // Guarded: the answer is right only for the spec that was read.
+    // Fail if the object changed: the answer is valid only for the spec that was read.
     await this.#slots.answer(state, DRAIN_COMPLETE, { manager, isGuarded: true });
     this.#running.delete(name);
     await this.#options.reporter.skipped(stateRefOf(state));
@@ -270,7 +270,7 @@ export class Drainer {
     this.#slots.holders.delete(name);
     await lowerFlag(node, CORDON, { ...this.#options, raisedBy: writerOf(state, CURRENT_ANNOTATION) });
     await this.#resumePools();
-    // Only the annotations that were read: a newer one belongs to the next sync.
+    // Remove only the annotations that were read. A newer one belongs to the next sync.
     const present = ended.filter((key) => state.metadata.annotations?.[key]);
     await this.#slots.answer(state, IDLE, { along: Object.fromEntries(present.map((key) => [key, null])) });
     await reporter.restored(stateRefOf(state));

@@ -1,5 +1,6 @@
-// The 1.6 config daemon does nothing for a generation that it has applied, and a recreated node state counts from 1 again. If
-// it reaches that generation while a request stands, the daemon never reads the answer. Any other generation ends this.
+// Works around a bug in the 1.6 config daemon. It ignores a generation that it has already applied, and a recreated
+// node state counts from 1 again. If the node state reaches that generation during a drain request, the daemon never
+// reads the answer. Any new generation unblocks it.
 import type { Clock } from "../../../async/index.ts";
 import { fieldOf, isJsonObject, type JsonObject, stringifyJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
@@ -13,7 +14,7 @@ const ANSWER_WITHIN_MS = 30_000;
 interface Wait {
   /** uid and generation of the node state. */
   readonly version: string;
-  /** Monotonic milliseconds. Undefined for a generation that this class has caused, so that it causes no further one. */
+  /** Monotonic milliseconds. Undefined if this class caused the generation, so that it does not cause another one. */
   readonly until: number | undefined;
 }
 

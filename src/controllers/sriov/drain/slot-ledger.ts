@@ -29,7 +29,7 @@ export class SlotLedger {
     return this.#answers.load(this.#options);
   }
 
-  /** Call with a node's cached record, so that what the informer has caught up with is dropped. */
+  /** Call with a node's cached record. Drops the recorded writes that the informer now has. */
   confirm(record: DrainRecord): void {
     this.#answers.confirm(record);
   }

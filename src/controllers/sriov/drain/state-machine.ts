@@ -17,8 +17,8 @@ export interface DrainMarks {
   /** Another controller drains the node. */
   readonly isExternal?: boolean;
   /**
-   * The spec that caused the request is replaced by one that needs no work. `due`: it is about to be. `outdated`: the
-   * node state says so, but the sync is over or work remains.
+   * Whether the spec that caused the request is replaced by one that needs no work. `due`: it is about to be.
+   * `outdated`: the node state is marked as restored, but the sync is over or work remains.
    */
   readonly restoration?: "due" | "done" | "outdated" | undefined;
 }
@@ -74,7 +74,7 @@ export function nextStep(marks: DrainMarks, settings: DrainSettings): DrainStep 
   return answerTo(request, marks, settings);
 }
 
-/** Such a node keeps its slot even without a config daemon. */
+/** A node that may be rebooting keeps its slot, even without a config daemon. */
 function mayBeRebooting({ current, restoration, isDown = false }: DrainMarks): boolean {
   return isDown || (current === DRAIN_COMPLETE && restoration === undefined);
 }
@@ -84,7 +84,7 @@ function answerTo(request: string, marks: DrainMarks, settings: DrainSettings): 
   const { isDisabled, isOnlyNode, usesSystemd = false } = settings;
   // The Node and the node state are read at slightly different times, so a request for a reboot on either counts.
   const requested = request === DRAIN_REQUIRED && desired === REBOOT_REQUIRED ? desired : request;
-  // A daemon that has requested a reboot may have changed the host already, and reboots whatever the spec is by now.
+  // A daemon that has requested a reboot may already have changed the host. It reboots even if the spec has changed since.
   const isRestorable = requested === DRAIN_REQUIRED && !usesSystemd;
   const canSkip = isRestorable && restoration === "done";
   if (current === DRAIN_COMPLETE && restoration !== undefined && !canSkip) return { kind: "withdraw" };

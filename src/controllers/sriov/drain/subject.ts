@@ -52,7 +52,7 @@ export async function initialise(subject: Subject, term: Term): Promise<void> {
   if (request === undefined) await annotate(node, { key: REQUEST_ANNOTATION, value: IDLE }, onNode);
   if (desired === undefined) {
     const inherited = current === undefined ? await inheritedRequest(subject, term) : IDLE;
-    // The specs for which that request was made are gone with the old node state, so its drain must not be skipped.
+    // The specs that caused the request were lost with the old node state, so the drain must not be skipped.
     const along = inherited === IDLE ? {} : { [MAY_REBOOT_ANNOTATION]: "true" };
     await annotate(state, { key: DESIRED_ANNOTATION, value: inherited, along, isGuarded: true }, onState);
   }
@@ -60,8 +60,8 @@ export async function initialise(subject: Subject, term: Term): Promise<void> {
 }
 
 /**
- * The request that a recreated node state takes over from its Node. Daemons after 1.6 read their own request from the node
- * state, and would wait forever for the end of a drain that they seem not to have requested.
+ * The drain request that a recreated node state copies from its Node. Config daemons after 1.6 read their own request
+ * from the node state. Without the copy, they would wait forever for the drain to end.
  */
 async function inheritedRequest({ name, node, state }: Subject, { client, signal }: Term): Promise<string> {
   if (!projectNodeState(state).isOwned || (projectNode(node).request ?? IDLE) === IDLE) return IDLE;

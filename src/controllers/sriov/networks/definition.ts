@@ -34,7 +34,7 @@ export interface Definition {
   readonly claim: Claim;
   /** We have created or adopted it, not just overwritten it. */
   readonly isAdopted: boolean;
-  /** When another program wrote the config that it still has (RFC 3339); undefined if we did, or if it is drift. */
+  /** When another program wrote its current config (RFC 3339). Undefined if Keelson wrote it, or if it is drift. */
   readonly inheritedAt: string | undefined;
 }
 

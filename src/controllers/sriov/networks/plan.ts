@@ -50,7 +50,7 @@ export interface NetworkPlan {
   /** They must run in this order, one at a time. */
   readonly steps: readonly NetworkStep[];
   readonly complaints: readonly Complaint[];
-  /** Changes to the work of another program, which wait for `keelson sriov confirm`. */
+  /** Changes to objects that another program wrote. They wait for `keelson sriov confirm`. */
   readonly unconfirmed: readonly Overwrite[];
 }
 
@@ -98,9 +98,9 @@ interface Leaving {
 }
 
 /**
- * The NetworkAttachmentDefinitions to delete: that of a terminating network, one in a namespace that a network has
- * left, and any that Keelson wrote and no network asks for. The last occurs because a SriovNetwork has no finalizer
- * while the operator is stopped.
+ * The NetworkAttachmentDefinitions to delete: that of a terminating network, that in a network's previous namespace,
+ * and any that Keelson wrote for a network that no longer exists. The last case occurs because a SriovNetwork has no
+ * finalizer while the operator is stopped.
  */
 function staleDefinitions({ definitions }: Namesakes, all: readonly Leaving[]): readonly Definition[] {
   const wanted = new Set<string>();

@@ -5,7 +5,7 @@ import { managerOf } from "./definition.ts";
 import { NETWORK_KINDS, type Network, READY } from "./network.ts";
 import type { Complaint } from "./plan.ts";
 
-/** Upstream's words, so that a migration rewrites no condition. */
+/** The same text as upstream's, so that a migration rewrites no condition. */
 const IN_SYNC: ConditionText = {
   status: "True",
   reason: "NetworkReady",
@@ -27,7 +27,7 @@ export class ReadyCondition {
     );
   }
 
-  /** Writes the condition if it differs. Without a complaint, the network is ready. */
+  /** Writes the condition if it differs. If there is no `Complaint`, the network is ready. */
   async set(network: Network, complaint: Omit<Complaint, "network"> | undefined, term: Term): Promise<void> {
     const text: ConditionText =
       complaint === undefined

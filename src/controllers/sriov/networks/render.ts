@@ -119,7 +119,7 @@ export function renderNetwork(network: Network, { namespace, resourcePrefix, isP
 }
 
 const NAMESPACE_NAME = /^(?:[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?)?$/;
-/** Wider than for policies: the resource may be another device plugin's. */
+/** Accepts more names than a policy does, because the resource may belong to another device plugin. */
 const RESOURCE = /^[-\w.]{1,63}$/;
 
 function errorOfNames(spec: JsonObject): string | undefined {

@@ -72,7 +72,7 @@ export function createPolicyController(options: PolicyControllerOptions): Contro
   });
 }
 
-/** What the drain controller needs to know about upcoming spec writes. */
+/** The drain controller's view of upcoming spec writes. */
 export interface PlannedSpecs {
   readonly informers: readonly Informer<unknown>[];
   /** Whether the policy controller is about to write a spec for which this node state needs no drain. */

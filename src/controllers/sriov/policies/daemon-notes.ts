@@ -128,8 +128,8 @@ export class DaemonNotes {
   }
 
   /**
-   * managedFields have a time per field manager, not per entry, so this lists every entry of a manager that has written
-   * since a daemon started.
+   * Lists the entries that a config daemon may not have read. managedFields have one time per field manager, not per
+   * entry, so this includes every entry of a manager that has written since the daemon started.
    */
   #unreadEntries(): readonly string[] {
     const edits = (this.#survey.nicList?.metadata.managedFields ?? []).flatMap(({ time = "", fieldsV1 }) => {

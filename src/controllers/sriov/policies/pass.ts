@@ -67,7 +67,7 @@ export class PolicyPass {
     const waits = await Promise.all(
       tasks.map((task) => this.#limiter.run(task).catch((error: unknown) => void failures.push(error))),
     );
-    // The error decides when the pass is retried: a permanent one must not delay the others.
+    // The thrown error decides when the pass is retried, so a permanent error must not delay the retry of a transient one.
     if (failures.length > 0) throw failures.find(isTransient) ?? failures[0];
     const next = Math.min(...waits.filter((ms) => ms !== undefined));
     return Number.isFinite(next) ? { requeueAfterMs: next } : undefined;
@@ -130,12 +130,12 @@ function isTransient(error: unknown): boolean {
   return error instanceof KeelsonError && error.disposition === "transient";
 }
 
-/** Until a node has reported its NICs, nothing shows that its spec is in sync. An empty spec has nothing to lose. */
+/** Whether the spec could be compared with the node. That needs the node's reported NICs, unless the spec is empty. */
 function isCompared({ state, spec }: NodePlan): boolean {
   return state?.nodeNics !== undefined || Object.keys(spec).length === 0;
 }
 
-/** If the node state changes too, the config daemon restarts the device plugin. */
+/** Whether Keelson must restart the device plugin. If the node state changes too, the config daemon does that. */
 function needsRestart(plan: NodePlan): boolean {
   return (
     plan.state?.nodeNics !== undefined &&

@@ -211,7 +211,7 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
   return { ...live, spec, plugin, problem, isSelected: true };
 }
 
-/** The invalid edit may have changed the policy's nodeSelector too. */
+/** Whether an invalid policy may have configured the node. The invalid edit may have changed its nodeSelector too. */
 function mayHaveConfigured({ name, isEdited, nodeSelector }: NodePolicy, { node, spec }: NodePlan): boolean {
   if (isEdited && matchLabelSelector({ matchLabels: nodeSelector }, node.labels) !== false) return true;
   return groupsOf(spec).some(({ policyName }) => policyName === name);

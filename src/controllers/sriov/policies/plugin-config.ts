@@ -14,7 +14,7 @@ export interface PluginInput {
   /** Undefined until the config daemon has reported them. */
   readonly nodeNics: readonly NodeInterface[] | undefined;
   readonly nics: SupportedNics;
-  /** As upstream after 1.6: no selector for the driver, and no name twice. */
+  /** Behaves as upstream after 1.6: omits the driver selector and duplicate names. */
   readonly isPost16?: boolean | undefined;
 }
 

@@ -61,9 +61,9 @@ export interface SriovNodeStatus {
   readonly sync: string;
   readonly vfsAsked: number;
   readonly vfsThere: number;
-  /** Absent while the config daemon waits for a drain, and if all is well. */
+  /** Absent if there is no problem, or while the config daemon waits for a drain. */
   readonly problem?: SyncProblem;
-  /** What the node waits for, or why it is stuck; "" if all is well. */
+  /** Why the node is waiting or stuck; "" if it is neither. */
   readonly note: string;
 }
 

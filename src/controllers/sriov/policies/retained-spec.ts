@@ -46,7 +46,7 @@ function retainInterface(
 ): JsonObject | undefined {
   const kept = keptGroups(live, invalid);
   if (kept.length === 0) {
-    // A policy without a group of its own still raises numVfs and mtu for one of equal priority.
+    // A policy that has no VF group still raises numVfs and mtu for another policy of equal priority.
     return desired !== undefined && equalJson(live.vfGroups, desired.vfGroups) ? atLeast(desired, [live]) : desired;
   }
   const beside = objectsOf(desired?.vfGroups).filter((group) => kept.every((other) => isBeside(group, other)));
@@ -69,7 +69,7 @@ function isBeside(one: JsonObject, other: JsonObject): boolean {
   return one.resourceName !== other.resourceName && (last < otherFirst || otherLast < first);
 }
 
-/** Bridges do not name their policy: one follows the valid policies only if they alone configure its uplink. */
+/** Bridges do not name their policy. So a bridge is updated only if all policies that configure its uplink are valid. */
 function retainBridges(
   desired: JsonObject,
   { live, invalid, policies, nodeNics }: SpecRetention,

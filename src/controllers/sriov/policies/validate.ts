@@ -21,7 +21,7 @@ export function errorOfPolicy(policy: NodePolicy, gates: { readonly managesBridg
     errorOfResourceName(policy.resourceName) ??
     errorOfLabels("nodeSelector", policy.nodeSelector) ??
     (gates.managesBridges ? errorOfBridge(policy) : undefined) ??
-    // In a new policy these remove nothing, and upstream accepts them.
+    // In a new policy, these errors remove no configuration, and upstream accepts them.
     (policy.isEdited ? errorOfNicSelector(policy) : undefined)
   );
 }

@@ -26,7 +26,7 @@ const CONFIG_FIELDS: readonly ManagedPath[] = [
   ["f:spec", "f:config", "f:ignition", "f:version"],
   ["f:spec", "f:config", "f:systemd", "f:units"],
 ];
-/** The operator never reboots the control plane. */
+/** Offload is never enabled for this pool, because the operator must not reboot the control plane. */
 const MASTERS = "master";
 
 /** The hardware offload fields of a SriovNetworkPoolConfig. */
@@ -51,7 +51,7 @@ export interface OffloadWrite {
   readonly live: KubeObject | undefined;
   /** Undefined to delete the MachineConfig. */
   readonly desired: KubeObject | undefined;
-  /** The previous operator left it undone, so it waits for `keelson sriov confirm`. */
+  /** The previous operator did not make this write, so it waits for `keelson sriov confirm`. */
   readonly isHeld: boolean;
 }
 

@@ -19,7 +19,7 @@ export type Disruption = "virtual-functions" | "reboot";
 /** `retry`: the sync failed, which only the log shows. `reboot`: the process has ended with its node. */
 export type SyncOutcome = "retry" | "reboot" | undefined;
 
-/** What a config daemon does to the cluster. */
+/** The writes and reads of a simulated config daemon. */
 export interface DaemonPorts {
   /** Merges fields into the node state's status. */
   report(status: JsonObject): Promise<void>;
@@ -102,13 +102,13 @@ export class SimulatedDaemon {
     return this.#host.lacksFirmware(spec) || this.#host.lacksKernelArguments(spec, this.#wantsIommu);
   }
 
-  /** The request whose answer it waits for; undefined if it goes ahead. */
+  /** The drain request whose answer the daemon waits for; undefined if it is not waiting. */
   #awaited({ desired, current, needed }: Handshake, { disableDrain }: Settings): string | undefined {
     const isEscalation = needed === REBOOT_REQUIRED && current !== IDLE && desired !== REBOOT_REQUIRED;
     if (this.#traits.escalates === true && isEscalation) return IDLE;
     if (current === DRAINING) return desired;
     if (current === DRAIN_COMPLETE || disableDrain) return undefined;
-    // It never withdraws a request.
+    // A config daemon never withdraws a request.
     return needed ?? (desired === IDLE ? undefined : desired);
   }
 
