@@ -7,7 +7,7 @@ import { PHASES, Status, type Tone } from "../parts/status.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 
-/** The set's state in large type, with the sync and health figures behind it. */
+/** The set's state in large type, with its sync and health counts. */
 export function Headline({ overview }: { readonly overview: Overview }): JSX.Element {
   const { now } = useStore();
   const { counts, phase, isReachable } = overview;

@@ -22,7 +22,7 @@ import { AddonHistory } from "./history.tsx";
 
 const MAX_FILES = 500;
 
-/** One add-on: its state and the cause, its versions, and all that belongs to it. */
+/** The page of one add-on: its state and the cause, its versions, and its objects. */
 export function AddonPage(): JSX.Element {
   const store = useStore();
   const name = store.route.value.params.get("name") ?? "";
