@@ -65,7 +65,7 @@ function sortedLines(message: string): string {
 
 const VOLATILE = new Set(["uid", "resourceVersion", "creationTimestamp", "deletionTimestamp", "selfLink"]);
 
-/** An object without identity, times and what was allocated. */
+/** An object without its identity, timestamps and allocated values. */
 export function normalized(object: Json, name: string): Json {
   const uid = object?.metadata?.uid;
   const text = JSON.stringify(object, (key, value) =>

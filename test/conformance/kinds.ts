@@ -7,9 +7,9 @@ export interface KindSpec {
   readonly kind: string;
   readonly resource: string;
   readonly namespaced: boolean;
-  /** A valid object without metadata.name; fields come and go at random. */
+  /** A valid object without metadata.name. Its optional fields are chosen at random. */
   readonly content: (random: Random) => Json;
-  /** Values to put at random places: changes by patch and update. */
+  /** Random changes, for patches and updates. */
   readonly edits: (random: Random) => Json;
   /** A status, if the kind has the subresource. */
   readonly status?: (random: Random) => Json;

@@ -1,4 +1,4 @@
-// What a cluster can rely on when it replaces kube-addon-manager and keeps its environment, directory and labels.
+// The behavior that stays the same when Keelson replaces kube-addon-manager with the same variables, directory and labels.
 import { afterAll, beforeAll, expect, it, type TestContext } from "vitest";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import {
@@ -86,7 +86,7 @@ describeWithControlPlane(
       await admin.delete(path("tuning"));
       await becomes(() => values("tuning"), ["second"]);
 
-      // With another file, because an empty directory would prevent the prune anyway.
+      // Add another file, because an empty directory would prevent the prune anyway.
       manager.write("other.yaml", map("other"));
       await becomes(() => values("other"), ["file"]);
       manager.process.remove("tuning.yaml");
@@ -235,7 +235,7 @@ describeWithControlPlane(
       const { start, map, values, edit } = await arrange(context);
       const env = { ADDON_MANAGER_LEADER_ELECTION: "true", HOSTNAME: "master-1" };
       const manager = start({ set: "", files: { "dns.yaml": file(map("dns")) }, env });
-      // A follower cannot apply a marker, so another set without leader election applies them beside it.
+      // A follower cannot apply a marker, so a second set without leader election applies the markers.
       const witness = start({ files: { "witness.yaml": file(map("witness")) } });
       const valueAfterMarker = async (): Promise<unknown> => {
         await witness.reconciled();

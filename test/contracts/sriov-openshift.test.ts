@@ -1,4 +1,4 @@
-// What depends on the platform: pausing a MachineConfigPool for a drain, and the MachineConfig for hardware offload.
+// Platform-specific behavior: pausing a MachineConfigPool for a drain, and the MachineConfig for hardware offload.
 import { describe, expect, it } from "vitest";
 import { becomes } from "./fixture/becomes.ts";
 import { recordDrains } from "./fixture/drain-history.ts";

@@ -196,7 +196,7 @@ describe("the SR-IOV operator", () => {
         });
       }
     }
-    // It selects every node, and no case expects it: only the operator's namespace counts.
+    // This policy selects every node but must have no effect, because it is outside the operator's namespace.
     await fixture.cluster.addPolicy("default/foreign", onPorts("ib1"));
     fixture.operator.start();
     await fixture.operator.policiesReconciled();

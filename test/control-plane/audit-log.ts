@@ -52,7 +52,7 @@ interface AuditEvent {
   };
 }
 
-/** Reads what the API server appends to its audit log, each line once. */
+/** Reads the API server's audit log incrementally. */
 export class AuditLog {
   readonly #path: string;
   readonly #requests = new Map<string, AuditedRequest>();

@@ -64,7 +64,7 @@ export class FaultProxy {
       const connection = this.#sockets.get(incoming.socket) ?? 0;
       this.#take({ incoming, outgoing, connection, request: describeRequest(incoming) });
     });
-    // Idle connections are the client's to close.
+    // Never close idle connections. That is left to the client.
     this.#server.keepAliveTimeout = 0;
     this.#server.requestTimeout = 0;
     this.#server.on("connection", (socket: Socket) => {
@@ -339,7 +339,7 @@ function stall(answer: IncomingMessage, outgoing: ServerResponse, bytes: number)
   });
 }
 
-// RFC 9110, 7.6.1: each of the two connections has its own. Node re-creates the framing.
+// Hop-by-hop headers (RFC 9110, 7.6.1) are not forwarded. Node re-creates the framing.
 const hopByHop: ReadonlySet<string> = new Set(["connection", "keep-alive", "transfer-encoding", "upgrade"]);
 
 function withoutHopByHop(headers: IncomingMessage["headers"]): Record<string, string | string[]> {

@@ -6,8 +6,8 @@ import { describeWithControlPlane, eventually } from "../control-plane/index.ts"
 import { configMap, RECONCILE, useFixture } from "./operate/fixture.ts";
 
 /**
- * What new users do, from their first command on. The migration of a real directory is in corpus.nightly.test.ts, which
- * already has such a directory and kubectl's result.
+ * Tests the first commands of a new user. The migration of a real directory is in corpus.nightly.test.ts, which already
+ * has such a directory and kubectl's result.
  */
 
 const web = (replicas: number): string => `apiVersion: apps/v1

@@ -172,7 +172,7 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
     // No retry waits longer than the interval.
     const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "60" };
     const keelson = start(context, through, { set, env, files: { "a.yaml": file(configMap(set)) } });
-    // The last moment before the rejection, so that a late poll cannot shorten the measured wait.
+    // Measure from the last moment before the rejection, so that a late poll cannot shorten the measured wait.
     let refused = performance.now();
     const isRefused = (): boolean => {
       if (slow.hits === 0) refused = performance.now();

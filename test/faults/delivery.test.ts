@@ -61,7 +61,7 @@ describeWithControlPlane(
             ...options,
           });
         },
-        /** Proves that the daemon leads, and which value it enforces. */
+        /** Checks that the daemon is the leader, and which value it applies. */
         async repairs(name: string, value: string): Promise<void> {
           await admin.patch(configMapPath(`${set}-${name}`), { data: { a: "drift" } });
           await becomes(name, value);
@@ -173,7 +173,7 @@ describeWithControlPlane(
       it("survives a full disk, an archive bomb and SIGKILL during a download", async (context) => {
         const { release, start, registry, key, filesOf, becomes, repairs } = await open(context, "hostile");
         release({ a: "1" });
-        // A limit on the size of files fails a write as a full disk does.
+        // A file size limit makes a write fail as a full disk would.
         const small = start({ under: ["prlimit", "--fsize=4000000"] });
         await small.says(/Revision 1:/);
         registry.push({ ...filesOf({ a: "2" }), noise: randomBytes(5e6) }, key);

@@ -112,7 +112,7 @@ export function directoryCases({ admin, start, deleted }: LocalFixture): void {
     await eventually("the cut file has been read", async () => (await read(`${set}-a`)) === "2", PATIENT);
     keelson.write("cut.yaml", all("3"));
     keelson.remove("witness.yaml");
-    // The witness was removed later, so once it is pruned, the truncated file's settle time has passed too.
+    // The other file was removed later. So once its object is pruned, the truncated file's settle time has passed too.
     await eventually(
       "the witness is deleted",
       async () => !(await admin().get(configMapPath(`${set}-witness`))),
@@ -136,7 +136,7 @@ export function directoryCases({ admin, start, deleted }: LocalFixture): void {
     const size = Math.ceil(changed.length / 7);
     for (let at = 0; at < changed.length; at += size) {
       writeSync(output, changed.slice(at, at + size));
-      // One event loop turn of the daemon's file notifications, not a wait for anything.
+      // A short pause, so that the daemon gets a separate file notification for each write.
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
     closeSync(output);

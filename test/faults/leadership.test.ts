@@ -132,7 +132,7 @@ describeWithControlPlane(
         );
         await isReady(first);
       }
-      // Drift for any instance that still believes it leads.
+      // Cause drift, which any instance that still believes it leads would revert.
       for (const { set } of pairs) await admin.delete(configMapPath("take-1", set));
       for (const { set } of pairs)
         await eventually("the object is recreated", () => admin.get(configMapPath("take-1", set)), PATIENT);

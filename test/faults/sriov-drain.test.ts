@@ -12,8 +12,8 @@ const CORDONED = "n3";
 const CURRENT = "sriovnetwork.openshift.io/current-state";
 const WRITE = /fieldManager=keelson-sriov-drain/;
 /**
- * How many writes each process makes before it is killed. A drain and its uncordon have six, so each dies at another
- * one.
+ * How many writes each process makes before it is killed. A drain and its uncordon take six, so each process dies at a
+ * different step.
  */
 const EACH_LIFE = 5;
 /** More processes than three drains need. */

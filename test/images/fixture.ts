@@ -183,8 +183,8 @@ const whereIs = async (program: string): Promise<string> =>
   (await mustRun("sh", ["-c", `command -v ${program}`])).trim();
 
 /**
- * Runs a program of the image in it, as its user, with its environment and nothing else, on a root that is mounted
- * read-only unless `writable` says otherwise.
+ * Runs a program inside the image, as the image's user and with only its environment. The root is read-only unless
+ * `writable` is set.
  */
 export function enter(
   { root, image, architecture }: Container,
@@ -198,7 +198,7 @@ export function enter(
   return ["unshare", ["--mount", "sh", "-c", mounts, root, ...image.config.Env, ...env, ...inside]];
 }
 
-/** Every path with its mode, owner, link or content, without what the emulator adds. */
+/** Every path with its mode, owner, link or content, except the emulator's files. */
 export const listing = (root: string): Promise<string> =>
   mustRun("sh", [
     "-c",

@@ -87,7 +87,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
   const runIn = (image: Container, command: readonly string[], options: Parameters<typeof enter>[2] = {}) =>
     run(...enter(image, command, options), { timeoutMs: 120_000 });
 
-  /** Publishes as the release workflow does, and then logs the cases in. */
+  /** Publishes as the release workflow does, and then logs in to the registry for the test cases. */
   async function publish(images: Readonly<Record<string, string>>): Promise<void> {
     const env = {
       ...images,

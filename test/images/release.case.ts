@@ -16,7 +16,7 @@ export interface ReleaseUnderTest {
   readonly version: string;
   /** The architectures whose packages are unavailable. */
   readonly missing: readonly string[];
-  /** Of the image that was pushed. */
+  /** The digest of the image that was pushed. */
   readonly digestOf: (image: string, architecture: string) => Promise<string>;
 }
 

@@ -96,7 +96,7 @@ describeWithApiServer(
         await expect(second.ended).rejects.toMatchObject({ code: "AnotherInstance" });
         expect((await admin.find(pathOf(configMap("two-a")))).data).toEqual({ by: "first" });
         await first.stop();
-        // With no owner recorded, the next instance has no challenge to wait for.
+        // No owner is recorded, so the next instance can claim the set without waiting.
         const { metadata } = await admin.find("/api/v1/namespaces/keelson-system/configmaps/keelson-status-two");
         expect(metadata.annotations?.["keelson.dev/instance"]).toBeUndefined();
 

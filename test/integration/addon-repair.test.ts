@@ -477,7 +477,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
   });
 });
 
-/** Before a CRD is established, the API server lets everything about it change, its scope included. */
+/** Waits until a CRD is established. Before that, the API server lets all of its fields change, including its scope. */
 async function established(admin: Admin, path: string): Promise<void> {
   await eventually("the CRD is established", async () => {
     const { status } = await admin.find(path);

@@ -25,7 +25,8 @@ metadata: {name: lb, labels: {app: web}, annotations: {lb.example.test/scheme: i
 spec: {ports: [{port: 80}]}
 `;
 
-// What the simulation cannot show: it needs Helm, the API server's managedFields, or the stored form of an earlier release.
+// Cases that the simulation cannot cover, because they need Helm, the API server's managedFields, or an earlier
+// release's stored state.
 describeWithControlPlane("the versions of a chart", (plane) => {
   let admin: Admin;
   beforeAll(async () => {

@@ -68,7 +68,7 @@ describeWithControlPlane("deletions by others", (plane) => {
         },
       });
 
-    /** Does the kubelet's part: the Job's Pod succeeds, and the Job completes. */
+    /** Acts as the kubelet: the Job's Pod succeeds, and the Job completes. */
     async function finish(of: KubeObject): Promise<void> {
       const pods = "/api/v1/namespaces/default/pods";
       const selector = `?labelSelector=job-name%3D${of.metadata.name}`;

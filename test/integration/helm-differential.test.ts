@@ -11,10 +11,10 @@ import { Release } from "./helm-differential/release.ts";
 
 const SEQUENCES = Number(process.env.KEELSON_HELM_SEQUENCES || (IS_NIGHTLY ? 60 : 3));
 const SEEDS = Array.from({ length: SEQUENCES }, (_, at) => TEST_SEED + at);
-/** Who takes the add-on again after `mode: Unmanaged`. Three seeds in a row cover all. */
+/** The tools that adopt the add-on again after `mode: Unmanaged`. Three consecutive seeds cover all of them. */
 const HEIRS = ["helm", "keelson", undefined] as const;
 
-// The allowances below are rows of the table in docs/reference/helm-differences.md.
+// The accepted differences below are listed in docs/reference/helm-differences.md.
 describeWithApiServer("a chart beside Helm", (plane) => {
   beforeEach(({ skip }) => skip(LACKS_PROGRAMS, "Helm and kustomize cannot be installed"));
 
@@ -68,7 +68,7 @@ describeWithApiServer("a chart beside Helm", (plane) => {
     }
     await Promise.all([oracle.remove(), subject.remove()]);
 
-    // Hook objects go with the package.
+    // Hook objects are deleted with the package.
     await agree("the removal", (key) => !key.includes("/hook-"));
     expect(Object.keys(await subject.objects()).filter((key) => key.includes("/hook-"))).toEqual([]);
   });

@@ -225,7 +225,7 @@ describeWithControlPlane("packages of release manifests", (plane) => {
 
     await daemon.resume("pin");
     await has("pin-a", "3");
-    // The release that was rolled back never returned.
+    // The release that was rolled back was never applied again.
     expect(daemon.journal.filter((line) => line.object?.name === "pin-new")).toEqual([]);
   });
 

@@ -243,7 +243,7 @@ type Reading =
   | { readonly kind: "object"; readonly value: unknown }
   | { readonly kind: "error"; readonly message: string };
 
-/** What kubectl reads from each text, in one call. */
+/** The objects that kubectl parses from each text, in one call. */
 function readWithKubectl(texts: readonly string[]): readonly Reading[] {
   const folder = mkdtempSync(join(directory, "texts-"));
   for (const [index, text] of texts.entries()) writeFileSync(join(folder, `${nameOf(index)}.yaml`), text);
@@ -278,8 +278,8 @@ const nameOf = (index: number): string => `t${String(index).padStart(5, "0")}`;
 const STRICTER = /appears twice|after the end of the document|cannot be represented in JSON/;
 
 /**
- * A form in which both sides can be compared: without what normalising drops, and with integers beyond int64 as floats,
- * as in kubectl.
+ * Normalises both sides for comparison: drops the fields that Keelson drops, and turns integers beyond int64 into
+ * floats, as kubectl does.
  */
 function comparable(value: unknown): unknown {
   if (typeof value === "bigint") return Number(value);

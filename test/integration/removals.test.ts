@@ -211,7 +211,7 @@ describeWithControlPlane("removals", (plane) => {
     };
     const [former, next] = [reconciled(configMap("m11-former")), reconciled(configMap("m11-next"))];
     const daemon = await startEngine(plane(), { set: "m11-rollout" });
-    /** Does the kubelet's part: marks the Deployment's Pods as running. */
+    /** Acts as the kubelet: marks the Deployment's Pods as running. */
     const runPods = async (): Promise<void> => {
       const pods = "/api/v1/namespaces/default/pods";
       for (const { metadata } of await admin.list(`${pods}?labelSelector=app%3Dm11-web`)) {

@@ -79,7 +79,10 @@ class Run {
     return this;
   }
 
-  /** Until the operator has seen every edit so far, which a policy for the probe node shows, and matches the model. */
+  /**
+   * Waits until the operator has seen every edit and the cluster matches the model. A policy for the probe node shows
+   * when it has.
+   */
   async converge(isOver: () => boolean = () => false): Promise<void> {
     this.#probes += 1;
     const resourceName = `probe${this.#probes}`;
@@ -130,7 +133,7 @@ class Run {
     }
   }
 
-  /** What the operator has written. Throws until every node is configured and no drain or cordon is left. */
+  /** The objects that the operator has written. Throws until every node is configured and no drain or cordon is left. */
   async endState(): Promise<readonly unknown[]> {
     const { cluster } = this;
     const result: unknown[] = [];

@@ -18,7 +18,7 @@ async function play(world: World): Promise<void> {
   for (let round = 0; round < ROUNDS && world.violations.length === 0; round += 1) {
     edits.beginRound();
     for (let count = 0; count < EDITS_PER_ROUND; count += 1) {
-      // Each edit lands on any step of a handshake, or on a cluster that has come to rest.
+      // Each edit arrives at a random step of a drain, or while the cluster is idle.
       const steps = world.pick([0, 3, 10, 20, 30, 45, 70, undefined, undefined]);
       await (steps === undefined ? world.settle() : world.run(steps + world.pick([0, 1, 2, 3, 4, 5, 6, 7])));
       edits.next();

@@ -106,7 +106,7 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
         );
         return { code, text: out + err };
       },
-      /** What a take-over must not change. */
+      /** The properties that a take-over must not change. */
       facts: async () => ({
         values: await Promise.all(["a", "generated", "installed", "upgraded"].map(value)),
         password: (await admin.find(`${core}/secrets/s`)).data,

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { file } from "../faults/fixture/index.ts";
 import { type Addon, manifestOf } from "./addon.ts";
 
-/** What the files declare about one object. */
+/** The state that the files declare for one object. */
 export type Said =
   | { readonly kind: "declared"; readonly addon: Addon }
   /** A file that names the object is invalid. `wasSeen`: it was valid before, for long enough that Keelson read it. */

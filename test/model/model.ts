@@ -12,7 +12,7 @@ type Demand =
   /** The input is ambiguous, so both outcomes are correct. */
   | { readonly kind: "either" };
 
-/** What users know about one object. */
+/** The model's knowledge about one object. */
 interface Known {
   /**
    * The uid of the object that must not be deleted. Undefined if it is unknown, or a deletion has been allowed since.

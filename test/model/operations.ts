@@ -5,7 +5,7 @@ import { type Addon, DEFINITION, KEYS } from "./addon.ts";
 import type { Cluster } from "./cluster.ts";
 import { type Directory, FAULTS } from "./directory.ts";
 
-/** What an operation works on. */
+/** The cluster, directory and daemon that an operation acts on. */
 export interface Hands {
   readonly directory: Directory;
   readonly cluster: Cluster;

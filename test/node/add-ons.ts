@@ -8,7 +8,7 @@ const HERE = join(repositoryRoot, "test/node");
 export const ADDONS: string = join(HERE, "addons");
 /** Keelson's own static pod. */
 export const STATIC_POD: string = join(repositoryRoot, "deploy/static-pod/kube-addon-manager.yaml");
-/** Where the kubelet looks for it. */
+/** The path at which the kubelet reads the static Pod. */
 export const PLACED: string = "/etc/kubernetes/manifests/kube-addon-manager.yaml";
 /** Timeouts that allow for a busy node. */
 export const PATIENT = { timeoutMs: 60_000, intervalMs: 200 } as const;

@@ -1,4 +1,4 @@
-/** Clusters of real nodes (tools/node) as code. The bench uses them, too. */
+/** Controls clusters of real nodes (tools/node) from tests and from the benchmark. */
 import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";

@@ -23,7 +23,7 @@ describeWithNodes("a node without add-on files", 1, (cluster) => {
     const secret = config.replace("kind: ConfigMap", "kind: Secret").replace(/^data:/m, "stringData:");
     const others = documents.filter((text) => text !== config).join("---\n");
     const directory = station.directory({
-      // The customer looks up this Service.
+      // The client Pod looks up this Service.
       "web.yaml": readFileSync(join(ADDONS, "web/web.yaml"), "utf8"),
       "dns/coredns.yaml": others.replace("configMap: { name: coredns }", "secret: { secretName: coredns }"),
       "dns/secret.yaml": await station.encrypt(secret, { only: "^stringData$" }),
@@ -36,7 +36,7 @@ describeWithNodes("a node without add-on files", 1, (cluster) => {
     await onNode(
       `cosign sign --yes --key cosign.key --use-signing-config=false --tlog-upload=false ${REGISTRY}/addons@${digest}`,
     );
-    // The manifest's own instructions, without the registry's credentials.
+    // Follow the instructions in the manifest's comments, except for the registry's credentials.
     const pod = readFileSync(STATIC_POD, "utf8")
       .replace(/# (- \{ name: (?:ADDON_PATH|KEELSON_VERIFY_KEY|SOPS_AGE_KEY_FILE))/g, "$1")
       .replace(/oci:\/\/[^"]+/, `oci://${REGISTRY}/addons:v1`)

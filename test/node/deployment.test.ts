@@ -22,7 +22,7 @@ describeWithNodes("Keelson as a Deployment whose add-ons come from ConfigMaps", 
   const whoami = async (): Promise<string> => JSON.parse(await cluster().kubectl("get", "--raw", WHOAMI)).user;
   const containers = (): Promise<string> => cluster().sh("node-1", "ctr --namespace k8s.io tasks list --quiet | sort");
 
-  /** Proves that a daemon leads and watches again. */
+  /** Checks that a daemon is leading and watching again. */
   async function revertsDrift(): Promise<void> {
     const before = await version();
     await cluster().kubectl("patch", "configmap", "version", "--patch", '{"data": {"v": "drift"}}');

@@ -10,7 +10,7 @@ describeWithNodes(`Keelson beside ${NODES} simulated nodes`, 1, (cluster) => {
 
   it(`sends a handful of requests while ${podsOn(NODES)} Pods of an add-on start`, { timeout: 600_000 }, async () => {
     const { requests } = await rollOut(cluster(), NODES);
-    // The object, the status before and after, a revision, Events: nothing for each Pod.
+    // The expected writes are the object, two status updates, a revision and Events. None is made per Pod.
     expect(requests).toBeLessThan(40);
   });
 });

@@ -50,7 +50,7 @@ function patience(nodes: number): { readonly timeoutMs: number; readonly interva
   return { timeoutMs: 60_000 + podsOn(nodes) * 150, intervalMs: 500 };
 }
 
-/** By its own metrics. */
+/** Keelson's resource usage, from its own metrics. */
 async function cost(cluster: Cluster): Promise<Cost> {
   const text = await cluster.sh("node-1", "curl --silent --fail 127.0.0.1:10270/metrics");
   const sum = (name: string): number =>

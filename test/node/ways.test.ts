@@ -15,7 +15,7 @@ describeWithNodes("the ways from one installation to another", 1, (cluster) => {
   const kept = (by: string): Promise<unknown> =>
     eventually(`the set is kept by ${by}`, async () => (await keptBy(cluster())) === by, PATIENT);
 
-  /** Nothing of what the add-ons give was away. */
+  /** Checks that the add-ons' services were never interrupted. */
   async function nothingWasAway(): Promise<void> {
     await cluster().keelson("wait --for ready --timeout 60s");
     expect(await identities(cluster())).toBe(before.addons);
@@ -29,7 +29,7 @@ describeWithNodes("the ways from one installation to another", 1, (cluster) => {
 
   it("begin with the original's own manifest, of which only the image is another", async () => {
     const folder = "/etc/srv/kubernetes/addon-manager";
-    // As the original's hosts have them: its user is 2002.
+    // Set permissions as on kube-addon-manager's hosts, where it runs as user 2002.
     await cluster().sh("node-1", `install -D -o 2002 -m 600 /etc/kubernetes/admin.conf ${folder}/kubeconfig`);
     await cluster().sh("node-1", "install -o 2002 -m 644 /dev/null /var/log/kube-addon-manager.log");
     await cluster().sh("node-1", `cat >${PLACED} <<'MANIFEST'\n${originalManifest()}\nMANIFEST`);

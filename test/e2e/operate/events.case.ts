@@ -67,7 +67,7 @@ export function eventCases({ directory, daemon, keelson, kubectl }: Fixture): vo
     rmSync(join(path, "gone.yaml"));
     expect(await reported("ev-gone", "Pruned")).toMatchObject({ action: "Prune", note: "removed from the directory" });
 
-    // As the HorizontalPodAutoscaler's controller writes.
+    // Write as the HorizontalPodAutoscaler's controller does.
     const scale = ["--subresource=scale", "--type=merge", "-p", '{"spec":{"replicas":3}}'] as const;
     await kubectl("patch", "deployment", "ev-scaled", ...scale, "--field-manager=kube-controller-manager");
     const scaled = await reported("ev-scaled", "DriftReverted");

@@ -32,7 +32,7 @@ export interface Running {
 export interface Fixture {
   root(): string;
   keelson(...args: readonly string[]): Ran;
-  /** With the set and without settle times. */
+  /** Runs a command with the set's name and without settle times. */
   inSet(set: string, ...args: readonly string[]): Ran;
   /** `apply` without election. */
   apply(set: string, ...args: readonly string[]): Ran;

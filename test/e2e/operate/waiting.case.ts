@@ -21,7 +21,7 @@ export function waitingCases({ directory, daemon, keelson, inSet, apply, start, 
   const statusOf = (set: string) => JSON.parse(keelson("status", "--set", set, "-o", "json").out);
   const wait = (set: string, ...args: string[]) => keelson("wait", ...args, "--set", set, "--timeout", "60s").code;
 
-  /** Does the kubelet's part. The real controllers then complete the Job and delete it. */
+  /** Marks the Pod as succeeded, as a kubelet would. The real controllers then complete the Job and delete it. */
   async function completeJob(name: string) {
     const pod = await eventually(
       "the Job has a Pod",

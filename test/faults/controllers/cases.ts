@@ -22,7 +22,7 @@ interface Started {
   readonly writes: () => number;
 }
 
-/** How every controller behaves when its leadership, its process, a request or the API server ends. */
+/** Tests how every controller behaves when it loses leadership, its process ends, a request fails or the API server stops. */
 export function controllerCases(subject: Subject, { plane, admin }: Fixture): void {
   async function start(name: string): Promise<Started> {
     const proxy = await plane().startFaultProxy();

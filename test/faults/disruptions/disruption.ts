@@ -29,7 +29,7 @@ export interface Subject {
   readonly name: string;
   /** Its manifests or templates. */
   readonly directory: string;
-  /** Where it keeps what it remembers on this machine. */
+  /** Its state directory on this machine. */
   readonly stateDirectory: string;
   /** The file with its wall clock's offset in milliseconds; undefined if its clock cannot be shifted. */
   readonly clockFile?: string;

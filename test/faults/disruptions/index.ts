@@ -1,5 +1,5 @@
 /**
- * # trouble: faults to inject around a running controller
+ * # disruptions: faults to inject around a running controller
  *
  * One entry for each fault, by kind: clock, disk, network, API server, etcd, credentials, certificates, webhooks,
  * files, signals, memory. Each starts on a fixture and returns a function that ends it. The fault suite runs all of

@@ -17,7 +17,7 @@ const PATCH_TYPES = {
   json: "application/json-patch+json",
 } as const;
 
-/** Connects to the plane as one of its users, or through a kubeconfig given whole. */
+/** Connects to the control plane as one of its users, or with the given kubeconfig. */
 export async function clientOf(
   plane: Plane,
   user = "keelson",

@@ -41,11 +41,11 @@ export interface DaemonOptions {
   /** The Lease for its leader election. */
   readonly lease?: string;
   readonly kubeconfig?: string;
-  /** Instead of the directory. */
+  /** A source to use instead of the directory. */
   readonly source?: Source;
   readonly intervalMs?: number;
   readonly rollbackAfterMs?: number;
-  /** Instead of the directory of admission controls. */
+  /** A source to use instead of the directory of admission controls. */
   readonly admissionSource?: Pick<Source, "load">;
   /** `--environment`. */
   readonly environment?: readonly string[];
@@ -54,7 +54,7 @@ export interface DaemonOptions {
   /** The control-plane node whose directory it is. */
   readonly node?: string;
   readonly render?: AddonOptions["render"];
-  /** Default: none are made. */
+  /** The number of revisions to keep. Default: none are stored. */
   readonly revisions?: AddonOptions["revisions"];
 }
 

@@ -69,7 +69,7 @@ export class TestEngine {
     this.engine.lead(this.#stop.signal);
   }
 
-  /** These objects are the directory, in one file. */
+  /** Declares these objects, as if they were the directory's only file. */
   declare(...objects: readonly KubeObject[]): Promise<void> {
     return this.declareFiles({ "a.yaml": file(...objects) });
   }

@@ -130,7 +130,7 @@ export function scenarioOf(random: Random): Scenario {
     steps.push({ ...values, step: `s${steps.length}`, fail: "" });
   }
   const chosen = random.chance(0.4) ? 1 + random.below(steps.length - 1) : 0;
-  // A release that was never deployed is installed again, which no Helm command does while its objects exist.
+  // A release that was never deployed would be installed again, which Helm cannot do while its objects exist.
   const helmSteps = steps[chosen - 1]?.fail === "post-install" ? chosen + 1 : chosen;
   const upgrades = steps.flatMap(({ fail }, at) => (fail === "" ? [at] : [])).slice(1);
   return { files, steps, helmSteps, unmanagedAfter: random.pick(upgrades.filter((at) => at + 1 >= helmSteps)) };

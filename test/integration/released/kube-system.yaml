@@ -1,4 +1,4 @@
-# What the 0.1.0 release that ran in kube-system installed, by kustomize and by Helm alike. Do not edit.
+# The objects that release 0.1.0 installed in kube-system, with kustomize or Helm. Do not edit.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

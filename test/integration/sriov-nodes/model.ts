@@ -1,4 +1,4 @@
-// What a user may expect of the SR-IOV controllers after a sequence of edits. It shares no logic with them.
+// The expected behavior of the SR-IOV controllers after a sequence of edits. It shares no logic with them.
 import { NODE_STATES, NODES, POLICIES, POOLS, SRIOV_NETWORKS } from "../../../src/controllers/sriov/api/index.ts";
 import { policy, type SriovCluster } from "./cluster.ts";
 
@@ -22,7 +22,10 @@ const POOL_TYPOS = [{ nodeSelector: { matchLabels: { role: "not valid" } } }, { 
 /** One action of a user. */
 export interface Edit {
   readonly title: string;
-  /** An invalid edit keeps what was applied before, so that has to be known: the cluster converges first. */
+  /**
+   * An invalid edit keeps the previously applied configuration. The cluster converges first, so that this configuration
+   * is known.
+   */
   readonly isInvalid?: boolean;
   readonly run: (cluster: SriovCluster) => Promise<void>;
 }
@@ -162,7 +165,7 @@ export class Model {
       this.nodes.delete(name);
       return { title: `delete node ${name}`, run: (cluster) => cluster.delete(NODES, name) };
     }
-    // An invalid input gives nothing to a new node state.
+    // A new node state gets no configuration from an invalid input.
     if (this.#invalidPolicies.size > 0 || this.#isPoolInvalid) return undefined;
     if (this.nodes.has(name)) return { title: "delete the node states", run: deleteNodeStates };
     this.nodes.add(name);
@@ -176,7 +179,7 @@ export class Model {
   }
 }
 
-/** All of them, as when the config is recreated: that includes any that is in mid-drain. */
+/** Deletes all node states, as recreating the config does, including any that is being drained. */
 export async function deleteNodeStates(cluster: SriovCluster): Promise<void> {
   for (const name of WORKERS) await cluster.delete(NODE_STATES, name);
 }

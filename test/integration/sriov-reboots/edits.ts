@@ -47,7 +47,10 @@ export class Edits {
     world.history.splice(length, 0, world.pick(edits)());
   }
 
-  /** Starts the next round from the current settings. Often a wrong edit meets protected Pods. */
+  /**
+   * Starts the next round from the current settings. It often combines a wrong edit with Pods that a
+   * PodDisruptionBudget protects.
+   */
   beginRound(): void {
     const world = this.#world;
     const isProtected = world.pick([true, false]);

@@ -56,7 +56,7 @@ interface Request {
 
 export class SteppedCluster {
   readonly clock: ManualClock = new ManualClock();
-  /** Called before an eviction. What it throws is the response. */
+  /** Called before an eviction. If it throws, that error is the response. */
   beforeEviction: (pod: string) => void = () => {};
   readonly #served: ServedCluster;
   readonly #steps: Set<Step> = new Set();
@@ -84,7 +84,7 @@ export class SteppedCluster {
     return cluster.#served.store.snapshot();
   }
 
-  /** The requests and watch events that wait. */
+  /** The pending requests and watch events. */
   get steps(): readonly Step[] {
     return [...this.#steps];
   }

@@ -49,7 +49,7 @@ export class Worker {
   #isTriggered = true;
   /** `disableDrain` has been set since the node was last idle. */
   #wasDisabled = false;
-  /** What the daemon was requesting when it got DrainComplete, and whether the node was really drained for that. */
+  /** The daemon's request when it got DrainComplete, and whether the node was really drained for it. */
   #grant = { request: "Idle", isDrained: false };
   /** The newest generation when the daemon last requested Idle. */
   #finishedGeneration = 0;
@@ -83,7 +83,7 @@ export class Worker {
     return this.node.spec?.unschedulable === true;
   }
 
-  /** What the node may do next. */
+  /** The node's possible next steps. */
   get steps(): readonly Step[] {
     const step = (actor: string, run: () => void): Step[] => [{ actor: `${actor} ${this.name}`, run }];
     if (this.isDown) return this.staysDown ? [] : step("boot", () => this.#setDown(false));
@@ -101,7 +101,7 @@ export class Worker {
   }
 
   /**
-   * Ends the daemon's process, unless it is between its two annotations: the real daemon does not recover from that beside any
+   * Kills the daemon, unless it is between its two annotations. The real daemon does not recover from that with any
    * operator.
    */
   killDaemon(): boolean {
@@ -201,8 +201,8 @@ export class Worker {
 
   #judge(kind: Disruption, { metadata: { annotations, generation } }: Loose): void {
     const { request, isDrained } = this.#grant;
-    // Upstream's protocol: a daemon that ends a sync and already has a newer spec acts on the DrainComplete of the drain that
-    // it has just ended. No write of an operator can come first.
+    // A flaw in upstream's protocol: a daemon that ends a sync and already has a newer spec reuses the DrainComplete of
+    // the previous drain. No operator can write in between.
     const isReused =
       isDrained &&
       annotations[DESIRED_ANNOTATION] === "Idle" &&

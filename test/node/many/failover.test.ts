@@ -72,7 +72,7 @@ describeWithNodes("Keelson on three control-plane nodes", 3, (cluster) => {
       await cluster().sh(node, upgrade);
       await eventually("the new release is active", async () => (await text()).includes("release 2"), PATIENT);
       if (node !== first) continue;
-      // To a node whose directory is a release behind.
+      // Fail over to a node whose directory is one release behind.
       await signal("STOP", CONTROLLER_MANAGER)(first);
       await movesFrom(first);
       await signal("CONT", CONTROLLER_MANAGER)(first);
