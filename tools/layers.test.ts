@@ -32,7 +32,10 @@ async function cruise(directory: string): Promise<Verdict> {
 const constant = "export const a = 1;\n";
 const uses = (path: string): string => `import { a } from "${path}";\nexport const b = a;\n`;
 
-/** Claim, file, its content, and the rule that it breaks. Every case has a file of its own, so that one cruise does. */
+/**
+ * Each case is a test name, a file, its content, and the rule that it breaks. Each has its own file, so that one run
+ * checks all.
+ */
 const cases: readonly (readonly [claim: string, file: string, content: string, rule: string | undefined])[] = [
   ["let a folder import a lower one", "kube/lower.ts", uses("../object/index.ts"), undefined],
   ["let a folder import itself", "kube/own.ts", uses("./lower.ts").replace("{ a }", "{ b as a }"), undefined],

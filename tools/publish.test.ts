@@ -119,7 +119,7 @@ describe("tools/publish", () => {
   });
 
   it("reverts everything if a step fails", () => {
-    // There is no Makefile in this checkout: the first step fails.
+    // This checkout has no Makefile, so the first step fails.
     expect(release("1.3.0", "registry").status).not.toBe(0);
 
     expect(JSON.parse(read("package.json")).version).toBe("1.2.0");

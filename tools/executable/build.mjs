@@ -55,7 +55,7 @@ async function makeBlob(work) {
   const paths = carried();
   writeFileSync(join(work, "index.json"), JSON.stringify(indexOf(paths)));
   const configuration = {
-    // Its path goes into the blob.
+    // A relative path, because it is stored in the blob.
     main: "executable.cjs",
     output: join(work, "blob"),
     disableExperimentalSEAWarning: true,

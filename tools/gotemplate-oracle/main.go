@@ -9,7 +9,7 @@
 //
 //	{"out": "…"} or {"error": "…"}
 //
-// Whole numbers of the data are Go ints, others float64. With "sprig" come sprig's functions, toYaml, include, getOr
+// Whole numbers in the data are Go ints, others float64. "sprig" adds sprig's functions, toYaml, include, getOr
 // and isSet.
 package main
 

@@ -279,7 +279,7 @@ function requestsOf(style: Style): fc.Arbitrary<OracleRequest> {
     });
 }
 
-/** The text with something put in, or a character taken out. */
+/** The text with a token inserted or a character removed. */
 function damaged(text: string, place: number, addition: string): string {
   const at = place % (text.length + 1);
   return text.slice(0, at) + addition + text.slice(addition === "" ? at + 1 : at);

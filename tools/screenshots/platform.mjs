@@ -48,7 +48,7 @@ const MIGRATION = json({
     },
   },
 });
-/** A Pod of its own never becomes ready on a sandbox. */
+/** A bare Pod never becomes ready in a sandbox. */
 const CANARY = json({ apiVersion: "v1", kind: "Pod", metadata: { name: "canary" }, spec: podSpec("canary", "1") });
 
 const keycloak = (version) =>
