@@ -1,4 +1,4 @@
-// `npm run bench -- [flags]`: bundles the bench, which is TypeScript, for the Node that runs it, and starts it.
+// `npm run bench -- [flags]`: bundles the benchmark's TypeScript for this version of Node.js, and runs it.
 import { rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";

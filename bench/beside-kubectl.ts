@@ -32,7 +32,7 @@ export interface Outcome {
 
 /** V8 returns unused memory about eight seconds after a process becomes idle. */
 const IDLE_MS = 20_000;
-/** The API server keeps building OpenAPI documents for new CRDs, which no request shows. */
+/** The API server keeps building OpenAPI documents for new CRDs. No request shows when it has finished, so wait this long. */
 const OPENAPI_MS = 5_000;
 
 /** In each round, each program gets a new control plane. */

@@ -8,7 +8,7 @@ interface Beside {
   readonly other: string | undefined;
 }
 
-/** Splits `5.33 s; kubectl 9.11 s`, the form of a figure that has a peer. */
+/** Splits a measurement that includes a peer's, such as `5.33 s; kubectl 9.11 s`. */
 function besideOf({ name, measured }: Figure): Beside {
   const [, own = measured, peer, other] = /^(.+); (\D+) (\d[\d.]* \w+)/.exec(measured) ?? [];
   return { name, own, peer, other };
@@ -28,7 +28,7 @@ export function tableBesidePeers(figures: readonly Figure[]): Omit<Table, "title
   };
 }
 
-/** Every measurement in which a peer costs less than Keelson. It repeats no figure. */
+/** Every measurement in which a peer costs less than Keelson. The table names them without repeating their values. */
 export function tableOfLosses(
   sections: readonly Pick<Section, "title" | "comparison" | "figures">[],
 ): Omit<Table, "title"> {

@@ -39,7 +39,7 @@ export function writeCrdLoad(directory: string, scale: number): CrdLoad {
   return { directory, definitions: files * FIELDS.length, otherObjects: objects.length, megabytes: bytes / 1e6 };
 }
 
-/** A CRD with this schema of its `spec`. */
+/** A CRD whose `spec` has the given schema. */
 export function definitionOf(kind: string, group: string, spec: object): object {
   const plural = `${kind.toLowerCase()}s`;
   const schema = { openAPIV3Schema: { type: "object", properties: { spec } } };
@@ -57,7 +57,7 @@ export function definitionOf(kind: string, group: string, spec: object): object 
   };
 }
 
-/** A random schema with about so many fields. */
+/** A random schema with about `fields` fields. */
 export function schemaOf(fields: number, random: () => number, isDescribed: boolean): object {
   const some = <T>(most: number, make: (at: number) => T): T[] =>
     Array.from({ length: 1 + Math.floor(random() * most) }, (_, at) => make(at));

@@ -13,11 +13,11 @@ export interface Fixture {
   readonly client: ApiClient;
   /** Kubeconfig of the program that is measured. */
   readonly kubeconfigPath: string;
-  /** A folder of the measurement's own, which also serves as the programs' home. */
+  /** A temporary folder for this measurement. It is also the home directory of the programs. */
   readonly home: string;
 }
 
-/** What a measured program needs of a {@link Fixture}. */
+/** The parts of a {@link Fixture} that a measured program needs. */
 export type Access = Pick<Fixture, "home" | "kubeconfigPath">;
 
 /** Runs `measure` on a control plane of its own. */

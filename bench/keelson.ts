@@ -115,7 +115,7 @@ export class Daemon {
     return (performance.now() - this.startedAt) / 1000;
   }
 
-  /** Waits until it has used next to no CPU time for two seconds. */
+  /** Waits until it has used almost no CPU time for two seconds. */
   async untilIdle(): Promise<void> {
     const isIdle = async (): Promise<boolean> => {
       const before = this.cpuSeconds();

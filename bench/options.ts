@@ -10,14 +10,14 @@ export interface Settings {
   readonly parts: readonly PartName[];
   /** Contenders by id. */
   readonly peers: readonly string[];
-  /** The commit of the earlier release that some parts are measured beside. */
+  /** The commit of the earlier release that some parts use as their baseline. */
   readonly earlier: string;
   /** Object counts of the passes. All contenders and rounds run at `mainSize`. */
   readonly passSizes: readonly number[];
   readonly mainSize: number;
-  /** Fresh control planes for Keelson and the floor. */
+  /** How often Keelson and the baseline are measured, each time on a new control plane. */
   readonly rounds: number;
-  /** Fresh control planes for each peer. */
+  /** How often each peer is measured, each time on a new control plane. */
   readonly peerRounds: number;
   /** Passes over an unchanged cluster on each control plane. */
   readonly unchangedPasses: number;

@@ -38,7 +38,7 @@ export async function startOriginal(plane: ControlPlane, admin: Admin, delaySeco
   const loop = spawn("bash", ["-c", LOOP, "loop", String(delaySeconds), pass], {
     env: commands[0]?.environment,
     stdio: "ignore",
-    // A group of its own, so that a signal reaches kubectl as well.
+    // Use a separate process group, so that a signal reaches kubectl too.
     detached: true,
   });
   const ended = new Promise((resolve) => loop.once("exit", resolve));

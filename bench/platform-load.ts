@@ -5,7 +5,7 @@ import { dump } from "js-yaml";
 import { definitionOf, schemaOf } from "./crd-load.ts";
 import { seededRandom } from "./statistics.ts";
 
-/** The number of CRDs of each chart. The first is like kube-prometheus-stack: ten large CRDs and many objects. */
+/** The number of CRDs of each chart. The first chart is like kube-prometheus-stack: ten large CRDs and many objects. */
 const DEFINITIONS = [10, 50, 0, 22, 20, 0, 19, 15, 0, 14, 12, 0, 10, 8, 0, 6, 40, 30, 0, 6, 4, 0, 3, 3];
 const LARGEST = { fields: 1200, components: 15 };
 /** Helm stores a chart's own files in a Secret, which has no room for more CRDs. It does not store subcharts. */

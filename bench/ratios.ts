@@ -1,4 +1,4 @@
-// Targets that are a ratio between two series of measurements, with what the noise lets one say about them.
+// Targets that are a ratio between two series of measurements. A difference within the noise is reported as such.
 import type { Figure, Section } from "./results.ts";
 import { median, spread } from "./statistics.ts";
 
@@ -14,7 +14,7 @@ export interface Ratio {
   readonly limit: number;
 }
 
-/** The figures of a section, and the table that shows them on the page. */
+/** The measurements of a section, and their table for RESULTS.md. */
 export function reportRatios(ratios: readonly Ratio[]): Pick<Section, "figures" | "comparison"> {
   return {
     figures: ratios.map(figureOf),
@@ -37,7 +37,7 @@ function figureOf(ratio: Ratio): Figure {
   const text = (values: readonly number[]): string => `${median(values).toFixed(digitsOf(ratio))} ${unit}`;
   const isUnsure = own.length === 1 && (unit === "s" || unit === "ms" || Math.abs(ratioOf(ratio) - 1) < 0.05);
   const caveat = isNoise(ratio) ? "within the noise" : isUnsure ? "in one run" : undefined;
-  // Only the first form counts as a win or a loss.
+  // A result with a caveat gets another format, so that the page counts it as neither a win nor a loss.
   const measured =
     caveat === undefined ? `${text(own)}; ${peer} ${text(other)}` : `${text(own)} against ${text(other)}, ${caveat}`;
   return { name, bar: `${targetOf(ratio)} times ${peer}`, measured, isMet: ratioOf(ratio) <= limit, isMinor: true };
@@ -54,7 +54,7 @@ function verdictOf(ratio: Ratio): string {
   return isClear ? verdict : `${verdict} by the medians only`;
 }
 
-/** Whether the ranges of the two series overlap, and are more than one value. */
+/** Whether the difference is noise: the ranges of the two series overlap, and the values are not all equal. */
 function isNoise({ own, other }: Ratio): boolean {
   const gap = Math.max(Math.min(...own) - Math.max(...other), Math.min(...other) - Math.max(...own));
   // Equal CPU times differ in their last bits.

@@ -40,7 +40,7 @@ export function describeRequests(counts: RequestCounts): string {
   return `${counts.total}${parts.length > 0 ? `: ${parts.join(", ")}` : ""}`;
 }
 
-/** Writes of objects of the load, by object. */
+/** The number of writes to each workload object. */
 export function writesByObject(requests: readonly AuditedRequest[]): ReadonlyMap<string, number> {
   const writes = new Map<string, number>();
   for (const request of requests.filter((candidate) => sortOf(candidate) === "writes")) {

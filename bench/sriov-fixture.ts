@@ -9,7 +9,7 @@ import { eventually } from "../test/control-plane/eventually.ts";
 import { definitionOf, NETWORK_ATTACHMENT } from "../test/integration/sriov-fixture/definitions.ts";
 import { keelsonProgram } from "./keelson.ts";
 
-/** The operator's. */
+/** The operator's namespace. */
 export const NAMESPACE = "sriov-network-operator";
 
 export class SriovBenchFixture {
@@ -78,7 +78,7 @@ export class SriovBenchFixture {
     return all.filter(({ resource }) => resource !== "events" && resource !== "leases");
   }
 
-  /** The time of the admin user's last matching request. */
+  /** The time of the admin user's last request that matches. */
   async lastOf(verb: string, uri: string): Promise<number> {
     const all = await this.#plane.requests({ user: "admin" });
     const found = all.filter((each) => each.verb === verb && each.uri.startsWith(uri)).at(-1);

@@ -69,7 +69,7 @@ async function idle(
   daemon: Daemon,
   { settings }: Charts,
 ): Promise<Record<"requests" | "megabytes", number>> {
-  // A chart that asks for the CRDs of another is rendered once more.
+  // Wait, because a chart that checks for another chart's CRDs is rendered a second time.
   await pause(15_000);
   await untilQuiet(fixture);
   const since = await markRequests(fixture);
@@ -79,7 +79,8 @@ async function idle(
 }
 
 /**
- * New values trigger renders of the smallest and largest chart. Each object drifts once: repeated drift is a conflict.
+ * Measures drift repair while the smallest and largest chart are rendered. Each object is edited only once, because
+ * repeated drift counts as a field manager conflict.
  */
 async function driftDuringRenders(fixture: Fixture, load: Charts): Promise<number> {
   const { directory, settings } = load;

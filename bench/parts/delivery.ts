@@ -53,7 +53,7 @@ export async function measureDelivery(settings: Settings): Promise<readonly Sect
       const start = (path: string, more = {}) =>
         Daemon.start({ fixture, directory: path, intervalSeconds: 1, environment: more });
       settings.progress("delivery: installing, and restarting with the directory");
-      // Both measured daemons find the objects installed, under the same name of their source.
+      // Install the objects first, so that both measured daemons start with them in place and with the same source name.
       await idle(await start(directory, { KEELSON_SOURCE: "bench" }), 2).then(({ daemon }) => daemon.stop());
       const onDisk = await idle(await start(directory, { KEELSON_SOURCE: "bench" }), IDLE);
       await onDisk.daemon.stop();

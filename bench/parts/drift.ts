@@ -16,7 +16,7 @@ interface Repair {
 export interface DriftSample {
   readonly size: number;
   readonly repairs: readonly Repair[];
-  /** Milliseconds from {@link measureFloor}, measured between the repairs. */
+  /** The baseline in milliseconds, from {@link measureFloor}. It is measured between the repairs. */
   readonly floor: readonly number[];
   readonly requests: RequestCounts;
   /** Workload objects that were not written exactly once. */
@@ -49,7 +49,7 @@ export async function measureDrift(session: Session): Promise<DriftSample> {
     // Edits come at any time, not in step with the daemon or the controller manager.
     await pause(20 + random() * 40);
   }
-  // A second write of the last object would come late.
+  // Wait, so that a duplicate write of the last object is counted too.
   await pause(500);
   const requests = await since();
   const writes = writesByObject(requests);

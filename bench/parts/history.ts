@@ -10,7 +10,7 @@ import { median, spread } from "../statistics.ts";
 
 const SIZE = 500;
 const TARGET_PERCENT = 10;
-/** No revisions, and a state directory that can never be made: no line is written. */
+/** Disables revisions, and disables the journal by naming a state directory that cannot be created. */
 const WITHOUT = { KEELSON_REVISIONS: "0", KEELSON_STATE_DIR: "/proc/keelson" };
 
 export async function measureHistory(settings: Settings): Promise<readonly Section[]> {

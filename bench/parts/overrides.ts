@@ -30,10 +30,10 @@ type Samples = Readonly<Record<"with" | "without", Sample[]>>;
 export function measureOverrides(settings: Settings): Promise<readonly Section[]> {
   const load = writeLoad(join(settings.workspace, "overridden"), settings.mainSize);
   const overrides = writeOverrides(join(settings.workspace, "overrides"), load);
-  // One control plane for all samples: two new ones differ by more than the 5 % in question.
+  // Use one control plane for all samples, because two new ones differ by more than the 5 % that is being measured.
   return withFixture(async (fixture) => {
     const session = { fixture, load, settings, overrides, view: await LiveView.open(fixture.client) };
-    // First, because it also warms up the API server.
+    // Measure idle cost first, because that also warms up the API server.
     const idle = await measureIdle(session);
     const samples: Samples = { with: [], without: [] };
     for (let pair = 0; pair < (settings.isQuick ? 1 : PAIRS); pair += 1) {

@@ -1,4 +1,4 @@
-// "apply": what a single pass takes, of Keelson and of the peers, on fresh control planes in turn.
+// "apply": the cost of one pass of Keelson and of each peer. They take turns, each on a new control plane.
 import { join } from "node:path";
 import { type Contender, findContenders, type Input } from "../contenders.ts";
 import { BenchError, messageOf } from "../errors.ts";

@@ -89,7 +89,7 @@ async function measureDaemons(fixture: Access, load: Charts): Promise<Section> {
       await daemon.untilIdle();
       return daemon.cpuSeconds() - before;
     };
-    // Each build starts from what it has stored itself.
+    // Run each build once first, so that it starts from state that it stored itself.
     if (program !== lastProgram) await withIdleDaemon(fixture, { load, program }, edit);
     lastProgram = program;
     return withIdleDaemon(fixture, { load, program }, async (daemon) => ({

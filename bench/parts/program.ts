@@ -16,7 +16,7 @@ export async function measureProgram({ progress }: Settings): Promise<readonly S
   for (let run = 0; run <= RUNS; run += 1) {
     costs.push(await runPass([{ program: keelsonProgram, args: ["version"], environment: process.env }]));
   }
-  // The first one brings the files into the page cache.
+  // Discard the first run, which loads the files into the page cache.
   const milliseconds = costs.slice(1).map(({ wallSeconds }) => wallSeconds * 1000);
   const sandbox: number[] = [];
   for (let run = 0; run < RUNS; run += 1) sandbox.push(await withSandbox([], async ({ readyMs }) => readyMs));

@@ -12,7 +12,7 @@ import { median, spread } from "../statistics.ts";
 /** Instances of each program. All experience a fault together, so each fault gives this many samples. */
 const EACH = 5;
 const MINUTE_S = 60;
-/** How long a fault lasts after Keelson has hit it. */
+/** How long a fault lasts after Keelson first encounters it. */
 const LASTS_MS = 5_000;
 /** kube-addon-manager runs each minute. A program that has not recovered after two passes never will. */
 const GIVE_UP_MS = 150_000;

@@ -12,7 +12,7 @@ import { type Ratio, reportRatios } from "../ratios.ts";
 import type { Section } from "../results.ts";
 
 const ADDONS = 20;
-/** One file of the workload. An empty directory would need a confirmation. */
+/** The objects of one file stay, because pruning after the directory became empty would need a confirmation. */
 const STAYING = 5;
 
 type Sample = Readonly<Record<"wallSeconds" | "cpuSeconds" | "requests", number>>;

@@ -1,4 +1,4 @@
-// Command floor is what a pass costs with nothing around it: no discovery, no comparison, no prune.
+// Command floor measures the minimum cost of a pass: it does no discovery, comparison or pruning.
 //
 //	floor DIR         server-side apply of every object in DIR, 16 at a time
 package main
@@ -90,7 +90,7 @@ func appendFile(objects []*unstructured.Unstructured, file string) ([]*unstructu
 	}
 }
 
-// The load of the benchmark has regular plurals only.
+// resourceOf appends "s" to the kind, which is correct for every kind in the benchmark's workload.
 func resourceOf(object *unstructured.Unstructured) schema.GroupVersionResource {
 	kind := object.GroupVersionKind()
 	return kind.GroupVersion().WithResource(strings.ToLower(kind.Kind) + "s")
