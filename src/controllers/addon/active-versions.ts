@@ -39,7 +39,7 @@ export interface ActiveVersionsPorts {
   readonly changeLog: ChangeLog;
   /** See `Facts.isSettled`. */
   readonly isSettled: () => boolean;
-  /** Whether a revision has the engine's desired set. Default: it has. */
+  /** Whether the engine's desired set is stored as a revision. Default: true. */
   readonly isRecorded?: () => boolean;
   readonly onPinChange: (change: PinChange) => void;
   readonly onDeclared: () => void;
@@ -93,7 +93,7 @@ export class ActiveVersions {
     return isKnown && overrule(records.recordOf(addon, true), lag) === undefined;
   }
 
-  /** Takes a new state of the source. Resolves when the result is declared. */
+  /** Called with a new state of the source. Resolves when the result is declared. */
   async onDirectory(directory: AddonSnapshot): Promise<void> {
     // A pin also changes the package views, so it remains the cause until a revision has recorded it.
     const isRecorded = this.#enforced?.cause === this.#cause && this.#ports.isRecorded?.() !== false;
@@ -105,10 +105,8 @@ export class ActiveVersions {
   }
 
   /**
-   * Takes the control ConfigMap, and the stored active revisions if they were read again. Resolves when the result is
-   * declared.
-   *
-   * @param valid the stored active revisions that are still valid
+   * Called with the control ConfigMap, and with the stored active revisions if they were read again. Resolves when the
+   * result is declared. `valid` are the stored active revisions that are still valid.
    */
   async onControl(control: Control, stored?: readonly ActiveRevision[], valid: typeof stored = stored): Promise<void> {
     const { records, log, onPinChange } = this.#ports;
@@ -145,7 +143,7 @@ export class ActiveVersions {
     const cause = setPin === undefined ? this.#cause : describeRollback(setPin);
     const decided = { directory, decisions, moves, cause };
     const input = { ...desiredInput(decided, objects, guards), cause: stage === "lagging" ? reason : cause };
-    // A package has no objects while its restored render is checked, but they still run.
+    // While a package's restored render is being checked, the package declares no objects, but they are still running.
     const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
     const stillRunning = objects.running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
     this.#running = stillRunning.length === 0 ? input.declared : [...new Set([...stillRunning, ...input.declared])];
@@ -218,7 +216,7 @@ export class ActiveVersions {
       ...(lag.lag?.unrecorded ?? []),
     ]);
     const all = [...names].map((addon) => [addon, records.recordOf(addon, packages.has(addon))] as const);
-    // A rollback of the whole set covers every object anyway.
+    // A rollback of the whole set already covers every object.
     const rolledBack = all.flatMap(([addon, { pin, active }]) => {
       const version = pin === undefined ? active : pin.addon === addon ? pin.version : undefined;
       return addon !== "" && version?.kind === "revision" ? [[addon, version] as const] : [];

@@ -3,7 +3,7 @@
  *
  * `loop.ts` is the one loop of the daemon (`reconciler.ts`), `apply` and `plan`. Each folder imports only those before it:
  *
- * - `state`: reads and writes what the cluster stores
+ * - `state`: reads and writes the state in the cluster
  * - `overrides`, `candidates`: files, overrides and renders become one candidate per add-on
  * - `versions`: the record of each add-on, and `decide`, which chooses its active version
  * - `health`: readiness, dependencies and automatic rollback

@@ -118,12 +118,12 @@ export class AddonLoop {
   async restore(stored: OwnConfigMap | undefined, control: Control): Promise<void> {
     this.#memory.restore(stored?.data[STATUS_KEY]);
     this.parts.unrecorded.restore(unrecordedOf(stored));
-    // The stored renders come first: the active revisions are judged against them.
+    // Restore the renders first, because the active revisions are checked against them.
     await this.parts.pipeline.restore(stored, control.environment, this.#signal);
     await this.onControl(control, stored ?? null);
   }
 
-  /** Takes the control ConfigMap, and the status ConfigMap (`null`: there is none) if that was read too. */
+  /** Called with the control ConfigMap, and with the status ConfigMap if that was read too (`null` if there is none). */
   async onControl(control: Control, stored?: OwnConfigMap | null): Promise<void> {
     const { pauses, packages, confirmations, versions, engine, store } = this.parts;
     const { changeLog } = this.#ports;
@@ -157,7 +157,7 @@ export class AddonLoop {
   }
 
   /**
-   * Ends the preview in which a saved plan was compared with the result after all hooks and waits. Stores its renders;
+   * Ends the preview that compared a saved plan with the state after all hooks and waits. Its renders are stored, and
    * dependencies apply again.
    */
   async endPreview(term: Term): Promise<void> {
@@ -239,7 +239,7 @@ export class AddonLoop {
     await Promise.all([this.#writer?.flush(term).catch(failing("the status")), this.parts.noteDirectory(term.signal)]);
   }
 
-  /** Writes the status and a revision again, whatever was written before. */
+  /** Writes the status and a revision again, even if they have not changed. */
   rewrite(term: Term): void {
     this.#writer?.begin(term);
     this.parts.revisions?.begin(term);
@@ -263,7 +263,10 @@ export class AddonLoop {
     if (isUsed || records.pins.size > 0 || versions.isDue || this.#options.mode !== "daemon") this.#changed.notify();
   }
 
-  /** `keelson wait` trusts a status that stays the same for two seconds, so a user's change has to show before that. */
+  /**
+   * Writes the status soon after a user's change, because `keelson wait` trusts a status that stays the same for two
+   * seconds.
+   */
   #reportNewInput(): void {
     const { versions, records } = this.parts;
     const { filesSequence, packages = [] } = versions.enforced?.directory ?? {};
@@ -330,7 +333,7 @@ export class AddonLoop {
     await this.#storeVersions(term);
   }
 
-  /** A webhook that hangs must not delay the rollback that removes it for long. */
+  /** Stores the versions with a timeout, so that a hanging webhook cannot block the rollback that removes it. */
   async #storeVersions({ client, signal }: Term): Promise<void> {
     if (this.parts.versions.isDue && this.#options.prune.isPartial !== true)
       await this.parts.versions.store({ client, signal: withTimeout(signal, STORE_WITHIN_MS) });

@@ -16,12 +16,12 @@ const TOGETHER_MS = 500;
 const RETRY = { baseMs: 1_000, maxMs: 2_000 } as const;
 
 /**
- * The revision number in pins whose versions are not stored again yet. No revision has it, so a new leader changes
- * nothing for them.
+ * A placeholder in pins whose revision was lost and is not stored again yet. No revision has this number, so a new
+ * leader leaves those add-ons unchanged.
  */
 const NO_REVISION = 0;
 
-/** What was deleted, and is not stored again yet. */
+/** The deleted state that is not stored again yet. */
 interface Loss {
   readonly newest: RevisionSummary | undefined;
   isStatusLost: boolean;
@@ -110,7 +110,7 @@ export class LostState {
     this.#loss = undefined;
   }
 
-  /** If the revisions are lost too, their numbers start again: resolves to the new revision that has the active versions. */
+  /** If the revisions were lost too, their numbers start over. Returns the new revision that has the active versions. */
   async #renumbered({ newest }: Loss, { signal }: Term): Promise<number | undefined> {
     const { store, revisions, engine, healthy } = this.#loop.parts;
     if (newest === undefined || revisions === undefined) return undefined;

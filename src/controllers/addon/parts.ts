@@ -274,14 +274,14 @@ export class SetParts {
         isFollowing: prune.isPartial !== true && this.versions.isFollowing(name),
       }),
       overridden: (objects) => this.pipeline.overridden(objects),
-      // A single pass has waited until its files were written.
+      // No settle time: a single pass has already waited for its files to be written.
       isRemoved: (name) =>
         this.evidence.isRemoved(name) &&
         (this.#context.mode !== "daemon" || this.evidence.settlesAt() <= this.#ports.clock.monotonic()) &&
         !prune.isOff,
       awaitedBy: (found) => this.dependencies.awaitedBy(found),
       onChange: () => {
-        // Held objects may be free now, although the desired set is the same.
+        // Held objects may be deletable now, although the desired set is unchanged.
         this.pipeline
           .update()
           .then(() => this.engine.pass())
@@ -354,7 +354,7 @@ export class SetParts {
         // A plan shows the result after all waits.
         waitOf: (addon) => (this.dependencies.isIgnored ? undefined : this.rollback.waitOf(addon)),
       },
-      // A single pass has waited until its files were written. One file is never a whole release.
+      // No settle time: a single pass has already waited for its files to be written. A single file is never a whole release.
       isSettled: () =>
         this.#options.prune.isPartial !== true && (mode !== "daemon" || this.evidence.settlesAt() <= clock.monotonic()),
       isRecorded: () => this.revisions === undefined || this.revisions.revisionOf(this.engine.desired) !== undefined,

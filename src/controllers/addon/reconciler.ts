@@ -240,8 +240,9 @@ export class AddonController {
     if (this.#running === undefined) return;
     const { loop, lost } = this.#running;
     this.#clients.begin(term);
-    // If another instance takes the set over, this term ends as if leadership was lost. The link stays after a graceful stop
-    // has ended this function: the term's signal fires later, and ends the writers that it has started.
+    // If another instance takes the set over, this term ends as if leadership was lost. The abort link is kept after a
+    // graceful stop returns from this function, because the term's signal fires later and must stop the writers that
+    // were started here.
     const { controller: writing } = linkedController(term.signal);
     const ours = { ...term, signal: writing.signal, stopping: AbortSignal.any([term.stopping, writing.signal]) };
     try {

@@ -1,4 +1,4 @@
-// Decides when `keelson apply` has finished: the loop has nothing left to do, or nothing that is worth waiting for.
+// Decides when `keelson apply` has finished: the loop has no work left, or only waits that will not end by themselves.
 import { type Clock, formatDuration } from "../../async/index.ts";
 import type { DesiredSet } from "../../engine/index.ts";
 import type { ChangeLog } from "../../log/index.ts";

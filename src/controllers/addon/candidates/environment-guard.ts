@@ -54,12 +54,12 @@ export class EnvironmentGuard {
     return this.#storeError;
   }
 
-  /** Takes the status ConfigMap at the start, and when a term begins. */
+  /** Restores the state from the status ConfigMap, at startup and when a term begins. */
   restore(status: OwnConfigMap | undefined): void {
     this.#status = status;
   }
 
-  /** Takes the entry of the control ConfigMap. Returns whether it has changed. */
+  /** Called with the control ConfigMap's entry. Returns whether it has changed. */
   onStored(text: string | undefined): boolean {
     const before = this.#stored;
     this.#stored = parseEnvironment(text);
@@ -85,7 +85,7 @@ export class EnvironmentGuard {
     return { files, isRefused: false };
   }
 
-  /** Stores a first environment. Never rejects: see {@link storeError}. */
+  /** Stores the environment if the cluster has none yet. Never rejects: see {@link storeError}. */
   async store(signal: AbortSignal): Promise<void> {
     const environment = this.#stored === undefined ? this.#last?.environment : undefined;
     try {

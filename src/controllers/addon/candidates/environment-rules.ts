@@ -1,4 +1,4 @@
-// Whether a source may be applied to a cluster, as far as environments are concerned. Pure.
+// Decides whether a source's environment may be applied to a cluster. Pure.
 
 import * as v from "valibot";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
@@ -13,7 +13,7 @@ export interface EnvironmentFacts {
   /** `--environment` */
   readonly given: Environment | undefined;
   readonly stored: Environment | undefined;
-  /** See {@link isInUse}. Only asked for a first environment. */
+  /** See {@link isInUse}. Only called if the cluster has no environment yet. */
   readonly isInUse: () => boolean;
 }
 

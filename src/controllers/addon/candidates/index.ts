@@ -1,5 +1,5 @@
 /**
- * # candidates: what the source offers for each add-on
+ * # candidates: the source's version of each add-on
  *
  * Turns files, overrides and renders into one candidate per add-on (`pipeline.ts`), and reads the mode labels. It also
  * collects the evidence from which prune decides whether a missing object was really removed (`directory-evidence.ts`).

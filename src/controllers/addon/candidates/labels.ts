@@ -105,7 +105,7 @@ export function desiredAddons(snapshot: ManifestSnapshot, applySet?: string): De
   return { input: refused.length === 0 ? input : { ...input, refused }, omitted, deprecated };
 }
 
-/** An object is a member of one ApplySet at most. */
+/** Whether an object is labelled as a member of another ApplySet. It cannot be a member of two. */
 function isOfOther({ labels }: ManifestObject, applySet: string | undefined): boolean {
   const of = labels[APPLYSET_PART_OF_LABEL];
   return applySet !== undefined && of !== undefined && of !== applySet;

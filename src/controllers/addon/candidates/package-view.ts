@@ -33,7 +33,7 @@ export interface PackageView extends PackageContent {
   readonly state: "current" | "rendering" | "progressing" | "failed" | "unmanaged";
   /** The error, or what it waits for. */
   readonly message?: string | undefined;
-  /** The version that waits has new objects, or unknown ones. They may have moved here from another add-on. */
+  /** The pending version has new or unknown objects. They may have moved here from another add-on. */
   readonly isGrowing?: boolean;
   /**
    * The reason why its files are not rendered. `rejected`: they were rolled back before, and wait until a user resumes.

@@ -28,7 +28,7 @@ export interface PipelinePorts {
   readonly packages: Renders;
   readonly overrides: Omit<OverrideStagePorts, "packages">;
   readonly environment: EnvironmentPorts;
-  /** A single pass trusts the status about the stored copy of an environment's overrides. */
+  /** A single pass relies on the status's digest of an environment's overrides, instead of reading their stored copy. */
   readonly isSinglePass: boolean;
   readonly evidence: Pick<DirectoryEvidence, "seen">;
   /** Id of the ApplySet that members are marked with. */
@@ -126,7 +126,7 @@ export class Pipeline {
     return this.#current;
   }
 
-  /** Takes the directory's files. Resolves when their objects are declared. */
+  /** Called with the directory's files. Resolves when their objects are declared. */
   take(files: ManifestSnapshot, signal: AbortSignal): Promise<void> {
     return this.#run(async () => {
       // The watch and the last check before a deletion may deliver the same snapshot, in either order.
@@ -134,14 +134,14 @@ export class Pipeline {
     });
   }
 
-  /** Takes the environment that the control ConfigMap names. */
+  /** Called with the environment that the control ConfigMap names. */
   async onEnvironment(stored: string | undefined, signal: AbortSignal): Promise<void> {
     if (!this.#environment.onStored(stored)) return;
     this.#isStale = true;
     await this.retryOverrides(signal);
   }
 
-  /** Stores a first environment. Never rejects. */
+  /** Stores the environment if the cluster has none yet. Never rejects. */
   storeEnvironment(signal: AbortSignal): Promise<void> {
     return this.#environment.store(signal);
   }
@@ -159,7 +159,10 @@ export class Pipeline {
     });
   }
 
-  /** Stores the overrides, even if that seems done already (`isLost`). Never rejects: a failure becomes a problem of the snapshot. */
+  /**
+   * Stores the overrides; with `isLost`, even if they seem to be stored already. Never rejects: a failure becomes a
+   * problem of the snapshot.
+   */
   async storeOverrides(signal: AbortSignal, isLost = false): Promise<void> {
     const overrides = this.#overrides;
     if (overrides === undefined) return;
@@ -167,7 +170,7 @@ export class Pipeline {
     await overrides.save(signal, isLost);
     if ((overrides.storeError === undefined) === (before === undefined)) return;
     this.#isStale = true;
-    // The engine calls this while it declares, so waiting for the next declaration would never end.
+    // Not awaited: the engine calls this during a declaration, so waiting for the next one would deadlock.
     this.update().catch(() => {});
   }
 
@@ -216,7 +219,7 @@ export class Pipeline {
     [this.#offered, this.#files] = [offered, files];
   }
 
-  /** One step at a time; declaring may take long, and the next step does not wait for it. */
+  /** Runs one step at a time. The next step does not wait for the declaration, which may take long. */
   async #run<T>(step: (packages: Renders) => Promise<T>): Promise<T> {
     const turn = this.#turn.then(() => {
       const before = this.#files;

@@ -14,7 +14,7 @@ export interface Dependency {
   /** The object that waits; undefined if a whole package does. */
   readonly manifest: ManifestObject | undefined;
   readonly origin: Origin;
-  /** The add-ons that it waits for. A name that matches none is as written. */
+  /** The add-ons that it waits for. A name that matches no add-on is kept as written. */
   readonly after: readonly string[];
   /** Why the wait can never end. */
   readonly error: string | undefined;
@@ -109,7 +109,7 @@ export function edgesOf(dependencies: readonly Dependency[]): ReadonlyMap<string
   return edges;
 }
 
-/** Descriptors come first. */
+/** The descriptors and objects that have this annotation, descriptors first. */
 function annotatedWith(
   key: string,
   { objects }: ManifestSnapshot,

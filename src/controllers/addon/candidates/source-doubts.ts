@@ -35,7 +35,7 @@ interface Seen {
  */
 export interface Doubts {
   readonly since: Since;
-  /** The set since which a file is unreadable or empty. */
+  /** The number of the desired set in which a file became unreadable or empty. */
   invalidSince(file: string): number | undefined;
   protectedBy(ref: ObjectRef, last: LastDeclared): string | undefined;
   doubtOf(last: LastDeclared, ignored?: readonly LastingDoubt[]): string | undefined;

@@ -71,8 +71,8 @@ export function factsOf(
 }
 
 /**
- * The readable documents of a failed package that its last good render lacks. Objects may have moved into them, however
- * old the failure is.
+ * The readable documents of a failed package that are not in its last good render. Objects may have moved into them at
+ * any time since the failure.
  */
 function waitingIn({ name: addon, folder, objects }: PackageView, written: readonly ManifestObject[]): Unresolved[] {
   const rendered = new Set(objects.map(({ kind, name }) => `${kind} ${name}`));

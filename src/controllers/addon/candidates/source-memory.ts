@@ -18,7 +18,7 @@ export class SourceMemory {
   #source: string | undefined;
   readonly #inventory: Inventory;
   #doubts: Doubts | undefined;
-  /** The objects that are desired because a revision runs, with the last set before that. */
+  /** The objects that are desired only because a revision is active, each with the number of the last set before that. */
   #restored: ReadonlyMap<string, number> = new Map();
   #last: { readonly desired: DesiredSet; readonly facts: SourceFacts } | undefined;
 
@@ -74,7 +74,7 @@ export class SourceMemory {
     return this.#doubts?.lastingDoubtOf(this.#lastDeclared(refKey(ref)), ignored);
   }
 
-  /** A user has confirmed a removal, so no doubt that exists now applies to it. */
+  /** Records that a user has confirmed a removal, so that the current doubts no longer apply to it. */
   settle(ref: ObjectRef): void {
     this.#inventory.setOrigin(refKey(ref), { files: [], set: this.#set });
   }
@@ -159,8 +159,8 @@ export class SourceMemory {
   }
 
   /**
-   * Errors that arose during a pin may hide an object that only the pin kept. After a restart the pin's start is
-   * unknown, but an error in the object's own file still counts.
+   * The number of the last set that declared an object. Errors that arose during a pin may hide an object that only the
+   * pin kept. After a restart the pin's start is unknown, but an error in the object's own file still counts.
    */
   #lastSetOf(key: string, file: string): number {
     const restored = this.#restored.get(key);

@@ -32,7 +32,7 @@ export class Confirmations {
     this.#since = ports.clock.now();
   }
 
-  /** Takes the content of the control ConfigMap. */
+  /** Called with the content of the control ConfigMap. */
   onControl(control: Control): void {
     this.#control = control;
     this.follow();

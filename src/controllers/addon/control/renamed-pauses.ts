@@ -4,7 +4,7 @@ import { type Pause, type PauseTarget, targetId } from "../state/control.ts";
 
 type Objects = Iterable<{ readonly key: string; readonly manifest: ManifestObject }>;
 
-/** The control ConfigMap has 1 MiB for all entries. */
+/** A limit, because all entries must fit into the control ConfigMap's 1 MiB. */
 const MAX_OBJECTS = 500;
 
 /** The keys of the plain objects of a folder or file. A package keeps its name, so it needs none. */

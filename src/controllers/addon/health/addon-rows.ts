@@ -19,7 +19,7 @@ export type DesiredRow = ObjectRow & { readonly desired: DesiredObject };
 /** Why an add-on is not in sync and ready. */
 export interface Unready {
   readonly reason: string;
-  /** It can end by itself while the engine is idle. */
+  /** The cause can end without any action of the engine or a user. */
   readonly isTemporary: boolean;
   /** The object that the reason names. */
   readonly ref?: ObjectRef;

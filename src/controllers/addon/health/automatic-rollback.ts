@@ -67,7 +67,7 @@ export class AutomaticRollback {
   readonly #outages: OutageCheck;
   #reports: readonly UpgradeReport[] = [];
   #warnings: readonly (readonly [addon: string, message: string])[] = [];
-  /** The healthy versions in the saved state, which the next leader would use. Their revisions are not deleted. */
+  /** The healthy versions in the saved state, which the next leader would use. Retention keeps their revisions. */
   #stored: ReadonlyMap<string, HealthyVersion>;
 
   constructor(ports: AutomaticRollbackPorts) {
@@ -97,7 +97,7 @@ export class AutomaticRollback {
     return this.isUnstored || [...this.#timers.values()].some(({ isHealthy }) => isHealthy);
   }
 
-  /** Whether an upgrade has become healthy, and the saved state does not say so yet. */
+  /** Whether an upgrade has become healthy, but that is not in the saved state yet. */
   get isUnstored(): boolean {
     return [...this.#stored.keys()].some((addon) => this.#isUnstored(addon));
   }

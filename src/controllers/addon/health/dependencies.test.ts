@@ -9,7 +9,7 @@ import { Dependencies, type DependenciesPorts } from "./dependencies.ts";
 
 interface Row {
   readonly name: string;
-  /** Of the one object of the dependency `a.yaml`. */
+  /** The row of the only object of the dependency `a.yaml`. */
   readonly row?: object;
   readonly decision?: Partial<Decision>;
   readonly files?: Record<string, string>;

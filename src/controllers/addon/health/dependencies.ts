@@ -57,7 +57,7 @@ const UNSETTLED: Unready = { reason: "the directory has only just changed", isTe
 export class Dependencies {
   readonly #ports: DependenciesPorts;
   readonly #gate: ObjectGate;
-  /** The input that each package may render. */
+  /** For each package, the input digest that it is allowed to render. */
   readonly #released: Map<string, Digest> = new Map();
   #since: ReadonlyMap<string, number> = new Map();
   #waits: readonly Wait[] = [];
@@ -101,7 +101,7 @@ export class Dependencies {
     return this.isUsed ? { order: this.#ports.memory.state, since: [...this.#since] } : undefined;
   }
 
-  /** Before the first write of a term: continues from what the previous leader has stored and applied. */
+  /** Call before the first write of a term. Continues from the state that the previous leader stored and applied. */
   async lead(state: DependenciesState | undefined): Promise<void> {
     this.#restore(state);
     if (!this.isUsed) return;

@@ -36,10 +36,8 @@ export class DependencyMemory implements RemovalOrder {
   }
 
   /**
-   * Takes the dependencies and objects of a directory.
-   *
-   * @param remaining the add-on of each object that is removed and still exists, by key. Undefined if that is not known yet: then
-   *   nothing is forgotten.
+   * Updates the memory from a directory's dependencies and objects. `remaining` has the add-on of each removed object
+   * that still exists, by key. If it is undefined, that is not known yet, and nothing is forgotten.
    */
   take(directory: AddonSnapshot, desired: DesiredSet, remaining?: ReadonlyMap<string, string | undefined>): void {
     const { snapshot, packages, rules } = directory;
@@ -51,7 +49,8 @@ export class DependencyMemory implements RemovalOrder {
     for (const { addon, after } of this.#addons.values())
       if (after.length > 0 && (unfinished?.has(addon) ?? true))
         edges.set(addon, [...after, ...(edges.get(addon) ?? [])]);
-    // The keys are only stored: the next process cannot tell the add-on of an object that is removed while none runs.
+    // The keys are kept only for the saved state. Without them, the next process could not find the add-on of an object
+    // that is removed while no process runs.
     const owners = new Map<string, string>();
     for (const { addon, keys } of this.#addons.values())
       for (const key of keys) if (remaining?.has(key) ?? true) owners.set(key, addon);

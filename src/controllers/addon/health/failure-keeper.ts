@@ -117,13 +117,13 @@ export class FailureKeeper {
         if (!hasFailed) return last;
         seen = "";
         keep((await ifAllowed(listPods(term, selection))) ?? []);
-        // An earlier attempt's failure is not this one's.
+        // Ignore the failure of an earlier attempt.
         return (await last) ?? (await this.#keep(attempt, [], term))[0];
       },
     };
   }
 
-  /** Resolves to what is stored, or else to the exits without their logs. Never rejects. */
+  /** Returns the stored failures, or else the exits without their logs. Never rejects. */
   async #keep(
     failure: Pick<Failure, "addon" | "id" | "hook">,
     failing: readonly FailingPod[],

@@ -34,7 +34,7 @@ export class HealthTimer {
     this.#progressAt = now;
   }
 
-  /** Takes the current state of the add-on's objects. */
+  /** Records the current state of the add-on's objects. */
   observe(rows: readonly DesiredRow[], isHealthy: boolean, now: number): void {
     this.#healthySince = isHealthy && this.crash === undefined ? (this.#healthySince ?? now) : undefined;
     if (rows.some(({ desired, live, decision }) => live?.applied !== desired.digest && decision.kind !== "converged"))

@@ -37,7 +37,7 @@ export class ObjectGate {
     this.#ports = ports;
   }
 
-  /** A read failed, so an object is left alone although it may be applied. The next set reads it again. */
+  /** A read failed, so an object was skipped although it could be applied. The next desired set reads it again. */
   get isIncomplete(): boolean {
     return this.#isIncomplete;
   }
@@ -47,7 +47,7 @@ export class ObjectGate {
     this.#isPreviousApplied = false;
   }
 
-  /** Lets the versions with these digests into the sets that are declared until `declare` resolves. */
+  /** Allows the versions with these digests in every set that is declared until `declare` resolves. */
   async release(digests: readonly Digest[], declare: () => Promise<void>): Promise<void> {
     this.#released = new Set(digests);
     try {
@@ -102,7 +102,7 @@ export class ObjectGate {
     return new Map(await Promise.all(gated.map(async (object) => [object, await appliedVersion(object)] as const)));
   }
 
-  /** The live object names the version that was applied last. */
+  /** Reads the live object, whose annotation identifies the version that was applied last. */
   async #read(
     object: DesiredObject,
     { before, findStored }: { readonly before: Declared | undefined; readonly findStored: FindStored },

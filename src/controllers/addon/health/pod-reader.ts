@@ -122,7 +122,10 @@ export class PodReader {
     return { ...facts, lost, cordoned };
   }
 
-  /** At least the nodes of the Pods that are unready or terminating. Without the permission, no node counts as lost. */
+  /**
+   * Reads the nodes, at least those of unready or terminating Pods. Without permission to read them, no node counts as
+   * lost.
+   */
   async *#nodesOf(pods: readonly PodFacts[], signal: AbortSignal): AsyncIterable<KubeObject> {
     const suspects = pods.filter(
       ({ isReady, deletedAt, node }) => node !== "" && (!isReady || deletedAt !== undefined),

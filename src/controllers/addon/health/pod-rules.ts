@@ -80,7 +80,7 @@ export function stuckPod(workload: WorkloadFacts): PodFacts | undefined {
     ({ deletedAt, isReady, revision }) => deletedAt !== undefined || (!isReady && revision === workload.updateRevision),
   );
   if (isReplacing) return undefined;
-  // The controller creates a Pod only once all lower ones are ready, so the lowest goes first.
+  // Start with the lowest ordinal, because the controller creates a Pod only once all lower ones are ready.
   const byIndex = new Map(workload.pods.map((pod) => [indexOf(workload, pod), pod]));
   for (let index = 0; index < workload.wanted; index += 1) {
     const pod = byIndex.get(index);

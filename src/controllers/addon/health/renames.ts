@@ -1,4 +1,5 @@
-// An add-on of plain files is named by its path. Its healthy version follows a rename, also one that comes with an upgrade.
+// Carries an add-on's healthy version over a rename, even one that is part of an upgrade. An add-on of plain files is
+// named by its path.
 import type { DesiredSet, Engine } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { addonOfEntry, type Members, type RevisionStore } from "../../../history/index.ts";
@@ -29,7 +30,7 @@ export class Renames {
     this.#versionOf = versionOf;
   }
 
-  /** A version stays healthy under another name, once a revision has it under that name. */
+  /** Carries a healthy version over to its new name, once a revision has it under that name. */
   followUnchanged(rows: ReadonlyMap<string, unknown>): void {
     const { engine, healthy, revisionOf } = this.#ports;
     const [revision, ended] = [revisionOf(engine.desired), [...healthy].filter(([addon]) => !rows.has(addon))];

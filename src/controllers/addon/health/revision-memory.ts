@@ -56,8 +56,8 @@ export class RevisionMemory {
     if (this.#isWatching && isNew && !hasFailed()) this.#mark(row, revision, "failed");
     if (live?.readiness !== "Current") return;
     const since = ready?.revision === revision ? ready.since : clock.monotonic();
-    // Only a revision that was watched from its start must prove itself: for others, the time that they have been ready
-    // is unknown.
+    // Only a revision that was watched from its start must stay ready for `stableMs`. For others, it is unknown how
+    // long they have been ready.
     if (!hasFailed() || clock.monotonic() - since >= stableMs) this.#mark(row, revision, "healthy");
     else this.#ready.set(key, { revision, since });
   }

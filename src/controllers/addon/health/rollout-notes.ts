@@ -13,10 +13,9 @@ export interface Excuse {
 const SHOWN_NODES = 3;
 
 /**
- * A workload that waits for another version's Pod may be why the others are unready, so it excuses the whole add-on. One that waits for
- * lost nodes still serves, and excuses only itself.
- *
- * @param isOnlyUnready whether the add-on is healthy apart from these rows
+ * Why an unhealthy version is not at fault. If a workload waits for another version's Pod, that may be why the others
+ * are unready, so it excuses the whole add-on. A workload that waits for lost nodes still serves, and excuses only
+ * itself. `isOnlyUnready` is true if the add-on is healthy apart from these rows.
  */
 export function excuseOf(
   rows: readonly DesiredRow[],

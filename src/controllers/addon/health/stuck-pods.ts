@@ -68,7 +68,7 @@ export class StuckPods {
     return this.#memory.state;
   }
 
-  /** A term begins. */
+  /** Restores the stored state when a term begins. */
   restore(state: readonly StatefulSetState[] | undefined): void {
     this.#memory.restore(state);
   }

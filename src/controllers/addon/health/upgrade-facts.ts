@@ -38,7 +38,7 @@ export class UpgradeFacts {
       defaultMs,
     } = this.#ports;
     const written = current?.rules.rollbackAfter.get(addon);
-    // An invalid file may be the one with the annotation.
+    // The annotation may be in a file that is invalid now.
     const isUnknown = written === undefined && current !== undefined && hasInvalidFiles(addon, current);
     return (isUnknown ? healthy.get(addon)?.limitMs : written) ?? defaultMs;
   }
@@ -61,7 +61,7 @@ export class UpgradeFacts {
     return (this.versionOf(addon) ?? healthy.version) !== healthy.version;
   }
 
-  /** The key of the input that runs. A revision has that of the `same` healthy version, if any. */
+  /** The key of the active input. If a revision is active, it is the key of the healthy version `same`, if there is one. */
   keyOf(addon: string, same?: HealthyVersion): Pick<HealthyVersion, "key"> {
     const { directory, decisions } = this.#ports.enforced() ?? {};
     const isSource = decisions?.of(addon).version.kind === "source";
@@ -69,7 +69,7 @@ export class UpgradeFacts {
     return key === undefined ? {} : { key };
   }
 
-  /** What an add-on whose objects are ready still has to do. */
+  /** The unfinished work, such as hooks, of an add-on whose objects are ready. */
   unfinishedIn(addon: string): Unready | undefined {
     const { engine, enforced } = this.#ports;
     const { stage, message } = enforced()?.directory.packages.find(({ name }) => name === addon) ?? {};
@@ -79,7 +79,7 @@ export class UpgradeFacts {
       : undefined;
   }
 
-  /** A user who asks for a rejected version gets it. */
+  /** Why a version is not rolled back again: it was rejected before, and a user has asked for it anyway. */
   retryOf(addon: string): string | undefined {
     const { pipeline, records, healthy } = this.#ports;
     const rejected = records.control.rejected?.get(addon)?.rejected;
@@ -89,7 +89,7 @@ export class UpgradeFacts {
       : undefined;
   }
 
-  /** Only nodes that were lost before an upgrade are ignored: a broken network plugin takes nodes down. */
+  /** Only nodes that were lost before the upgrade are ignored, because a broken network plugin can take nodes down. */
   lostBy(addon: string): number {
     const { healthy, clock } = this.#ports;
     return this.isUpgraded(addon) ? (healthy.get(addon)?.leftAt ?? clock.now()) : Number.POSITIVE_INFINITY;

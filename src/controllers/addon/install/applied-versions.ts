@@ -39,7 +39,10 @@ export async function isContradicted(
 /** Reads the indexes of revisions. */
 export type RevisionReader = Pick<RevisionStore, "list" | "members">;
 
-/** The digests of a package's objects that may still have run at the time of a backup, because a pause or an error kept them. */
+/**
+ * The digests of a package's objects that may still have been live at the time of a backup, because a pause or an error
+ * blocked their update.
+ */
 async function notYetReplaced(name: string, store: RevisionReader, signal: AbortSignal): Promise<ReadonlySet<string>> {
   const digests = new Set<string>();
   try {
@@ -55,8 +58,8 @@ async function notYetReplaced(name: string, store: RevisionReader, signal: Abort
 }
 
 /**
- * Whether the earlier render still runs because no object of the active one was applied: the API server rejected them,
- * or the leader stopped.
+ * Whether the earlier render is still live because no object of the active one was applied: the API server rejected
+ * them, or the leader stopped.
  */
 export async function stillRuns(earlier: Render, active: Render, context: DryRunContext): Promise<boolean> {
   const known = new Set(context.overridden(earlier.objects).map(({ digest }) => digest));

@@ -113,7 +113,7 @@ export async function releaseHooks(hooks: readonly ManifestObject[], context: Ho
   for (const hook of hooks.filter(expires)) await release(await find(hook, context), context);
 }
 
-/** When a package ends: lets its hook Jobs expire, and deletes the hook objects that `isDeleted` selects. */
+/** When a package is removed or unmanaged: lets its hook Jobs expire, and deletes the hook objects that `isDeleted` selects. */
 export async function leaveHooks(
   refs: readonly HookRef[],
   isDeleted: (ref: HookRef) => Promise<boolean>,

@@ -90,8 +90,8 @@ export async function advanceHooks(record: PackageRecord, run: HookRun, step: Ho
 }
 
 /**
- * Deletes the record of a package that was removed, with its hook objects, or of one that is `Unmanaged`. The render stays as
- * long as the passwords of its volumes do.
+ * Deletes the record of a removed package with its hook objects, or the record of an `Unmanaged` one. The render is
+ * kept as long as the passwords of its volumes exist.
  */
 export async function forget(record: PackageRecord, step: HookStep): Promise<void> {
   const { situation, live, isSharedHook, save } = step;

@@ -63,7 +63,7 @@ export class Installer {
     | undefined;
   #running: { readonly step: PackageStep; readonly stop: AbortController; readonly done: Promise<void> } | undefined;
 
-  /** A write that is aborted may still arrive, so it is left to finish. */
+  /** A save is in progress. It is not aborted, because an aborted write may still reach the server. */
   #isSaving = false;
 
   constructor(record: PackageRecord, ports: InstallerPorts) {
@@ -213,7 +213,10 @@ export class Installer {
     };
   }
 
-  /** A restored record that the objects contradict counts as lost, so that the take-over compares the files with what runs. */
+  /**
+   * Checks a restored record against the live objects. If they contradict it, it counts as lost, and a take-over
+   * compares the files with the cluster.
+   */
   async #verified(term: Term): Promise<PackageRecord> {
     const { situation, overridden, revisions, clock } = this.#ports;
     const { name } = this.#record;
@@ -223,7 +226,10 @@ export class Installer {
     return { ...this.#record, isRestored: undefined, verifiedAt: clock.now() };
   }
 
-  /** The new record if the files match a stored version that is running or has begun. That is not an upgrade. */
+  /**
+   * The new record if the files match a stored version that is active or partly installed. That does not count as an
+   * upgrade.
+   */
   async #returned(found: AliasedPackage, term: Term): Promise<PackageRecord | undefined> {
     const [record, situation, { store, programs, overridden }] = [this.#record, this.#ports.situation(), this.#ports];
     const { active, next } = record;
@@ -297,10 +303,10 @@ export class Installer {
     const change = async (from: PackageRecord): Promise<PackageRecord> =>
       (await programs()).change(from, found, { ...term, accepted, isPlan, overridden });
     const isMoved = active !== undefined && active.namespace !== namespace;
-    // An upgrade would skip the post-install hook that has failed.
+    // Install again instead of upgrading, because an upgrade would skip the failed post-install hook.
     const isUnfinished = active?.input === found.input && owesHooks === true && active.isUpgrade !== true;
     if (!isMoved && !isUnfinished && !hasLostNamespace(record, situation)) return change(record);
-    // This is an installation. The active render stays installed, in case the change is reverted.
+    // Render as an installation. The active render still counts as installed, in case the change is reverted.
     const changed = await change({ ...record, isInstalled: false });
     return changed.next === undefined || changed.isMigrating === true
       ? changed

@@ -3,13 +3,13 @@
 import { type EarlierRender, type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
 import { isRemoval, newRun } from "./records.ts";
 
-/** With the active one, a record has five versions that ran. */
+/** A record keeps five versions that were applied, including the active one. */
 const MAX_EARLIER = 4;
 const MAX_ATTEMPTS = 5;
 
 /** The further inputs of {@link withHistory}. */
 export interface HistoryContext {
-  /** The id of the render that a revision runs in place of the active one. */
+  /** The id of the render that an active revision uses in place of the record's active render. */
   readonly runningId: string | undefined;
   readonly asEarlier: (render: Render) => EarlierRender | undefined;
   readonly now: number;
@@ -48,7 +48,10 @@ function isSame(a: Pick<Render, "id" | "input">, b: Pick<Render, "id" | "input">
   return a.id === b.id && a.input === b.input;
 }
 
-/** The record after another input has interrupted its hooks. Their render keeps the progress; an unfinished hook starts again. */
+/**
+ * The record after a new input has interrupted its hooks. The interrupted render keeps its progress, and an unfinished
+ * hook starts again.
+ */
 export function withInterrupted(record: PackageRecord, run: HookRun): PackageRecord {
   if (isRemoval(run)) return { ...record, run: undefined };
   const { startedAt, pod: _, ...rest } = run;

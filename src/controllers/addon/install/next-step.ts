@@ -22,7 +22,7 @@ export interface Situation {
   readonly awaited?: string | undefined;
   /** It is not pinned, and this node does not lag behind the cluster. */
   readonly isFollowing: boolean;
-  /** The revision that runs in place of its active render: after a rollback, until the source's version is ready. */
+  /** The revision that is active in place of its render: after a rollback, until the source's version is ready. */
   readonly running?: Revision | undefined;
   /** The inputs that were rolled back automatically, and that no user has resumed since. */
   readonly barred: readonly Digest[];
@@ -58,13 +58,16 @@ export function nextStep(record: PackageRecord, situation: Situation, live: Live
   if (found === undefined) return removalStep(record, situation, live);
   if (record.isRestored === true) return { kind: "verify" };
   if (record.isMigrating === true) return situation.isPaused ? undefined : { kind: "migrate" };
-  // A run that is superseded ends in its own step, which waits for a hook that is running.
+  // A superseded run of hooks is ended by a separate step, which waits for any running hook.
   if (run !== undefined && (isSuperseded(record, situation) || isDue(record, situation, live)))
     return { kind: "hook", run };
   return found.kind === "valid" ? renderStep(record, found, situation) : undefined;
 }
 
-/** A pin needs a restored render too: it shows which objects have moved into the package. */
+/**
+ * The next step of a pinned package. A restored render is still checked, because it shows which objects have moved into
+ * the package.
+ */
 function pinnedStep({ isRestored }: PackageRecord, { running }: Situation): PackageStep | undefined {
   return isRestored === true && running !== undefined ? { kind: "verify" } : undefined;
 }
@@ -126,7 +129,7 @@ export function isRefreshed({ refreshed }: PackageRecord, { requests: { refresh 
   return refresh !== undefined && refresh !== refreshed;
 }
 
-/** The earlier render that runs, if the files are its input again. */
+/** The earlier render that is active through a revision, if the files match its input again. */
 export function returnedTo(record: PackageRecord, { found, running }: Situation): EarlierRender | undefined {
   const id = running?.renders?.[record.name];
   return record.earlier?.findLast((each) => each.id === id && each.input === found?.input);

@@ -6,7 +6,7 @@ import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueL
 import { identityOf, type PackageState } from "./package-view.ts";
 import { hooksOf, isSkipped, latestOf, postEventOf } from "./records.ts";
 
-/** What a pass would do to a chart, in addition to writing its objects. */
+/** The actions of a pass on a chart, other than writing its objects. */
 export interface PackagePlan {
   readonly name: string;
   /** `migrate`: a take-over, of a Helm release or of objects without one. */

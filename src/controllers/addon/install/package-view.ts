@@ -33,7 +33,7 @@ export interface PackageState {
   readonly record: PackageRecord;
   readonly situation: Situation;
   readonly error: string | undefined;
-  /** The error of an automatic render. The stored render is still right for the files, so the package has not failed. */
+  /** The error of an automatic render. The stored render still matches the files, so the package has not failed. */
   readonly warning: string | undefined;
 }
 
@@ -158,12 +158,12 @@ export function describeHook(record: PackageRecord, { event, done }: HookRun): s
   return hook === undefined ? `the ${event} hooks` : `the ${event} hook ${hook.kind} ${hook.name}`;
 }
 
-/** What identifies an object within its package. */
+/** The key that identifies an object within its package. */
 export function identityOf(object: ManifestObject): string {
   return `${object.kind} ${namespaceOf(object)} ${object.name}`;
 }
 
-/** The `crds/` of the next render precede its pre hooks. */
+/** The objects to declare. The `crds/` of the next render are included, because they must precede its pre hooks. */
 function objectsOf({ active, next }: PackageRecord): readonly ManifestObject[] {
   const objects = active?.objects ?? [];
   if (next === undefined) return objects;
@@ -177,7 +177,7 @@ function aliasesOf(found: FoundPackage | AliasedPackage): NonNullable<PackageVie
   return "aliasOf" in found && found.aliasOf !== undefined ? [found.legacyInput, found.aliasOf] : [found.legacyInput];
 }
 
-/** Until files are rendered, any object may have moved into them. */
+/** Whether the pending version may have new objects. Until the files are rendered, any object may have moved into them. */
 function mayGrow(found: FoundPackage, { active, next }: PackageRecord): boolean {
   if (active?.input === found.input) return false;
   if (next?.input === found.input) return hasNew(next.objects, active);

@@ -103,7 +103,7 @@ export class Packages {
     return new Map([...this.#folders].map(([name, folder]) => [folder, name]));
   }
 
-  /** Takes the directory's files, and its packages if overrides have changed them. */
+  /** Called with the directory's files, and with its packages if overrides have changed them. */
   async take(snapshot: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void> {
     const packages = found ?? findPackages(snapshot, this.known);
     await this.#values.add(packages, signal);
@@ -119,7 +119,7 @@ export class Packages {
     await this.load(signal);
   }
 
-  /** Takes the requests of `keelson refresh` and `keelson adopt`. */
+  /** Called with the requests of `keelson refresh` and `keelson adopt`. */
   onControl({ packages }: Control): void {
     const isNew = !equalJson([...(packages ?? [])], [...(this.#requests ?? [])]);
     this.#requests = packages;
@@ -206,7 +206,10 @@ export class Packages {
     return { reason: `package ${name} may have delete hooks, but ${this.#loadError}`, until: "they can be read" };
   }
 
-  /** Renders what has changed without storing it. Until {@link endPreview}, views show the result after all hooks. */
+  /**
+   * Renders the changed packages without storing the result. Until {@link endPreview}, views show the state after all
+   * hooks.
+   */
   async preview(term: Term): Promise<void> {
     await Promise.all(this.#active.map((installer) => installer.preview(term)));
     this.#isPreview = true;

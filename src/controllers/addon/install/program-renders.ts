@@ -108,7 +108,7 @@ export class ProgramRenders {
     if (before?.version === capabilities.version && !hasLostApis(before, capabilities)) {
       const groups = this.#capabilities.groupsAddedSince(before);
       const unavailable = before.unavailable.filter((group) => capabilities.unavailable.includes(group));
-      // A group that is available again may have been listed from a cache before, so it need not look new.
+      // A group that is available again may have been listed from a cache before, so it may not appear as new.
       const recovered = before.unavailable
         .filter((group) => !unavailable.includes(group))
         .map((each) => each.replace(/\/.*/, ""));
@@ -120,7 +120,7 @@ export class ProgramRenders {
     const { render, looksUp } = await this.#render(found, isUpgrade, context);
     const changed = differences(active.objects, render.objects);
     const rendered = new Set(render.objects.map(identityOf));
-    // The API server has deleted these already.
+    // Drop the objects whose API was removed: the API server has already deleted them.
     const isGone = (object: Render["objects"][number]): boolean =>
       !rendered.has(identityOf(object)) && this.#capabilities.lacks(object);
     const remaining = active.objects.filter((object) => !isGone(object));

@@ -20,7 +20,7 @@ const MAX_ALIASES = 20;
 export interface AliasedPackage extends PackageWithValues, Pick<RenderDetails, "merged" | "secrets"> {
   /** The input digest that the alias stands for. */
   readonly aliasOf?: Digest;
-  /** The merged input of its next upgrade, if an earlier release has rendered these files with other values. */
+  /** The merged input of its next upgrade. Set if an earlier release rendered these files with other values. */
   readonly dueMerged?: Digest;
 }
 
@@ -42,9 +42,9 @@ export function mergedOf({ merged, input }: Pick<RenderDetails, "merged" | "inpu
 }
 
 /**
- * Gives a package the input digest that its record uses. If a stored render has the same merged input, that render's
- * digest is used. While a render of an earlier release is stored, the legacy digest is used, as in that release's pins
- * and revisions. The next write stores the alias, which earlier releases honour too.
+ * Gives a package the input digest that its record uses. If a stored render has the same merged input, its digest is
+ * used. While a render of an earlier release is stored, the legacy digest is used, because that release's pins and
+ * revisions refer to it. The next write stores the alias, which earlier releases understand too.
  */
 export function withAlias(found: AliasedPackage, record: PackageRecord): AliasedPackage {
   const { aliases, earlier = [], active, next } = record;

@@ -123,7 +123,7 @@ export function hookRefs(
   }));
 }
 
-/** What identifies the object of a hook. */
+/** The key that identifies a hook's object. */
 export function hookKey({ kind, namespace, name }: HookRef): string {
   return `${kind} ${namespace} ${name}`;
 }

@@ -8,7 +8,7 @@ interface Seen {
   readonly files: number;
   /** When it last changed, on the monotonic clock. */
   readonly changedAt: number;
-  /** It lost files, and has not been unchanged for the whole time since. */
+  /** It lost files, and `settleMs` has not passed without a change since. */
   readonly hasShrunk: boolean;
 }
 
@@ -25,7 +25,7 @@ export class ShrunkPackages {
     [this.#clock, this.#settleMs] = [clock, settleMs];
   }
 
-  /** Takes the packages of the directory. `stored` are the names of all that have a record. */
+  /** Called with the packages of the directory. `stored` are the names of all that have a record. */
   take(packages: readonly FoundPackage[], stored: Iterable<string>): void {
     const found = new Map(packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, each] as const])));
     const names = new Set([...stored, ...found.keys()]);

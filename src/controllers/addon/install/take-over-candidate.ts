@@ -18,7 +18,7 @@ export interface TakeOverContext extends DryRunContext {
   readonly renders: Renders;
 }
 
-/** What runs in the cluster, compared with a package. */
+/** The live objects or Helm release that a package would take over. */
 export interface Candidate {
   /** The first render, if the take-over changes nothing. */
   readonly render: Render;

@@ -1,4 +1,4 @@
-// What Keelson's first apply would do to the objects of a take-over. Writes nothing.
+// Dry-runs Keelson's first apply on the objects of a take-over. Writes nothing.
 
 import { previewWrite, resolveDesired } from "../../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError } from "../../../errors/index.ts";
@@ -57,7 +57,7 @@ export interface DryRun extends Located {
   readonly failure?: KeelsonError;
 }
 
-/** Dry-runs objects as if their installer's fields were Keelson's already. `writers` are the field managers of their release. */
+/** Dry-runs objects as if Keelson already owned their installer's fields. `writers` are the field managers of their release. */
 export function dryRun(
   objects: readonly ManifestObject[],
   writers: readonly string[],

@@ -77,7 +77,8 @@ async function existingObjects(
   const mayRemain = (each: Located): boolean =>
     isOfOtherAddon(each) || each.object.labels[MODE_LABEL] === "EnsureExists";
   if (existing.length === all.length || !existing.every(mayRemain)) return existing;
-  // Some objects have outlived a removal, or another add-on has them. If it declares them as this chart does, they are shared.
+  // These objects may be left over from a removal, or belong to another add-on. If this chart declares the same
+  // content, they are shared.
   const runs = await dryRun(
     existing.map(({ object }) => object),
     [],
@@ -86,7 +87,10 @@ async function existingObjects(
   return runs.filter(({ changes }) => changes.length > 0);
 }
 
-/** A value that `lookup` finds now was generated when the chart was installed, and so was every checksum of it. */
+/**
+ * Renders twice without `lookup`. A value that `lookup` finds now was generated at installation, and so was every
+ * checksum of it.
+ */
 async function twinsWithoutLookup(found: ValidPackage, context: TakeOverContext): Promise<readonly Twins[]> {
   const { renderer } = context.renders;
   const { files } = await renderer.load(found, context.signal);

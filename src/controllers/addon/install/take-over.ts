@@ -1,4 +1,4 @@
-// A take-over restarts no Pod, changes no Secret and runs no hook; otherwise it waits for `keelson adopt`.
+// A take-over must restart no Pod, change no Secret and run no hook. If it would, it waits for `keelson adopt`.
 
 import { randomUUID } from "node:crypto";
 import { KeelsonError } from "../../../errors/index.ts";
@@ -83,7 +83,7 @@ async function fromRelease(release: HelmRelease, found: ValidPackage, context: T
     signal,
   });
   const objects = withOrigins(released.objects, rendered);
-  // No dry run checks a hook, so none is taken from a namespace that the package does not name.
+  // Hooks are not checked by a dry run, so never take them from a release in a namespace that the package does not name.
   const { hooks } = isElsewhere ? rendered : released;
   const chart = isUpgrade ? { name, version, ...(appVersion && { appVersion }) } : rendered.chart;
   return {

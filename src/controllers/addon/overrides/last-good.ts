@@ -111,7 +111,7 @@ function newVersion(
   return { bytes, overrides: [], problems: [overrideProblem({ file, line }, message)] };
 }
 
-/** `replicas: 1` is valid YAML, and also the start of `replicas: 12`. */
+/** Whether a file looks truncated: `replicas: 1` is valid YAML, but also the start of `replicas: 12`. */
 function isCutOff(bytes: Buffer, before: Buffer): boolean {
   if (bytes.length === 0 || !before.subarray(0, bytes.length).equals(bytes)) return false;
   return !bytes.toString().endsWith("\n") && /^[ \t]*\S.*\r?\n/.test(before.subarray(bytes.length).toString());

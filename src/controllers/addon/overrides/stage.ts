@@ -55,7 +55,7 @@ interface Overridden {
   readonly roots: readonly string[];
 }
 
-/** A webhook that hangs must not delay the override that disables it for long. */
+/** A timeout, so that a hanging webhook cannot block the override that disables it. */
 const STORE_WITHIN_MS = 15_000;
 
 /** Merges overrides, and keeps the last good version of their files in memory and in the cluster. */
@@ -120,7 +120,7 @@ export class OverrideStage {
     this.#generation = randomUUID();
   }
 
-  /** Takes the add-ons with their overrides, and passes the packages on. Calls must not overlap. Rejects only with `Aborted`. */
+  /** Merges the overrides into the add-ons, and passes the packages on. Calls must not overlap. Rejects only with `Aborted`. */
   async take(files: ManifestSnapshot, context: TakeContext, signal: AbortSignal): Promise<void> {
     await this.#loadIfNeeded(layersOf(files), context, signal);
     const { packages } = this.#ports;
@@ -129,7 +129,7 @@ export class OverrideStage {
     const environment = isMissing ? this.#environment : (files.environments?.selected ?? []).map(({ name }) => name);
     const presence = this.#presence(files, context);
     const { layers, held } = presence;
-    // An error of the add-on directory may hide the target that a file did not fit.
+    // An error in the add-on directory may hide the target of an override that did not match.
     const mayHideTargets = isPartial || files.problems.length + files.blank.size > 0;
     const seen = JSON.stringify(
       layers.map(({ directory }) => [...(directory?.nested ?? [])].map(([path, { digest }]) => [path, digest])),

@@ -21,7 +21,7 @@ export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
   readonly onEnd: () => void;
 }
 
-/** A node that is being upgraded has all of the new release once its directory has not changed for this long. */
+/** A node that is being upgraded is assumed to have the whole new release once its directory has not changed for this long. */
 const UPGRADED_MS = 10_000;
 /** Errors after which the same request may succeed. */
 const TRANSIENT = ["Unreachable", "Timeout", "ServerError", "TooManyRequests", "Unauthorized"] as const;
@@ -51,12 +51,15 @@ export class LagCheck {
     return this.#lag ?? this.#fallback;
   }
 
-  /** Until it is known, nothing may be applied: an old directory would become the newest revision. */
+  /**
+   * Whether the lag has been checked. Nothing may be applied before, because an old directory would become the newest
+   * revision.
+   */
   get isKnown(): boolean {
     return this.#isKnown;
   }
 
-  /** Takes a new state of the directory. */
+  /** Called with a new state of the directory. */
   async take(directory: AddonSnapshot): Promise<void> {
     const isFirst = this.#directory === undefined;
     const { failure, artifact } = directory.snapshot;
@@ -72,7 +75,7 @@ export class LagCheck {
   /** Compares the directory with the cluster now: at the start, and when a term begins. */
   async check(): Promise<void> {
     const { nodes, store, read, log, changeLog, signal } = this.#ports;
-    // A damaged revision does not make an old directory new.
+    // A damaged revision is no proof that the directory is up to date.
     const load = (revision: number): Promise<Revision | undefined> =>
       store.load(revision, signal).catch((error: unknown): undefined => {
         if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;

@@ -28,7 +28,7 @@ export interface Lag {
   readonly newest: number;
   /** A node that is ahead. */
   readonly node: string;
-  /** Its directory is the newest revision, or one that no revision has. */
+  /** `newest`: that node has the newest revision. `news`: it has a directory that is in no revision. */
   readonly has: "newest" | "news";
   /** The add-ons that have changed since the newest revision. */
   readonly unrecorded?: readonly string[];
@@ -184,7 +184,7 @@ export class NodeSets {
 
   /**
    * The set that a directory is treated as. A directory that matches no revision may be an old one with an error, such
-   * as a broken file. In that case a superseded revision contains all its objects, and the newest does not.
+   * as a broken file. That is assumed if a superseded revision contains all its objects, and the newest does not.
    */
   async #standsFor(
     {

@@ -53,7 +53,7 @@ interface SeenSet {
 
 /** The minimum time between checks. Each iterates over all objects, and finds nothing while the engine is busy. */
 const MIN_CHECK_INTERVAL_MS = 100;
-/** Checks may take at most one part in this many of the time. */
+/** Checks take at most 1/N of the time. */
 const CHECK_INTERVAL_FACTOR = 20;
 
 /**
@@ -80,7 +80,7 @@ export class RevisionRecorder {
   #made = 0;
   /** The set that was checked last. */
   #seen: DesiredSet | undefined;
-  /** The last set that needs no further revision, as long as its directory hides exactly these keys. */
+  /** The last set that needs no further revision, as long as errors in its directory hide exactly these keys. */
   #settled:
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
@@ -128,15 +128,15 @@ export class RevisionRecorder {
     this.#burst.begin(term);
   }
 
-  /** Something may have changed. */
+  /** Call this when the desired set or its progress may have changed. */
   changed(): void {
     if (this.#settled?.desired === this.#ports.engine.desired && this.#isFinal) return;
     this.#burst.changed(this.#checkIntervalMs);
   }
 
   /**
-   * Stores what has been applied by the end of a term. The next leader compares its directory with the newest revision,
-   * and without this one it would apply a lagging directory.
+   * Stores a revision of the applied objects at the end of a term. The next leader compares its directory with the
+   * newest revision, and without this one it would apply outdated files.
    */
   async end(signal: AbortSignal): Promise<void> {
     await this.#burst.drain();
@@ -167,7 +167,7 @@ export class RevisionRecorder {
     return this.#flushes.run(() => this.#flush(signal, isLast), signal);
   }
 
-  /** Whether nothing but another desired set can lead to a revision. */
+  /** Whether only a new desired set can cause another revision. */
   get #isFinal(): boolean {
     return this.#settled?.hidden === "" && this.#newest?.unapplied === undefined;
   }

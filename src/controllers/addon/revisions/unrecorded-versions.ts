@@ -18,9 +18,9 @@ export interface UnrecordedPorts {
   readonly changeLog: ChangeLog;
 }
 
-/** A webhook that hangs must not delay the change that removes it for long. */
+/** A timeout, so that a hanging webhook cannot block the change that removes it. */
 const WRITE_WITHIN_MS = 2_000;
-/** An annotation is limited. More add-ons than this change at once only in a first installation. */
+/** A limit, because the names are stored in an annotation. Only a first installation changes more add-ons at once. */
 const MAX_NAMED = 2_000;
 
 /**
@@ -51,7 +51,7 @@ export class UnrecordedVersions {
     return this.#newest === undefined ? undefined : this.#addons;
   }
 
-  /** Takes the value from the status ConfigMap, at startup and before a term. */
+  /** Restores the value from the status ConfigMap, at startup and before a term. */
   restore(stored: Unrecorded | undefined): void {
     [this.#stored, this.#term] = [stored, undefined];
   }

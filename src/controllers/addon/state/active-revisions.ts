@@ -5,7 +5,10 @@ import type { SetNames } from "./identity.ts";
 import { type OwnConfigMap, writeOwn } from "./own-config-map.ts";
 import { STATUS_KEY } from "./saved-state.ts";
 
-/** An add-on, or "" for all others, whose active version is a revision. `isAutomatic`: no user has reviewed the rollback. */
+/**
+ * An add-on whose active version is a revision; "" stands for all other add-ons. `isAutomatic`: no user has reviewed
+ * the rollback.
+ */
 export type ActiveRevision = readonly [addon: string, revision: number, isAutomatic: boolean];
 
 const ANNOTATION = "keelson.dev/active-revisions";

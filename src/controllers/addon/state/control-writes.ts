@@ -145,7 +145,7 @@ export function writeAutomaticPin(
     const rejected = withNewest(before, inputs);
     return {
       [addonKey("pin", addon)]: { ...pin, objects: ifStorable(pin.objects), by: AUTOMATIC, rejected },
-      // The pin now blocks this input, so that removing the pin allows it again.
+      // From now on the pin blocks this input, so removing the pin allows it again.
       [addonKey("rejected", addon)]: {
         addon,
         rejected,
@@ -156,7 +156,10 @@ export function writeAutomaticPin(
   });
 }
 
-/** Ends an automatic pin, unless a user has replaced it. The inputs that it rejected stay barred, except the one that is `tried` now. */
+/**
+ * Ends an automatic pin, unless a user has replaced it. The inputs that it rejected stay blocked, except `tried`, which
+ * is applied now.
+ */
 export function endAutomaticPin(
   term: Term,
   names: SetNames,
@@ -175,7 +178,7 @@ export function endAutomaticPin(
   );
 }
 
-/** A longer list would fill the ConfigMap. Such a pin covers the objects of its revision. */
+/** Drops a list of objects that would fill the ConfigMap. Without the list, a pin covers the objects of its revision. */
 function ifStorable(objects: readonly string[] | undefined): readonly string[] | undefined {
   return objects !== undefined && objects.length <= MAX_COVERED ? objects : undefined;
 }

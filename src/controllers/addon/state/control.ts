@@ -23,7 +23,7 @@ export const CONTROL_KEYS = {
 /** Ids of findings, with the objects that they were shown for: uids, or the kind and add-on of counted objects. */
 export type ShownList = readonly (readonly [ids: readonly string[], items: readonly string[]])[];
 
-/** What a user has confirmed. */
+/** A user's confirmation. */
 export interface Confirmed {
   /** One or more digests, separated by spaces. */
   readonly digest: string;
@@ -105,7 +105,7 @@ export interface Pin extends Authored {
   readonly objects?: readonly string[];
 }
 
-/** What is paused: one object, or everything that an add-on or a file declares. */
+/** The target of a pause: one object, or everything that an add-on or a file declares. */
 export type PauseTarget =
   | { readonly kind: "object"; readonly ref: ObjectRef }
   | { readonly kind: "addon"; readonly addon: string }
@@ -290,7 +290,7 @@ export function namedTarget(target: PauseTarget): NamedTarget {
   return target.kind === "file" ? { file: target.file } : { addon: target.addon };
 }
 
-/** What identifies a pause's target within its kind. */
+/** The id of a pause's target, unique within its kind. */
 export function targetId(target: PauseTarget): string {
   if (target.kind === "object") return refKey(target.ref);
   return target.kind === "file" ? target.file : target.addon;

@@ -10,8 +10,8 @@ import { KUBE_SYSTEM, type SetNames, SYSTEM_NAMESPACE } from "./identity.ts";
 import { createOwn, type OwnConfigMap, readOwn, writeOwn } from "./own-config-map.ts";
 import { decodeState, encodeState, SAME_SOURCE, type SavedState, STATE_KEY, STATUS_KEY } from "./saved-state.ts";
 
-// Release a8975de kept its state in kube-system, which others can write to. What is imported from there is untrusted: it can
-// hold deletions and suspend writes, but nothing in it is applied.
+// Release a8975de kept its state in kube-system, which other clients can write to. State that is imported from there is
+// untrusted: it can hold deletions and suspend writes, but none of it is applied.
 
 /** The dependencies of the import. */
 export interface MovePorts {

@@ -1,5 +1,5 @@
 /**
- * # state: what the cluster stores about a set
+ * # state: a set's state in the cluster
  *
  * Reads and writes the set's own objects: the control ConfigMap (pauses, pins and confirmations), the saved state and
  * the ApplySet parent. It also claims the set, so that only one process writes to it.

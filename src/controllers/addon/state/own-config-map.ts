@@ -143,7 +143,7 @@ export async function writeOwn(
     ...(resourceVersion === undefined ? {} : { resourceVersion }),
     ...(annotations === undefined ? {} : { annotations }),
   };
-  // A key cannot be in both maps, and a removed one must leave both.
+  // A key cannot be in both `data` and `binaryData`, and a removed key must be deleted from both.
   const binaryData = Object.fromEntries(Object.keys(data ?? {}).map((key) => [key, null]));
   const body = JSON.stringify({ metadata, ...(data === undefined ? {} : { data, binaryData }) });
   const options = { fieldManager: manager, signal } as const;

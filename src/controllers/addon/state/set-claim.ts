@@ -31,7 +31,7 @@ export interface SetClaimListener {
   readonly onLost: (error: KeelsonError) => void;
   /** Called when the watch fails, so that challenges and liveness checks are not seen. */
   readonly onUnavailable: (error: KeelsonError) => void;
-  /** Whether this instance is the active leader. Only then does it answer liveness checks. */
+  /** Whether this instance is the active leader. Only the leader answers liveness checks. */
   readonly isLeading: () => boolean;
   /** The status ConfigMap was deleted. */
   readonly onDeleted?: () => void;
@@ -118,8 +118,8 @@ export class SetClaim {
   }
 
   /**
-   * Retries until the claim is written. Calls `ready` when add-ons may be applied, which includes the case that the
-   * state cannot be stored, so that they are still reconciled.
+   * Retries until the claim is written. Calls `ready` when add-ons may be applied. It does so even if the state cannot
+   * be stored, so that they are still reconciled.
    */
   async #claim(engine: SetClaimListener["engine"], ready: () => void, signal: AbortSignal): Promise<void> {
     const { clock, changeLog, election } = this.#options;
@@ -146,7 +146,7 @@ export class SetClaim {
         };
         const message = "cannot claim this set in {configMap}: {error}; nothing is deleted until the claim succeeds";
         changeLog.report({ key: "claim", level: "warn", message, fields });
-        // An elected leader must proceed, because it may have to fix whatever rejects the write.
+        // An elected leader must continue, because the add-ons may contain the fix for the rejected write.
         if (election !== undefined || isKeelsonError(error, "Forbidden")) {
           isActing = true;
           engine.setPrune(false);

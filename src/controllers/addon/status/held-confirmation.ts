@@ -1,4 +1,4 @@
-// What a digest confirms: the objects that a report lists, and the reasons that it shows for them. Pure.
+// Finds the objects and reasons in a report that a digest confirms. Pure.
 import type { Kept } from "../../../engine/index.ts";
 import { digestOf, type GroupKind, groupKindKey, refKey } from "../../../object/index.ts";
 import type { ShownList } from "../state/control.ts";
@@ -35,7 +35,7 @@ export function shortDigestOf(digest: string): string {
 export function fullDigestOf(held: HeldReport, digest: string): string {
   const covered = coveredBy(held, digest);
   if (covered?.findings === undefined) return digest;
-  // A plan and a status may name different parts of a long list, so its reasons are compared by kind.
+  // A plan and a status may list different parts of a long list, so compare the reasons by kind of object.
   const subjectOf = (item: HeldItem): string =>
     "object" in item ? (covered.more === undefined ? item.uid : groupKindKey(item.object)) : groupKindKey(item);
   const reasons = reasonsIn(covered).flatMap(([item, ids]) => ids.map((id) => `${subjectOf(item)} ${id}`));
@@ -49,7 +49,7 @@ export function withFullDigest(held: HeldReport): HeldReport {
   return full === undefined || full === held.digest ? held : { ...held, fullDigest: full };
 }
 
-/** What a short or full digest confirms, as the report shows it; undefined if the report does not offer it. */
+/** The part of a report that a short or full digest confirms; undefined if the report does not offer that digest. */
 export function confirmationOf(held: HeldReport, given: string): Covered | undefined {
   const digest = shortDigestOf(given);
   const covered = coveredBy(held, digest);

@@ -113,7 +113,7 @@ interface Listed extends ExplainedOutcome {
 function judge(all: readonly HeldFinding[], isConfirmable: boolean, listed: ReadonlySet<string>) {
   const staying = all.filter(({ effect }) => effect === "keep" || effect === "orphan");
   if (staying.length > 0) {
-    // Only a cause that may hide the object is still worth fixing.
+    // Suggest a fix only for a cause that may be hiding the object.
     const findings = all.filter((each) => each.hidden || staying.includes(each));
     return { outcome: "stays" as const, label: "Stays", findings };
   }

@@ -20,8 +20,8 @@ export interface HeldListing {
 }
 
 /**
- * Names as many objects as fit, CRDs, Namespaces and volumes first, and counts the other confirmable ones by add-on, kind and
- * rules. A CRD, Namespace or volume is never only counted: it is listed once those before it are gone. Pure.
+ * Lists as many objects as fit, CRDs, Namespaces and volumes first. The other confirmable ones are counted by add-on,
+ * kind and rules. A CRD, Namespace or volume is never only counted: it is listed once those before it are gone. Pure.
  */
 export function heldListing(kept: readonly Kept[], waits: readonly Waiting[] = []): HeldListing {
   const table = new FindingTable();
@@ -103,7 +103,10 @@ function heldGroup(members: readonly [Kept, ...Kept[]]): HeldGroup {
   };
 }
 
-/** The members of a group have the same rules. Their messages may all differ, so a few stand for the rest. */
+/**
+ * The findings of a group. Its members match the same rules, but their messages may differ, so only a few are kept as
+ * examples.
+ */
 function groupFindings(members: readonly Kept[]): readonly Finding[] {
   const distinct = new Map(members.flatMap(({ findings = [] }) => findings.map((each) => [each.message, each])));
   return [...distinct.values()].slice(0, (members[0]?.findings?.length ?? 0) + 10);

@@ -14,7 +14,10 @@ interface HeldList {
   readonly objects: readonly Kept[];
 }
 
-/** A list that has changed has another digest, so a confirmation never covers more than the user saw. None if it is empty. */
+/**
+ * A list with its digest; undefined if it is empty. Any change gives another digest, so a confirmation never covers
+ * more than the user saw.
+ */
 function listOf(objects: readonly Kept[]): HeldList | undefined {
   return objects.length === 0 ? undefined : { digest: digestOf(objects.map(toConfirm).sort()), objects };
 }
@@ -108,8 +111,8 @@ function heldChanges(failures: EngineStatus["failures"] = new Map()): readonly H
 }
 
 /**
- * What waits for a confirmation. Each digest covers only objects that the report shows. An add-on with `waiting` deletions,
- * such as those that follow its delete hooks, gets no digest for its CRDs, Namespaces and volumes yet.
+ * The report of held deletions and changes. Each digest covers only objects that the report shows. An add-on with
+ * `waiting` deletions, such as those after its delete hooks, gets no digest for its CRDs, Namespaces and volumes yet.
  */
 export function heldReport(
   kept: readonly Kept[],

@@ -96,7 +96,7 @@ export interface HeldAddon {
 /** A change that is held because it would lose stored values, such as a CRD that drops a field. */
 export interface HeldChangeReport {
   readonly object: ObjectRef;
-  /** `keelson prune --confirm` takes it to apply this change. Nothing is deleted. */
+  /** The value for `keelson prune --confirm` that applies this change. Nothing is deleted. */
   readonly digest: string;
   /** Describes the values that would be lost. */
   readonly reason: string;

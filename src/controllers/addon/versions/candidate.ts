@@ -19,7 +19,7 @@ export function candidateOf(
 ): Candidate {
   const view = directory.packages.find(({ name }) => name === addon);
   const progress = progressOf(view);
-  // The revision runs until the pause ends, so it has to stay the version that files are compared with.
+  // The revision stays active until the pause ends, so the files must still be compared with it.
   if (view?.isPaused === true && active.kind === "revision" && progress.isReady && pin === undefined)
     return { stage: "paused", reason: "waiting for the end of its pause", isReady: false };
   if (directory.staleOverrides.has(addon))

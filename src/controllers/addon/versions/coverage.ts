@@ -1,32 +1,33 @@
-// Which objects a rollback covers. Files and objects can move while an add-on is pinned, so a pin follows objects, not paths. Pure.
+// Computes which objects a rollback covers. Files and objects can move while an add-on is pinned, so a pin follows
+// objects, not paths. Pure.
 import type { Declared } from "../../../engine/index.ts";
 import type { Revision } from "../../../history/index.ts";
 import { addonOf, namespaceOf } from "../../../manifest/index.ts";
 import { groupVersionKindOf, refKey } from "../../../object/index.ts";
 import type { Decisions, RevisionVersion } from "./decide.ts";
 
-/** The objects of a source, and those that ran until now. */
+/** The objects of a source, and those that were applied until now. */
 export interface Objects {
   readonly source: readonly Declared[];
   readonly running: readonly Declared[];
   readonly defaultNamespace: string;
 }
 
-/** How an object of the source relates to a rollback that does not simply cover its add-on. */
+/** An object of the source that has moved into or out of a rolled-back add-on. */
 export interface Move {
   /**
-   * The rolled-back add-on that the object counts for. Undefined if it moved into such an add-on and was not part of
-   * the undone version.
+   * The rolled-back add-on that the object is assigned to. Undefined if it moved into such an add-on and was not part
+   * of the reverted version.
    */
   readonly addon: string | undefined;
-  /** The undone change did not introduce it, or another add-on may need it. */
+  /** It is kept, because the reverted change did not introduce it, or another add-on may need it. */
   readonly isKept: boolean;
 }
 
-/** The objects of a source that count for another add-on than the one which declares them. */
+/** The objects of a source that are assigned to another add-on than the one that declares them. */
 export type Moves = ReadonlyMap<Declared, Move>;
 
-/** The moves into and out of add-ons that run a revision. */
+/** The objects that moved into or out of add-ons whose active version is a revision. */
 export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects: Objects): Moves {
   const moves = new Map<Declared, Move>();
   if (versions.size === 0) return moves;
@@ -36,7 +37,8 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     const own = objects.source.filter(isOwn);
     const [declared, stored] = [byKey(own, objects), byKey(revision.contents.filter(isOwn), objects)];
     const listed = covers && new Set(covers);
-    // A pin without a list covers what its add-on runs, or has in the revision while no other add-on runs it.
+    // A pin without an object list covers the add-on's applied objects, plus its objects in the revision that no other
+    // add-on applies.
     const isCovered = (each: Declared): boolean => {
       const keys = keysOf(each, objects);
       const ran = running.get(keys[0]);
@@ -65,7 +67,7 @@ function newAddons(objects: readonly Declared[], { contents }: Revision): Readon
   return new Set(plain.map(({ manifest }) => addonOf(manifest)).filter((addon) => !known.has(addon)));
 }
 
-/** The objects that the engine enforces: those of the revisions that run, and the source's for all others. */
+/** The objects that the engine reconciles: from the revision for rolled-back add-ons, and from the source for all others. */
 export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects): readonly Declared[] {
   const { source } = objects;
   const revisions = new Set(
@@ -87,13 +89,13 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const revision = revisionOf(moved?.addon ?? addon, each);
     if (revision === undefined) return each;
     if (restored.has(key)) return undefined;
-    // A rollback removes only what the undone change introduced. Any other object stays as it runs.
+    // A rollback removes only the objects that the reverted change introduced. All others stay as they are applied.
     const isInRevision = contents.get(revision)?.has(key) === true;
     if (moved?.isKept !== true && !isInRevision) return undefined;
     const ran = running.get(key);
     if (ran === undefined) return isInRevision ? each : undefined;
     const { version } = decisions.of(moved?.addon ?? addon);
-    // Without a list, only its former add-on shows that it moved in.
+    // Without an object list, only the object's former add-on shows that it moved in.
     const isListed = version.kind === "revision" && version.covers !== undefined;
     return (isListed || isInRevision) && hasOnlyMoved(ran, each, moved) ? each : ran;
   };

@@ -5,7 +5,7 @@ import { describeRollback, type Pin } from "../state/control.ts";
 
 /** The objects that the engine enforces for an add-on. */
 export type Version =
-  /** The source's: plain files, or the active render of a package, with their overrides. */
+  /** The source's version: plain files, or the active render of a package, with their overrides. */
   | { readonly kind: "source" }
   | RevisionVersion
   /** The objects cannot be read, so nothing is written to the add-on. */
@@ -22,7 +22,7 @@ export interface RevisionVersion {
 
 /** The cluster's stored state for one add-on. */
 export interface AddonRecord {
-  /** "" for all add-ons that have no record of their own. */
+  /** "" stands for all add-ons that have no record of their own. */
   readonly addon?: string;
   readonly active: Version;
   /** Its own pin or that of the set, if its revision can be read. */
@@ -58,7 +58,7 @@ export interface Candidate {
 export interface Facts {
   /** The newest revision, if this node's source is older than the cluster's. */
   readonly lag?: Lagging | undefined;
-  /** The source has stopped changing: a release may come file by file. */
+  /** The source has stopped changing. A release may arrive one file at a time. */
   readonly isSettled: boolean;
 }
 
@@ -92,7 +92,7 @@ export interface Decision {
   readonly version: Version;
   readonly stage: Stage;
   readonly reason?: string | undefined;
-  /** The version differs from the record's and becomes its active one: that is stored before it is applied. */
+  /** The version differs from the record's and becomes the active one. That is stored before the version is applied. */
   readonly activates?: true;
   /** The change that the leader writes to the control ConfigMap. */
   readonly action?: "pin" | "unpin" | undefined;
@@ -158,7 +158,7 @@ export function isUnderWay({ stage }: Pick<Decision, "stage">): boolean {
   return ["taking-over", "waiting", "paused", "rendering", "hooks", "orphaning"].includes(stage);
 }
 
-/** The decisions of a set: by add-on, and under "" for all add-ons that have nothing of their own to decide. */
+/** The decisions of a set, by add-on. The key "" stands for all add-ons that have no record of their own. */
 export class Decisions {
   readonly all: ReadonlyMap<string, Decision>;
 

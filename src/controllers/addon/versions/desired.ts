@@ -17,7 +17,7 @@ import type { Decision, Decisions } from "./decide.ts";
 
 /** The parts of a removal policy that change while the desired objects stay the same. */
 export interface RemovalGuards {
-  /** Of a package, also of one that was removed. */
+  /** The hold of a package, including a removed one. */
   holdOf(name: string): RemovalHold | undefined;
   /** Whether a package is `Unmanaged`, or was when it was removed. */
   isOrphaned(name: string): boolean;
@@ -42,7 +42,8 @@ export function desiredInput(
   const declared = declaredOf(decisions, moves, objects);
   // A lagging node's files and their errors do not count.
   if (stage === "lagging") return { ...NOTHING, policies, releases, declared };
-  // Errors in the source are still noted, so that they hide nothing after a resume: they existed while the objects were desired.
+  // Still record the source's errors. They existed while the objects were desired, so after a resume they do not count
+  // as hiding them.
   if (stage === "pinned")
     return { ...NOTHING, snapshot: input.snapshot, broken: input.broken, isHeld: true, policies, releases, declared };
   return { ...input, policies, releases, declared };
@@ -118,7 +119,7 @@ function pendingOf(view: PackageView, { version, stage, reason: why }: Decision)
   return [{ addon, digest, isNew, isDelayed: waitsFor === "dependency", state: PROGRESS[state], reason }];
 }
 
-/** A state of the source with the decisions about it. */
+/** A state of the source, with the versions that were chosen for it. */
 export interface Decided {
   readonly directory: AddonSnapshot;
   readonly decisions: Decisions;

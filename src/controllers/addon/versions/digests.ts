@@ -1,4 +1,4 @@
-// What counts as an upgrade of an add-on, and as a new attempt after its rollback. These digests are stored. Pure.
+// The digests that identify an add-on's version, for detecting upgrades and retries after a rollback. They are stored. Pure.
 import type { Declared } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { type Digest, digestOf } from "../../../object/index.ts";
@@ -7,7 +7,7 @@ import type { HealthyVersion } from "../state/saved-state.ts";
 import type { Moves } from "./coverage.ts";
 import type { Candidate } from "./decide.ts";
 
-/** An object, as far as it is part of its add-on's version. */
+/** The parts of an object that count towards its add-on's version. */
 export interface VersionMember {
   readonly kind: string;
   readonly mode: string;
@@ -34,7 +34,10 @@ export function versionsOf(objects: Iterable<Declared>): ReadonlyMap<string, Dig
   return new Map([...members].map(([addon, own]) => [addon, versionDigest(own)]));
 }
 
-/** What a rejection stores of a package's merged input. Unlike the digest of its objects, it is known before a render. */
+/**
+ * The key under which a rejection stores a package's merged input. Unlike the digest of its objects, it is known before
+ * a render.
+ */
 export function inputKey(merged: Digest): Digest {
   return digestOf(["input", merged]);
 }
@@ -50,7 +53,7 @@ export function rejectedBy(
   return key === undefined || key === healthy?.key ? [input] : [input, key];
 }
 
-/** The digests of what the source would apply for an add-on; undefined if it has nothing. */
+/** The digests of the source's version of an add-on; undefined if the source has none. */
 export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, moves?: Moves): Candidate["digests"] {
   const view = packages.find(({ name }) => name === addon);
   // A package has the objects of its render, and an object gets another digest in a package.

@@ -54,7 +54,7 @@ export class AddonRecords {
   }
 
   /**
-   * The objects that ran before this process became leader: those of the newest revision. Read only if an add-on is
+   * The objects of the newest revision, which were applied before this process became leader. Read only if an add-on is
    * rolled back.
    */
   get ranBefore(): Revision["contents"] | undefined {
@@ -76,7 +76,10 @@ export class AddonRecords {
     return [...this.#pins.keys(), ...this.#active.keys(), ...(rejected?.keys() ?? []), ...named, ...renamed];
   }
 
-  /** Takes the control ConfigMap, and the stored active revisions if they were read again. Calls must not overlap. */
+  /**
+   * Called with the control ConfigMap, and with the stored active revisions if they were read again. Calls must not
+   * overlap.
+   */
   async load(control: Control, stored?: readonly ActiveRevision[]): Promise<void> {
     const revisions = new Map<number, Promise<Revision | KeelsonError>>();
     const load = (number: number): Promise<Revision | KeelsonError> => {
@@ -133,13 +136,13 @@ export class AddonRecords {
     };
   }
 
-  /** The revision that runs in place of a package's render, and the inputs that it must not render. */
+  /** The revision that is active in place of a package's render, and the inputs that the package must not render. */
   rollbackOf(addon: string): { readonly running: Revision | undefined; readonly barred: readonly Digest[] } {
     const { active, pin, healthy, rejected } = this.recordOf(addon, true);
     const version = pin?.version ?? active;
     return {
       running: version.kind === "revision" ? version.revision : undefined,
-      // Without a healthy version there is nothing to stay at.
+      // Without a healthy version, there is no revision to pin.
       barred: pin?.rejected ?? (healthy === undefined ? [] : rejected),
     };
   }
@@ -161,7 +164,7 @@ export class AddonRecords {
     return this.#active.get(addon) ?? this.#active.get("");
   }
 
-  /** An entry that names no add-on may concern every one. */
+  /** The error of an invalid control entry that may affect this add-on. An entry that names no add-on may affect all. */
   #invalidFor(addon: string): string | undefined {
     const isOf = (entry: InvalidEntry, name: string): boolean => isAbout(entry, { kind: "addon", addon: name });
     const entry = this.#control.invalid
