@@ -30,7 +30,7 @@ export async function restoreState(world: World, older?: Backup): Promise<void> 
   for (const node of up) world.start(node);
 }
 
-/** Whether every add-on runs its source. A backup also has the pins and pauses of its time, and lacks later ones. */
+/** Whether every add-on is at its source's version. A backup restores the pins and pauses of its time, and lacks later ones. */
 export function isPlain(simulation: Simulation): boolean {
   const { addons, source, beliefs } = simulation;
   return addons.every((addon) => {
@@ -41,7 +41,7 @@ export function isPlain(simulation: Simulation): boolean {
 }
 
 export const BACKUP_STEPS: Readonly<Record<string, StepKind>> = {
-  // It touches no add-on: a restore must not take one back to the time of the backup.
+  // No add-on may change: a restore must not revert one to the time of the backup.
   "back-up-or-restore": {
     weight: 3,
     isToggle: true,

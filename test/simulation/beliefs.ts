@@ -1,16 +1,16 @@
 import { type Source, stampOf } from "./source.ts";
 
-/** What the operator knows from their own commands, and from looking at the cluster. */
+/** The simulated user's knowledge, from their own commands and from observing the cluster. */
 export class Beliefs {
   /** Add-ons that a user has rolled back. */
   readonly pinned: Set<string> = new Set();
   readonly paused: Set<string> = new Set();
-  /** Packages with a `keelson refresh` that may still wait, for a pause to end for example. */
+  /** Packages whose `keelson refresh` may still be pending, for example until a pause ends. */
   readonly refreshing: Set<string> = new Set();
   isSetPinned = false;
   /** By add-on: the inputs, with their overrides, that were rolled back automatically. */
   readonly rejected: Map<string, Set<string>> = new Map();
-  /** By add-on: the inputs that have run since anything else than an edit happened to it, oldest first. */
+  /** By add-on: the inputs that were applied since the last event other than an edit, oldest first. */
   readonly lineage: Map<string, string[]> = new Map();
   /** Revisions of the whole set that were the newest at the same time, one for each run. */
   readonly revisions: (readonly number[])[] = [];
@@ -39,7 +39,7 @@ export class Beliefs {
     this.revisions.length = 0;
   }
 
-  /** Takes note of a command that has succeeded. */
+  /** Records a command that has succeeded. */
   commanded(verb: string, id: string): void {
     if (verb === "rollback") this.pinned.add(id);
     if (verb === "resume") this.pinned.delete(id);

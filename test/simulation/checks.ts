@@ -1,4 +1,4 @@
-// What must be true after every step.
+// The invariants that are checked after every step.
 import type { StatusReport } from "../../src/controllers/addon/index.ts";
 import { shortAddonName } from "../../src/controllers/addon/state/addon.ts";
 import { awaitsAdoption } from "./deletions.ts";
@@ -31,7 +31,7 @@ function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
   return trails;
 }
 
-/** The laws Undo, Independence, Layout and Writer: the disturbances have made no difference. */
+/** Checks the laws Undo, Independence, Layout and Writer: the disturbances must have made no difference. */
 function compareRuns(simulation: Simulation, statuses: Statuses): void {
   const [calm, disturbed] = [
     trailsOf(simulation.comparedIn(simulation.calm)),
@@ -77,7 +77,10 @@ function isFree(simulation: Simulation, addon: Addon): boolean {
   );
 }
 
-/** Two runs may be wrong alike. So a good version that nothing holds back must run, and the status must say so. */
+/**
+ * Both runs could be wrong in the same way. So also require that a valid, unblocked version is applied, and that the
+ * status reports it.
+ */
 function requireProgress(simulation: Simulation, [status]: Statuses): void {
   const { source, calm, addons } = simulation;
   for (const addon of addons.filter((each) => isFree(simulation, each))) {
@@ -100,7 +103,7 @@ function requireProgress(simulation: Simulation, [status]: Statuses): void {
   }
 }
 
-/** What may still become true. */
+/** The checks that may pass after a longer wait. */
 export async function checkOutcome(simulation: Simulation): Promise<void> {
   const statuses = await simulation.both((world) => world.status());
   compareRuns(simulation, statuses);
@@ -108,11 +111,11 @@ export async function checkOutcome(simulation: Simulation): Promise<void> {
   for (const [at, world] of simulation.worlds.entries()) simulation.deletions.checkOutcomes(world, statuses[at]);
 }
 
-/** A rotated password, a hook that has run, or another version. */
+/** Whether an effect is part of an upgrade: a rotated password, a hook that has run, or another version. */
 const isUpgrade = ({ key, what }: Effect): boolean =>
   what === "succeeded" || (what !== "deleted" && /^(Secret|Deployment)\//.test(key));
 
-/** What no later event can correct. */
+/** The checks whose failure no later event can correct. */
 export function checkEffects(simulation: Simulation): void {
   const { addons, beliefs, sources, source, touched } = simulation;
   for (const world of simulation.worlds) {
@@ -170,7 +173,7 @@ export function checkEffects(simulation: Simulation): void {
   }
 }
 
-/** Updates what the operator knows. */
+/** Updates the simulated user's knowledge. */
 export async function observe(simulation: Simulation): Promise<void> {
   const { addons, beliefs, source, calm } = simulation;
   const statuses = await simulation.both((world) => world.status());

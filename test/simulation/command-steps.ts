@@ -1,4 +1,4 @@
-// Commands that write, and what others do to the cluster. These steps happen in both runs.
+// Commands that write, and other clients' changes to the cluster. These steps happen in both runs.
 import { CRDS, pathOf, SYSTEM } from "./cluster.ts";
 import { awaitsAdoption } from "./deletions.ts";
 import { describeEffect } from "./effects.ts";
@@ -21,7 +21,7 @@ async function order(
   return code === 0;
 }
 
-/** Where `rollback ADDON` must go. Undefined if the operator could not tell. */
+/** The expected target of `rollback ADDON`. Undefined if a user could not know it. */
 function rollbackTarget(simulation: Simulation, addon: Addon): string | undefined {
   const { source, beliefs } = simulation;
   const { isRemoved, hasTypo, release } = source.addons[addon.id]!;
@@ -69,7 +69,7 @@ async function rollbackSet(simulation: Simulation, back: number): Promise<void> 
   simulation.touch(...addons.map(({ id }) => id));
 }
 
-/** A retry may repeat what has failed, and nothing else. */
+/** Checks that a retry repeats only the failed step. */
 async function checkRetry(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   await simulation.settle();
   const effects = simulation

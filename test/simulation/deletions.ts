@@ -1,4 +1,4 @@
-// The laws Prediction and Truth for removed objects: what the status or a plan says of one is compared with what becomes of it.
+// Checks the laws Prediction and Truth for removed objects: the outcome in the status or a plan must match what happens.
 import type { HeldReport, StatusReport } from "../../src/controllers/addon/index.ts";
 import type { Simulation } from "./simulation.ts";
 import { type Addon, MOVABLES, type Source } from "./source.ts";
@@ -6,7 +6,7 @@ import type { World } from "./world.ts";
 
 type Outcome = "stays" | "needs a confirmation" | "will be deleted";
 
-/** What a user was told about an object, and for which source. */
+/** The outcome that was reported for an object, and the source that it was reported for. */
 interface Reported {
   readonly outcome: Outcome;
   readonly rules: readonly string[];
@@ -37,7 +37,7 @@ export function awaitsAdoption({ cluster: { effects } }: World, { id }: Addon, m
   return hasPassword && isUninstalled && message.includes(`keelson adopt helm/${id}`);
 }
 
-/** Remembers what Keelson has said about removed objects, and checks it. */
+/** Remembers the outcomes that Keelson has reported for removed objects, and checks them. */
 export class Deletions {
   readonly #simulation: Simulation;
   readonly #reported: Map<World, ReadonlyMap<string, Reported>> = new Map();
@@ -46,7 +46,7 @@ export class Deletions {
     this.#simulation = simulation;
   }
 
-  /** A status, or a plan of the current source, has this list. */
+  /** Records the list from a status, or from a plan of the current source. */
   note(world: World, held: HeldReport | undefined): void {
     const context = { source: this.#simulation.source };
     this.#reported.set(
@@ -55,7 +55,10 @@ export class Deletions {
     );
   }
 
-  /** Nothing that stays is deleted, and nothing that needs a confirmation unless `keelson prune` has named it as confirmed. */
+  /**
+   * An object that is reported as staying must not be deleted. One that needs a confirmation is deleted only after
+   * `keelson prune` has confirmed it.
+   */
   checkPromises(world: World): void {
     const simulation = this.#simulation;
     for (const { key, what, addon } of simulation.effectsIn(world)) {
@@ -72,7 +75,7 @@ export class Deletions {
     }
   }
 
-  /** Each object of a removed add-on is gone or has an outcome, and none waits for add-ons that are all well. */
+  /** Each object of a removed add-on must be gone or have an outcome, and none may wait for add-ons that are all healthy. */
   checkOutcomes(world: World, status: StatusReport | undefined): void {
     const simulation = this.#simulation;
     const { addons, source, beliefs } = simulation;

@@ -1,4 +1,4 @@
-// What a law says makes no difference. These steps happen only in the disturbed run.
+// Disturbances that, by one of the laws, must make no difference. These steps happen only in the disturbed run.
 import { restoreState } from "./backups.ts";
 import { NEIGHBOUR } from "./effects.ts";
 import { deliveryOf, tinyAddon } from "./files.ts";
@@ -21,7 +21,7 @@ import type { Node, World } from "./world.ts";
 /** The note of a release that only the disturbed run sees. */
 export const DETOUR = "detour";
 
-/** Changes an add-on in a way that must not reach its objects, and takes the change back. */
+/** Changes an add-on in a way that must not affect its objects, and reverts the change. */
 async function detour(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine } = simulation;
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
@@ -77,7 +77,7 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
 
 function relayout(simulation: Simulation, addon: Addon, change: (fresh: number) => Partial<Layout>): Promise<void> {
   const { disturbed, machine, source } = simulation;
-  // An add-on is known by its path, or by its descriptor or objects. If both are gone, nothing tells a rename from a new add-on.
+  // An add-on is identified by its path, or by its descriptor or objects. Without both, a rename looks like a new add-on.
   const { isRemoved, hasTypo } = source.addons[addon.id]!;
   if (!hasTypo && (isPackage(addon) || !isRemoved))
     disturbed.layouts.set(addon.id, { ...disturbed.layoutOf(addon), ...change(Math.floor(machine.now() / 1000)) });

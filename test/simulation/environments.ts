@@ -1,4 +1,4 @@
-// Histories in which both runs keep their overrides in environments, and what the laws allow to happen to those.
+// Histories in which both runs keep their overrides in environments, and the disturbances of those environments.
 
 import { pathOf } from "./cluster.ts";
 import { DETOUR } from "./disturbances.ts";

@@ -1,13 +1,13 @@
 import { Random } from "../random.ts";
 import { type Addon, canHave, type Flaw, isPackage, KINDS, TRAITS } from "./source.ts";
 
-/** One thing that happens. A step that makes no sense at its time is skipped, so any part of a history is a history. */
+/** One step of a history. A step that does not apply at its time is skipped, so any subset of a history is valid too. */
 export interface Step {
   readonly do: string;
   readonly addon: string;
   /** One of the `variants` of its kind. */
   readonly how?: string;
-  /** Chooses among what is only known at its time, such as earlier states. */
+  /** A number that selects among options that are only known when the step runs, such as earlier states. */
   readonly n?: number;
   /** For a change of the source: a command whose output is compared with what the cluster does. */
   readonly probe?: "plan" | "wait";
@@ -25,13 +25,13 @@ export interface History {
   readonly steps: readonly Step[];
 }
 
-/** How often the generator chooses a kind of step, and with what. */
+/** How often the generator chooses a kind of step, and with which arguments. */
 export interface Choice {
   readonly weight: number;
   readonly variants?: readonly string[];
   readonly hasNumber?: boolean;
   readonly changesSource?: boolean;
-  /** The same step takes it back. The generator often does that soon, because little else can happen meanwhile. */
+  /** Repeating the step reverts it. The generator often does that soon, because few other steps apply meanwhile. */
   readonly isToggle?: boolean;
   /** Default: every add-on. */
   readonly fits?: (addon: Addon, how: string) => boolean;

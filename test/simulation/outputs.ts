@@ -1,11 +1,11 @@
-// The laws Prediction and Truth: the output of a command is compared with what the cluster does.
+// Checks the laws Prediction and Truth: the output of a command must match what happens in the cluster.
 import type { HeldReport } from "../../src/controllers/addon/index.ts";
 import { describeEffect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
 import { type Addon, has, releaseOf, stampOf } from "./source.ts";
 import type { World } from "./world.ts";
 
-/** A command has said that an add-on is ready. */
+/** Checks that an add-on is ready after a command has reported that it is. */
 export function requireReady(simulation: Simulation, world: World, addon: Addon, command: string): void {
   const { source, beliefs } = simulation;
   const { id } = addon;

@@ -27,7 +27,7 @@ export interface Failure {
   readonly steps: number;
 }
 
-/** The laws promise no speed: a difference counts only if it is still there after these waits. */
+/** The laws set no time limit, so a difference counts only if it remains after these waits. */
 const PATIENCE_MS = [15_000, 35_000, 70_000];
 
 /** Plays a history twice, with and without its disturbances. Undefined if it breaks no law. */

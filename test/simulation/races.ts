@@ -1,4 +1,4 @@
-// Operators do not wait for Keelson: a second action follows an upgrade within seconds. These steps happen in both runs.
+// Users do not wait for Keelson: a second action follows an upgrade within seconds. These steps happen in both runs.
 import { describeEffect } from "./effects.ts";
 import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";

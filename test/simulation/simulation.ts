@@ -126,7 +126,7 @@ export class Simulation {
     world.deliver();
   }
 
-  /** Runs a command in both runs. It must end alike. `ADDON` stands for the add-on's name. */
+  /** Runs a command in both runs, and requires the same result. `ADDON` stands for the add-on's name. */
   async command(args: readonly string[], addon?: Addon): Promise<Ran> {
     const [calm, disturbed] = (await this.both((world) =>
       world.keelson(args.map((arg) => (arg === "ADDON" && addon !== undefined ? world.nameOf(addon) : arg))),

@@ -1,4 +1,4 @@
-// What operators do to the source. These steps happen in both runs.
+// Users' changes to the source. These steps happen in both runs.
 import { describeEffect, type Effect } from "./effects.ts";
 import { FLAWS, fitsFlaw, type Step } from "./history.ts";
 import { checkPlan, checkWait, planIn } from "./outputs.ts";
@@ -90,13 +90,13 @@ const toggle =
       step,
     );
 
-/** The law Undo: the source returns to the input that runs, and pins and pauses end. The second run is to do nothing. */
+/** The law Undo: the source returns to the active input, and pins and pauses end. The second run must have no effects. */
 async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, beliefs, calm } = simulation;
   const { id } = addon;
   const stamp = simulation.running(addon);
   if (stamp === undefined || beliefs.isSetPinned || beliefs.refreshing.has(id)) return;
-  // After an uninstall a return is an installation, also if a rollback has brought the objects back.
+  // After an uninstall, restoring the files is a new installation, even if a rollback has brought the objects back.
   const wasUninstalled = calm.cluster.effects.all.some(
     ({ key, what }) => key === `Deployment/${id}` && what === "deleted",
   );

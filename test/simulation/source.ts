@@ -1,4 +1,4 @@
-// What the operator has in Git: which add-ons there are and what they declare. files.ts turns it into files.
+// The content of the user's Git repository: the add-ons and their objects. files.ts turns it into files.
 
 export const KINDS = ["file", "folder", "manifests", "kustomize", "chart"] as const;
 export const TRAITS = [
@@ -13,7 +13,7 @@ export const TRAITS = [
 ] as const;
 export type Trait = (typeof TRAITS)[number];
 
-/** What never changes about an add-on. Only `auto-rollback` applies to other kinds than charts. */
+/** The fixed properties of an add-on. All traits except `auto-rollback` apply only to charts. */
 export interface Addon {
   readonly id: string;
   readonly kind: (typeof KINDS)[number];
@@ -22,7 +22,7 @@ export interface Addon {
   readonly after?: string;
 }
 
-/** What is wrong with a release. `invalid`: the API server rejects its Deployment. `slow-hook` succeeds in the end. */
+/** The defect of a release. `invalid`: the API server rejects its Deployment. `slow-hook` eventually succeeds. */
 export type Flaw =
   | "image"
   | "invalid"

@@ -7,7 +7,7 @@ import { type Addon, isPackage, type Layout, type Source } from "./source.ts";
 
 const BASE_OVERRIDE = "{apiVersion: v1, kind: ConfigMap, metadata: {name: base}, data: {local: value}}\n";
 
-/** What a command printed. */
+/** The output of a command. */
 export interface Ran {
   readonly code: number;
   readonly out: string;
@@ -17,7 +17,7 @@ export interface Ran {
 /** A control-plane node, or the operator's checkout. */
 export interface Node {
   readonly name: string;
-  /** What is on its disk. */
+  /** The files on its disk. */
   files: Readonly<Record<string, string>>;
   /** A node that is down gets no files. */
   isDown: boolean;
@@ -81,7 +81,7 @@ export class World {
     return this.layouts.get(id) ?? { folder: id, file: "main.yaml", values: "descriptor", comment: "managed in Git" };
   }
 
-  /** What commands call an add-on. Plain files are named by their path. */
+  /** The add-on's name in commands. Plain files are named by their path. */
   nameOf(addon: Addon): string {
     return this.removedAs.get(addon.id) ?? (isPackage(addon) ? addon.id : this.layoutOf(addon).folder);
   }
@@ -98,7 +98,7 @@ export class World {
     };
     for (const { id } of addons) if (!source.addons[id]!.isRemoved) this.removedAs.delete(id);
     const deliveries = addons.map((addon) => deliveryOf(addon, source, this.layoutOf(addon), encrypt));
-    // Keelson takes an empty directory for a missing mount.
+    // Keelson treats an empty directory as a missing mount.
     const always = { "addons/base.yaml": tinyAddon("base", "1"), "overrides/base.yaml": BASE_OVERRIDE };
     this.copy(
       this.checkout,
@@ -174,7 +174,7 @@ export class World {
     await daemon?.ended;
   }
 
-  /** SIGKILL: the daemon runs to its end, but nothing of that reaches the cluster. */
+  /** SIGKILL: the daemon keeps running until it exits, but none of its requests reach the cluster. */
   kill(node: Node): void {
     this.#options.log(`${node.name} is killed`);
     node.daemon?.cut();
@@ -203,7 +203,7 @@ export class World {
     return { code, out, err };
   }
 
-  /** As `keelson status` reports it. Most of the time that is what is stored, which is cheaper to read. */
+  /** The status as `keelson status` reports it. That is usually the stored one, which is cheaper to read. */
   async status(): Promise<StatusReport | undefined> {
     const stored = await this.cluster.status();
     return stored?.leftOut === undefined ? stored : JSON.parse((await this.keelson(["status", "-o", "json"])).out);

@@ -4,7 +4,7 @@ import { parseTemplate, type Template, type TemplateData } from "../../../src/go
 import type { VirtualFiles } from "./files.ts";
 import type { VirtualNetwork } from "./network.ts";
 
-/** What a simulated program can reach. */
+/** The files and network that a simulated program can access. */
 export interface Surroundings {
   readonly files: VirtualFiles;
   readonly network: VirtualNetwork;
@@ -14,7 +14,7 @@ export interface Surroundings {
 
 type Values = Record<string, TemplateData>;
 
-/** What the functions of a template see. Templates run synchronously, so there is one at a time. */
+/** The context of a template's functions. Templates run synchronously, so there is only one at a time. */
 let current: { readonly read: (path: string) => Values | undefined; readonly random: () => number };
 const parsed = new Map<string, Template>();
 const HAS = ".Capabilities.APIVersions.Has";

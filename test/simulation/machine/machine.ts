@@ -5,7 +5,7 @@ import type * as entry from "./program.ts";
 
 export type Program = typeof entry;
 
-/** The way of one process to a cluster. */
+/** The connection from one process to a cluster. */
 export interface Route {
   readonly kubeconfig: string;
   /** Nothing that the process sends arrives any more, as after SIGKILL. */
@@ -47,8 +47,8 @@ export const ENTRY = "test/simulation/machine/program.ts";
 export const PROGRAM_URL = "file:///keelson/program.js";
 
 /**
- * Bundles the source and runs it with replacements for Node's modules and globals. So the code under test is the product's,
- * without a seam, and the test runner keeps the real ones.
+ * Bundles the source and runs it with replacements for Node's modules and globals. The product's code runs unmodified,
+ * and the test runner keeps the real modules.
  */
 export function loadProgram(
   modules: Readonly<Record<string, unknown>> = {},
