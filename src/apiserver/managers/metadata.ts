@@ -25,6 +25,7 @@ export function metaText(object: JsonObject, field: string): string {
 export function metaMap(object: JsonObject, field: "annotations" | "labels"): Readonly<Record<string, string>> {
   const value = metadataOf(object)[field];
   if (!isJsonObject(value)) return {};
+  if (Object.values(value).every((each) => typeof each === "string")) return value as Record<string, string>;
   return Object.fromEntries(
     Object.entries(value).filter((entry): entry is [string, string] => typeof entry[1] === "string"),
   );

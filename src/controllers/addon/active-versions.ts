@@ -17,8 +17,8 @@ import { endAutomaticPin, writeAutomaticPin } from "./state/control-writes.ts";
 import type { SetNames } from "./state/identity.ts";
 import type { HealthyVersion } from "./state/saved-state.ts";
 import { candidateOf } from "./versions/candidate.ts";
-import { movesOf, type Objects } from "./versions/coverage.ts";
-import { Decisions, decide, overrule } from "./versions/decide.ts";
+import { type Moves, movesOf, type Objects } from "./versions/coverage.ts";
+import { Decisions, decide, overrule, type RevisionVersion } from "./versions/decide.ts";
 import { type Decided, desiredInput, type RemovalGuards } from "./versions/desired.ts";
 import { digestsOf } from "./versions/digests.ts";
 import type { AddonRecords } from "./versions/records.ts";
@@ -63,6 +63,7 @@ export class ActiveVersions {
   #cause: string | undefined;
   /** The objects of the last decisions. */
   #running: Objects["running"] = [];
+  #moves: { readonly inputs: readonly unknown[]; readonly moves: Moves } | undefined;
 
   constructor(ports: ActiveVersionsPorts) {
     this.#ports = ports;
@@ -221,11 +222,21 @@ export class ActiveVersions {
       const version = pin === undefined ? active : pin.addon === addon ? pin.version : undefined;
       return addon !== "" && version?.kind === "revision" ? [[addon, version] as const] : [];
     });
-    const moves = movesOf(new Map(rolledBack), objects);
+    const moves = this.#movesOf(new Map(rolledBack), objects);
     const decided = new Map(
       all.map(([addon, record]) => [addon, decide(record, candidateOf(record, directory, moves), facts)]),
     );
     return { decisions: new Decisions(decided), moves };
+  }
+
+  /** Every pass of the loop decides again, mostly with the same objects and rollbacks. */
+  #movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects: Objects): Moves {
+    const rollbacks = [...versions].flatMap(([addon, { revision, covers }]) => [addon, revision, covers]);
+    const [inputs, last] = [[objects.source, objects.running, ...rollbacks], this.#moves];
+    if (last?.inputs.length === inputs.length && inputs.every((each, at) => each === last.inputs[at]))
+      return last.moves;
+    this.#moves = { inputs, moves: movesOf(versions, objects) };
+    return this.#moves.moves;
   }
 
   async #enforce(input: DesiredInput, decisions: Decisions): Promise<void> {

@@ -165,6 +165,9 @@ function packageOfManifests(
   return { kind: "valid", name, folder, ...digestsOfManifests(descriptor, [...files]), descriptor, files: [...files] };
 }
 
+/** By the files of a package, so that an edit of one package does not compute the digests of all others again. */
+const lastDigests = new WeakMap<SourceFile, { readonly descriptor: Descriptor; readonly digests: InputDigests }>();
+
 function packageOfTree(
   { nested }: ManifestSnapshot,
   folder: string,
@@ -183,7 +186,10 @@ function packageOfTree(
   );
   if (problems.length > 0) return invalid(folder, name, problems);
   try {
-    return { kind: "valid", name, folder, ...digestsOfTree(descriptor, tree), descriptor, files: [], tree };
+    const known = lastDigests.get(entry);
+    const digests = known?.descriptor === descriptor ? known.digests : digestsOfTree(descriptor, tree);
+    lastDigests.set(entry, { descriptor, digests });
+    return { kind: "valid", name, folder, ...digests, descriptor, files: [], tree };
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
     return unsettled;

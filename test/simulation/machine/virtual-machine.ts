@@ -33,7 +33,7 @@ function cached(work: (input: Buffer, options: object) => Buffer): typeof work {
     const end = key.indexOf("\n");
     return Buffer.from(work(Buffer.from(key.slice(end + 1), "latin1"), JSON.parse(key.slice(0, end))));
   }, 4_000_000);
-  return (input, options) =>
+  return (input, options = {}) =>
     Buffer.from(outputOf(`${JSON.stringify(options)}\n${Buffer.from(input).toString("latin1")}`));
 }
 
@@ -132,6 +132,7 @@ export class VirtualMachine implements Machine {
         void sleep()
           .then(() => work(input, options))
           .then((output) => done(null, output), done);
+    const [gzipSync, gunzipSync] = [cached(zlib.gzipSync), cached(zlib.gunzipSync)];
     const { isIP, isIPv6 } = real("node:net");
     return {
       fs: only("fs", fs),
@@ -144,7 +145,7 @@ export class VirtualMachine implements Machine {
       "timers/promises": only("timers/promises", { setTimeout: sleep, setImmediate: () => sleep() }),
       os: { ...real("node:os"), hostname: () => "workstation", tmpdir: () => "/tmp" },
       events: { ...real("node:events"), setMaxListeners: () => {} },
-      zlib: { ...zlib, gzip: later(cached(zlib.gzipSync)), gunzip: later(cached(zlib.gunzipSync)) },
+      zlib: { ...zlib, gzipSync, gunzipSync, gzip: later(gzipSync), gunzip: later(gunzipSync) },
       crypto: { ...real("node:crypto"), randomBytes, randomUUID: () => [4, 2, 2, 2, 6].map(hex).join("-") },
       // Keelson uses it to limit the CPU time of a parser, which costs a thread for each file.
       vm: {

@@ -64,20 +64,23 @@ export function delayedAddons({ delayed }: DesiredSet): ReadonlySet<string> {
 export function partlyHiddenAddons(
   engine: Pick<Engine, "plan">,
   { snapshot, packages }: AddonSnapshot,
-): ReadonlySet<string> {
-  if (snapshot.problems.length + snapshot.blank.size === 0) return new Set();
-  const hidden = new Set(
-    engine
-      .plan()
-      .kept.filter(({ isHidden, live }) => isHidden && live.hasApplyEntry)
-      .map(({ addon }) => addon),
-  );
+): Pick<ReadonlySet<string>, "has"> {
+  // A plan runs all prune rules, so it is made only when a caller asks about an add-on with such a file.
+  let hidden: ReadonlySet<string | undefined> | undefined;
   const faulty = [
     ...snapshot.problems.map(({ file, addon }) => addon ?? addonAt(file, packages)),
     ...[...snapshot.blank].map((file) => addonAt(file, packages)),
   ];
-  // The add-on of a plain object is not known if its file broke while no daemon ran.
-  return new Set(faulty.filter((addon) => hidden.has(addon) || hidden.has(undefined)));
+  return {
+    has(addon) {
+      if (!faulty.includes(addon)) return false;
+      hidden ??= new Set(
+        engine.plan().kept.flatMap((each) => (each.isHidden && each.live.hasApplyEntry ? [each.addon] : [])),
+      );
+      // The add-on of a plain object is not known if its file broke while no daemon ran.
+      return hidden.has(addon) || hidden.has(undefined);
+    },
+  };
 }
 
 /**

@@ -225,7 +225,7 @@ export class AutomaticRollback {
 
     const judged = [...rows].filter(([addon]) => this.facts.limitOf(addon) > 0);
     const upgrades = judged.flatMap(
-      ([addon, own]) => this.#observeAddon(addon, own, hidden?.has(addon) !== true) ?? [],
+      ([addon, own]) => this.#observeAddon(addon, own, () => hidden?.has(addon) !== true) ?? [],
     );
     this.#warnings = judged.flatMap(([addon, own]) =>
       this.facts.warningsOf(addon, own).map((text) => [addon, text] as const),
@@ -233,7 +233,7 @@ export class AutomaticRollback {
     return upgrades;
   }
 
-  #observeAddon(addon: string, rows: readonly DesiredRow[], isComplete: boolean): Upgrade | undefined {
+  #observeAddon(addon: string, rows: readonly DesiredRow[], isComplete: () => boolean): Upgrade | undefined {
     const { engine, clock, revisionOf, healthy: all } = this.#ports;
     const [now, limit, version = ""] = [clock.monotonic(), this.facts.limitOf(addon), this.facts.versionOf(addon)];
     const healthy = this.#dated(addon);
@@ -259,7 +259,7 @@ export class AutomaticRollback {
         previous: healthy.previous,
         ...this.facts.keyOf(addon, healthy),
       });
-    else if (isComplete && timer.isStable(limit, now) && revision !== undefined && isSettled(this.#ports))
+    else if (timer.isStable(limit, now) && revision !== undefined && isSettled(this.#ports) && isComplete())
       all.set(addon, {
         ...common(),
         revision,

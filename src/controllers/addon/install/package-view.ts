@@ -40,22 +40,35 @@ export interface PackageState {
 /** The view of a package that is in the directory. Pure. */
 export function viewOf(found: FoundPackage, state: PackageState): PackageView {
   const { record, situation } = state;
-  const { name, run } = record;
+  const { name } = record;
   const { folder, input } = found;
   // Nothing is applied before a take-over, or the check of a restored record, has ended.
   const isTakingOver = record.isMigrating === true || record.isRestored === true;
   const hasObjects = !isTakingOver && record.isUninstalled !== true;
-  const active = hasObjects ? record.active : undefined;
-  const base = { name, folder, input, rendered: active?.input, problems: [] };
+  const { active, run }: Partial<PackageRecord> = hasObjects ? record : {};
+  const rendered = active?.input;
   if (isUnmanaged(found))
-    return { ...base, objects: [], ...(latestOf(record) === undefined ? { state: "unmanaged" } : ORPHANING) };
+    return {
+      name,
+      folder,
+      input,
+      rendered,
+      problems: [],
+      objects: [],
+      ...(latestOf(record) === undefined ? { state: "unmanaged" } : ORPHANING),
+    };
   const view = {
-    ...base,
+    name,
+    folder,
+    input,
+    rendered,
+    problems: [],
     aliases: aliasesOf(found),
     renderId: idOf(active),
     succeededJobs: active?.succeededJobs,
     keys: { rendered: active && inputKey(mergedOf(active)), files: inputKey(mergedOf(found)) },
-    ...(hasObjects ? { objects: objectsOf(record), stage: run && stageOf(run) } : { objects: [] }),
+    objects: hasObjects ? objectsOf(record) : [],
+    stage: run && stageOf(run),
     isTakingOver: isTakingOver || undefined,
     isPaused: situation.isPaused && active?.chart !== undefined,
     hook: startedHook(record),

@@ -371,11 +371,14 @@ export class Packages {
       found !== undefined &&
       (this.#unsettled.some((path) => isInFolder(path, found.folder)) ||
         this.#shrunk.isSettling(found, record && latestOf(record)));
+    const { isFollowing, running, barred } = this.#ports.versionOf(name);
     return {
       found,
       isBeingWritten,
       isRemoved: found === undefined && this.#ports.isRemoved(name),
-      ...this.#ports.versionOf(name),
+      isFollowing,
+      running,
+      barred,
       isPaused: this.isPaused(name),
       awaited: found?.kind === "valid" ? this.#ports.awaitedBy(found) : undefined,
       isListed: found !== undefined && this.#folders.get(name) === found.folder,

@@ -1,7 +1,7 @@
 // The digests that identify an add-on's version, for detecting upgrades and retries after a rollback. They are stored. Pure.
 import type { Declared } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
-import { type Digest, digestOf } from "../../../object/index.ts";
+import { type Digest, digestOf, memoizeByText } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import type { Moves } from "./coverage.ts";
@@ -38,9 +38,7 @@ export function versionsOf(objects: Iterable<Declared>): ReadonlyMap<string, Dig
  * The key under which a rejection stores a package's merged input. Unlike the digest of its objects, it is known before
  * a render.
  */
-export function inputKey(merged: Digest): Digest {
-  return digestOf(["input", merged]);
-}
+export const inputKey: (merged: Digest) => Digest = memoizeByText((merged) => digestOf(["input", merged]), 16_384);
 
 /**
  * The digests that an automatic rollback rejects. If the healthy version has the same input, a refresh or an override
