@@ -30,6 +30,8 @@ jobs:
       - run: make test-nightly
         env:
           SEED: ${{ inputs.seed }}
+          # The job below plays them.
+          HISTORIES: 0
 
   # 5,000 histories. Each part draws its own first seed, and a failure prints the command that replays it.
   simulation:
