@@ -53,7 +53,11 @@ demo: dist/keelson.js ## a tour of the daemon on the built-in API server: drift,
 demo-real: build-program control-plane-build ## the tour on a real control plane, with kubectl
 	tools/demo
 
-test: build-program check-format check-types check-layers check-words check-dead-code tests ## lint, types, unit tests, and end-to-end tests on the embedded API server; needs only Node.js
+# Each check uses one core, so they run beside the tests. Their output comes last.
+test: build-program ## lint, types, unit tests, and end-to-end tests on the embedded API server; needs only Node.js
+	@mkdir -p $(RESULTS)
+	@$(MAKE) --keep-going check-format check-types check-layers check-words check-dead-code >$(RESULTS)/checks.log 2>&1 & \
+	code=0; $(MAKE) --old-file=build-program tests || code=$$?; wait $$! || code=$$?; cat $(RESULTS)/checks.log; exit $$code
 
 # One run for all suites, so that no core is idle at the end of each.
 test-all: build-program test-setup ## the suites on real control planes, in their short form; needs Go
@@ -122,7 +126,7 @@ test-crashes: build-program control-plane-where-possible ## SIGKILL between appl
 
 test-model: test-programs build-program control-plane-where-possible ## COUNT random sequences of changes to files, cluster and daemon, from SEED, checked against a model
 	@mkdir -p $(RESULTS)
-	KEELSON_MODEL_SEQUENCES=$(or $(COUNT),120) KEELSON_SEED=$(SEED) npm run test:model -- $(call REPORTERS,model)
+	KEELSON_NIGHTLY=1 KEELSON_MODEL_SEQUENCES=$(or $(COUNT),120) KEELSON_SEED=$(SEED) npm run test:model -- $(call REPORTERS,model)
 
 .PHONY: test-simulation
 test-simulation: node_modules/.package-lock.json ## COUNT random histories from SEED on a virtual clock and all cores (or JOBS), checked against the six laws
@@ -136,7 +140,7 @@ test-skew: build-program control-plane-where-possible test-programs ## the add-o
 	@mkdir -p $(RESULTS)
 	@code=0; assets=$$(tools/programs oldest-kubernetes) || code=$$?; \
 	case $$code in \
-	  0) KUBEBUILDER_ASSETS=$$assets npm run test:skew -- $(call REPORTERS,skew) ;; \
+	  0) KEELSON_NIGHTLY=1 KUBEBUILDER_ASSETS=$$assets npm run test:skew -- $(call REPORTERS,skew) ;; \
 	  3) echo "test-skew needs micromamba and Go" ;; \
 	  *) exit $$code ;; \
 	esac

@@ -47,7 +47,8 @@ const config: ViteUserConfig = defineConfig({
       project("images", ["test/images/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000 }),
       project("monitoring", ["test/monitoring/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
       project("model", ["test/model/**/*.test.ts"], { hookTimeout: 120_000 }),
-      project("simulation", ["test/simulation/**/*.test.ts"]),
+      // A history allocates many short-lived objects.
+      project("simulation", ["test/simulation/**/*.test.ts"], { execArgv: ["--max-semi-space-size=64"] }),
       project("e2e", ["test/e2e/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000, exclude: EMBEDDED }),
       project("browser", ["test/browser/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
       // `make test-all` leaves these three out.

@@ -1,6 +1,11 @@
 /** `make test-nightly` sets KEELSON_NIGHTLY: files named *.nightly.test.ts run too, and repeated tests have their full size. */
 export const IS_NIGHTLY: boolean = Boolean(process.env.KEELSON_NIGHTLY);
 
+/** All cases in the nightly run, and otherwise only the first `count`. */
+export function firstOrAll<T>(count: number, cases: readonly T[]): readonly T[] {
+  return IS_NIGHTLY ? cases : cases.slice(0, count);
+}
+
 /** By vitest project: the variables that shorten repeated tests. Each test file has its full size as the default. */
 const SHORT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   conformance: { KEELSON_DIFFERENTIAL_SEQUENCES: "200" },
@@ -9,7 +14,6 @@ const SHORT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   integration: {
     KEELSON_FUZZ_EDITS: "300",
     KEELSON_REGISTRIES: "10",
-    KEELSON_SRIOV_SEQUENCES: "1",
     KEELSON_SRIOV_REBOOT_SEQUENCES: "20",
   },
   model: { KEELSON_MODEL_SEQUENCES: "20" },

@@ -2,13 +2,10 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** In a fresh clone vitest knows no durations and starts large files first. These take long for their size. */
 const LONG_FILES = [
-  "integration/helm-differential",
   "images/images",
   "simulation/laws",
+  "integration/helm-differential",
   "model/model",
-  "model/lifecycle",
-  "model/rolling-upgrade",
-  "model/restored",
   "conformance/differential",
   "e2e/documentation",
   "e2e/operate",
@@ -16,7 +13,6 @@ const LONG_FILES = [
   "faults/answers",
   "faults/outages",
   "faults/leadership",
-  "faults/sriov-drain",
   "integration/lifecycle-charts",
 ];
 

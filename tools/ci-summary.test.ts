@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { firstOrAll } from "../test/nightly.ts";
 
 const FLAKY = `
   import { existsSync, writeFileSync } from "node:fs";
@@ -35,16 +36,18 @@ it("retries a file from a clean state, lists its failure, and counts what did no
   expect(exitCodes).toEqual([0, 0]);
 });
 
-it.each([
-  ["a test that fails twice", "e2e", 'it("broken", () => expect(1).toBe(2));', 0],
-  ["a flaky unit test", "unit", FLAKY, 0],
-  [
-    "an unhandled error in the first run",
-    "e2e",
-    `${FLAKY} if (!existsSync("ran")) Promise.reject(new Error("lost"));`,
-    1,
-  ],
-])("fails for %s", { timeout: 120_000 }, (_, project, tests, passed) => {
+it.each(
+  firstOrAll(1, [
+    ["a test that fails twice", "e2e", 'it("broken", () => expect(1).toBe(2));', 0],
+    ["a flaky unit test", "unit", FLAKY, 0],
+    [
+      "an unhandled error in the first run",
+      "e2e",
+      `${FLAKY} if (!existsSync("ran")) Promise.reject(new Error("lost"));`,
+      1,
+    ],
+  ] as const),
+)("fails for %s", { timeout: 120_000 }, (_, project, tests, passed) => {
   const { stdout, exitCodes } = summarise(project, tests);
 
   expect(stdout.split("\n").at(-2)).toBe(`${passed} passed, 1 failed, 0 skipped`);

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { IS_NIGHTLY } from "../test/nightly.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 interface Violation {
@@ -113,10 +114,12 @@ describe("the layer rules", () => {
     else expect(broken).toContain(rule);
   });
 
-  it("see every source file of the project", { timeout: 60_000 }, async () => {
-    const sources = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" });
-    const { totalCruised } = await cruise(root);
+  // It repeats the work of `npm run layers`.
+  if (IS_NIGHTLY)
+    it("see every source file of the project", { timeout: 60_000 }, async () => {
+      const sources = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" });
+      const { totalCruised } = await cruise(root);
 
-    expect(totalCruised).toBeGreaterThanOrEqual(sources.filter((path) => path.endsWith(".ts")).length);
-  });
+      expect(totalCruised).toBeGreaterThanOrEqual(sources.filter((path) => path.endsWith(".ts")).length);
+    });
 });

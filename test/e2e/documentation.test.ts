@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { eventually, findBinaries, repositoryRoot, startControlPlane } from "../control-plane/index.ts";
 import { hasPrograms } from "../delivery/programs.ts";
+import { IS_NIGHTLY } from "../nightly.ts";
 
 /**
  * Runs every `sh` block of the README, the guides and the examples. A page's blocks run in order in one shell, in a copy
@@ -29,6 +30,10 @@ const PAGES = [
     .filter((name) => name.endsWith(".md") && name !== "sriov.md")
     .map((name) => `docs/guides/${name}`),
 ];
+
+/** The slowest pages. Integration tests cover their commands. */
+const NIGHTLY_PAGES = ["docs/comparison.md", "docs/guides/delivery.md", "docs/guides/environments.md"];
+const RUN_PAGES = PAGES.filter((name) => IS_NIGHTLY || !NIGHTLY_PAGES.includes(name));
 
 interface Block {
   readonly line: number;
@@ -217,7 +222,7 @@ function missing(output: string, expected: readonly string[]): readonly string[]
 }
 
 describe("documentation", () => {
-  it.for(PAGES.filter((name) => blocksOf(readFileSync(join(repositoryRoot, name), "utf8")).length > 0))(
+  it.for(RUN_PAGES.filter((name) => blocksOf(readFileSync(join(repositoryRoot, name), "utf8")).length > 0))(
     "%s: each block of commands runs, and prints what the page says",
     { timeout: PAGE_TIMEOUT_MS + 20_000 },
     async (name, { skip }) => {

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it, type TestContext } from "vitest";
 import { type ControlPlane, describeWithControlPlane, eventually } from "../control-plane/index.ts";
+import { itNightly } from "../it-nightly.ts";
 import { generator, TEST_SEED } from "../seed.ts";
 import {
   type Admin,
@@ -73,7 +74,7 @@ describeWithControlPlane(
       expect(keelson.said(/^ERR/)).toBe(0);
     });
 
-    it("resumes when etcd is killed in mid-apply and comes back", async (context) => {
+    itNightly("resumes when etcd is killed in mid-apply and comes back", async (context) => {
       const set = fresh("etcd");
       const keelson = await inMidApply(context, set, { kubectlOptions: "--request-timeout=5s" });
 
@@ -85,7 +86,7 @@ describeWithControlPlane(
       expectEachOnce(await ledgerOf(plane(), { namespace: set }), COUNT);
     });
 
-    it("resumes when the API server hangs in mid-apply and recovers", async (context) => {
+    itNightly("resumes when the API server hangs in mid-apply and recovers", async (context) => {
       const set = fresh("hangs");
       const keelson = await inMidApply(context, set, { kubectlOptions: "--request-timeout=3s" });
 
@@ -118,47 +119,54 @@ describeWithControlPlane(
       await eventually("the daemon is ready", async () => (await keelson.health("/readyz")).status === 200, PATIENT);
     });
 
-    it("converges after being killed at random points of an apply, deleting nothing, creating nothing twice", async (context) => {
-      const set = fresh("crash");
-      const total = 500;
-      const random = generator(TEST_SEED);
-      const namespace = set;
-      await admin.create("/api/v1/namespaces", { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
-      const files = Object.fromEntries(
-        Array.from({ length: 10 }, (_, index) => [
-          `${index}.yaml`,
-          file(...numbered(`f${index}`, total / 10, namespace)),
-        ]),
-      );
-      // Follow kube-controller-manager's Lease, as on most clusters, so that a restart need not challenge the killed
-      // instance.
-      await admin.create("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases", {
-        apiVersion: "coordination.k8s.io/v1",
-        kind: "Lease",
-        metadata: { name: "kube-controller-manager", namespace: "kube-system" },
-        spec: { holderIdentity: "cp-1_a" },
-      });
-      const env = { ADDON_MANAGER_LEADER_ELECTION: "true" };
-      const keelson = start(context, { set: namespace, files, env });
+    itNightly(
+      "converges after being killed at random points of an apply, deleting nothing, creating nothing twice",
+      async (context) => {
+        const set = fresh("crash");
+        const total = 500;
+        const random = generator(TEST_SEED);
+        const namespace = set;
+        await admin.create("/api/v1/namespaces", {
+          apiVersion: "v1",
+          kind: "Namespace",
+          metadata: { name: namespace },
+        });
+        const files = Object.fromEntries(
+          Array.from({ length: 10 }, (_, index) => [
+            `${index}.yaml`,
+            file(...numbered(`f${index}`, total / 10, namespace)),
+          ]),
+        );
+        // Follow kube-controller-manager's Lease, as on most clusters, so that a restart need not challenge the killed
+        // instance.
+        await admin.create("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases", {
+          apiVersion: "coordination.k8s.io/v1",
+          kind: "Lease",
+          metadata: { name: "kube-controller-manager", namespace: "kube-system" },
+          spec: { holderIdentity: "cp-1_a" },
+        });
+        const env = { ADDON_MANAGER_LEADER_ELECTION: "true" };
+        const keelson = start(context, { set: namespace, files, env });
 
-      const points: number[] = [];
-      for (let done = 0, run = 1; run <= 5; run += 1) {
-        const point = Math.floor(random() * (total - done) * 0.25);
-        await created(keelson, done + point);
-        await keelson.end("SIGKILL");
-        points.push(point);
-        done = keelson.said(CREATED);
-        keelson.start();
-      }
-      await keelson.converged(admin, total);
+        const points: number[] = [];
+        for (let done = 0, run = 1; run <= 5; run += 1) {
+          const point = Math.floor(random() * (total - done) * 0.25);
+          await created(keelson, done + point);
+          await keelson.end("SIGKILL");
+          points.push(point);
+          done = keelson.said(CREATED);
+          keelson.start();
+        }
+        await keelson.converged(admin, total);
 
-      const ledger = await ledgerOf(plane(), { namespace });
-      const run = { seed: TEST_SEED, points };
-      expect({ ...run, deleted: ledger.deleted }).toEqual({ ...run, deleted: [] });
-      expectEachOnce(ledger, total);
-      const live = await admin.list(`/api/v1/namespaces/${namespace}/configmaps`);
-      expect(live.filter(({ metadata }) => metadata.labels?.["addonmanager.kubernetes.io/mode"])).toHaveLength(total);
-    });
+        const ledger = await ledgerOf(plane(), { namespace });
+        const run = { seed: TEST_SEED, points };
+        expect({ ...run, deleted: ledger.deleted }).toEqual({ ...run, deleted: [] });
+        expectEachOnce(ledger, total);
+        const live = await admin.list(`/api/v1/namespaces/${namespace}/configmaps`);
+        expect(live.filter(({ metadata }) => metadata.labels?.["addonmanager.kubernetes.io/mode"])).toHaveLength(total);
+      },
+    );
 
     it("exits on SIGTERM in mid-apply, after the requests in flight have finished", async (context) => {
       const set = fresh("term");
@@ -187,7 +195,7 @@ describeWithControlPlane(
       }
     });
 
-    it("exits on SIGTERM while it waits for an API server that is down", async (context) => {
+    itNightly("exits on SIGTERM while it waits for an API server that is down", async (context) => {
       const set = fresh("term-down");
       await plane().stopApiServer();
       try {

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { eventually } from "../control-plane/index.ts";
+import { firstOrAll } from "../nightly.ts";
 import type { ProxiedFixture } from "./answers.case.ts";
 import { configMap, file, fresh, manifest, PATIENT, reconciled, secret } from "./fixture/index.ts";
 
@@ -49,7 +50,7 @@ export function permissionCases({ admin, proxy, start }: ProxiedFixture): void {
     expect(keelson.said(/INFO: == Secret can be listed and watched again ==/)).toBe(1);
   });
 
-  it.concurrent.for([401, 403, 500])(
+  it.concurrent.for(firstOrAll(1, [500, 401, 403]))(
     "reports the only kind whose requests get %d, and converges the rest",
     async (status, context) => {
       const through = await proxy();

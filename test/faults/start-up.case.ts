@@ -1,18 +1,19 @@
 import { expect, it } from "vitest";
 import { eventually, type FaultAction, type FaultMatch } from "../control-plane/index.ts";
+import { firstOrAll } from "../nightly.ts";
 import type { ProxiedFixture } from "./answers.case.ts";
 import { configMap, crd, custom, file, fresh, PATIENT } from "./fixture/index.ts";
 
 const FAULTS: readonly (readonly [string, FaultAction])[] = [
-  ["401", { kind: "respond", status: 401 }],
   ["403", { kind: "respond", status: 403 }],
-  ["404", { kind: "respond", status: 404 }],
-  ["429", { kind: "respond", status: 429, headers: { "retry-after": "1" } }],
   ["500", { kind: "respond", status: 500 }],
-  ["503", { kind: "respond", status: 503 }],
-  ["cut connections", { kind: "cut", when: "before" }],
   ["truncated responses", { kind: "truncate", bytes: 30 }],
   ["no answers", { kind: "hang", when: "before" }],
+  ["401", { kind: "respond", status: 401 }],
+  ["404", { kind: "respond", status: 404 }],
+  ["429", { kind: "respond", status: 429, headers: { "retry-after": "1" } }],
+  ["503", { kind: "respond", status: 503 }],
+  ["cut connections", { kind: "cut", when: "before" }],
   ["responses that are not JSON", { kind: "respond", status: 200, body: "<html>who are you?</html>" }],
 ];
 
@@ -34,7 +35,7 @@ const REQUESTS: readonly FaultMatch[] = [
 
 /** Faults in the startup requests, which are sent only once. Nothing may be missing afterwards. */
 export function startUpCases({ admin, proxy, start }: ProxiedFixture): void {
-  it.concurrent.for(FAULTS)(
+  it.concurrent.for(firstOrAll(4, FAULTS))(
     "starts despite %s at every request of its startup, and misses nothing later",
     async ([, action], context) => {
       const index = FAULTS.findIndex(([, each]) => each === action);

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually, type FaultAction, repositoryRoot } from "../control-plane/index.ts";
+import { firstOrAll } from "../nightly.ts";
 import type { ProxiedFixture } from "./answers.case.ts";
 import { configMap, configMapPath, ensured, file, fresh, PATIENT, uidsOf } from "./fixture/index.ts";
 
@@ -17,12 +18,12 @@ const END_OF_STALE_LIST = {
 /** The faults that a ConfigMap watch may hit when it reconnects. */
 const OBSTACLES: Readonly<Record<string, FaultAction>> = {
   "410 as an event (the history was compacted)": { kind: "respond", status: 200, body: `${JSON.stringify(GONE)}\n` },
+  "events cut off in the middle": { kind: "truncate", bytes: 120 },
   "410 as a status": { kind: "respond", status: 410 },
-  "429": { kind: "respond", status: 429, headers: { "retry-after": "1" } },
-  "500": { kind: "respond", status: 500 },
+  "status 429": { kind: "respond", status: 429, headers: { "retry-after": "1" } },
+  "status 500": { kind: "respond", status: 500 },
   "a rejected credential": { kind: "respond", status: 401 },
   "cut connections": { kind: "cut", when: "before" },
-  "events cut off in the middle": { kind: "truncate", bytes: 120 },
   "an event that is not JSON": { kind: "respond", status: 200, body: "<html>who are you?</html>\n" },
   "a stream that ends at once": { kind: "respond", status: 200, body: "" },
   "no answer": { kind: "hang", when: "before" },
@@ -153,7 +154,7 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
     await eventually("the second is recreated", () => admin().get(configMapPath(`${set}-late`)), PATIENT);
   });
 
-  it.concurrent.for(Object.keys(OBSTACLES))(
+  it.concurrent.for(firstOrAll(4, Object.keys(OBSTACLES)))(
     "finds what was changed, deleted and added while its watch met %s",
     async (obstacle, context) => {
       const set = fresh("obstacle");

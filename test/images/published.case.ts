@@ -3,6 +3,7 @@ import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import type { GetControlPlane } from "../control-plane/index.ts";
+import { firstOrAll } from "../nightly.ts";
 import { type Finished, mustRun, run } from "./fixture.ts";
 
 export interface Published {
@@ -28,10 +29,12 @@ export function publishedCases(published: () => Published, plane: GetControlPlan
     return run("cosign", ["verify", "--key", join(work, `${key}.pub`), "--insecure-ignore-tlog", reference], { env });
   };
 
-  it.for([
-    ["keelson", []],
-    ["keelson-sriov", ["--set=certificates=self-made"]],
-  ] as const)("install from the signed chart %s, whose default is the signed image", async ([name, values]) => {
+  it.for(
+    firstOrAll(1, [
+      ["keelson", []],
+      ["keelson-sriov", ["--set=certificates=self-made"]],
+    ] as const),
+  )("install from the signed chart %s, whose default is the signed image", async ([name, values]) => {
     const { work, repository, version } = published();
     const chart = `${repository}/charts/${name}`;
     const from = [`oci://${chart}`, `--version=${version.slice(1)}`, "--plain-http"];
@@ -47,7 +50,7 @@ export function publishedCases(published: () => Published, plane: GetControlPlan
     expect(await verify(`${chart}:${version.slice(1)}`)).toMatchObject({ exitCode: 0 });
   });
 
-  it.for(["keelson-sops", "kube-addon-manager", "kube-addon-manager-amd64", "keelson-release"])(
+  it.for(firstOrAll(1, ["keelson-release", "keelson-sops", "kube-addon-manager", "kube-addon-manager-amd64"]))(
     "have a signature on %s",
     async (name) => {
       const { repository, version } = published();
@@ -77,11 +80,13 @@ export function publishedCases(published: () => Published, plane: GetControlPlan
     await mustRun("sh", ["-c", 'cd "$0" && sha256sum --check --strict --ignore-missing SHA256SUMS', pulled]);
   });
 
-  it.for([
-    ["a tag of another version", { VERSION: "v99.0.0" }, "but package.json has"],
-    ["a wrong password of the key", { COSIGN_PASSWORD: "wrong" }, "COSIGN_KEY cannot be used"],
-    ["a wrong password of the registry", { REGISTRY_PASSWORD: "wrong" }, "unauthorized"],
-  ] as const)("are not pushed with %s", async ([, wrong, message]) => {
+  it.for(
+    firstOrAll(1, [
+      ["a tag of another version", { VERSION: "v99.0.0" }, "but package.json has"],
+      ["a wrong password of the key", { COSIGN_PASSWORD: "wrong" }, "COSIGN_KEY cannot be used"],
+      ["a wrong password of the registry", { REGISTRY_PASSWORD: "wrong" }, "unauthorized"],
+    ] as const),
+  )("are not pushed with %s", async ([, wrong, message]) => {
     const { folder, repository, env } = published();
 
     const { exitCode, stderr } = await run("tools/push-release", [`${repository}/rejected`, folder], {

@@ -8,6 +8,7 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../control-plane/index.ts";
+import { itNightly } from "../it-nightly.ts";
 import { ARCHITECTURES, mustRun } from "./fixture.ts";
 
 export interface ReleaseUnderTest {
@@ -80,7 +81,7 @@ export function describeRelease(under: () => ReleaseUnderTest): void {
       expect(readdirSync(join(home, ".cache/keelson/programs"))).toHaveLength(1);
     });
 
-    it("has the same executable when it is built again", async () => {
+    itNightly("has the same executable when it is built again", async () => {
       await mustRun("node", ["tools/executable/build.mjs", join(home, "again"), "amd64"]);
 
       await mustRun("cmp", [file("keelson-linux-amd64"), join(home, "again/keelson-linux-amd64")]);
@@ -102,7 +103,7 @@ export function describeRelease(under: () => ReleaseUnderTest): void {
       expect(rendered).toContain(`image: "localhost/keelson:v${number}"`);
     });
 
-    it("has an npm package that programs import", async () => {
+    itNightly("has an npm package that programs import", async () => {
       const project = join(home, "project");
       mkdirSync(project);
       writeFileSync(join(project, "package.json"), '{"name": "it", "private": true, "type": "module"}');

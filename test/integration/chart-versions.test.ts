@@ -11,6 +11,7 @@ import {
   writeFiles,
 } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane } from "../control-plane/index.ts";
+import { itNightly } from "../it-nightly.ts";
 import { Admin, file, object, reconciled } from "./addon-fixture/index.ts";
 
 const SYSTEM = "/api/v1/namespaces/keelson-system";
@@ -83,25 +84,28 @@ describeWithControlPlane("the versions of a chart", (plane) => {
     ]);
   });
 
-  it("changes nothing on a revert after a rollback, also if an earlier release has deleted the render", async () => {
-    const { apply, keelson, effects } = fixture("reverted");
-    await apply({ values: { v: "1" } });
-    const [{ metadata: first } = { metadata: { name: "" } }] = await admin.list(
-      `${SYSTEM}/secrets?labelSelector=keelson.dev/set=reverted,keelson.dev/render-pack`,
-    );
-    await apply({ values: { v: "2" } });
-    await keelson("rollback", "reverted", "--yes");
-    await apply({ values: { v: "2" } });
-    const before = await effects();
+  itNightly(
+    "changes nothing on a revert after a rollback, also if an earlier release has deleted the render",
+    async () => {
+      const { apply, keelson, effects } = fixture("reverted");
+      await apply({ values: { v: "1" } });
+      const [{ metadata: first } = { metadata: { name: "" } }] = await admin.list(
+        `${SYSTEM}/secrets?labelSelector=keelson.dev/set=reverted,keelson.dev/render-pack`,
+      );
+      await apply({ values: { v: "2" } });
+      await keelson("rollback", "reverted", "--yes");
+      await apply({ values: { v: "2" } });
+      const before = await effects();
 
-    await admin.delete(`${SYSTEM}/secrets/${first.name}`);
-    await keelson("resume", "reverted");
-    await apply({ values: { v: "1" } });
+      await admin.delete(`${SYSTEM}/secrets/${first.name}`);
+      await keelson("resume", "reverted");
+      await apply({ values: { v: "1" } });
 
-    expect(await effects()).toEqual({ ...before, value: "1" });
-  });
+      expect(await effects()).toEqual({ ...before, value: "1" });
+    },
+  );
 
-  it("changes nothing if a resume is undone during a pause", async () => {
+  itNightly("changes nothing if a resume is undone during a pause", async () => {
     const { apply, keelson, effects } = fixture("paused");
     for (const v of "12") await apply({ values: { v } });
     await keelson("rollback", "paused", "--yes");
@@ -117,7 +121,7 @@ describeWithControlPlane("the versions of a chart", (plane) => {
     expect(await effects()).toEqual(before);
   });
 
-  it("keeps what runs if an older backup of its stored render is restored", async () => {
+  itNightly("keeps what runs if an older backup of its stored render is restored", async () => {
     const { apply, effects } = fixture("backup");
     await apply({ values: { v: "1" } });
     const head = `${SYSTEM}/secrets/keelson-render-backup.backup`;

@@ -12,6 +12,7 @@ import { RemovalJudge } from "../../src/engine/prune/removal-judge.ts";
 import { desired, desiredSet, live } from "../../src/engine/samples.case.ts";
 import { describeRef, holdsData } from "../../src/object/index.ts";
 import { heldOfAddon } from "../../src/operations/status/addon-status.ts";
+import { IS_NIGHTLY } from "../nightly.ts";
 import { Random } from "../random.ts";
 
 const PLAIN = { warned: String } as unknown as Paint;
@@ -119,16 +120,19 @@ function confirmOne(cluster: Removed, random: Random, confirmed: Set<string>): v
 }
 
 describe("a confirmation", () => {
-  it.each(Array.from({ length: 40 }, (_, seed) => seed))("deletes nothing that it did not list (seed %i)", (seed) => {
-    const random = new Random(seed);
-    const cluster = new Removed(objectsOf(random), random.pick([2, 10, 250]));
-    cluster.prune();
-    const confirmed = new Set<string>();
+  it.each(Array.from({ length: IS_NIGHTLY ? 40 : 10 }, (_, seed) => seed))(
+    "deletes nothing that it did not list (seed %i)",
+    (seed) => {
+      const random = new Random(seed);
+      const cluster = new Removed(objectsOf(random), random.pick([2, 10, 250]));
+      cluster.prune();
+      const confirmed = new Set<string>();
 
-    for (let round = 0; round < 4 && cluster.held.digest !== undefined; round += 1) {
-      confirmOne(cluster, random, confirmed);
-    }
-  });
+      for (let round = 0; round < 4 && cluster.held.digest !== undefined; round += 1) {
+        confirmOne(cluster, random, confirmed);
+      }
+    },
+  );
 
   const ofPackage = (name: string): readonly LiveRecord[] => [
     live({ name: `${name}-1` }, { package: name }),

@@ -9,7 +9,7 @@ import { describeWithApiServer } from "./addon-fixture/embedded-plane.ts";
 import { scenarioOf, type Values } from "./helm-differential/generate.ts";
 import { Release } from "./helm-differential/release.ts";
 
-const SEQUENCES = Number(process.env.KEELSON_HELM_SEQUENCES || (IS_NIGHTLY ? 60 : 3));
+const SEQUENCES = Number(process.env.KEELSON_HELM_SEQUENCES || (IS_NIGHTLY ? 60 : 1));
 const SEEDS = Array.from({ length: SEQUENCES }, (_, at) => TEST_SEED + at);
 /** The tools that adopt the add-on again after `mode: Unmanaged`. Three consecutive seeds cover all of them. */
 const HEIRS = ["helm", "keelson", undefined] as const;

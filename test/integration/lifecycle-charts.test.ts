@@ -15,6 +15,7 @@ import {
   writeFiles,
 } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
+import { itNightly } from "../it-nightly.ts";
 import type { Daemon } from "./addon-fixture/daemon.ts";
 import { Admin, crd, file, object, reconciled, startDaemon } from "./addon-fixture/index.ts";
 
@@ -167,7 +168,7 @@ describeWithControlPlane("packages of charts", (plane) => {
     await has("old", undefined);
   });
 
-  it("drops an upgrade that is reverted before its pre hook runs", async () => {
+  itNightly("drops an upgrade that is reverted before its pre hook runs", async () => {
     const { start, upgrade, value, hook, jobs } = fixture("revert");
     const daemon = await start(VALUE + GENERATED + job("pre", "pre-upgrade"));
     const generated = await eventually("installed", () => value("generated"), SLOW);
@@ -181,7 +182,7 @@ describeWithControlPlane("packages of charts", (plane) => {
     expect([await value("a"), await value("generated"), await admin.list(jobs)]).toEqual(["1", generated, []]);
   });
 
-  it("keeps an object that moves into a chart while the pre hook runs", async () => {
+  itNightly("keeps an object that moves into a chart while the pre hook runs", async () => {
     const { start, upgrade, has, finish, configMaps } = fixture("moving");
     const daemon = await start(VALUE + when('eq .Values.v "2"', configMap("moved", "2")) + job("pre", "pre-upgrade"));
     await has("a", "1");
@@ -223,7 +224,7 @@ describeWithControlPlane("packages of charts", (plane) => {
     await eventually("the render is deleted", async () => (await admin.list(renders)).length === 0);
   });
 
-  it("renders again for a new API, but neither prunes nor generates for it", async () => {
+  itNightly("renders again for a new API, but neither prunes nor generates for it", async () => {
     const [plain, generating] = [fixture("apis"), fixture("apis-generated")];
     const definition = crd("late", { v1: { n: { type: "integer" } } });
     const { group, names } = definition.spec as { group: string; names: { kind: string } };

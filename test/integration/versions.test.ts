@@ -3,6 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { folderOf, writeFiles } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
+import { itNightly } from "../it-nightly.ts";
 import type { Daemon } from "./addon-fixture/daemon.ts";
 import { configMap, crd, file, HandElector, object, pathOf, startDaemon } from "./addon-fixture/index.ts";
 import { workload } from "./addon-fixture/simulated-node.ts";
@@ -46,7 +47,7 @@ describeWithControlPlane("the active version of an add-on", (plane) => {
     return startDaemon(plane(), { ...OPTIONS, set: daemon.names.set, directory: daemon.path });
   };
 
-  it("stays rolled back after a resume with a broken fix, for daemon, plan and apply", async () => {
+  itNightly("stays rolled back after a resume with a broken fix, for daemon, plan and apply", async () => {
     let daemon = await twoVersions("typo");
     await daemon.rollback(1, "typo");
     await cluster.has("typo", "good");
@@ -85,7 +86,7 @@ describeWithControlPlane("the active version of an add-on", (plane) => {
     await cluster.has("hand", "bad");
   });
 
-  it("is not downgraded by apply or plan on a node with older files", async () => {
+  itNightly("is not downgraded by apply or plan on a node with older files", async () => {
     const node = (name: string, more = {}) =>
       startDaemon(plane(), { ...OPTIONS, set: "lag", node: name, instance: name, files: release("lag", "1"), ...more });
     // The controller manager leads on this host.
