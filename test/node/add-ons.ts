@@ -1,4 +1,5 @@
 /** The add-ons of this folder's suites: DNS and a web server, with a client Pod that resolves names. */
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { repositoryRoot } from "../control-plane/binaries.ts";
 import type { Cluster } from "./cluster.ts";
@@ -6,6 +7,8 @@ import type { Cluster } from "./cluster.ts";
 // Not relative to this file, because the benchmark runs it from a bundle elsewhere.
 const HERE = join(repositoryRoot, "test/node");
 export const ADDONS: string = join(HERE, "addons");
+/** The tag of the images that tools/node/build makes. */
+export const IMAGE_TAG: string = `v${JSON.parse(readFileSync(join(repositoryRoot, "package.json"), "utf8")).version}`;
 /** Keelson's own static pod. */
 export const STATIC_POD: string = join(repositoryRoot, "deploy/static-pod/kube-addon-manager.yaml");
 /** The path at which the kubelet reads the static Pod. */
@@ -20,7 +23,7 @@ export async function prepare(cluster: Cluster, node = "node-1"): Promise<void> 
 }
 
 export async function startCustomer(cluster: Cluster): Promise<void> {
-  await cluster.kubectl("apply", "-f", join(HERE, "client.yaml"));
+  await cluster.sh("plane", `sed s/:VERSION/:${IMAGE_TAG}/ ${join(HERE, "client.yaml")} | kubectl apply -f -`);
 }
 
 /** The client Pod's successful and failed lookups so far. */

@@ -6,7 +6,7 @@ spec:
   terminationGracePeriodSeconds: 0
   containers:
     - name: client
-      image: localhost/keelson:v0.2.0
+      image: localhost/keelson:VERSION
       command:
         - /usr/bin/node
         - -e

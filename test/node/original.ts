@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { repositoryRoot } from "../control-plane/binaries.ts";
+import { IMAGE_TAG } from "./add-ons.ts";
 
 /**
  * The folder `cluster` of the Kubernetes sources in Go's module cache. It has kube-addon-manager's manifest and
@@ -17,7 +18,7 @@ export function originalFolder(): string {
 /** kube-addon-manager's manifest, with Keelson's image. */
 export function originalManifest(): string {
   return readFileSync(join(originalFolder(), "gce/manifests/kube-addon-manager.yaml"), "utf8")
-    .replace(/image: .*/, "image: localhost/kube-addon-manager:v0.2.0")
+    .replace(/image: .*/, `image: localhost/kube-addon-manager:${IMAGE_TAG}`)
     .replace(/\{\{runAs\w+\}\}/g, "2002")
     .replace(/\{\{\w+\}\}/g, '""');
 }
