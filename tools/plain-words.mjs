@@ -18,6 +18,14 @@ const WORDS = [
   ["tug of war", "field manager conflict"],
   ["last words", "last log lines"],
   ["for ever", "forever"],
+  ["restless", "changing or unsettled"],
+  ["(?:test )?beds?", "fixture"],
+  ["spectators?", "observer"],
+  ["way back", "rollback"],
+  ["(?:puts?|putting) (?:it |them )?back", "revert drift, or restore"],
+  ['left the directory(?!")', "was removed from the source"],
+  ["troubles", "problems, errors or disruptions"],
+  ["(?:is|are|was|were) told(?! to)", "reported or notified"],
   // Examples use it as the name of a field manager, in quotes.
   ['somebody(?!")', "the actor: a user, another client, another field manager"],
 ];
