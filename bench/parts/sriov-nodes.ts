@@ -122,7 +122,7 @@ class NodesBench {
       const before = (await this.#fixture.requests()).length;
       await this.#admin.patch(path, edit(round));
       const reportedText = await eventually(
-        `${nodes} nodes are told`,
+        `${nodes} nodes have the new spec`,
         async () => {
           const writes = (await this.#fixture.requests()).slice(before).filter(isNodeState);
           return writes.length >= nodes && writes;

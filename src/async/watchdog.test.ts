@@ -52,7 +52,7 @@ describe("Watchdog", () => {
     expect(watchdog.loops()[0]?.stuck).toBeUndefined();
   });
 
-  it("counts a loop that has ended against its will as stuck at once", () => {
+  it("counts a loop that exited unexpectedly as stuck at once", () => {
     const { watchdog } = start();
     watchdog.heart("watches", "Pod").fail("ended: boom");
     watchdog.heart("watches", "Service").expect("watching", 60_000);

@@ -177,7 +177,7 @@ describe("the table of objects", () => {
     );
   });
 
-  it("plans, from what it has kept, exactly what a look at everything plans", async () => {
+  it("plans the same from its cached decisions as from a full pass", async () => {
     await fc.assert(
       fc.asyncProperty(operations, async (steps) => {
         const fixture = new Fixture();
@@ -243,7 +243,7 @@ describe("the table of objects", () => {
     expect(fixture.plan()).toMatchObject({ steps: [], kept: [], waiting: [] });
   });
 
-  it("tells that something is gone which hung in its deletion", () => {
+  it("reports the deletion of an object that was stuck terminating", () => {
     const fixture = new Fixture();
     const left = live({}, { terminating: ["example.dev/wait"] });
     fixture.objects.put(left);
@@ -266,7 +266,7 @@ describe("the table of objects", () => {
     expect(fixture.objects.get(job.key)?.decision.kind).toBe("converged");
   });
 
-  it("has no failed object that is as desired, whichever is told first", async () => {
+  it("reports no failure for an object that is in sync, in either order of events", async () => {
     await fc.assert(
       fc.asyncProperty(operations, async (all) => {
         const fixture = new Fixture();
@@ -324,7 +324,7 @@ describe("the judge of removals", () => {
     expect([fixture.plan().kept.length, fixture.judge.state(true, () => false).confirmed]).toEqual([1, []]);
   });
 
-  it("looks at each of thousands of held objects once a pass, however many are asked about", () => {
+  it("evaluates each of thousands of held objects once per pass, however many are queried", () => {
     const fixture = new Fixture({ limit: { kind: "count", count: 10 }, settleMs: 0 });
     fixture.declare([desired({ name: "other" })]);
     let reads = 0;

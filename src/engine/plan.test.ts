@@ -405,7 +405,7 @@ describe("decide, for a paused object", () => {
     expect(asked).toEqual([[desired({}).ref, "a.yaml"]]);
   });
 
-  it("keeps what left the directory, unconfirmable", () => {
+  it("keeps an object that was removed from the source, and allows no confirmation", () => {
     const input = {
       ...planInput({ desired: [desired({ name: "other" })], live: [live({})] }),
       pausedUntil: () => until,

@@ -94,8 +94,13 @@ function run(plugin: ExecPlugin, clock: Clock, login: LoginOptions): Promise<str
       cancelTimeout();
       if (killedFor !== undefined) return reject(failure(plugin, killedFor));
       if (code === 0) return resolve(stdout);
-      const said = printable(stderr);
-      reject(failure(plugin, `failed with ${code === null ? signal : `exit code ${code}`}${said && `: ${said}`}`));
+      const stderrText = printable(stderr);
+      reject(
+        failure(
+          plugin,
+          `failed with ${code === null ? signal : `exit code ${code}`}${stderrText && `: ${stderrText}`}`,
+        ),
+      );
     });
   });
 }

@@ -289,7 +289,7 @@ describe("Reflector", () => {
       else respond(response, 500, status(500, { reason: "InternalError", message: dead }));
     });
     const fixture = reflect(server);
-    await advanceUntil(fixture, "it is told", () => fixture.events.length === 1, 500);
+    await advanceUntil(fixture, "the event is reported", () => fixture.events.length === 1, 500);
     isDead = false;
     await advanceUntil(fixture, "it is available", () => fixture.reflector.synced, 1_000);
 
@@ -354,7 +354,7 @@ describe("Reflector", () => {
         return "fine";
       },
     });
-    await until("it is told", () => fixture.events.length === 1);
+    await until("the event is reported", () => fixture.events.length === 1);
     isBroken = false;
     await advanceUntil(fixture, "it is synced", () => fixture.reflector.synced);
 

@@ -41,12 +41,12 @@ export function whyUnready({
   const { pod, problem } = failing;
   const { reason, message, container } = problem;
   // For a terminated container, Events only say that it is restarted.
-  const said = container?.hasEnded ? (hidesOutput ? "" : container.terminationMessage) || lastLine(log) : warning;
+  const output = container?.hasEnded ? (hidesOutput ? "" : container.terminationMessage) || lastLine(log) : warning;
   const words = [
     `Pod ${pod.metadata.name}${isOfOtherRevision(workload, pod) ? " (of an earlier revision)" : ""}`,
     reason,
     message,
-    said,
+    output,
   ];
   return oneLine(words.filter((word) => word).join(": "), workload);
 }

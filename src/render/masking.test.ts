@@ -82,7 +82,7 @@ describe.skipIf(LACKS_PROGRAMS)("a chart with secret values", () => {
     expect(rendered.objects.map((each) => treeOf(each).data)).toContainEqual({ v: "hidden" });
   });
 
-  it("masks every value, and says so, if it renders only with the real ones", async () => {
+  it("masks every value, and reports that, if it renders only with the real ones", async () => {
     const template = `{{ if ne .Values.v "hidden" }}{{ fail "no" }}{{ end }}\n${configMap("a", "anything")}`;
 
     const rendered = await render(await chartWith({ v: "hidden" }, template));

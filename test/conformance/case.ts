@@ -3,7 +3,7 @@ import { eventually } from "../control-plane/index.ts";
 import type { Call, Json, Reply, Target } from "./target.ts";
 
 /** The context of a case: one server, and its own namespace. */
-export interface Bench {
+export interface CaseContext {
   readonly target: Target;
   readonly namespace: string;
   call(call: Call): Promise<Reply>;
@@ -17,7 +17,7 @@ export interface Bench {
 /** One claim that must hold on both servers. A skip carries its reason. */
 export interface Case {
   readonly claim: string;
-  readonly run: (bench: Bench) => Promise<void>;
+  readonly run: (bench: CaseContext) => Promise<void>;
   readonly skip?: Partial<Record<"embedded" | "real", string>>;
 }
 
@@ -32,7 +32,7 @@ export function declareCases(group: string, cases: readonly Case[], target: () =
   }
 }
 
-async function benchFor(target: Target, namespace: string): Promise<Bench> {
+async function benchFor(target: Target, namespace: string): Promise<CaseContext> {
   const created = await target.call({
     method: "POST",
     path: "/api/v1/namespaces",

@@ -1,10 +1,10 @@
 import { expect } from "vitest";
-import { type Bench, type Case, eventually } from "./case.ts";
+import { type Case, type CaseContext, eventually } from "./case.ts";
 import type { Json } from "./target.ts";
 
 const DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 
-function definition(bench: Bench, versions: readonly Json[]): Json {
+function definition(bench: CaseContext, versions: readonly Json[]): Json {
   const group = `${bench.namespace}.test`;
   return {
     apiVersion: "apiextensions.k8s.io/v1",
@@ -25,7 +25,7 @@ function version(name: string, properties: Json, more: Json = {}): Json {
   };
 }
 
-async function define(bench: Bench, versions: readonly Json[]): Promise<void> {
+async function define(bench: CaseContext, versions: readonly Json[]): Promise<void> {
   const created = await bench.call({ method: "POST", path: DEFINITIONS, body: definition(bench, versions) });
   expect(created.status).toBe(201);
   for (const { name } of versions) {
@@ -33,11 +33,11 @@ async function define(bench: Bench, versions: readonly Json[]): Promise<void> {
   }
 }
 
-function things(bench: Bench, version: string, name?: string): string {
+function things(bench: CaseContext, version: string, name?: string): string {
   return `/apis/${bench.namespace}.test/${version}/namespaces/${bench.namespace}/things${name === undefined ? "" : `/${name}`}`;
 }
 
-function thing(bench: Bench, version: string, spec: Json): Json {
+function thing(bench: CaseContext, version: string, spec: Json): Json {
   return { apiVersion: `${bench.namespace}.test/${version}`, kind: "Thing", metadata: { name: "x" }, spec };
 }
 

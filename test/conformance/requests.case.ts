@@ -1,8 +1,8 @@
 import { expect } from "vitest";
-import { type Bench, type Case, configMap } from "./case.ts";
+import { type Case, type CaseContext, configMap } from "./case.ts";
 import type { Json } from "./target.ts";
 
-async function create(bench: Bench, name: string, metadata: Json = {}): Promise<Json> {
+async function create(bench: CaseContext, name: string, metadata: Json = {}): Promise<Json> {
   return (await bench.call({ method: "POST", path: bench.core("configmaps"), body: configMap(name, {}, metadata) }))
     .body;
 }

@@ -1,16 +1,16 @@
 import { expect } from "vitest";
-import { type Bench, type Case, configMap } from "./case.ts";
+import { type Case, type CaseContext, configMap } from "./case.ts";
 import type { Json } from "./target.ts";
 
 const SELECTOR = { labelSelector: "mode=on" };
 const typesOf = (events: readonly Json[]): string[] => events.map((event) => event.type);
 
-async function post(bench: Bench, name: string, data: Json, labels: Json): Promise<Json> {
+async function post(bench: CaseContext, name: string, data: Json, labels: Json): Promise<Json> {
   return (await bench.call({ method: "POST", path: bench.core("configmaps"), body: configMap(name, data, { labels }) }))
     .body;
 }
 
-function patch(bench: Bench, name: string, body: Json): Promise<Json> {
+function patch(bench: CaseContext, name: string, body: Json): Promise<Json> {
   return bench.call({
     method: "PATCH",
     path: bench.core("configmaps", name),

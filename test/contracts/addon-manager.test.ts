@@ -216,7 +216,7 @@ describeWithControlPlane(
       const manager = start({ files });
 
       await becomes(() => values("before", "after"), ["file", "file"]);
-      await manager.process.says(/^ERR: .*m\.yaml/);
+      await manager.process.untilLogged(/^ERR: .*m\.yaml/);
     });
 
     it.concurrent("prunes nothing if the directory becomes empty", async (context) => {
@@ -242,7 +242,7 @@ describeWithControlPlane(
         return (await values("dns"))[0];
       };
 
-      await manager.process.says(/^ERR: == Not the leader: /);
+      await manager.process.untilLogged(/^ERR: == Not the leader: /);
       await eventually(
         "the manager is ready",
         async () => (await manager.process.health("/readyz")).status === 200,
@@ -258,9 +258,9 @@ describeWithControlPlane(
 
       // The holder's name only starts with this host's name.
       const notLeader = /^INFO: Not elected leader, going back to sleep\.$/;
-      const earlier = manager.process.said(notLeader);
+      const earlier = manager.process.countInLog(notLeader);
       await holdFollowed(admin, "master-10_4f2a");
-      await manager.process.logsTimes(notLeader, earlier + 1);
+      await manager.process.untilLoggedTimes(notLeader, earlier + 1);
       await edit("dns");
       expect(await valueAfterMarker()).toBe("user");
     });

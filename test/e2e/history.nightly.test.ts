@@ -148,7 +148,7 @@ describeWithControlPlane(
     it.concurrent("has one revision for each applied set, and none for a restart or an empty directory", async (context) => {
       const fixture = new Fixture(context, "made");
       const { daemon, set } = fixture;
-      await daemon.says(/Leading/);
+      await daemon.untilLogged(/Leading/);
       expect(await fixture.history()).toEqual([]);
 
       daemon.write("a.yaml", file(configMap(`${set}-a`), configMap(`${set}-b`)));
@@ -270,7 +270,7 @@ describeWithControlPlane(
       expect(waitingOf(status)).toMatchObject({ added: 1, changed: 1, removed: 1 });
       await daemon.end("SIGKILL");
       daemon.start();
-      await daemon.logsTimes(/Leading/, 2);
+      await daemon.untilLoggedTimes(/Leading/, 2);
       await admin.patch(configMapPath(`${set}-a`), { data: { a: "drifted" } });
       await comesTo(`${set}-a`, "1");
       expect(await contentOf(`${set}-new`)).toBeUndefined();
@@ -336,7 +336,7 @@ describeWithControlPlane(
         return pauses.length === 1;
       });
       await fixture.json("pause", "f.yaml", "--for", "8s");
-      await daemon.says(/f\.yaml is paused/);
+      await daemon.untilLogged(/f\.yaml is paused/);
       await plane().kubectl("patch", "configmap", `${set}-a`, "--type=merge", "-p", '{"data":{"a":"by hand"}}');
       await admin.delete(configMapPath(`${set}-f`));
       const reported = await daemon.statusWhere(admin, "both are paused", ({ summary }) => summary.paused === 2);
@@ -358,7 +358,7 @@ describeWithControlPlane(
       expect((await fixture.run("unpause", "configmap/other")).code).toBe(3);
       await fixture.json("unpause", `configmap/default/${set}-a`);
       await comesTo(`${set}-a`, "1");
-      expect(daemon.said(/is no longer paused/)).toBe(2);
+      expect(daemon.countInLog(/is no longer paused/)).toBe(2);
     });
 
     it.concurrent("journals each write with its cause and fields, and detects a changed or missing line", async (context) => {
@@ -420,12 +420,12 @@ describeWithControlPlane(
       const { daemon, set } = fixture;
       daemon.write("a.yaml", file(configMap(`${set}-a`), configMap(`${set}-b`)));
       await daemon.converged(admin, 2);
-      await daemon.says(/^WRN: == the audit journal cannot be written: .*; its entries are kept in memory/);
+      await daemon.untilLogged(/^WRN: == the audit journal cannot be written: .*; its entries are kept in memory/);
       await fixture.revisions(1);
 
       rmSync(blocked);
       mkdirSync(blocked);
-      await daemon.says(/The audit journal can be written again/);
+      await daemon.untilLogged(/The audit journal can be written again/);
 
       const lines = await fixture.lines();
       expect(lines.map(({ action, object }) => `${action} ${object?.name}`).sort()).toEqual([
@@ -440,7 +440,7 @@ describeWithControlPlane(
       const env = { ADDON_MANAGER_LEADER_ELECTION: "lease" };
       const one = new Fixture(context, "turns", { set, env });
       const { directory } = one.daemon;
-      await one.daemon.says(/Leading/);
+      await one.daemon.untilLogged(/Leading/);
       const other = new Fixture(context, "turns", { set, env: { ...env, HOSTNAME: "cp-2" }, directory });
       one.daemon.write("a.yaml", file(configMap(`${set}-a`)));
       await one.revisions(1);
@@ -448,7 +448,7 @@ describeWithControlPlane(
       let follower = other.daemon;
       for (const turn of [2, 3, 4]) {
         await leader.end("SIGTERM");
-        await follower.logsTimes(/Leading/, Math.floor(turn / 2) === 0 ? 1 : Math.ceil((turn - 1) / 2));
+        await follower.untilLoggedTimes(/Leading/, Math.floor(turn / 2) === 0 ? 1 : Math.ceil((turn - 1) / 2));
         one.daemon.write("a.yaml", file(configMap(`${set}-a`, String(turn))));
         await one.revisions(turn);
         leader.start();

@@ -157,7 +157,7 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
     expect(reported.sort()).toEqual([...failing].sort());
     expect(status.phase).toBe("degraded");
     // An object whose connections break may be mistaken for a server outage only once.
-    expect(keelson.said(/WRN: == The API server cannot be reached/)).toBeLessThanOrEqual(cells.length);
+    expect(keelson.countInLog(/WRN: == The API server cannot be reached/)).toBeLessThanOrEqual(cells.length);
     through.restore();
     await keelson.converged(admin(), cells.length + others.length);
   });

@@ -191,7 +191,7 @@ describeWithControlPlane("a cluster whose APIs, webhooks or namespaces are not r
     const files = { "a.yaml": file(declared, configMap(`${set}-a`)), "b.yaml": file(configMap(`${set}-b`)) };
     const keelson = start(context, { set, files });
 
-    await keelson.says(/WRN: == \S+ cannot be listed or watched: .*conversion webhook/);
+    await keelson.untilLogged(/WRN: == \S+ cannot be listed or watched: .*conversion webhook/);
     keelson.remove("b.yaml");
     await eventually("another kind is pruned", async () => !(await admin.get(configMapPath(`${set}-b`))), PATIENT);
     await admin.patch(`${CRDS}/${kind}s.faults.dev`, { spec: { conversion: { strategy: "None", webhook: null } } });

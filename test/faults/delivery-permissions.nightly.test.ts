@@ -40,7 +40,7 @@ describeWithControlPlane("least privilege for delivery", (plane) => {
     const digest = registry.push(files);
     const env = { ADDON_PATH: registry.reference, ADDON_MANAGER_LEADER_ELECTION: "lease" };
     const daemon = startKeelson(context, { kubeconfig: await as("keelson"), env });
-    await daemon.says(/Revision 1:/);
+    await daemon.untilLogged(/Revision 1:/);
     const waited = await daemon.outputOf(
       "wait",
       "--digest",

@@ -78,7 +78,7 @@ describeWithControlPlane(
         const annotations = { "org.opencontainers.image.revision": "main@sha1:0123abc" };
         const digest = registry.push(filesOf({ a: "1" }), key, { annotations });
         const daemon = start();
-        await daemon.says(/Revision 1:/);
+        await daemon.untilLogged(/Revision 1:/);
 
         for (const command of [["status"], ["history"], ["show", "1"], ["plan"], ["audit"]]) {
           const output = (await daemon.outputOf(...command, "-o", "json")).replaceAll(/\s/g, "");
@@ -93,7 +93,7 @@ describeWithControlPlane(
         const first = release({ a: "1" });
         const daemon = start();
         const wait = (digest: string, ...flags: string[]) => daemon.outputOf("wait", "--digest", digest, ...flags);
-        await daemon.says(/Revision 1:/);
+        await daemon.untilLogged(/Revision 1:/);
 
         expect(await wait(`sha256:${"0".repeat(64)}`, "--timeout=3s")).toContain(`the active artifact is ${first}`);
         expect(await wait(registry.push(filesOf({ a: "unsigned" })))).toContain("it has no signature");
@@ -108,7 +108,7 @@ describeWithControlPlane(
         const { release, start, setDown } = await open(context, "unchecked");
         const digest = release({ a: "1" });
         const daemon = start();
-        await daemon.says(/Revision 1:/);
+        await daemon.untilLogged(/Revision 1:/);
 
         setDown(true);
         await reports(daemon, "HTTP 503");
@@ -123,7 +123,7 @@ describeWithControlPlane(
         const { release, start, setDown, becomes, repairs, live } = await open(context, "offline");
         release({ a: "1", b: "1" });
         const daemon = start();
-        await daemon.says(/Revision 1:/);
+        await daemon.untilLogged(/Revision 1:/);
         await daemon.end("SIGKILL");
         setDown(true);
         rmSync(daemon.stateDirectory, { recursive: true });
@@ -149,7 +149,7 @@ describeWithControlPlane(
           const env = { ADDON_MANAGER_LEADER_ELECTION: "lease" };
           release({ a: "1" });
           const leader = start({ env });
-          await leader.says(/Revision 1:/);
+          await leader.untilLogged(/Revision 1:/);
           const follower = start({ env: { ...env, HOSTNAME: "cp-2", TEST_ADDON_CHECK_INTERVAL_SEC: "3600" } });
           await eventually(
             "the follower has pulled the artifact",
@@ -158,12 +158,12 @@ describeWithControlPlane(
           );
           release({ a: "2", b: "2" });
           await becomes("b", "2");
-          await leader.says(/Revision 2:/);
+          await leader.untilLogged(/Revision 2:/);
           const before = await live("a");
 
           setDown(isDown);
           await leader.end();
-          await follower.says(/Elected leader/);
+          await follower.untilLogged(/Elected leader/);
 
           await repairs("b", "2");
           expect((await live("a"))?.metadata.resourceVersion).toBe(before?.metadata.resourceVersion);
@@ -175,7 +175,7 @@ describeWithControlPlane(
         release({ a: "1" });
         // A file size limit makes a write fail as a full disk would.
         const small = start({ under: ["prlimit", "--fsize=4000000"] });
-        await small.says(/Revision 1:/);
+        await small.untilLogged(/Revision 1:/);
         registry.push({ ...filesOf({ a: "2" }), noise: randomBytes(5e6) }, key);
         await reports(small, "cannot keep the artifact");
         await repairs("a", "1");
@@ -206,11 +206,11 @@ describeWithControlPlane(
         const push = async (text = "") => registry.push({ "a.yaml": await station.encrypt(text) }, key);
         await push(filesOf({ a: "hidden-1" })["a.yaml"]);
         const daemon = start({ env: { SOPS_AGE_KEY_FILE: await station.ageKey() } });
-        await daemon.says(/Revision 1:/);
+        await daemon.untilLogged(/Revision 1:/);
         await push(filesOf({ a: "hidden-2" })["a.yaml"]);
         await becomes("a", "hidden-2");
         await repairs("a", "hidden-2");
-        await daemon.says(/Revision 2:/);
+        await daemon.untilLogged(/Revision 2:/);
         const invalid = {
           ...configMap("masked-a"),
           metadata: { ...configMap("masked-a").metadata, finalizers: ["hidden 3"] },
@@ -259,7 +259,7 @@ describeWithControlPlane(
           await give("Secret", "db", { stringData: { password: "hidden-1" } });
           await becomes("a", "v1 hidden-1 paris");
           await admin.delete(pathOf("ConfigMap", "site"));
-          await daemon.says(/the optional ConfigMap site is gone/);
+          await daemon.untilLogged(/the optional ConfigMap site is gone/);
           await daemon.end("SIGKILL");
           release("v2");
           daemon.start();
@@ -285,7 +285,7 @@ describeWithControlPlane(
         let [active, tagged, isDown]: [Values, Values | undefined, boolean] = [{ a: "0", b: "0" }, undefined, false];
         release(active);
         const daemon = start();
-        await daemon.says(/Revision 1:/);
+        await daemon.untilLogged(/Revision 1:/);
         const uid = (await live("a"))?.metadata.uid;
         let revision = 1;
         const restart = async (isCacheLost: boolean): Promise<void> => {

@@ -50,14 +50,14 @@ describeWithControlPlane(
       const files = { "a.yaml": file(...numbered("cm", COUNT, set)) };
       const both = { set, files, env: { ADDON_MANAGER_LEADER_ELECTION: "true" } };
       const second = start(context, "controller-manager", { ...both, env: { ...both.env, HOSTNAME: "cp-2" } });
-      await second.says(/^INFO: Not elected leader, going back to sleep\.$/);
+      await second.untilLogged(/^INFO: Not elected leader, going back to sleep\.$/);
       await isReady(second);
       const first = start(context, "keelson", { ...both, env: { ...both.env, KEELSON_LOG_FORMAT: "json" } });
-      await eventually("the first is in mid-apply", () => first.said(CREATED) >= COUNT / 6, QUICK);
+      await eventually("the first is in mid-apply", () => first.countInLog(CREATED) >= COUNT / 6, QUICK);
 
       const before = (await requestsOf("controller-manager")).length;
       await hold("cp-2_b");
-      await first.says(/"msg":"Not elected leader, going back to sleep\."/);
+      await first.untilLogged(/"msg":"Not elected leader, going back to sleep\."/);
       await second.converged(admin, COUNT);
 
       const lost = lineTime(first.log(), "Not elected leader");
@@ -90,11 +90,11 @@ describeWithControlPlane(
         await keelson.converged(admin, 1);
 
         await lose();
-        await keelson.says(/^ERR: == Not the leader: /);
+        await keelson.untilLogged(/^ERR: == Not the leader: /);
         await admin.delete(configMapPath(set));
         // Once the daemon has logged this file's error, it has also seen the earlier change in the cluster.
         keelson.write("b.yaml", "this: [is, no, object");
-        await keelson.says(/^ERR: .*b\.yaml/);
+        await keelson.untilLogged(/^ERR: .*b\.yaml/);
         expect(await admin.get(configMapPath(set))).toBeUndefined();
         await hold("cp-1_c");
 
@@ -166,9 +166,9 @@ describeWithControlPlane(
       const files = { "a.yaml": file(...objects) };
       const kubeconfig = plane().kubeconfigThrough(through, "keelson");
       const first = startKeelson(context, { set, files, env, kubeconfig });
-      await eventually("the first is in mid-apply", () => first.said(/ConfigMap \S+ configured: /) >= 20, QUICK);
+      await eventually("the first is in mid-apply", () => first.countInLog(/ConfigMap \S+ configured: /) >= 20, QUICK);
       const second = start(context, "controller-manager", { set, files, env: { ...env, HOSTNAME: "cp-2" } });
-      expect(first.said(/ConfigMap \S+ configured: /)).toBeLessThan(COUNT);
+      expect(first.countInLog(/ConfigMap \S+ configured: /)).toBeLessThan(COUNT);
       return { set, first, second, through };
     }
 

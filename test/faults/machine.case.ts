@@ -58,7 +58,7 @@ export function machineCases({ admin, start }: LocalFixture): void {
     const tried = spawnSync(under[0] ?? "", [...under.slice(1), "true"], { encoding: "utf8" });
     if (tried.status !== 0) return context.skip(`there are no user namespaces: ${tried.stderr ?? tried.error}`);
     const keelson = start(context, { set, files: { "a.yaml": file(configMap(`${set}-a`)) }, under });
-    await keelson.says(/^WRN: .*no file notifications/);
+    await keelson.untilLogged(/^WRN: .*no file notifications/);
     await keelson.converged(admin(), 1);
 
     keelson.write("a.yaml", file(configMap(`${set}-a`, "2")));
@@ -95,7 +95,7 @@ export function machineCases({ admin, start }: LocalFixture): void {
       await eventually("drift is repaired", async () => (await value(set)) === `at ${offset}`, PATIENT);
     }
 
-    expect(keelson.said(/Elected leader/)).toBe(1);
+    expect(keelson.countInLog(/Elected leader/)).toBe(1);
     expect(keelson.log()).not.toMatch(/No longer the leader|^ERR/m);
   });
 
@@ -129,7 +129,7 @@ export function machineCases({ admin, start }: LocalFixture): void {
       PATIENT,
     );
     expect(stuck).toMatch(/^\[-\]\w+ failed: .*for too long$/m);
-    await keelson.says(/^ERR: == The loop source is stuck: waiting for changes, for too long/);
+    await keelson.untilLogged(/^ERR: == The loop source is stuck: waiting for changes, for too long/);
     // Everything else still responds, so only the watchdog can detect the hang.
     expect((await keelson.health("/readyz")).body).toContain("[+]source ok");
   });

@@ -50,7 +50,7 @@ describeWithControlPlane(
       const keelson = start(context, { set, files: { "a.yaml": file(...numbered(set, 3)) } });
 
       // Retried and logged every half second, as kube-addon-manager does.
-      await keelson.logsTimes(/^WRN: == Error getting default service account, retry in 0.5 second error=/, 4);
+      await keelson.untilLoggedTimes(/^WRN: == Error getting default service account, retry in 0.5 second error=/, 4);
       await eventually("the daemon is live", async () => (await keelson.health("/livez")).status === 200, PATIENT);
       const { status, body } = await keelson.health("/readyz");
       expect({ status, body }).toEqual({ status: 503, body: expect.stringContaining("[-]api failed: waiting for") });
@@ -64,14 +64,14 @@ describeWithControlPlane(
       const keelson = await inMidApply(context, set, { kubectlOptions: "--request-timeout=5s" });
 
       await plane().stopApiServer("SIGKILL");
-      await keelson.says(/^WRN: == The API server cannot be reached: waiting for it error=/);
+      await keelson.untilLogged(/^WRN: == The API server cannot be reached: waiting for it error=/);
       expect((await keelson.health("/readyz")).status).toBe(503);
       await plane().startApiServer();
       await keelson.converged(admin, COUNT);
 
       expectEachOnce(await ledgerOf(plane(), { namespace: set }), COUNT);
       expect((await keelson.health("/readyz")).status).toBe(200);
-      expect(keelson.said(/^ERR/)).toBe(0);
+      expect(keelson.countInLog(/^ERR/)).toBe(0);
     });
 
     itNightly("resumes when etcd is killed in mid-apply and comes back", async (context) => {
@@ -79,7 +79,7 @@ describeWithControlPlane(
       const keelson = await inMidApply(context, set, { kubectlOptions: "--request-timeout=5s" });
 
       await plane().stopEtcd("SIGKILL");
-      await keelson.says(/^WRN: /);
+      await keelson.untilLogged(/^WRN: /);
       await plane().startEtcd();
       await keelson.converged(admin, COUNT);
 
@@ -92,7 +92,7 @@ describeWithControlPlane(
 
       plane().signalApiServer("SIGSTOP");
       try {
-        await keelson.says(/^WRN: /);
+        await keelson.untilLogged(/^WRN: /);
       } finally {
         plane().signalApiServer("SIGCONT");
       }
@@ -154,7 +154,7 @@ describeWithControlPlane(
           await created(keelson, done + point);
           await keelson.end("SIGKILL");
           points.push(point);
-          done = keelson.said(CREATED);
+          done = keelson.countInLog(CREATED);
           keelson.start();
         }
         await keelson.converged(admin, total);
@@ -179,7 +179,7 @@ describeWithControlPlane(
       expect(made.size).toBeLessThan(COUNT);
       // Each write that the server carried out got its response and was logged.
       expect(writes.filter(({ code }) => code !== 201)).toEqual([]);
-      expect(keelson.said(CREATED)).toBe(made.size);
+      expect(keelson.countInLog(CREATED)).toBe(made.size);
     });
 
     it("exits on SIGTERM although the API server no longer responds", async (context) => {
@@ -200,7 +200,7 @@ describeWithControlPlane(
       await plane().stopApiServer();
       try {
         const keelson = start(context, { set });
-        await keelson.says(/^WRN: == Error getting default service account/);
+        await keelson.untilLogged(/^WRN: == Error getting default service account/);
         const end = await terminate(keelson);
         expect(end).toEqual({ code: 0, signal: null });
       } finally {
@@ -214,7 +214,7 @@ describeWithControlPlane(
 const CREATED = /ConfigMap \S+ created: /;
 
 function created(keelson: KeelsonProcess, count: number): Promise<true> {
-  return eventually(`${count} are created`, () => keelson.said(CREATED) >= count, { ...PATIENT, intervalMs: 5 });
+  return eventually(`${count} are created`, () => keelson.countInLog(CREATED) >= count, { ...PATIENT, intervalMs: 5 });
 }
 
 async function terminate(keelson: KeelsonProcess): Promise<unknown> {

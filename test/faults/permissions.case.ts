@@ -14,7 +14,7 @@ const ROLE = "/apis/rbac.authorization.k8s.io/v1/clusterroles/someone";
 /** Kinds without RBAC permission, and kinds whose requests hang. */
 export function permissionCases({ admin, proxy, start }: ProxiedFixture): void {
   it.concurrent("reports a forbidden kind (403), converges the rest, and converges that kind once it is permitted", async (context) => {
-    const set = fresh("rights");
+    const set = fresh("permissions");
     const through = await proxy();
     const role = (rules: unknown): unknown => ({
       apiVersion: "rbac.authorization.k8s.io/v1",
@@ -47,7 +47,7 @@ export function permissionCases({ admin, proxy, start }: ProxiedFixture): void {
     expect(keelson.log()).toMatch(/ERR: == Secret default\/\S+-c: .*forbidden/);
     await admin().patch(ROLE, { rules: [EVERYTHING] });
     await keelson.converged(admin(), 4);
-    expect(keelson.said(/INFO: == Secret can be listed and watched again ==/)).toBe(1);
+    expect(keelson.countInLog(/INFO: == Secret can be listed and watched again ==/)).toBe(1);
   });
 
   it.concurrent.for(firstOrAll(1, [500, 401, 403]))(

@@ -67,7 +67,7 @@ describeWithControlPlane(
     ): Promise<readonly [KeelsonProcess, KeelsonProcess]> {
       await lead("cp-1");
       const [first, second] = [node(context, "cp-1", set, files), node(context, "cp-2", set, files)];
-      await first.says(/^INFO: == Revision 1: /);
+      await first.untilLogged(/^INFO: == Revision 1: /);
       await isNoted(set, "cp-2");
       return [first, second];
     }
@@ -83,9 +83,9 @@ describeWithControlPlane(
 
       for (const [name, text] of Object.entries(release(set, "new", ["extra"]))) first.write(name, text);
       await isNoted(set, "cp-1", before);
-      await first.says(/^INFO: == Revision 2: /);
+      await first.untilLogged(/^INFO: == Revision 2: /);
       await lead("cp-2");
-      await second.says(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
+      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
 
       // The lagging node leads, and recreates the object from the newest release.
       await admin.delete(configMapPath(`${set}-dns`));
@@ -112,10 +112,10 @@ describeWithControlPlane(
         "dns/r.yaml": manifests("old"),
       });
       first.write("dns/r.yaml", manifests("new"));
-      await first.says(/^INFO: == Revision 2: /);
+      await first.untilLogged(/^INFO: == Revision 2: /);
 
       await lead("cp-2");
-      await second.says(/this node has revision 1, the cluster is at 2/);
+      await second.untilLogged(/this node has revision 1, the cluster is at 2/);
       await admin.delete(configMapPath(`${set}-dns`));
       expect(await eventually("the object is recreated", () => textOf(`${set}-dns`), PATIENT)).toBe("new");
 
@@ -127,7 +127,7 @@ describeWithControlPlane(
       const set = fresh("stops");
       await lead("cp-1");
       const first = node(context, "cp-1", set, release(set, "old", []));
-      await first.says(/^INFO: == Revision 1: /);
+      await first.untilLogged(/^INFO: == Revision 1: /);
       await first.end();
       first.write("extra.yaml", file(configMap(`${set}-extra`, "new")));
       first.start();
@@ -136,7 +136,7 @@ describeWithControlPlane(
 
       await lead("cp-2");
       const second = node(context, "cp-2", set, release(set, "old", []));
-      await second.says(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
+      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
 
       expect(second.log()).not.toMatch(/ deleted: /);
     });
@@ -149,10 +149,10 @@ describeWithControlPlane(
       const old = { ...release(set, "old", []), "log.yaml": file(configMap(`${set}-log`, "old")) };
       const [first, second] = await twoNodes(context, set, old);
       for (const [name, text] of Object.entries(release(set, "new", ["extra"]))) first.write(name, text);
-      if (isWholeFirst) await first.says(/^INFO: == Revision 2: /);
+      if (isWholeFirst) await first.untilLogged(/^INFO: == Revision 2: /);
 
       first.write("log.yaml", "");
-      await first.says(/== ConfigMap .*-log is not pruned: log.yaml exists but declares nothing/);
+      await first.untilLogged(/== ConfigMap .*-log is not pruned: log.yaml exists but declares nothing/);
       await eventually(
         "its directory is known as the newest revision",
         async () => {
@@ -163,7 +163,7 @@ describeWithControlPlane(
         PATIENT,
       );
       await lead("cp-2");
-      await second.says(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
+      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
 
       await admin.delete(configMapPath(`${set}-dns`));
       await eventually("the object is recreated", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
@@ -180,14 +180,14 @@ describeWithControlPlane(
       const old = { ...release(set, "old", []), "log.yaml": file(configMap(`${set}-log`, "old")) };
       const [first, second] = await twoNodes(context, set, old);
       for (const [name, content] of Object.entries(release(set, "new", ["extra"]))) first.write(name, content);
-      await first.says(/^INFO: == Revision 2: /);
+      await first.untilLogged(/^INFO: == Revision 2: /);
       await second.end();
       if (text === undefined) second.remove("log.yaml");
       else second.write("log.yaml", text.replace("SET", set));
 
       await lead("cp-2");
       second.start();
-      await second.says(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
+      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
 
       await admin.delete(configMapPath(`${set}-dns`));
       await eventually("the object is recreated", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
@@ -199,9 +199,9 @@ describeWithControlPlane(
       const old = release(set, "old", []);
       const [first, second] = await twoNodes(context, set, old);
       first.write("extra.yaml", file(configMap(`${set}-extra`, "new")));
-      await first.says(/^INFO: == Revision 2: /);
+      await first.untilLogged(/^INFO: == Revision 2: /);
       await lead("cp-2");
-      await second.says(/the cluster is at 2 \(cp-1 has it\)/);
+      await second.untilLogged(/the cluster is at 2 \(cp-1 has it\)/);
 
       const before = await noteOf(set, "cp-1");
       first.write("more.yaml", file(configMap(`${set}-more`, "newer")));
@@ -209,7 +209,7 @@ describeWithControlPlane(
       await second.end();
       second.start();
 
-      await second.says(/the cluster is at 2 \(cp-1 has a newer one\)/);
+      await second.untilLogged(/the cluster is at 2 \(cp-1 has a newer one\)/);
       expect(await textOf(`${set}-extra`)).toBe("new");
     });
 
@@ -218,10 +218,10 @@ describeWithControlPlane(
       const old = release(set, "old", []);
       const [first, second] = await twoNodes(context, set, old);
       for (const [name, text] of Object.entries(release(set, "new", ["extra"]))) first.write(name, text);
-      await first.says(/^INFO: == Revision 2: /);
+      await first.untilLogged(/^INFO: == Revision 2: /);
       await first.converged(admin, 2);
       await lead("cp-2");
-      await second.says(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
+      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
 
       first.remove("extra.yaml");
       first.write("dns.yaml", old["dns.yaml"] ?? "");
@@ -236,7 +236,7 @@ describeWithControlPlane(
       const only = node(context, "cp-1", set, release(set, "old", []));
       await only.converged(admin, 1);
       only.write("dns.yaml", release(set, "new", [])["dns.yaml"] ?? "");
-      await only.says(/^INFO: == Revision 2: /);
+      await only.untilLogged(/^INFO: == Revision 2: /);
       await only.end();
 
       only.write("dns.yaml", release(set, "old", [])["dns.yaml"] ?? "");

@@ -65,8 +65,8 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
 
     keelson.write("b.yaml", file(configMap(`${set}-b`)));
     keelson.write("a.yaml", file(configMap(`${set}-a`, "2")));
-    await keelson.says(/-b created/);
-    await keelson.says(/-a configured/);
+    await keelson.untilLogged(/-b created/);
+    await keelson.untilLogged(/-a configured/);
     for (const name of ["a", "b"]) await admin().delete(configMapPath(`${set}-${name}`));
     through.restore();
 
@@ -123,7 +123,7 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
     // An object that has drifted before is read when a list lacks it, instead of being applied at once.
     for (const name of names) {
       await admin().patch(configMapPath(name), { data: { a: "drift" } });
-      await keelson.says(new RegExp(`${name} configured: drift`));
+      await keelson.untilLogged(new RegExp(`${name} configured: drift`));
     }
     let respond = (): void => {};
     const until = new Promise<void>((resolve) => {

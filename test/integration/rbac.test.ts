@@ -90,7 +90,7 @@ class World {
     await pass.catch((error: unknown) => this.log.push(String(error)));
   }
 
-  says(pattern: RegExp, timeoutMs = 30_000): Promise<string> {
+  untilLogged(pattern: RegExp, timeoutMs = 30_000): Promise<string> {
     const check = (): string => {
       const line = this.log.find((each) => pattern.test(each));
       if (line === undefined) throw new TypeError(this.log.slice(-12).join("\n"));
@@ -142,7 +142,7 @@ function filesOf(ns: string): Readonly<Record<"config.yaml" | "secret.yaml" | "r
  * The expected log line for a missing verb: the API server's message, or Keelson's if the server does not name the
  * verb.
  */
-function saidOf({ verb, resource }: { readonly verb: string; readonly resource: string }): RegExp {
+function expectedLogOf({ verb, resource }: { readonly verb: string; readonly resource: string }): RegExp {
   if (verb === "escalate" || verb === "bind") return new RegExp(`requires the verb ${verb} on`);
   return new RegExp(`cannot ${verb} resource \\\\*"${resource}`);
 }
@@ -323,19 +323,19 @@ describeWithControlPlane(
       }
       if (resource === "events") world.write(isOwn ? { "broken.yaml": "a: [" } : { "bad.yaml": invalid(name) });
       const kubeconfig = await world.grant(admin, without(report, permission));
-      const said = saidOf(permission);
+      const said = expectedLogOf(permission);
       const isOfPass = verb === "list" || permission.names.includes(`keelson-control-${name}`);
       if (isOfPass) {
         await world.apply(kubeconfig);
-        await world.says(said);
+        await world.untilLogged(said);
         return;
       }
       const end = world.run(kubeconfig);
       if (verb === "delete") {
-        await world.says(/ConfigMap \S+\/settings created/);
+        await world.untilLogged(/ConfigMap \S+\/settings created/);
         rmSync(join(world.path, "config.yaml"));
       }
-      await world.says(said);
+      await world.untilLogged(said);
       await end();
     }
 
@@ -379,8 +379,8 @@ describeWithControlPlane(
       const kubeconfig = await world.grant(admin, without(report, permission));
       const end = world.run(kubeconfig);
 
-      await world.says(saidOf(permission));
-      if (own !== "") await world.says(new RegExp(`keelson-${own}-${name} cannot be watched`));
+      await world.untilLogged(expectedLogOf(permission));
+      if (own !== "") await world.untilLogged(new RegExp(`keelson-${own}-${name} cannot be watched`));
       await end();
     });
   },

@@ -16,7 +16,7 @@ const A = "a.yaml";
 
 const statusOf = (daemon: Daemon) => daemon.controller.view()?.status();
 const pinOf = (daemon: Daemon) => eventually("a pin", () => statusOf(daemon)?.pins?.[0], PATIENT);
-const says = (daemon: Daemon, text: RegExp) =>
+const untilLogged = (daemon: Daemon, text: RegExp) =>
   eventually(
     `the status says ${text}`,
     () => expect(JSON.stringify(statusOf(daemon)?.addons)).toMatch(text) ?? true,
@@ -67,7 +67,7 @@ describeWithControlPlane("rollbacks with Pods", (plane) => {
       await daemon.statusWhere("paused", ({ pauses }) => pauses !== undefined);
       blind.remove();
 
-      await says(daemon, /no Pod during a pause.*kubectl delete pod -n default first-0/);
+      await untilLogged(daemon, /no Pod during a pause.*kubectl delete pod -n default first-0/);
       expect(await pods.tags("first")).toBe("bad");
       expect(await runKeelson(plane(), "first", "unpause", A)).toMatchObject({ code: 0 });
       await runs("first", "1");
@@ -83,11 +83,11 @@ describeWithControlPlane("rollbacks with Pods", (plane) => {
         async () => (await stateOf(daemon))?.statefulSets?.[0]?.healthy.length,
       );
       pods.crashing.set("well:1", new Date());
-      await says(daemon, /"healthy":false/);
+      await untilLogged(daemon, /"healthy":false/);
 
       daemon.write(A, plain(release("2")));
 
-      await says(
+      await untilLogged(
         daemon,
         /not rolled back, because .* Pod well-0 of another version.*kubectl delete pod -n default well-0/,
       );
@@ -104,12 +104,12 @@ describeWithControlPlane("rollbacks with Pods", (plane) => {
       await daemon.knowsHealthy(A);
       daemon.write(A, plain(release("bad")));
       await pinOf(daemon);
-      await says(daemon, /may not delete it.*kubectl delete pod -n default denied-0/);
+      await untilLogged(daemon, /may not delete it.*kubectl delete pod -n default denied-0/);
       expect((await runKeelson(plane(), "denied", "plan", daemon.path)).out).toContain("Pod denied-0 of StatefulSet");
 
       daemon.write(A, plain(release("2")));
 
-      await says(daemon, /not rolled back, because .* Pod denied-0 of another version/);
+      await untilLogged(daemon, /not rolled back, because .* Pod denied-0 of another version/);
       await pause(6_000);
       await admin.delete("/api/v1/namespaces/default/pods/denied-0");
       await runs("denied", "2");
@@ -128,7 +128,7 @@ describeWithControlPlane("rollbacks with Pods", (plane) => {
       });
       await daemon.knowsHealthy(A);
       pods.lost.set("n2", new Date());
-      await says(daemon, /healthy without the lost node n2/);
+      await untilLogged(daemon, /healthy without the lost node n2/);
       daemon.write("b.yaml", plain(waitingFor("a", valued("net-user", "1"))));
       await eventually("the dependent is applied", () => admin.get(pathOf(configMap("net-user"))));
       await pause(7_000);
@@ -165,7 +165,7 @@ describeWithControlPlane("rollbacks with Pods", (plane) => {
       rollbackAfterMs: 5_000,
       lease: "off",
     });
-    await says(daemon, /not rolled back automatically: no version of it is known to be healthy/);
+    await untilLogged(daemon, /not rolled back automatically: no version of it is known to be healthy/);
     await daemon.statusWhere("stored", ({ rollbackAfterMs }) => rollbackAfterMs === 5_000);
 
     const checkout = folderOf({ [A]: plain(workloadOf("Deployment", "off", "bad2")) });
@@ -214,7 +214,7 @@ describeWithControlPlane("rollbacks with Pods", (plane) => {
 
       pods.crashing.set(`${crashing}-${crashing}:2`, new Date());
 
-      await says(daemon, /"healthy":false/);
+      await untilLogged(daemon, /"healthy":false/);
       await pause(5_000);
       expect(statusOf(daemon)?.pins).toBeUndefined();
     });
@@ -234,7 +234,7 @@ describeWithControlPlane("rollbacks with Pods", (plane) => {
       proxy.restore();
       pods.crashing.delete(`${name}-b:1`);
 
-      await says(daemon, /"name":"a.yaml"[^}]*"healthy":false/);
+      await untilLogged(daemon, /"name":"a.yaml"[^}]*"healthy":false/);
       await pause(7_000);
       expect(statusOf(daemon)?.pins).toBeUndefined();
       pods.crashing.set(`${name}:2`, new Date(Date.now() + 60_000));

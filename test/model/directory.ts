@@ -4,7 +4,7 @@ import { file } from "../faults/fixture/index.ts";
 import { type Addon, manifestOf } from "./addon.ts";
 
 /** The state that the files declare for one object. */
-export type Said =
+export type Declaration =
   | { readonly kind: "declared"; readonly addon: Addon }
   /** A file that names the object is invalid. `wasSeen`: it was valid before, for long enough that Keelson read it. */
   | { readonly kind: "unclear"; readonly wasSeen: boolean }
@@ -45,7 +45,7 @@ export class Directory {
   }
 
   /** Of several declarations, a Reconcile one wins, and then the last by path. */
-  about(key: string): Said {
+  about(key: string): Declaration {
     const documents = [...this.#files]
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .flatMap(([, inFile]) => inFile.filter(({ addon }) => addon.key === key));

@@ -45,9 +45,9 @@ export class Model {
 
   filesChanged(keys: Iterable<string>): void {
     for (const key of keys) {
-      const said = this.#directory.about(key);
-      if (said.kind !== "declared") continue;
-      const { mode } = said.addon;
+      const declared = this.#directory.about(key);
+      if (declared.kind !== "declared") continue;
+      const { mode } = declared.addon;
       const known = this.#of(key, mode);
       if (known.mode !== mode) known.mode = "either";
       if (mode === "Reconcile") known.own.delete("a");
@@ -136,11 +136,13 @@ export class Model {
   }
 
   #demandOn(key: string, { maker, mode, isShared }: Known): Demand {
-    const said = this.#directory.about(key);
-    if (said.kind === "declared") return { kind: "as declared", mode: said.addon.mode, value: said.addon.value };
+    const declared = this.#directory.about(key);
+    if (declared.kind === "declared")
+      return { kind: "as declared", mode: declared.addon.mode, value: declared.addon.value };
     const isKept = maker === "person" || mode === "EnsureExists" || isShared || this.#isNeeded(key);
-    if (isKept || this.#directory.isSilent || (said.kind === "unclear" && said.wasSeen)) return { kind: "stays" };
-    return { kind: said.kind === "unclear" || maker === "either" || mode === "either" ? "either" : "goes" };
+    if (isKept || this.#directory.isSilent || (declared.kind === "unclear" && declared.wasSeen))
+      return { kind: "stays" };
+    return { kind: declared.kind === "unclear" || maker === "either" || mode === "either" ? "either" : "goes" };
   }
 
   /** A CRD must stay while one of its custom resources is declared. */

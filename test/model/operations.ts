@@ -6,7 +6,7 @@ import type { Cluster } from "./cluster.ts";
 import { type Directory, FAULTS } from "./directory.ts";
 
 /** The cluster, directory and daemon that an operation acts on. */
-export interface Hands {
+export interface Targets {
   readonly directory: Directory;
   readonly cluster: Cluster;
   readonly daemon: KeelsonProcess;
@@ -18,7 +18,7 @@ export interface Operation {
   readonly what: string;
   /** Its relative frequency. Default: 1. */
   readonly weight?: number;
-  readonly run: (hands: Hands, random: Random) => unknown;
+  readonly run: (hands: Targets, random: Random) => unknown;
 }
 
 const PATHS: readonly [string, ...string[]] = ["a.yaml", "b.yaml", "c.yaml", "d/a.yaml", "d/b.yaml"];

@@ -9,7 +9,7 @@ import { KEYS, keyOf } from "./addon.ts";
 import { Cluster } from "./cluster.ts";
 import { Directory } from "./directory.ts";
 import { Model, type Seen } from "./model.ts";
-import { type Hands, OPERATIONS, SETTLE } from "./operations.ts";
+import { OPERATIONS, SETTLE, type Targets } from "./operations.ts";
 
 /**
  * An operation's description, and the seed of its choices. With a seed for each step, removing one does not change the
@@ -45,7 +45,7 @@ export class Sequence {
   readonly #admin: Admin;
   /** All nodes share the first one's log. */
   readonly #nodes: KeelsonProcess[];
-  #hands: Hands;
+  #hands: Targets;
   #takeBack: () => void = () => {};
 
   private constructor(root: string, fixture: Fixture, name: string) {
@@ -67,7 +67,7 @@ export class Sequence {
   }
 
   take(steps: readonly Step[]): Promise<void> {
-    return this.#telling(async () => {
+    return this.#withDaemonLog(async () => {
       for (const [what, seed] of steps) {
         if (what === SETTLE) await this.#settle();
         else await OPERATIONS.find((each) => each.what === what)?.run(this.#hands, new Random(seed));
@@ -149,7 +149,7 @@ export class Sequence {
 
   /** Expects that the cluster reaches the model's state, stays there, and gets no further writes. */
   end(): Promise<void> {
-    return this.#telling(() => this.#end());
+    return this.#withDaemonLog(() => this.#end());
   }
 
   async #end(): Promise<void> {
@@ -173,7 +173,7 @@ export class Sequence {
   }
 
   /** Adds the daemon's log to a failure. */
-  async #telling(work: () => Promise<void>): Promise<void> {
+  async #withDaemonLog(work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {

@@ -39,12 +39,12 @@ export class Prometheus {
     const address = `127.0.0.1:${await freePort()}`;
     const flags = ["--config.file=prometheus.yml", "--storage.tsdb.path=data", `--web.listen-address=${address}`];
     const child = spawn("prometheus", flags, { cwd: folder, stdio: ["ignore", "ignore", "pipe"] });
-    const said: string[] = [];
-    child.stderr.on("data", (part: Buffer) => said.push(part.toString()));
+    const output: string[] = [];
+    child.stderr.on("data", (part: Buffer) => output.push(part.toString()));
     const prometheus = new Prometheus(folder, child, `http://${address}`);
     await eventually("Prometheus is ready", async () => {
       const { status } = await fetch(`http://${address}/-/ready`).catch(() => ({ status: 0 }));
-      if (status !== 200) throw new FixtureError(said.slice(-5).join(""));
+      if (status !== 200) throw new FixtureError(output.slice(-5).join(""));
       return true;
     });
     return prometheus;

@@ -22,7 +22,7 @@ export async function prepare(cluster: Cluster, node = "node-1"): Promise<void> 
   await cluster.sh(node, "install -D -m 600 /etc/kubernetes/admin.conf /etc/kubernetes/addon-manager/kubeconfig");
 }
 
-export async function startCustomer(cluster: Cluster): Promise<void> {
+export async function startClient(cluster: Cluster): Promise<void> {
   await cluster.sh("plane", `sed s/:VERSION/:${IMAGE_TAG}/ ${join(HERE, "client.yaml")} | kubectl apply -f -`);
 }
 

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { decodeState } from "../../src/controllers/addon/index.ts";
 import { descriptor, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";
-import { lookups, PATIENT, PLACED, prepare, STATIC_POD, startCustomer } from "./add-ons.ts";
+import { lookups, PATIENT, PLACED, prepare, STATIC_POD, startClient } from "./add-ons.ts";
 import { describeWithNodes } from "./describe-with-nodes.ts";
 
 const CHART = join(repositoryRoot, "test/node/chart");
@@ -54,7 +54,7 @@ describeWithNodes("the cluster's DNS as a chart", 1, (cluster) => {
           .then(() => true),
       PATIENT,
     );
-    await startCustomer(cluster());
+    await startClient(cluster());
     await serving(1);
     ({ missing } = await lookups(cluster()));
   });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { eventually } from "../control-plane/index.ts";
 import { hasPrograms, Workstation } from "../delivery/programs.ts";
-import { ADDONS, lookups, PATIENT, PLACED, STATIC_POD, startCustomer } from "./add-ons.ts";
+import { ADDONS, lookups, PATIENT, PLACED, STATIC_POD, startClient } from "./add-ons.ts";
 import { describeWithNodes } from "./describe-with-nodes.ts";
 
 /** On the node's own loopback, which the static Pod shares. */
@@ -47,7 +47,7 @@ describeWithNodes("a node without add-on files", 1, (cluster) => {
     await onNode(`cp cosign.pub ${KEYS}/; cp ${await station.ageKey()} ${KEYS}/age.key; cp pod.yaml ${PLACED}`);
 
     await cluster().keelson(`wait --digest ${digest} --timeout 120s`);
-    await startCustomer(cluster());
+    await startClient(cluster());
     await eventually("names are answered", async () => (await lookups(cluster())).answered > 0, PATIENT);
     expect(await onNode("ls /etc/kubernetes/addons")).toBe("");
   });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
 import { directoryWith, labelled } from "../../src/operations/files.case.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";
-import { ADDONS, lookups, PATIENT, PLACED, prepare, STATIC_POD, startCustomer } from "./add-ons.ts";
+import { ADDONS, lookups, PATIENT, PLACED, prepare, STATIC_POD, startClient } from "./add-ons.ts";
 import type { Cluster } from "./cluster.ts";
 import { describeWithNodes } from "./describe-with-nodes.ts";
 
@@ -23,7 +23,7 @@ describeWithNodes("Keelson as a static pod on a real node", 1, (cluster) => {
     await eventually(`Keelson is back after SIG${signal}`, isBack, PATIENT);
   }
 
-  beforeAll(() => startCustomer(cluster()));
+  beforeAll(() => startClient(cluster()));
 
   it("waits for a kubeconfig that comes after it, then brings up the cluster's DNS and a web server", async () => {
     await cluster().sh("node-1", `cp ${STATIC_POD} ${PLACED}`);
@@ -67,7 +67,7 @@ describeWithNodes("Keelson as a static pod on a real node", 1, (cluster) => {
     await cluster().sh("node-1", `sed '${broken}' ${STATIC_POD} >/etc/kubernetes/manifests/broken.yaml`);
 
     const describe = (): Promise<string> => cluster().kubectl("describe", "pod", "-n", "kube-system", "broken-node-1");
-    await eventually("the reason is told", async () => /Message:[\s\S]*--interval/.test(await describe()), PATIENT);
+    await eventually("the reason is reported", async () => /Message:[\s\S]*--interval/.test(await describe()), PATIENT);
 
     await cluster().sh("node-1", "rm /etc/kubernetes/manifests/broken.yaml");
   });

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
 import { LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";
-import { ADDONS, identities, keptBy, lookups, PATIENT, PLACED, prepare, STATIC_POD, startCustomer } from "./add-ons.ts";
+import { ADDONS, identities, keptBy, lookups, PATIENT, PLACED, prepare, STATIC_POD, startClient } from "./add-ons.ts";
 import { describeWithNodes } from "./describe-with-nodes.ts";
 import { originalManifest } from "./original.ts";
 
@@ -16,7 +16,7 @@ describeWithNodes("the ways from one installation to another", 1, (cluster) => {
     eventually(`the set is kept by ${by}`, async () => (await keptBy(cluster())) === by, PATIENT);
 
   /** Checks that the add-ons' services were never interrupted. */
-  async function nothingWasAway(): Promise<void> {
+  async function expectNoOutage(): Promise<void> {
     await cluster().keelson("wait --for ready --timeout 60s");
     expect(await identities(cluster())).toBe(before.addons);
     expect((await lookups(cluster())).missing).toBe(before.missing);
@@ -24,10 +24,10 @@ describeWithNodes("the ways from one installation to another", 1, (cluster) => {
 
   beforeAll(async () => {
     await prepare(cluster());
-    await startCustomer(cluster());
+    await startClient(cluster());
   });
 
-  it("begin with the original's own manifest, of which only the image is another", async () => {
+  it("begin with kube-addon-manager's own manifest, with only the image replaced", async () => {
     const folder = "/etc/srv/kubernetes/addon-manager";
     // Set permissions as on kube-addon-manager's hosts, where it runs as user 2002.
     await cluster().sh("node-1", `install -D -o 2002 -m 600 /etc/kubernetes/admin.conf ${folder}/kubeconfig`);
@@ -50,7 +50,7 @@ describeWithNodes("the ways from one installation to another", 1, (cluster) => {
       PATIENT,
     );
     await kept(FOLLOWED);
-    await nothingWasAway();
+    await expectNoOutage();
   });
 
   it("lead to a Deployment, which waits until the static pod is stopped", async () => {
@@ -63,7 +63,7 @@ describeWithNodes("the ways from one installation to another", 1, (cluster) => {
     await cluster().sh("node-1", `rm ${PLACED}`);
 
     await kept(OWN);
-    await nothingWasAway();
+    await expectNoOutage();
   });
 
   it.skipIf(LACKS_PROGRAMS)("lead from one Deployment to the chart's, which leads at once", async () => {
@@ -79,7 +79,7 @@ describeWithNodes("the ways from one installation to another", 1, (cluster) => {
 
     await kept(OWN);
 
-    await nothingWasAway();
+    await expectNoOutage();
   });
 
   it("lead back to the static pod", async () => {
@@ -87,7 +87,7 @@ describeWithNodes("the ways from one installation to another", 1, (cluster) => {
     await cluster().kubectl("delete", "deployment", "-n", "keelson-system", "keelson");
 
     await kept(FOLLOWED);
-    await nothingWasAway();
+    await expectNoOutage();
   });
 
   async function applyConfigMaps(): Promise<void> {

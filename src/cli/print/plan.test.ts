@@ -24,7 +24,7 @@ const printed = (report: Partial<PlanReport>): string => printPlan({ ...empty, .
 const printedStep = (changed: Partial<StepReport>): string => printed({ steps: [{ ...step, ...changed }] });
 
 describe("printPlan", () => {
-  it("says so if there is nothing to do", () => {
+  it("reports that there is nothing to do", () => {
     expect(printed({ summary: { unchanged: 120, create: 0 } })).toBe("Plan: 120 unchanged\n");
   });
 

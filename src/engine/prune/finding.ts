@@ -52,7 +52,7 @@ export interface Outcome {
   /** The findings that no confirmation covers, in the order of the table. */
   readonly open: readonly Finding[];
   /** The finding that names the object's state in the status and in metrics. Undefined if the object is deleted. */
-  readonly lead: Finding | undefined;
+  readonly primary: Finding | undefined;
 }
 
 /**
@@ -96,7 +96,7 @@ export function outcomeOf(findings: readonly Finding[], isConfirmed: (finding: F
   // Reasons against a deletion do not matter for an object that is only orphaned, but a pause forbids any write.
   const isPause = ({ rule }: Finding): boolean => rule === "paused" && all[final]?.effect === "orphan";
   const open = final < 0 ? all : all.filter((each, at) => at <= final || isPause(each));
-  return { open, lead: primaryOf(open) };
+  return { open, primary: primaryOf(open) };
 }
 
 function primaryOf(open: readonly Finding[]): Finding | undefined {
@@ -104,6 +104,7 @@ function primaryOf(open: readonly Finding[]): Finding | undefined {
   if (first === undefined || first.doubt === "first") return first;
   // A wait must not promise a deletion that another finding rules out.
   const yields = first.doubt === "late" || !isHolding(first);
-  const lead = (yields ? open.find(({ effect, doubt }) => effect !== "wait" && doubt === undefined) : first) ?? first;
-  return lead.effect === "orphan" ? (open.find(({ rule }) => rule === "paused") ?? lead) : lead;
+  const primary =
+    (yields ? open.find(({ effect, doubt }) => effect !== "wait" && doubt === undefined) : first) ?? first;
+  return primary.effect === "orphan" ? (open.find(({ rule }) => rule === "paused") ?? primary) : primary;
 }

@@ -51,11 +51,11 @@ export class PruneMemory {
     this.#changeBegan = source?.changeBegan;
     this.#suspended = desired.policies?.isSuspended === true ? this.#unapplied() : [];
     // If there is a source, it tracks which objects its errors may hide, more precisely and in less space.
-    const said = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
+    const declared = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
     changes.follow(
       removed,
       (key) => isFromRevision(desired, key),
-      () => inventory.advance(said, clock.monotonic(), (of, key) => changes.ofRemoval(of, key)),
+      () => inventory.advance(declared, clock.monotonic(), (of, key) => changes.ofRemoval(of, key)),
     );
   }
 

@@ -49,7 +49,7 @@ interface Row {
   outcome: Outcome;
 }
 
-const DELETED: Outcome = { open: [], lead: undefined };
+const DELETED: Outcome = { open: [], primary: undefined };
 const OBJECT_RULES = RULES.flatMap((rule, at) => ("find" in rule ? [{ name: rule.name, find: rule.find, at }] : []));
 
 class Judgement implements Batch {
@@ -64,7 +64,7 @@ class Judgement implements Batch {
     for (const object of objects) {
       const findings = findingsOf(object, facts);
       const outcome = findings === undefined ? DELETED : this.#decide(object, findings);
-      if (outcome.lead?.effect !== "ignore") this.#rows.set(object.live.key, { object, findings, outcome });
+      if (outcome.primary?.effect !== "ignore") this.#rows.set(object.live.key, { object, findings, outcome });
     }
     this.objects = [...this.#rows.values()].map(({ object }) => object);
     // Each hold can cause another. Holds are only added, so the loop terminates.
@@ -88,13 +88,13 @@ class Judgement implements Batch {
 
   isBeingRemoved(key: string): boolean {
     const outcome = this.outcomeOf(key);
-    return outcome !== undefined && (outcome.lead === undefined || !isHolding(outcome.lead));
+    return outcome !== undefined && (outcome.primary === undefined || !isHolding(outcome.primary));
   }
 
   mayGo(key: string): boolean {
     const outcome = this.outcomeOf(key);
-    if (outcome?.lead === undefined) return outcome !== undefined;
-    const { effect, isLeftOver } = outcome.lead;
+    if (outcome?.primary === undefined) return outcome !== undefined;
+    const { effect, isLeftOver } = outcome.primary;
     return (effect === "wait" || effect === "confirm") && isLeftOver !== true;
   }
 
@@ -170,30 +170,31 @@ function takenAlong(batch: Batch, { needs = [], isListExplicit }: PruneFacts): R
 function removalOf({ live, addon, entry }: Removed, batch: Batch, now: number): Removal {
   const outcome = batch.outcomeOf(live.key);
   if (outcome === undefined) return { kind: "ignored" };
-  const { lead, open } = outcome;
+  const { primary, open } = outcome;
   const { key } = live;
-  if (lead === undefined) return { kind: "step", step: { kind: "delete", key, live, reason: { kind: "left" } } };
-  if (lead.effect === "orphan") {
-    const reason: Reason = lead.rule === "protected" ? { kind: "protected" } : { kind: "not-ours", why: lead.message };
-    const keeps = lead.rule === "unmanaged" && { keepsDeclared: true as const };
+  if (primary === undefined) return { kind: "step", step: { kind: "delete", key, live, reason: { kind: "left" } } };
+  if (primary.effect === "orphan") {
+    const reason: Reason =
+      primary.rule === "protected" ? { kind: "protected" } : { kind: "not-ours", why: primary.message };
+    const keeps = primary.rule === "unmanaged" && { keepsDeclared: true as const };
     return { kind: "step", step: { kind: "release", key, live, reason, ...keeps } };
   }
-  const findings = [lead, ...open.filter((each) => each !== lead && !isBrief(each))];
-  if (isHolding(lead)) return { ...keptOf(live, lead, findings, batch), addon };
-  const { message, untilMs = 0, after, rule } = lead;
-  const reason = isBrief(lead) ? undefined : message;
+  const findings = [primary, ...open.filter((each) => each !== primary && !isBrief(each))];
+  if (isHolding(primary)) return { ...keptOf(live, primary, findings, batch), addon };
+  const { message, untilMs = 0, after, rule } = primary;
+  const reason = isBrief(primary) ? undefined : message;
   const waiting = { kind: "waiting", live, untilMs, reason, after, filter: rule, findings, addon } as const;
   if (reason !== undefined || now - entry.sinceMs < REPORTED_AFTER_MS) return waiting;
   const brief = {
-    ...lead,
+    ...primary,
     message: "the source is changing, or a change is being applied",
     until: "that has finished",
   };
   return { ...waiting, findings: [brief, ...findings.slice(1)], isOverdue: true };
 }
 
-function keptOf(live: LiveRecord, lead: Finding, findings: readonly Finding[], batch: Batch): Kept {
-  const isConfirmable = isOffered(lead, batch);
+function keptOf(live: LiveRecord, primary: Finding, findings: readonly Finding[], batch: Batch): Kept {
+  const isConfirmable = isOffered(primary, batch);
   const isForeign = isConfirmable && !live.hasApplyEntry;
   // `reason` describes the confirmation of the whole list, which also deletes the other held objects.
   const isWarned = (each: Finding): boolean =>
@@ -201,26 +202,30 @@ function keptOf(live: LiveRecord, lead: Finding, findings: readonly Finding[], b
     each.doubt === undefined &&
     each.isLeftOver !== true &&
     each.isFirm !== true &&
-    !(each.about !== undefined && isOffered(batch.outcomeOf(each.about)?.lead, batch));
+    !(each.about !== undefined && isOffered(batch.outcomeOf(each.about)?.primary, batch));
   const isDeletable = isConfirmable && findings.every(({ effect }) => effect === "confirm" || effect === "wait");
-  const reasons = new Set([lead, ...(isDeletable ? findings.filter(isWarned) : [])].map(({ message }) => message));
+  const reasons = new Set([primary, ...(isDeletable ? findings.filter(isWarned) : [])].map(({ message }) => message));
   return {
     kind: "kept",
     live,
-    filter: lead.rule,
+    filter: primary.rule,
     reason: [...reasons].join("; "),
-    ...(reasons.size > 1 && { ownReason: lead.message }),
+    ...(reasons.size > 1 && { ownReason: primary.message }),
     findings,
     isConfirmable,
-    ...((lead.isLeftOver === true || isForeign) && { isLeftOver: true }),
+    ...((primary.isLeftOver === true || isForeign) && { isLeftOver: true }),
     ...(isForeign && { isForeign }),
-    ...(lead.doubt !== undefined && { isHidden: true }),
-    ...(lead.untilMs !== undefined && { untilMs: lead.untilMs }),
+    ...(primary.doubt !== undefined && { isHidden: true }),
+    ...(primary.untilMs !== undefined && { untilMs: primary.untilMs }),
   };
 }
 
 /** Whether an object is listed for a confirmation. A Namespace or CRD that only waits for its contents is listed if they are. */
-function isOffered(lead: Finding | undefined, batch: Batch): boolean {
-  if (lead === undefined || !isHolding(lead) || (lead.effect !== "confirm" && lead.effect !== "wait")) return false;
-  return lead.isFirm !== true || (lead.about !== undefined && isOffered(batch.outcomeOf(lead.about)?.lead, batch));
+function isOffered(primary: Finding | undefined, batch: Batch): boolean {
+  if (primary === undefined || !isHolding(primary) || (primary.effect !== "confirm" && primary.effect !== "wait"))
+    return false;
+  return (
+    primary.isFirm !== true ||
+    (primary.about !== undefined && isOffered(batch.outcomeOf(primary.about)?.primary, batch))
+  );
 }

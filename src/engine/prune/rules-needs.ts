@@ -134,7 +134,8 @@ function* operators(batch: Batch, facts: PruneFacts): Findings {
   const mayOperate = operatorsAmong(batch.objects);
   for (const need of facts.needs) {
     const by = batch.get(need.by);
-    if (need.kind !== "finalizers" || by === undefined || batch.outcomeOf(need.by)?.lead?.effect === "orphan") continue;
+    if (need.kind !== "finalizers" || by === undefined || batch.outcomeOf(need.by)?.primary?.effect === "orphan")
+      continue;
     const staying = need.resources.filter((key) => !batch.isDeleting(key));
     if (staying.length === 0) continue;
     const together = batch.objects.filter(

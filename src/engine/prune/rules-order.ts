@@ -122,7 +122,7 @@ function* webhooksFirst(batch: Batch, facts: PruneFacts): Findings {
     const caller = batch.get(key);
     // If a webhook or APIService cannot be deleted, the rule `backend` holds its backend instead, which a user can override.
     if (caller === undefined || !batch.isDeleting(key) || facts.errorOf?.(key) !== undefined) continue;
-    const { message = "", until, untilMs = facts.now + WEBHOOK_MS } = batch.outcomeOf(key)?.lead ?? {};
+    const { message = "", until, untilMs = facts.now + WEBHOOK_MS } = batch.outcomeOf(key)?.primary ?? {};
     // Avoid a deadlock: the delete hooks of the webhook's package wait for the add-ons that depend on it.
     for (const { live } of backends)
       if (
@@ -144,29 +144,30 @@ function* contentsFirst(batch: Batch, { now }: PruneFacts): Findings {
   const containers = batch.objects.filter(({ live }) => isContainer(live.ref));
   if (containers.length === 0) return;
   const staying = batch.objects.flatMap(({ live }) => {
-    const lead = batch.outcomeOf(live.key)?.lead;
-    return lead === undefined || (lead.isLeftOver === true && !live.hasApplyEntry) ? [] : [{ live, lead }];
+    const primary = batch.outcomeOf(live.key)?.primary;
+    return primary === undefined || (primary.isLeftOver === true && !live.hasApplyEntry) ? [] : [{ live, primary }];
   });
-  staying.sort((a, b) => rankOf(a.lead) - rankOf(b.lead));
+  staying.sort((a, b) => rankOf(a.primary) - rankOf(b.primary));
   for (const { live } of containers) {
     const within = staying.find(
-      (each) => isWithin(live, each.live) && (each.lead.isLeftOver !== true || batch.isRequested(live)),
+      (each) => isWithin(live, each.live) && (each.primary.isLeftOver !== true || batch.isRequested(live)),
     );
     if (within === undefined) continue;
-    const found = asItsContent(within.live.key, within.lead, now);
+    const found = asItsContent(within.live.key, within.primary, now);
     if (isHolding(found) || batch.isBeingRemoved(live.key)) yield [live.key, found];
   }
 }
 
-function rankOf(lead: Finding): number {
-  return lead.effect === "keep" ? 0 : lead.effect !== "orphan" && isHolding(lead) ? 1 : 2;
+function rankOf(primary: Finding): number {
+  return primary.effect === "keep" ? 0 : primary.effect !== "orphan" && isHolding(primary) ? 1 : 2;
 }
 
-function asItsContent(about: string, lead: Finding, now: number): Found {
+function asItsContent(about: string, primary: Finding, now: number): Found {
   const name = describeRef(parseRefKey(about));
-  if (lead.effect === "orphan") return ordered(`${name} is orphaned first`, `${name} is orphaned`, now + RESOURCE_MS);
-  if (!isHolding(lead)) return { ...ordered(lead.message, lead.until, lead.untilMs), after: lead.after };
+  if (primary.effect === "orphan")
+    return ordered(`${name} is orphaned first`, `${name} is orphaned`, now + RESOURCE_MS);
+  if (!isHolding(primary)) return { ...ordered(primary.message, primary.until, primary.untilMs), after: primary.after };
   const message = `${name} is kept, and could be deleted with it`;
-  if (lead.effect === "keep") return { effect: "keep", message };
+  if (primary.effect === "keep") return { effect: "keep", message };
   return { effect: "wait", isStuck: true, isFirm: true, message, until: `${name} is deleted`, about };
 }

@@ -70,7 +70,7 @@ function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterab
   if (due.length <= allowed) return;
   const message = `${due.length} deletes in one prune are more than --prune-limit allows`;
   for (const { live } of due)
-    if (!isBrief(batch.outcomeOf(live.key)?.lead)) yield [live.key, { effect: "confirm", message }];
+    if (!isBrief(batch.outcomeOf(live.key)?.primary)) yield [live.key, { effect: "confirm", message }];
 }
 
 /** Holds an object that was once reported as needing a confirmation, until a confirmation lists it. */

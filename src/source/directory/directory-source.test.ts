@@ -10,10 +10,10 @@ import { configMap, names, useSourceFixture, watched } from "./source-fixture.ca
 const fixture = useSourceFixture();
 
 /** Polls until the callback returns a result. */
-async function eventually<T>(scanNow: () => T | undefined | false, patienceMs = 5_000): Promise<T> {
+async function eventually<T>(probe: () => T | undefined | false, patienceMs = 5_000): Promise<T> {
   const deadline = Date.now() + patienceMs;
   for (;;) {
-    const found = scanNow();
+    const found = probe();
     if (found !== undefined && found !== false) return found;
     if (Date.now() > deadline) throw new Error("did not happen in time");
     await new Promise((resolve) => setTimeout(resolve, 5));

@@ -197,7 +197,7 @@ describe("DirectorySource.load", () => {
   });
 
   it("gives up on a file that never settles, and reports that its objects are unknown", async () => {
-    fixture.put("restless.yaml", configMap("a"));
+    fixture.put("changing.yaml", configMap("a"));
     let size = 0n;
     const fileSystem: FileSystem = {
       ...nodeFileSystem,
@@ -212,7 +212,7 @@ describe("DirectorySource.load", () => {
     const snapshot = await source.load(fixture.signal);
 
     expect(snapshot.objects).toEqual([]);
-    expect(snapshot.problems).toMatchObject([{ file: "restless.yaml", holds: true, digest: "unsettled" }]);
+    expect(snapshot.problems).toMatchObject([{ file: "changing.yaml", holds: true, digest: "unsettled" }]);
   });
 
   it("stops with Aborted when its signal fires", async () => {

@@ -14,7 +14,7 @@ export function startAddons(
   admin: Admin,
   env: ProgramOptions["env"] = { TEST_ADDON_CHECK_INTERVAL_SEC: "3600" },
 ): Promise<Program> {
-  const set = fresh("trouble");
+  const set = fresh("disrupted");
   return startProgram(plane, {
     name: "the add-ons",
     set,

@@ -50,7 +50,7 @@ export const clusterDisruptions: readonly Disruption[] = [
     kind: "webhooks",
     what: "one rejects all of their writes",
     begin: async ({ admin, subjects }) => {
-      const webhook = await startWebhook("trouble", "deny", { user: "keelson" });
+      const webhook = await startWebhook("disrupted", "deny", { user: "keelson" });
       await admin.create(WEBHOOKS, webhook.configuration);
       for (const { name, declared } of subjects) {
         const before = webhook.asked;

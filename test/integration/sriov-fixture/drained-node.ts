@@ -2,7 +2,7 @@ import { eventually } from "../../control-plane/eventually.ts";
 import type { Live } from "../addon-fixture/admin.ts";
 
 /** Requests by other clients, by path. */
-export interface Hands {
+export interface OtherClient {
   find(path: string): Promise<Live>;
   create(collection: string, object: unknown): Promise<unknown>;
   patch(path: string, patch: unknown): Promise<unknown>;
@@ -16,10 +16,10 @@ export const RESOURCE_PREFIX = "openshift.io";
 /** A Node whose config daemon the test simulates. */
 export class DrainedNode {
   readonly name: string;
-  readonly #admin: Hands;
+  readonly #admin: OtherClient;
   readonly #namespace: string;
 
-  constructor(admin: Hands, namespace: string, name: string) {
+  constructor(admin: OtherClient, namespace: string, name: string) {
     this.#admin = admin;
     this.#namespace = namespace;
     this.name = name;

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from "vitest";
 import { eventually } from "../../control-plane/index.ts";
-import { identities, lookups, PATIENT, PLACED, prepare, STATIC_POD, startCustomer } from "../add-ons.ts";
+import { identities, lookups, PATIENT, PLACED, prepare, STATIC_POD, startClient } from "../add-ons.ts";
 import { describeWithNodes } from "../describe-with-nodes.ts";
 
 const NODES = ["node-1", "node-2", "node-3"];
@@ -12,7 +12,7 @@ describeWithNodes("Keelson on three control-plane nodes", 3, (cluster) => {
       await prepare(cluster(), node);
       await cluster().sh(node, `cp ${STATIC_POD} ${PLACED}`);
     }
-    await startCustomer(cluster());
+    await startClient(cluster());
     await eventually("Keelson runs", () => cluster().keelson("status"), PATIENT);
     await cluster().keelson("wait --for ready --timeout 60s");
     await eventually("names are answered", async () => (await lookups(cluster())).answered > 0, PATIENT);
@@ -56,7 +56,7 @@ describeWithNodes("Keelson on three control-plane nodes", 3, (cluster) => {
 
     console.info(`the leader's ${what}: the next write after ${await repairTime()} s`);
     if (what.includes("hangs")) await movesFrom(node);
-    console.info(`the lead has moved: the next write after ${await repairTime()} s`);
+    console.info(`failover: the next write after ${await repairTime()} s`);
     await end(node);
     expect(await identities(cluster())).toBe(addons);
     expect((await lookups(cluster())).missing).toBe(missing);

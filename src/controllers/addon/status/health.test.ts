@@ -26,11 +26,7 @@ describe("health", () => {
       ["api: unreachable, or rejects the credentials"],
     ],
     ["a watch that finds no server", { isAnswering: false }, ["api: unreachable, or rejects the credentials"]],
-    [
-      "watches that have not told everything",
-      { engine: { isReachable: true, isSynced: false } },
-      ["caches: not synced"],
-    ],
+    ["watches that are not synced", { engine: { isReachable: true, isSynced: false } }, ["caches: not synced"]],
     ["a directory not read yet", { source: undefined }, ["source: not read yet"]],
     [
       "a directory that is gone",

@@ -49,7 +49,7 @@ describe("the slots of a pool", () => {
     });
   });
 
-  it("read the same for a waiting node whoever is away: a condition that changed with each turn would be written for all", () => {
+  it("do not name the unavailable nodes, so that the condition of waiting nodes is not rewritten after each drain", () => {
     const [first, second] = [slotOf("a1", [pool(1)], ["a2"]), slotOf("a1", [pool(1)], ["a3"])];
 
     expect(first).toEqual(second);

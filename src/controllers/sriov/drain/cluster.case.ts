@@ -127,13 +127,13 @@ export class Cluster {
 
   async addNode(name: string, { isCordoned = false }: { readonly isCordoned?: boolean } = {}): Promise<void> {
     const asks = { [REQUEST_ANNOTATION]: "Idle" };
-    const says = { [DESIRED_ANNOTATION]: "Idle", [CURRENT_ANNOTATION]: "Idle" };
+    const idle = { [DESIRED_ANNOTATION]: "Idle", [CURRENT_ANNOTATION]: "Idle" };
     const spec = isCordoned ? { unschedulable: true } : {};
     await this.#post("/api/v1/nodes", { metadata: { name, annotations: asks }, spec });
     await this.#post(`/apis/sriovnetwork.openshift.io/v1/namespaces/${NAMESPACE}/sriovnetworknodestates`, {
       apiVersion: "sriovnetwork.openshift.io/v1",
       kind: NODE_STATES.kind,
-      metadata: { name, annotations: says },
+      metadata: { name, annotations: idle },
     });
   }
 

@@ -221,7 +221,7 @@ describe("a node that is recreated during its drain", () => {
 });
 
 describe("drains of three nodes, one at a time", () => {
-  it("keep their promises whatever is asked, whoever dies, and however late watches are", async () => {
+  it("keep their invariants under random requests, leader crashes and watch delays", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.subarray(NAMES),

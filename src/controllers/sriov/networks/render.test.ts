@@ -11,7 +11,7 @@ const configOf = (kind: string, spec: JsonObject, name = "net"): string => {
 
 describe("renderDefinition", () => {
   it.each(recorded)(
-    "renders as the original on a real API server: $name ($kind)",
+    "renders like the upstream operator on a real API server: $name ($kind)",
     ({ kind, network, spec, config }) => {
       expect(configOf(kind, spec, network)).toBe(config.join("\n"));
     },

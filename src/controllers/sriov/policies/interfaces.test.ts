@@ -22,7 +22,7 @@ describe("the NICs of a node", () => {
     { name: "no policy", policies: [], expected: [] },
     { name: "a name", policies: [policy("a")], expected: ["ens0: 4 VFs [a 0-3]"] },
     {
-      name: "addresses, in the order of the cards",
+      name: "addresses, in the order of the NICs",
       policies: [policy("a", { nicSelector: { rootDevices: ["0000:3b:00.1", "0000:86:00.0"] } })],
       expected: ["ens0: 4 VFs [a 0-3]", "mlx1: 4 VFs [a 0-3]"],
     },
@@ -38,7 +38,7 @@ describe("the NICs of a node", () => {
     },
     { name: "an empty selector", policies: [policy("a", { nicSelector: {} })], expected: [] },
     {
-      name: "ranges by card",
+      name: "ranges by NIC",
       policies: [policy("a", { ...pf("ens0#2-5", "ens1", "mlx0#"), numVfs: 8 })],
       expected: ["ens0: 8 VFs [a 2-5]", "ens1: 8 VFs [a 0-7]", "mlx0: 8 VFs [a 0-7]"],
     },
@@ -78,7 +78,7 @@ describe("the NICs of a node", () => {
       expected: ["ens0: 8 VFs, mtu 9000 [b 0-3]"],
     },
     {
-      name: "equal priority with a policy for another card",
+      name: "equal priority with a policy for another NIC",
       policies: [
         policy("a", { numVfs: 8, priority: 50, mtu: 9000 }),
         policy("b", { ...pf("ens1"), priority: 10 }),

@@ -69,7 +69,11 @@ describe("a malformed policy", () => {
     { name: "an empty range", spec: pf("ens0#"), says: undefined },
     { name: "a bridge without switchdev", spec: { bridge: OVS }, says: "eSwitchMode" },
     { name: "a bridge on InfiniBand", spec: { ...SWITCHDEV, bridge: OVS, linkType: "IB" }, says: "linkType" },
-    { name: "another's card", spec: { ...SWITCHDEV, bridge: OVS, externallyManaged: true }, says: "externallyManaged" },
+    {
+      name: "an externally managed NIC",
+      spec: { ...SWITCHDEV, bridge: OVS, externallyManaged: true },
+      says: "externallyManaged",
+    },
     { name: "a bridge that can be had", spec: { ...SWITCHDEV, bridge: OVS, linkType: "ETH" }, says: undefined },
   ])("is rejected with a reason: $name", ({ spec, says }) => {
     const fault = errorOfPolicy(policy("a", spec), { managesBridges: true });

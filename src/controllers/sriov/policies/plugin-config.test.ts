@@ -52,7 +52,7 @@ describe("the device plugin's configuration", () => {
       selectors: '"drivers":["vfio-pci"]',
     },
     { name: "InfiniBand", spec: { ...NIC, linkType: "ib" }, selectors: '"linkTypes":["infiniband"]' },
-    { name: "a card without functions", spec: { ...NIC, numVfs: 0 }, selectors: '"devices":["158b"]' },
+    { name: "a NIC without VFs", spec: { ...NIC, numVfs: 0 }, selectors: '"devices":["158b"]' },
   ])("selects $name", ({ spec, selectors }) => {
     expect(textOf(policy("a", spec))).toContain(`${selectors},"IsRdma":false`);
   });

@@ -90,15 +90,18 @@ describe("the offload controller", () => {
   it.each([
     { name: "without a MachineConfigPool", hasMachineConfigs: true },
     { name: "where there are no MachineConfigs", hasMachineConfigs: false },
-  ])("holds a pool config $name, makes nothing, and lets it go", async ({ hasMachineConfigs }) => {
-    run({ hasMachineConfigs });
-    await offload("a");
-    await isHeld("a");
+  ])(
+    "holds a pool config $name, creates nothing, and removes its finalizer on deletion",
+    async ({ hasMachineConfigs }) => {
+      run({ hasMachineConfigs });
+      await offload("a");
+      await isHeld("a");
 
-    await fixture.edit(POOLS, "a", { spec: { ovsHardwareOffloadConfig: { name: "" } } });
-    await fixture.delete(POOLS, "a");
+      await fixture.edit(POOLS, "a", { spec: { ovsHardwareOffloadConfig: { name: "" } } });
+      await fixture.delete(POOLS, "a");
 
-    await eventually(async () => expect(await fixture.find(POOLS, "a")).toBeUndefined());
-    expect(await fixture.find(MACHINE_CONFIGS, NAME)).toBeUndefined();
-  });
+      await eventually(async () => expect(await fixture.find(POOLS, "a")).toBeUndefined());
+      expect(await fixture.find(MACHINE_CONFIGS, NAME)).toBeUndefined();
+    },
+  );
 });

@@ -188,7 +188,7 @@ describe("SriovNetworkNodePolicy", () => {
   it.each<{ name: string; spec: JsonObject; scene?: Scene; says?: string }>([
     { name: "a valid one", spec: {} },
     { name: "63 functions", spec: { numVfs: 63 } },
-    { name: "more functions than the card has", spec: { numVfs: 65 }, says: "more than the 64" },
+    { name: "more VFs than the NIC supports", spec: { numVfs: 65 }, says: "more than the 64" },
     { name: "no function", spec: { numVfs: 0 }, says: "numVfs is 0" },
     { name: "128 functions of Mellanox", spec: { numVfs: 128, nicSelector: { vendor: "15b3" } } },
     {
@@ -235,7 +235,7 @@ describe("SriovNetworkNodePolicy", () => {
     },
     { name: "a bridge without switchdev", spec: { bridge: { ovs: {} } }, says: "bridge needs" },
     {
-      name: "a bridge on another's card",
+      name: "a bridge on an externally managed NIC",
       spec: { bridge: { ovs: {} }, eSwitchMode: "switchdev", externallyManaged: true },
       says: "cannot be combined",
     },
@@ -245,8 +245,8 @@ describe("SriovNetworkNodePolicy", () => {
       spec: { nicSelector: { pfNames: ["ens1f0"], rootDevices: ["0000:99:00.0"] } },
       says: 'ens1f0 on n1: rootDevices does not match "0000:86:00.0"',
     },
-    { name: "no card", spec: pf("ens9f0"), says: "matches no supported NIC" },
-    { name: "another's card", spec: { externallyManaged: true } },
+    { name: "no NIC", spec: pf("ens9f0"), says: "matches no supported NIC" },
+    { name: "an externally managed NIC", spec: { externallyManaged: true } },
     { name: "more than another made", spec: { externallyManaged: true, numVfs: 5 }, says: "more than the 4" },
     { name: "another's MTU", spec: { externallyManaged: true, mtu: 9000 }, says: "mtu 9000" },
     { name: "another's link", spec: { externallyManaged: true, linkType: "eth" } },
@@ -280,7 +280,7 @@ describe("SriovNetworkNodePolicy", () => {
       scene: { policies: [policySpec(pf("ens1f0#0-1", "ens1f0#3-3"))] },
       says: "overlap",
     },
-    { name: "one card twice", spec: pf("ens1f0"), scene: { policies: [policySpec(pf("ens1f0"))] }, says: "overlap" },
+    { name: "one NIC twice", spec: pf("ens1f0"), scene: { policies: [policySpec(pf("ens1f0"))] }, says: "overlap" },
     {
       name: "managers that differ",
       spec: pf("ens1f0#2-3"),
