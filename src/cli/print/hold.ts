@@ -17,7 +17,7 @@ export function describeHold(pin: PinReport, now: number = Date.now()): string {
     : `${addon} cannot be pinned to revision ${revision}: ${refused}; ${cause}`;
 }
 
-/** The JSON output and the journal keep the note that the name is not authenticated. */
+/** Drops the note that a user's name is not authenticated. The JSON output and the journal keep it. */
 function nameOf(by: string): string {
   return by.replace(/, as claimed$/, "");
 }

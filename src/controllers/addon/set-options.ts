@@ -1,4 +1,4 @@
-// What a command passes to the loop of a set, and the loop to its parts.
+// The options that a command passes to a set's loop, and that the loop passes to its parts.
 import type { Clock, Watchdog } from "../../async/index.ts";
 import type { EngineListener, EngineOptions, PrunePolicy } from "../../engine/index.ts";
 import type { Journal } from "../../history/index.ts";

@@ -104,7 +104,10 @@ export class LiveRecords {
     this.put(this.observe(object, { scoped: { resource, metadataOnly }, servedVersions, isSelected }), { sentAt });
   }
 
-  /** A list that ended during the request would have had this state, unless the object was deleted. No event reports that. */
+  /**
+   * Whether a list that ended during the request is newer than this state. If that list lacks the object, it was
+   * deleted, and no event will report that.
+   */
   #isOlderThanList({ ref, resourceVersion, isSelected }: LiveRecord, sentAt: number): boolean {
     const list = this.#lists.get(groupKindKey(ref));
     return isSelected && list !== undefined && list.endedAt > sentAt && isOlder(resourceVersion, list.resourceVersion);

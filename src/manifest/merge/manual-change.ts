@@ -23,7 +23,7 @@ const INTERACTIVE = /^(?:kubectl(?!-create$|-rollout$)|k9s$|oc$)/;
 export interface Editors {
   /** The one that applied the manifest. */
   readonly manager: string;
-  /** Their additions count as manual, like those of kubectl. */
+  /** Field managers whose added fields count as manual changes, like those of kubectl. */
   readonly editors: readonly string[];
 }
 

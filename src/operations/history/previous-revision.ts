@@ -1,4 +1,4 @@
-// Reads what `rollbackTarget` needs to find the revision that `keelson rollback ADDON` goes to.
+// Reads the inputs of `rollbackTarget`, which chooses the revision for `keelson rollback ADDON`.
 import type { Settings } from "../../config/index.ts";
 import { namesOf, readOwn, unrecordedOf, unrecordedSince } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";

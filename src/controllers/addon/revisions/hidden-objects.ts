@@ -13,8 +13,8 @@ interface HiddenObjectsContext {
 }
 
 /**
- * The set with its hidden objects, as the newest revision that has them stored them; undefined if none has. EnsureExists objects
- * are never prune candidates, so they count as hidden if their file has an error.
+ * Adds the hidden objects to the set, each from the newest revision that has it. Undefined if no revision does.
+ * EnsureExists objects are never prune candidates, so they count as hidden if their file has an error.
  */
 export async function withHidden(
   desired: DesiredSet,

@@ -146,7 +146,7 @@ export function overrule(
   return { version: pin?.version ?? newest, stage: "lagging", reason: lag.reason };
 }
 
-/** A rejected version may have become the healthy one after a resume. */
+/** Whether a version counts as rejected. It does not if it became the healthy one after a resume. */
 function isRejectedIn({ pin, rejected, resumed = [], healthy }: AddonRecord, { digests }: Candidate): boolean {
   if (digests === undefined || digests.version === healthy) return false;
   if (pin?.rejected !== undefined) return pin.rejected.includes(digests.input);
