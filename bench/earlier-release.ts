@@ -1,4 +1,4 @@
-// An earlier release of Keelson, built from this repository's history, to measure this build beside.
+// Builds an earlier release of Keelson from this repository's history, as a baseline for this build.
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { homedir } from "node:os";
