@@ -22,6 +22,26 @@ export const REQUEST_CASES: readonly Case[] = [
     },
   },
   {
+    claim: "keeps the status of a new Node, but not of an updated one",
+    async run(bench) {
+      const node = (name: string, cpu: string): Json => ({
+        ...{ apiVersion: "v1", kind: "Node", metadata: { name: `${bench.namespace}-${name}` } },
+        status: { capacity: { cpu } },
+      });
+      const path = (name: string): string => `/api/v1/nodes/${bench.namespace}-${name}`;
+
+      const replies = [
+        await bench.call({ method: "POST", path: "/api/v1/nodes", body: node("posted", "2") }),
+        await bench.apply(path("applied"), node("applied", "3")),
+        await bench.apply(path("posted"), node("posted", "4")),
+      ];
+
+      for (const name of ["posted", "applied"]) await bench.call({ method: "DELETE", path: path(name) });
+      expect(replies.map(({ body }) => body.status.allocatable)).toEqual([{ cpu: "2" }, { cpu: "3" }, { cpu: "2" }]);
+      expect(JSON.stringify(replies.map(({ body }) => body.metadata.managedFields))).not.toContain("f:capacity");
+    },
+  },
+  {
     claim: "returns AlreadyExists for a second create and NotFound for an absent object",
     async run(bench) {
       await create(bench, "a");

@@ -108,7 +108,7 @@ function copyWithSharedLabels(object: JsonObject): Draft {
 /** Resets the fields that a client cannot set at creation. */
 function prepareCreate(api: Api, draft: Draft): void {
   const metadata = ensureObject(draft, "metadata");
-  if (hasSubresource(api, "status")) delete draft.status;
+  if (hasSubresource(api, "status") && api.strategy.createsStatus !== true) delete draft.status;
   delete metadata.generation;
   if (api.strategy.generation !== undefined || api.custom !== undefined) metadata.generation = 1;
   api.strategy.prepareCreate?.(draft);

@@ -25,6 +25,8 @@ export interface Strategy {
   readonly unconditionalUpdate?: boolean;
   /** PUT may create; default false. */
   readonly createOnUpdate?: boolean;
+  /** A new object keeps the status that it was sent with; default false. */
+  readonly createsStatus?: boolean;
   readonly prepareCreate?: (object: Draft) => void;
   readonly prepareUpdate?: (object: Draft, old: JsonObject) => void;
   readonly validate?: Validate;
@@ -138,6 +140,7 @@ const STRATEGIES: Readonly<Record<string, Strategy>> = {
     validateStatus: core.validateServiceStatus,
   },
   "/Namespace": { nameProblem: labelProblem, prepareCreate: prepareNamespace, prepareUpdate: updateNamespace },
+  "/Node": { createsStatus: true },
   "/PersistentVolume": { validateUpdate: core.validateVolumeUpdate },
   "/PersistentVolumeClaim": { validate: core.validateClaim, validateUpdate: core.validateClaimUpdate },
   "/Pod": {
