@@ -44,13 +44,15 @@ export function podProblem(
     const list = pathOf(pod, "status", name);
     return Array.isArray(list) ? list : [];
   });
+  // The containers of a Job are meant to exit, and the kubelet reports that before the Pod's phase.
+  const isServer = ["", "Always"].includes(textOf(pod, "spec", "restartPolicy"));
   const failures = [
     ...(init ?? []).map((each) => waitingProblem(each) ?? endProblem(each, hasFailed)),
-    ...(own ?? []).map((each) => waitingProblem(each) ?? endProblem(each, isJsonObject)),
+    ...(own ?? []).map((each) => waitingProblem(each) ?? endProblem(each, isServer ? isJsonObject : hasFailed)),
     ...(own ?? []).map(unreadyProblem),
   ];
   const problem = failures.find((each) => each !== undefined);
-  if (problem !== undefined) return problem;
+  if (problem !== undefined || (!isServer && phase === "Running")) return problem;
   // For example a readiness gate. Before the containers run, the condition adds no information.
   const { reason: why, message } = conditionOf(pod, "Ready");
   return phase === "Running" ? { reason: why || phase, message } : { reason: phase || "Pending", message: "" };

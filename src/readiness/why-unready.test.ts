@@ -103,6 +103,19 @@ describe("whyUnready", () => {
     expect(whyUnready({ workload, events: [event("Warning", early), event("Normal", late)] })).toBeUndefined();
   });
 
+  it.each([
+    ["Never", 0, undefined],
+    ["OnFailure", 0, undefined],
+    ["Never", 2, "Pod a: Error: container c ended with exit code 2"],
+    ["Always", 0, "Pod a: Error: container c ended with exit code 0"],
+  ])("judges an exit before the Pod's phase follows: restartPolicy %s, code %d", (restartPolicy, exitCode, why) => {
+    const conditions = [{ type: "Ready", status: "False", message: "containers with unready status: [c]" }];
+    const containerStatuses = [{ name: "c", state: { terminated: { exitCode } } }];
+    const ended = { ...pod("a", { phase: "Running", conditions, containerStatuses }), spec: { restartPolicy } };
+
+    expect(whyUnready({ workload, pods: [ended] })).toBe(why);
+  });
+
   it("is one line, whatever a container's last log lines are", () => {
     const terminated = { exitCode: 1, message: `first\n${"long ".repeat(500)}` };
     const why = whyUnready({
