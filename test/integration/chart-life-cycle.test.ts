@@ -143,6 +143,23 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     await chart.has("a", "3");
   });
 
+  it("keeps a CRD that has left its templates as the pre hook has upgraded it", async () => {
+    const path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/hookeds.example.dev";
+    const withField = (name: string) => crd("hooked", { v1: { [name]: { type: "integer" } } });
+    const old = when('eq .Values.v "1"', `---\n${JSON.stringify(withField("older"))}\n`);
+    const chart = await install("crd-hook", VALUE + old + job("crds", "pre-upgrade"));
+    await chart.has("a", "1");
+    chart.change("2");
+    await chart.hook("crds");
+
+    await admin.patch(path, { spec: withField("newer").spec });
+    await chart.reports("paused until");
+    await chart.finish("crds");
+
+    await chart.has("a", "2");
+    expect(JSON.stringify((await admin.find(path)).spec)).toContain("newer");
+  });
+
   it("keeps the result of a Job that expires, and takes hook objects with the package", async () => {
     const kept = mark("kept", "pre-install", "helm.sh/resource-policy: keep");
     const chart = await install(

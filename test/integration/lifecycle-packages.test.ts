@@ -1,3 +1,4 @@
+import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { KubeObject } from "../../src/object/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
@@ -78,6 +79,25 @@ describeWithControlPlane("packages of release manifests", (plane) => {
     await daemon.confirm(held.digest);
     await gone(definition);
     expect((await live(namespace("life-ns")))?.status.phase).toBe("Active");
+  });
+
+  it("converges again after its kept CRD was deleted by hand", async () => {
+    const definition = crd("again", { v1: { n: { type: "integer" } } });
+    const own = object("example.dev/v1", "Again", "own");
+    const files = packaged("again", definition, own);
+    const daemon = await startDaemon(plane(), { set: "again", files: { ...filler("again"), ...files } });
+    await daemon.converged();
+    daemon.remove("again");
+    await gone(own);
+
+    await admin.delete(pathOf(definition));
+    await gone(definition);
+    // The watch of its kind fails when it is opened again.
+    await pause(3_000);
+    for (const [name, text] of Object.entries(files)) daemon.write(name, text);
+
+    await eventually("it is installed again", () => live(own));
+    expect((await daemon.converged()).problems).toEqual([]);
   });
 
   it("keeps the last good render active through every kind of failure, and through a restart", async () => {

@@ -24,6 +24,24 @@ export function statusCases({ directory, daemon, keelson, start, kubectl }: Fixt
   const of = (...args: readonly string[]) => keelson(...args, "--set", "status");
   const report = () => JSON.parse(of("status", "-o", "json").out);
 
+  it("has one name for the leader in the status and in its Lease", async () => {
+    const running = daemon(
+      "named",
+      directory("named", { "a.yaml": configMap("named-a", "one") }),
+      "--leader-elect=lease",
+    );
+    const { instance, leader } = await eventually("a status", () =>
+      JSON.parse(keelson("status", "-o", "json", "--set", "named").out),
+    );
+
+    const [namespace, name] = leader.lease.split("/");
+    const { stdout } = await kubectl("get", "lease", name, "-n", namespace, "-o", "jsonpath={.spec.holderIdentity}");
+
+    expect(stdout).toBe(instance);
+    running.child.kill("SIGTERM");
+    await running.ended;
+  });
+
   it("reports add-ons by file, readiness, drift, problems and held prunes, and lets scripts wait", async () => {
     const path = directory("status", { "front.yaml": deployment(1), "map.yaml": configMap("status-a", "one") });
     const running = daemon("status", path);
