@@ -21,6 +21,7 @@ export {
   images,
   kubeconfig,
   lint,
+  lostNodes,
   outdated,
   override,
   pause,

@@ -57,4 +57,6 @@ export { revisionOfAddon } from "./status/addon-name.ts";
 export { addonOfItem, latestNotes, statusOfAddon } from "./status/addon-status.ts";
 export { delivery } from "./status/delivery.ts";
 export { explain } from "./status/explain.ts";
+export { readKeptFailures } from "./status/kept-failures.ts";
+export { lostNodes } from "./status/lost-nodes.ts";
 export { explainStatus, readStatus, status, watchStatus } from "./status/status.ts";

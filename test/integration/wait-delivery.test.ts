@@ -104,7 +104,7 @@ describeWithApiServer("keelson wait after a delivery", (plane) => {
     expect(await wait("far", LONG)).toMatchObject({ code: 0, err: expect.stringContaining("not in this cluster") });
   });
 
-  it("says that it cannot check ConfigMaps that the user may not read", async (context) => {
+  it("fails if the user may not read the ConfigMaps, unless a directory takes their place", async (context) => {
     skipWhereEmbedded(context, plane(), "has no RBAC");
     await (await start("reader", mount(await deliver("unread", plain("reader", "1"))))).converged();
     await plane().kubectl(
@@ -117,9 +117,15 @@ describeWithApiServer("keelson wait after a delivery", (plane) => {
     );
     await plane().kubectl("create", "rolebinding", "status", "-n=keelson-system", "--role=status", "--user=someone");
 
-    const ran = await wait("reader", LONG, `--kubeconfig=${plane().kubeconfigFor("someone")}`);
+    const user = `--kubeconfig=${plane().kubeconfigFor("someone")}`;
 
-    expect(ran).toMatchObject({ code: 0, err: expect.stringContaining("default/unread: get permission to read them") });
+    const ran = await wait("reader", LONG, user);
+
+    expect(ran).toMatchObject({
+      code: 3,
+      err: expect.stringMatching(/permission to get default\/unread .*--for-source/),
+    });
+    expect(await wait("reader", LONG, user, `--for-source=${directoryWith(plain("reader", "1"))}`)).toMatchObject(MET);
   });
 
   it("--for-source waits for a copy, and for the end of a rollback", async () => {

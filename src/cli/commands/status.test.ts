@@ -27,6 +27,7 @@ const why = 'Pod dns-x: CreateContainerConfigError: container dns: secret "token
 function withStatus(status: StatusReport): Partial<Operations> {
   return {
     status: () => Promise.reject(new KeelsonError("NotFound", "none yet")),
+    lostNodes: async () => undefined,
     explainStatus: async (_, asked) => ({
       ...asked,
       files: asked.files?.map((file) => ({ ...file, unready: [{ ...unready, why }] })) ?? [],
@@ -85,6 +86,16 @@ describe("keelson wait", () => {
     const ran = await runCli(["wait", "--timeout", "10ms"], { operations: withStatus(status) });
 
     expect(ran).toEqual({ code: 4, out: "", err: `keelson: not ready within 10ms: ${text}\n` });
+  });
+
+  it("does not ignore lost nodes while automatic rollback finds the upgrade unhealthy", async () => {
+    const upgrades = [{ addon: "dns.yaml", revision: 1, rollbackAfter: "5m", reason: "not ready" }];
+    const wait = (status: StatusReport) =>
+      runCli(["wait", "--timeout", "2500ms"], { operations: { ...withStatus(status), lostNodes: async () => ["n2"] } });
+
+    const ran = await Promise.all([report, { ...report, upgrades }].map(wait));
+
+    expect(ran.map(({ code }) => code)).toEqual([0, 4]);
   });
 
   it("treats in-sync objects as converged, ready or not", async () => {

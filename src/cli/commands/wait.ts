@@ -2,6 +2,7 @@ import { withTimeout } from "../../async/index.ts";
 import type { StatusReport } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
+import type { ObjectRef } from "../../object/index.ts";
 import { despiteFailedCheck, lackOfArtifact, parseDigest, rejectionOf } from "../artifact.ts";
 import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { Delivered } from "../delivered.ts";
@@ -10,7 +11,7 @@ import { countOf, formatPlace } from "../terminal/table.ts";
 
 /** How long the condition must last. A change in the directory takes about this long to reach the status. */
 const STEADY_MS = 2_000;
-/** While delivered files have not arrived, they are read again this often: another delivery may replace them. */
+/** While delivered files have not arrived, or Pods are not ready, they are read again this often. */
 const COMPARE_AGAIN_MS = 5_000;
 
 /** Waits until add-ons are in sync or ready, for scripts. */
@@ -20,7 +21,7 @@ export const waitCommand: Command = {
   group: "inspect",
   summary: "wait until add-ons are in sync or ready",
   description:
-    "Waits until the condition has been true for two seconds, for all add-ons or for ADDON. converged: every object is in sync, no file has an error and no prune is held. ready: converged, and every object is ready by the rules of kstatus. If the daemon's files come from ConfigMaps, it also waits until the daemon has read their current content. It reads the status that the daemon writes; without a daemon, use keelson apply --wait.",
+    "Waits until the condition has been true for two seconds, for all add-ons or for ADDON. converged: every object is in sync, no file has an error and no prune is held. ready: converged, and every object is ready by the rules of kstatus; Pods on lost nodes do not count. If the daemon's files come from ConfigMaps, it also waits until the daemon has read their current content. It reads the status that the daemon writes; without a daemon, use keelson apply --wait.",
   operands: [ADDON_OPERAND],
   options: [
     ADDON_OPTION,
@@ -48,7 +49,11 @@ export const waitCommand: Command = {
   ],
   exitCodes: [
     { code: EXIT.ok, meaning: "the condition is met" },
-    { code: EXIT.user, meaning: "the artifact of --digest was rejected or rolled back, or DIR cannot be read" },
+    {
+      code: EXIT.user,
+      meaning:
+        "the artifact of --digest was rejected or rolled back, or DIR or the delivering ConfigMaps cannot be read",
+    },
     { code: EXIT.transient, meaning: "timed out, also if the daemon has stopped; the reason is on stderr" },
   ],
   settings: "status",
@@ -59,7 +64,8 @@ export const waitCommand: Command = {
     const stableMs = durationMs("--stable", options.get("stable") ?? "0");
     const wait = new Wait(invocation, Math.max(STEADY_MS, stableMs));
     await wait.delivered.lack(undefined);
-    await warnIfNoDaemon(invocation);
+    // A missing permission is reported now, and not when everything else is ready.
+    await wait.delivered.lack(await warnIfNoDaemon(invocation));
     const end = withTimeout(io.signal, timeoutMs + stableMs);
     while (!end.aborted) {
       const report = await wait.attempt(end);
@@ -67,6 +73,7 @@ export const waitCommand: Command = {
       const { printReport } = await import("../print/report.ts");
       const { printStatus } = await import("../print/status.ts");
       printReport(host, options, { report, print: printStatus });
+      for (const note of wait.lostNodes) host.stderr.write(`keelson: ${escapeControls(note)}\n`);
       return EXIT.ok;
     }
     if (io.signal.aborted) return EXIT.transient;
@@ -80,6 +87,8 @@ export const waitCommand: Command = {
 class Wait {
   readonly isReady: boolean;
   readonly delivered: Delivered;
+  /** The workloads that count as ready only without their lost nodes, as sentences. */
+  lostNodes: readonly string[] = [];
   readonly #invocation: BackedInvocation;
   readonly #steadyMs: number;
   readonly #digest: string | undefined;
@@ -96,7 +105,6 @@ class Wait {
 
   /** Waits until the condition is met. Resolves to the status if it then lasts long enough. */
   async attempt(end: AbortSignal): Promise<StatusReport | undefined> {
-    const { delivered } = this;
     const isMet = await this.#until(end, (report) => {
       const lacking = this.#lackOf(report);
       this.#showWaiting(lacking ?? "steady?");
@@ -105,17 +113,17 @@ class Wait {
     if (!isMet) return undefined;
     const rejection = rejectionOf(this.#last, this.#digest);
     if (rejection !== undefined) throw new KeelsonError("Refused", rejection);
-    const [compared, undelivered] = [delivered.versionOf(this.#last), await delivered.lack(this.#last)];
-    if (undelivered !== undefined) this.#showWaiting(undelivered);
+    const [compared, lack] = [this.#versionOf(this.#last), await this.#readLack(this.#last)];
+    if (lack !== undefined) this.#showWaiting(lack);
     const hasChanged = await this.#until(
-      withTimeout(end, undelivered === undefined ? this.#steadyMs : COMPARE_AGAIN_MS),
-      (report) => this.#lackOf(report) !== undefined || delivered.versionOf(report) !== compared,
+      withTimeout(end, lack === undefined ? this.#steadyMs : COMPARE_AGAIN_MS),
+      (report) => this.#lackOf(report) !== undefined || this.#versionOf(report) !== compared,
     );
     const last = this.#last;
-    if (hasChanged || undelivered !== undefined || end.aborted || last === undefined) return undefined;
+    if (hasChanged || lack !== undefined || end.aborted || last === undefined) return undefined;
     // If the daemon has stopped, this status may be out of date.
     this.#stopped = await stoppedDaemon(this.#invocation, last);
-    return (this.#stopped ?? (await delivered.lack(last))) === undefined ? last : undefined;
+    return (this.#stopped ?? (await this.#readLack(last))) === undefined ? last : undefined;
   }
 
   async describeTimeout(): Promise<string> {
@@ -138,9 +146,26 @@ class Wait {
     if (report === undefined) return "no status yet";
     return (
       lackOfArtifact(report, this.#digest) ??
-      missing(despiteFailedCheck(report, this.#digest), this.isReady) ??
+      missing(despiteFailedCheck(report, this.#digest), this.isReady && unreadyWorkloads(report) === undefined) ??
       this.delivered.overruled(report)
     );
+  }
+
+  /** The part of the condition that the status cannot answer. */
+  async #readLack(report: StatusReport | undefined): Promise<string | undefined> {
+    const { operations, settings, io } = this.#invocation;
+    const undelivered = await this.delivered.lack(report);
+    if (undelivered !== undefined || report === undefined) return undelivered;
+    const workloads = this.isReady ? unreadyWorkloads(report) : undefined;
+    const notes = workloads === undefined ? [] : await operations.lostNodes(settings, workloads, io);
+    this.lostNodes = notes ?? [];
+    return notes === undefined ? notHealthy(report) : undefined;
+  }
+
+  /** Changes when the result of `#readLack` may be outdated. */
+  #versionOf(report: StatusReport | undefined): string {
+    const unready = this.isReady ? report?.files?.flatMap((file) => file.unready ?? []) : [];
+    return JSON.stringify([this.delivered.versionOf(report), unready]);
   }
 
   #showWaiting(reason: string): void {
@@ -172,17 +197,37 @@ async function stoppedDaemon(
   return daemon.state === "stopped" ? daemon.message : undefined;
 }
 
-async function warnIfNoDaemon({ operations, settings, io, host }: BackedInvocation): Promise<void> {
+/** Resolves to the current status, if there is one. */
+async function warnIfNoDaemon({ operations, settings, io, host }: BackedInvocation): Promise<StatusReport | undefined> {
   try {
-    const { daemon, leader } = await operations.status(settings, io);
+    const report = await operations.status(settings, io);
+    const { daemon, leader } = report;
     if (leader === undefined)
       host.stderr.write(
         "keelson: this status is from the last keelson apply; only a daemon (keelson run) updates it. Without one, use keelson apply --wait\n",
       );
     if (daemon.state === "stopped") host.stderr.write(`keelson: ${escapeControls(daemon.message)}\n`);
+    return report;
   } catch (error) {
     if (!isKeelsonError(error, "NotFound")) throw error;
+    return undefined;
   }
+}
+
+/**
+ * The unready objects, if lost nodes may be their only reason. They are not for an upgrade that automatic rollback finds unhealthy:
+ * it may have taken the nodes down.
+ */
+function unreadyWorkloads({
+  healthy,
+  summary,
+  files = [],
+  upgrades = [],
+}: StatusReport): readonly ObjectRef[] | undefined {
+  const unready = files.flatMap((file) => file.unready ?? []).map(({ object }) => object);
+  const isComplete = unready.length > 0 && unready.length === (summary.desired ?? 0) - (summary.ready ?? 0);
+  if (healthy || !isComplete || upgrades.some(({ reason }) => reason !== undefined)) return undefined;
+  return unready.every(({ group }) => group === "apps") ? unready : undefined;
 }
 
 /** Describes the unmet condition; undefined if it is met. */

@@ -63,6 +63,7 @@ export class SetParts {
   readonly versions: ActiveVersions;
   readonly dependencies: Dependencies;
   readonly rollback: AutomaticRollback;
+  readonly pods: PodReader;
   readonly stuckPods: StuckPods;
   /** Undefined if no revisions are kept. */
   readonly revisions: RevisionRecorder | undefined;
@@ -124,8 +125,8 @@ export class SetParts {
       signal,
     });
     this.versions = this.#buildVersions();
-    const pods = new PodReader({ client, clock, engine: this.engine, signal });
-    const view = { ...ports, ...this, pods, enforced: () => this.versions.enforced, onChange };
+    this.pods = new PodReader({ client, clock, engine: this.engine, signal });
+    const view = { ...ports, ...this, enforced: () => this.versions.enforced, onChange };
     this.dependencies = new Dependencies(
       { ...view, memory: this.#order, store: revisions?.limit ? this.store : undefined },
       state?.dependencies,

@@ -3,7 +3,7 @@ import { type Clock, formatDuration } from "../../async/index.ts";
 import type { DesiredSet } from "../../engine/index.ts";
 import type { ChangeLog } from "../../log/index.ts";
 import type { Term } from "../../runtime/index.ts";
-import { rowsByAddon, unreadyIn } from "./health/addon-rows.ts";
+import { readLostNodes, unreadyAddons } from "./health/unready-addons.ts";
 import { readsCluster } from "./install/package-steps.ts";
 import type { SetParts } from "./parts.ts";
 
@@ -53,6 +53,7 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
     }
     const waitedMs = clock.monotonic() - progressAt;
     if (waitedMs < BRIEF_MS && (versions.isDue || isAboutToChange(parts, clock))) return false;
+    if (options.awaitsReadiness) await readLostNodes(parts);
     if (waitedMs < limitMs && isWorthWaiting(parts, options)) return false;
     if (hasReadApis || !options.followsApis || !packages.states.some(readsCluster)) return true;
     hasReadApis = true;
@@ -75,10 +76,8 @@ function isAboutToChange({ engine, rollback, packages }: SetParts, clock: Clock)
   );
 }
 
-function isWorthWaiting(
-  { engine, packages, dependencies, rollback }: SetParts,
-  { changeLog, limitMs, awaitsReadiness }: IdleOptions,
-): boolean {
+function isWorthWaiting(parts: SetParts, { changeLog, limitMs, awaitsReadiness }: IdleOptions): boolean {
+  const { packages, dependencies, rollback } = parts;
   if (packages.steps.length > 0) return true;
   if (dependencies.isWorthWaiting) {
     for (const { addon, after } of dependencies.reports) {
@@ -90,7 +89,7 @@ function isWorthWaiting(
   }
   if (!awaitsReadiness) return false;
   if (rollback.reports.some(({ suspended }) => suspended === undefined)) return true;
-  return [...rowsByAddon(engine).values()].some((rows) => unreadyIn(rows)?.isTemporary);
+  return unreadyAddons(parts).some(({ isTemporary }) => isTemporary);
 }
 
 /** Whether an object waits for a CRD of the same set. */

@@ -7,9 +7,8 @@ import {
   type ProblemReport,
   pinsOf,
   problemReports,
-  rowsByAddon,
   type SetParts,
-  unreadyIn,
+  unreadyAddons,
   withHeldChanges,
 } from "../../controllers/addon/index.ts";
 import type { EngineStatus, Plan } from "../../engine/index.ts";
@@ -36,7 +35,7 @@ export function reportApply(
   const problems = [
     ...unfinishedPackages(parts, awaitsReadiness),
     ...unfinishedWaits(parts),
-    ...(awaitsReadiness ? [...lagging(parts), ...unreadyAddons(parts)] : unservedObjects(parts, status)),
+    ...(awaitsReadiness ? [...lagging(parts), ...unreadyProblems(parts)] : unservedObjects(parts, status)),
     ...rolledBack(parts),
     ...problemReports(directory.snapshot, status, errorsOf(parts)),
   ];
@@ -103,13 +102,11 @@ function unfinishedWaits({ dependencies, pipeline }: SetParts): readonly Problem
     }));
 }
 
-function unreadyAddons({ engine }: SetParts): readonly ProblemReport[] {
-  return [...rowsByAddon(engine).values()]
-    .flatMap((rows) => unreadyIn(rows) ?? [])
-    .map(({ ref, reason, isTemporary }) => ({
-      ...((ref && engine.object(refKey(ref))?.desired?.origin) ?? NO_PLACE),
-      message: isTemporary ? `timed out: ${reason}` : reason,
-    }));
+function unreadyProblems(parts: SetParts): readonly ProblemReport[] {
+  return unreadyAddons(parts).map(({ ref, reason, isTemporary }) => ({
+    ...((ref && parts.engine.object(refKey(ref))?.desired?.origin) ?? NO_PLACE),
+    message: isTemporary ? `timed out: ${reason}` : reason,
+  }));
 }
 
 /** Objects whose CRD is in the set and was never served. Any other missing kind is already reported for its file. */

@@ -2,7 +2,7 @@
 // volume.
 import type { Settings } from "../../config/index.ts";
 import { CONFIG_MAPS, type StatusReport } from "../../controllers/addon/index.ts";
-import { isKeelsonError } from "../../errors/index.ts";
+import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import type { KubeReader } from "../../kube/index.ts";
 import { isJsonObject, type KubeObject } from "../../object/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
@@ -24,7 +24,8 @@ type Scope = Parameters<typeof digestOfVolume>[1];
  * Compares the source of a status with a local directory, and its volumes with their ConfigMaps. The directory takes the
  * place of the add-ons' ConfigMaps.
  *
- * @throws KeelsonError `Unreadable` if the directory cannot be read, also if there is no status yet
+ * @throws KeelsonError `Unreadable` if the directory cannot be read, also if there is no status yet; `Forbidden` if the
+ * ConfigMaps may not be read, because the status may then be that of the old version
  */
 export async function delivery(
   settings: Settings,
@@ -57,7 +58,7 @@ async function lackOfDirectory(
   if (source?.digest === digest) return undefined;
   if (source?.configMaps !== undefined && source.digest === (await digestAsConfigMaps(directory, scope, signal)))
     return undefined;
-  return `the files that ${report.instance} has read from ${report.path} are not those of ${directory}`;
+  return `the files that ${report.instance} has read from ${report.path} are not those of ${directory}: check that all of them were delivered, and that removed files are gone`;
 }
 
 /** With one key per file, the files have other names. Undefined if the directory does not fit into ConfigMaps. */
@@ -76,18 +77,24 @@ async function compareVolume(
   signal: AbortSignal,
 ): Promise<Delivery> {
   const subject = `the ConfigMaps ${named.join(", ")}`;
-  const unchecked = (why: string): Delivery => ({
-    warning: `cannot check that the daemon has read the current content of ${subject}: ${why}`,
-  });
+  const unchecked = `cannot check that the daemon has read the current content of ${subject}`;
+  // A directory takes the place of the add-ons' ConfigMaps, but not of the overrides'.
+  const instead = scope.role === "overrides" ? undefined : "use --for-source DIR";
   try {
     const found = await Promise.all(named.flatMap(configMapNames).map((name) => readConfigMap(client, name, signal)));
-    if (found.flat().length === 0) return unchecked("they are not in this cluster; use --for-source DIR");
+    if (found.flat().length === 0)
+      return { warning: `${unchecked}: they are not in this cluster${instead ? `; ${instead}` : ""}` };
     if (digest === (await digestOfVolume(keysOf(found.flat()), scope, signal))) return {};
     return {
       lack: `the daemon has not read the current content of ${subject}: the kubelet can take two minutes to update ${path}`,
     };
   } catch (error) {
-    if (isKeelsonError(error, "Forbidden")) return unchecked("get permission to read them, or use --for-source DIR");
+    if (isKeelsonError(error, "Forbidden")) {
+      const remedy = `you need permission to get ${named.map((name) => `${name} and ${name}-2 to -8`).join(", ")}`;
+      throw new KeelsonError("Forbidden", `${unchecked}: ${remedy}${instead ? `; or ${instead}` : ""}`, {
+        cause: error,
+      });
+    }
     if (isKeelsonError(error, "Unreadable")) return { lack: `${subject} are incomplete: ${error.message}` };
     throw error;
   }

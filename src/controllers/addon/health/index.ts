@@ -7,7 +7,10 @@
  * Within `controllers/addon`, it may import only `state`, `overrides`, `candidates` and `versions`.
  */
 
-export { rowsByAddon, unreadyIn } from "./addon-rows.ts";
+export { rowsByAddon } from "./addon-rows.ts";
 export { failureText } from "./failure-text.ts";
+export { readIgnoredNodes } from "./pod-reader.ts";
+export { describeNodes } from "./rollout-notes.ts";
+export { unreadyAddons } from "./unready-addons.ts";
 export { readUnreadyCause } from "./unready-cause.ts";
 export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./workload-pods.ts";

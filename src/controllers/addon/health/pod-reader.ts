@@ -2,10 +2,18 @@ import { type Clock, Limiter, throwIfAborted, withTimeout } from "../../../async
 import { type Engine, readinessIn } from "../../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
-import { fieldOf, type KubeObject, READY_WHEN_ANNOTATION } from "../../../object/index.ts";
-import { lostSince, type PodFacts, podFacts, workloadFacts } from "../../../readiness/index.ts";
+import { fieldOf, type KubeObject, type ObjectRef, READY_WHEN_ANNOTATION } from "../../../object/index.ts";
+import {
+  lostSince,
+  type PodCounts,
+  type PodFacts,
+  podCounts,
+  podFacts,
+  workloadFacts,
+} from "../../../readiness/index.ts";
 import type { DesiredRow } from "./addon-rows.ts";
 import { ignoredNodes, type WorkloadPods } from "./pod-rules.ts";
+import { ifAllowed } from "./unready-cause.ts";
 import { allControlledBy, CONTROLLER_REVISIONS, NODES, PODS, workloadResource } from "./workload-pods.ts";
 
 /** The dependencies of a {@link PodReader}. */
@@ -85,10 +93,12 @@ export class PodReader {
   }
 
   async #readOne(row: DesiredRow, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#ports;
+    const { client, clock } = this.#ports;
     const [at, resourceVersion] = [clock.monotonic(), row.live?.resourceVersion];
     try {
-      const pods = await this.#request(row, signal);
+      const resource = workloadResource(row.desired.ref);
+      const workload = resource && (await client.get(resource, row.desired.ref, { signal, once: true }));
+      const pods = workload && (await readWorkloadPods(client, workload, { signal, before: this.last(row)?.lost }));
       const pauseMs = Math.min(PAUSE.maxMs, Math.max(PAUSE.minMs, PAUSE.factor * (clock.monotonic() - at)));
       this.#readings.set(row.key, { resourceVersion, at, notBefore: clock.monotonic() + pauseMs, pods });
     } catch (error) {
@@ -98,49 +108,61 @@ export class PodReader {
       this.#readings.set(row.key, { resourceVersion, at, notBefore, error });
     }
   }
+}
 
-  async #request(row: DesiredRow, signal: AbortSignal): Promise<WorkloadPods | undefined> {
-    const { client } = this.#ports;
-    const { ref } = row.desired;
-    const resource = workloadResource(ref);
-    if (resource === undefined) return undefined;
-    const workload = await client.get(resource, ref, { signal, once: true });
-    const [pods, revisions] = await Promise.all([
-      allControlledBy(client, { resource: PODS, workload, signal }, podFacts),
-      ref.kind === "DaemonSet"
-        ? allControlledBy(client, { resource: CONTROLLER_REVISIONS, workload, signal }, (each) => each)
-        : [],
-    ]);
-    const facts = workloadFacts(workload, pods, revisions);
-    if (facts === undefined) return undefined;
-    const [lost, cordoned, before] = [new Map<string, number>(), new Set<string>(), this.last(row)?.lost];
-    for await (const node of this.#nodesOf(pods, signal)) {
-      const [name, since] = [node.metadata.name ?? "", lostSince(node)];
-      if (since !== undefined) lost.set(name, Math.min(since, before?.get(name) ?? since));
-      if (fieldOf(node.spec, "unschedulable") === true) cordoned.add(name);
-    }
-    return { ...facts, lost, cordoned };
+/**
+ * Reads a workload's Pods, and the nodes of those that are unready. Undefined while the workload's status is outdated.
+ *
+ * @param before the lost nodes of an earlier read, which keep their time
+ */
+async function readWorkloadPods(
+  client: KubeClient,
+  workload: KubeObject,
+  { signal, before }: { readonly signal: AbortSignal; readonly before?: WorkloadPods["lost"] | undefined },
+): Promise<WorkloadPods | undefined> {
+  const [pods, revisions] = await Promise.all([
+    allControlledBy(client, { resource: PODS, workload, signal }, podFacts),
+    workload.kind === "DaemonSet"
+      ? allControlledBy(client, { resource: CONTROLLER_REVISIONS, workload, signal }, (each) => each)
+      : [],
+  ]);
+  const facts = workloadFacts(workload, pods, revisions);
+  if (facts === undefined) return undefined;
+  const [lost, cordoned] = [new Map<string, number>(), new Set<string>()];
+  for await (const node of nodesOf(client, pods, signal)) {
+    const [name, since] = [node.metadata.name ?? "", lostSince(node)];
+    if (since !== undefined) lost.set(name, Math.min(since, before?.get(name) ?? since));
+    if (fieldOf(node.spec, "unschedulable") === true) cordoned.add(name);
   }
+  return { ...facts, lost, cordoned };
+}
 
-  /**
-   * Reads the nodes, at least those of unready or terminating Pods. Without permission to read them, no node counts as
-   * lost.
-   */
-  async *#nodesOf(pods: readonly PodFacts[], signal: AbortSignal): AsyncIterable<KubeObject> {
-    const suspects = pods.filter(
-      ({ isReady, deletedAt, node }) => node !== "" && (!isReady || deletedAt !== undefined),
-    );
-    const names = [...new Set(suspects.map(({ node }) => node))];
-    const selections =
-      names.length > NODES_BY_NAME ? [{}] : names.map((name) => ({ fieldSelector: `metadata.name=${name}` }));
-    try {
-      for (const selection of selections)
-        for await (const { objects } of this.#ports.client.list(NODES, { ...selection, signal, once: true }))
-          yield* objects;
-    } catch (error) {
-      if (!isKeelsonError(error, "Forbidden")) throw error;
-    }
+/** Reads the nodes, at least those of unready or terminating Pods. Without the permission, no node counts as lost. */
+async function* nodesOf(client: KubeClient, pods: readonly PodFacts[], signal: AbortSignal): AsyncIterable<KubeObject> {
+  const suspects = pods.filter(({ isReady, deletedAt, node }) => node !== "" && (!isReady || deletedAt !== undefined));
+  const names = [...new Set(suspects.map(({ node }) => node))];
+  const selections =
+    names.length > NODES_BY_NAME ? [{}] : names.map((name) => ({ fieldSelector: `metadata.name=${name}` }));
+  try {
+    for (const selection of selections)
+      for await (const { objects } of client.list(NODES, { ...selection, signal, once: true })) yield* objects;
+  } catch (error) {
+    if (!isKeelsonError(error, "Forbidden")) throw error;
   }
+}
+
+/** {@link PodReader.ignoredNodes} for a command, which has no engine. Empty if `client` cannot read enough. */
+export async function readIgnoredNodes(
+  client: KubeClient,
+  ref: ObjectRef,
+  stop: AbortSignal,
+): Promise<readonly string[]> {
+  const [resource, signal] = [workloadResource(ref), withTimeout(stop, WITHIN_MS)];
+  const workload = resource && (await ifAllowed(client.get(resource, ref, { signal, once: true })));
+  if (workload === undefined || workload.metadata.deletionTimestamp !== undefined) return [];
+  if (!countsAllowLostNodes(ref, podCounts(workload), workload.metadata.annotations)) return [];
+  const pods = await ifAllowed(readWorkloadPods(client, workload, { signal }));
+  return pods === undefined ? [] : ignoredNodes(pods, Number.POSITIVE_INFINITY);
 }
 
 /** Whether a workload is applied, and its controller reports that it is not ready. */
@@ -152,9 +174,17 @@ export function hasUnreadyPods({ live, desired }: DesiredRow): boolean {
 
 /** Whether unreachable nodes may be the only reason why a workload is not ready. */
 export function mayOnlyLackNodes(row: DesiredRow): boolean {
-  const { ready = 0, outdated = 0 } = row.live?.pods ?? {};
   const { ref, manifest } = row.desired;
-  if (!hasUnreadyPods(row) || manifest.annotations[READY_WHEN_ANNOTATION] !== undefined) return false;
+  return hasUnreadyPods(row) && countsAllowLostNodes(ref, row.live?.pods, manifest.annotations);
+}
+
+function countsAllowLostNodes(
+  ref: ObjectRef,
+  counts: PodCounts | undefined,
+  annotations: Readonly<Record<string, unknown>> = {},
+): boolean {
+  const { ready = 0, outdated = 0 } = counts ?? {};
+  if (annotations[READY_WHEN_ANNOTATION] !== undefined) return false;
   return ready > 0 && (ref.kind !== "Deployment" || outdated === 0);
 }
 

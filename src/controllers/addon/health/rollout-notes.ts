@@ -64,7 +64,8 @@ export function podWarnings(rows: readonly DesiredRow[], pods: PodReader, lostBy
   });
 }
 
-function describeNodes(nodes: readonly string[]): string {
+/** `node a`, or `nodes a, b, c and 2 more`. */
+export function describeNodes(nodes: readonly string[]): string {
   const more = nodes.length > SHOWN_NODES ? ` and ${nodes.length - SHOWN_NODES} more` : "";
   return `${nodes.length === 1 ? "node" : "nodes"} ${nodes.slice(0, SHOWN_NODES).join(", ")}${more}`;
 }

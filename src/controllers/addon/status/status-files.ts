@@ -1,5 +1,6 @@
-import { type Engine, readinessIn } from "../../../engine/index.ts";
-
+import { type Engine, type ObjectRow, readinessIn } from "../../../engine/index.ts";
+import { isDesired } from "../health/addon-rows.ts";
+import { mayOnlyLackNodes } from "../health/pod-reader.ts";
 import type { ChangeMemory } from "./change-memory.ts";
 import type { FileState, FileStatus, ProblemReport, UnreadyReport } from "./status-reports.ts";
 
@@ -15,6 +16,8 @@ export interface FilesInput {
 
 /** The number of unready objects that are listed for a file. */
 const SHOWN = 3;
+/** `keelson wait` can ignore the lost nodes only of workloads that are listed. */
+const SHOWN_WORKLOADS = 30;
 
 interface Tally {
   addon?: string | undefined;
@@ -51,7 +54,7 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
     // If only the metadata is known (an unlabelled EnsureExists object), the object is ready once it exists.
     const readiness = readinessIn(row) ?? "Current";
     if (readiness === "Current") tally.ready += 1;
-    else if (tally.unready.length < SHOWN)
+    else if (tally.unready.length < limitFor(row))
       tally.unready.push({ object: ref, readiness, message: live?.unready ?? "it does not exist" });
   }
   for (const { file, addon } of input.problems) {
@@ -63,6 +66,10 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
   return [...tallies]
     .map(([file, tally]) => fileStatus(file, tally, memory))
     .sort((a, b) => (a.file < b.file ? -1 : a.file > b.file ? 1 : 0));
+}
+
+function limitFor(row: ObjectRow): number {
+  return isDesired(row) && mayOnlyLackNodes(row) ? SHOWN_WORKLOADS : SHOWN;
 }
 
 function fileStatus(file: string, tally: Tally, memory: ChangeMemory | undefined): FileStatus {

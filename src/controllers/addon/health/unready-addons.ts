@@ -1,0 +1,27 @@
+// The readiness that `keelson apply --wait` waits for.
+import type { Engine } from "../../../engine/index.ts";
+import { isDesired, rowsByAddon, type Unready, unreadyIn } from "./addon-rows.ts";
+import type { AutomaticRollback } from "./automatic-rollback.ts";
+import { mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
+
+interface Parts {
+  readonly engine: Pick<Engine, "objects">;
+  readonly pods: PodReader;
+  readonly rollback: Pick<AutomaticRollback, "reports">;
+}
+
+/** A node can be lost, or return, without a change of the workload. */
+const NODES_EVERY_MS = 5_000;
+
+/** Reads the Pods and nodes that {@link unreadyAddons} needs. */
+export function readLostNodes({ engine, pods }: Parts): Promise<void> {
+  return pods.read([...engine.objects].filter(isDesired).filter(mayOnlyLackNodes), NODES_EVERY_MS);
+}
+
+/** Why each unready add-on is not ready. Pods on lost nodes do not count, unless automatic rollback counts them. */
+export function unreadyAddons({ engine, pods, rollback }: Parts): readonly Unready[] {
+  const unhealthy = new Set(rollback.reports.flatMap(({ addon, reason }) => (reason === undefined ? [] : addon)));
+  return [...rowsByAddon(engine)].flatMap(
+    ([addon, rows]) => unreadyIn(rows, (row) => !unhealthy.has(addon) && pods.ignoredNodes(row).length > 0) ?? [],
+  );
+}

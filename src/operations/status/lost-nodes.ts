@@ -1,0 +1,24 @@
+import type { Settings } from "../../config/index.ts";
+import { describeNodes, readIgnoredNodes } from "../../controllers/addon/index.ts";
+import { describeRef, type ObjectRef } from "../../object/index.ts";
+import { type OperationIo, withClient } from "../../setup/index.ts";
+
+/**
+ * Checks with the user's permissions whether these workloads are ready apart from their Pods on lost nodes. Resolves to one sentence
+ * for each, or to undefined if one has another reason.
+ */
+export function lostNodes(
+  settings: Settings,
+  workloads: readonly ObjectRef[],
+  io: OperationIo,
+): Promise<readonly string[] | undefined> {
+  return withClient(settings, io, async (client) => {
+    const notes: string[] = [];
+    for (const ref of workloads) {
+      const nodes = await readIgnoredNodes(client, ref, io.signal);
+      if (nodes.length === 0) return undefined;
+      notes.push(`${describeRef(ref)} counts as ready without the lost ${describeNodes(nodes)}`);
+    }
+    return notes;
+  });
+}
