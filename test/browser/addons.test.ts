@@ -166,6 +166,42 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       expect(await pages.close()).toEqual([]);
     });
 
+    // These two come first, because the hook is retried after a minute.
+    it("show a failed hook, and its log only to a user who may read it", async () => {
+      const { page, cause } = await open("database");
+      const hooks = page.getByRole("region", { name: "Hooks" });
+
+      expect(cause).toMatch(/pre-upgrade hook Job migrate failed.*The previous version still runs/s);
+      expect(cause).toContain("keelson retry database --set platform");
+      expect(await page.locator(".facts").textContent()).toMatch(
+        /Active version\s*tiny 1.0.0.*Pending version\s*tiny 2.0.0/s,
+      );
+      // The daemon has read the log once, to keep its last lines.
+      const before = [...kubelet.asked];
+      await signIn(page, "someone");
+      await hooks.getByText("Not allowed").waitFor();
+      expect(kubelet.asked).toEqual(before);
+
+      const { page: admin } = await open("database");
+      await signIn(admin, "admin");
+      await admin.getByRole("region", { name: "Hooks" }).getByText("column users.email exists already").waitFor();
+    });
+
+    it("show the kept log of a Pod that is gone, only to a user who may read its Secret", async () => {
+      await plane().kubectl("delete", "pods", "-l", "job-name=migrate", "--force");
+      const [{ page }, { page: admin }] = [await open("database"), await open("database")];
+      const kept = (of: Page) => of.getByRole("region", { name: "Logs of failed Pods" });
+      await kept(page).getByRole("button", { name: "Sign in to see them" }).waitFor();
+
+      await signIn(page, "someone");
+      await signIn(admin, "admin");
+
+      await kept(page).getByText("Not allowed").waitFor();
+      await kept(admin).getByText("column users.email exists already").waitFor();
+      expect((await fetch(new URL("/api/v1/kept-pods?addon=database", daemon.page("")))).status).toBe(401);
+      expect(JSON.stringify(await daemon.get("/addon?name=database"))).not.toContain("users.email");
+    });
+
     it("have the states of keelson status", async () => {
       // The dashboard reads the daemon's memory, and the command reads the ConfigMap that the daemon writes a moment later.
       await eventually(
@@ -220,30 +256,10 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       expect(JSON.stringify(await daemon.get("/addon?name=dns"))).not.toContain("hunter2");
     });
 
-    it("show a failed hook, and its log only to a user who may read it", async () => {
-      const { page, cause } = await open("database");
-      const hooks = page.getByRole("region", { name: "Hooks" });
-
-      expect(cause).toMatch(/pre-upgrade hook Job migrate failed.*The previous version still runs/s);
-      expect(cause).toContain("keelson retry database --set platform");
-      expect(await page.locator(".facts").textContent()).toMatch(
-        /Active version\s*tiny 1.0.0.*Pending version\s*tiny 2.0.0/s,
-      );
-      // The daemon has read the log once, to keep its last lines.
-      const before = [...kubelet.asked];
-      await signIn(page, "someone");
-      await hooks.getByText("Not allowed").waitFor();
-      expect(kubelet.asked).toEqual(before);
-
-      const { page: admin } = await open("database");
-      await signIn(admin, "admin");
-      await admin.getByRole("region", { name: "Hooks" }).getByText("column users.email exists already").waitFor();
-    });
-
     it("show the dependency that an add-on waits for, and link to it", async () => {
       const { page, cause } = await open("web");
 
-      expect(cause).toMatch(/It waits for database.*It is not installed/s);
+      expect(cause).toMatch(/It waits for database.*Keelson has not applied it/s);
       await page.getByText("No revision yet").waitFor();
       await page.getByRole("region", { name: "Dependencies" }).getByRole("link", { name: "database: Failed" }).click();
       await page.getByRole("heading", { name: "database", level: 1 }).waitFor();

@@ -3,7 +3,7 @@ import type { Addon, AddonDetail } from "./addon-types.ts";
 import type { RevisionDiff, Revisions } from "./history-types.ts";
 import type { ObjectDetail, ObjectRowView, TimelineEntry } from "./object-types.ts";
 import type { Overview } from "./overview-types.ts";
-import type { WorkloadPods } from "./pod-types.ts";
+import type { KeptPods, WorkloadPods } from "./pod-types.ts";
 import type { SriovStatus } from "./sriov-types.ts";
 
 /** Receives change notifications. Called synchronously; must not throw. */
@@ -36,6 +36,8 @@ export interface DashboardSource {
    * insufficient.
    */
   pods(key: string, viewer: Viewer): Promise<WorkloadPods>;
+  /** Reads the kept log lines of an add-on with the viewer's permissions. Rejects with `Forbidden` likewise. */
+  keptPods(addon: string, viewer: Viewer): Promise<KeptPods>;
   /** The SR-IOV operator's policies and nodes. Rejects with `NotFound` if this process does not run the operator. */
   sriov(): Promise<SriovStatus>;
   revisions(signal: AbortSignal, addon?: string): Promise<Revisions>;

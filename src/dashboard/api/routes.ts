@@ -7,7 +7,7 @@ import { ACTION_NAMES, parseActionOrder, parseActionRequest } from "./action-bod
 import type { ActionName, ActionPreview, ActionRequest, Me } from "./action-types.ts";
 import { LiveHub } from "./live-hub.ts";
 import { pageRoutes } from "./pages.ts";
-import type { Actor, DashboardActions, DashboardSource } from "./ports.ts";
+import type { Actor, DashboardActions, DashboardSource, Viewer } from "./ports.ts";
 import { answering, errorAnswer } from "./reply.ts";
 
 /** The path prefix of the API. */
@@ -45,7 +45,8 @@ function readRoutes({ source, clock = systemClock }: DashboardRoutesOptions): re
     get("/addon", ({ query }) => source.addon(query.get("name") ?? "")),
     get("/objects", () => source.rows()),
     get("/object", ({ query, signal }) => source.object(query.get("key") ?? "", signal)),
-    { path: `${API_PATH}/pods`, respond: (request) => podsAnswer(source, request) },
+    asViewer("/pods", (query, viewer) => source.pods(query.get("key") ?? "", viewer)),
+    asViewer("/kept-pods", (query, viewer) => source.keptPods(query.get("addon") ?? "", viewer)),
     get("/sriov", () => source.sriov()),
     get("/revisions", ({ query, signal }) => source.revisions(signal, query.get("addon") || undefined)),
     get("/diff", ({ query, signal }) =>
@@ -66,12 +67,15 @@ function readRoutes({ source, clock = systemClock }: DashboardRoutesOptions): re
 /**
  * Requires the user's token, even on loopback. It never uses the daemon's permissions, which allow almost everything.
  */
-function podsAnswer(source: DashboardSource, request: RouteRequest): Reply | Promise<Reply> {
-  const { query, signal } = request;
-  const token = bearerToken(request.header("authorization"));
-  if (token === undefined) return errorAnswer(401, "Pods, Events and logs are read with your own RBAC permissions.");
-  // `Forbidden` refers to the viewer's permissions here, so it is passed on as 403.
-  return answering(request, () => source.pods(query.get("key") ?? "", { token, signal }), { Forbidden: 403 });
+function asViewer(path: string, read: (query: RouteRequest["query"], viewer: Viewer) => Promise<object>): Route {
+  const respond = (request: RouteRequest): Reply | Promise<Reply> => {
+    const { query, signal } = request;
+    const token = bearerToken(request.header("authorization"));
+    if (token === undefined) return errorAnswer(401, "Pods, Events and logs are read with your own RBAC permissions.");
+    // `Forbidden` refers to the viewer's permissions here, so it is passed on as 403.
+    return answering(request, () => read(query, { token, signal }), { Forbidden: 403 });
+  };
+  return { path: `${API_PATH}${path}`, respond };
 }
 
 function actionRoutes(actions: DashboardActions): readonly Route[] {

@@ -71,8 +71,9 @@ function errors(input: CauseInput): readonly Cause[] {
     }));
 }
 
+/** An add-on without objects may be installed by the tool from which Keelson takes it over. */
 function stillRunning({ objects }: AddonStatus, version: string): string {
-  return objects === 0 ? "It is not installed." : `${version} still runs.`;
+  return objects === 0 ? "Keelson has not applied it." : `${version} still runs.`;
 }
 
 function rollbacks(input: CauseInput): readonly Cause[] {

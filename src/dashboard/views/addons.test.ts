@@ -95,7 +95,7 @@ describe("a folder of manifests", () => {
 describe("a failed hook", () => {
   it.each([
     ["pre-upgrade", 1, "The previous version still runs."],
-    ["pre-install", 0, "It is not installed."],
+    ["pre-install", 0, "Keelson has not applied it."],
     ["post-upgrade", 1, "The new version is applied."],
   ] as const)("for %s with %d objects is one cause, which says: %s", (event, objects, running) => {
     const failure = `the ${event} hook Job migrate failed: deadline exceeded`;

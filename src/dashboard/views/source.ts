@@ -4,11 +4,12 @@ import { addonIdentity } from "../../controllers/addon/index.ts";
 import type { Change } from "../../engine/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
+import { readKeptFailures } from "../../operations/index.ts";
 import type { Addon, AddonDetail } from "../api/addon-types.ts";
 import type { RevisionDiff, Revisions } from "../api/history-types.ts";
 import type { ObjectDetail, ObjectRowView } from "../api/object-types.ts";
 import type { ClusterName, Overview } from "../api/overview-types.ts";
-import type { WorkloadPods } from "../api/pod-types.ts";
+import type { KeptPods, WorkloadPods } from "../api/pod-types.ts";
 import type { DashboardListener, DashboardSource, Viewer } from "../api/ports.ts";
 import type { SriovStatus } from "../api/sriov-types.ts";
 import type { PhaseView } from "../api/state-types.ts";
@@ -159,6 +160,18 @@ export class DashboardData implements DashboardSource, AddonObserver {
     const client = this.#ports.clientOf(token);
     try {
       return await readPods(client, nameOf(ref), { signal: withTimeout(signal, PODS_MS), isHook: row === undefined });
+    } finally {
+      client.close();
+    }
+  }
+
+  async keptPods(addon: string, { token, signal }: Viewer): Promise<KeptPods> {
+    const status = this.#ports.view()?.status();
+    if (status === undefined) return { pods: [] };
+    const client = this.#ports.clientOf(token);
+    try {
+      const addons = await readKeptFailures(client, status, signal);
+      return { pods: addons.find(({ name }) => name === addon)?.failedPods ?? [] };
     } finally {
       client.close();
     }

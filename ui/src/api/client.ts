@@ -9,7 +9,7 @@ import type { Addon, AddonDetail } from "../../../src/dashboard/api/addon-types.
 import type { RevisionDiff, Revisions } from "../../../src/dashboard/api/history-types.ts";
 import type { ObjectDetail, ObjectRowView } from "../../../src/dashboard/api/object-types.ts";
 import type { Overview } from "../../../src/dashboard/api/overview-types.ts";
-import type { WorkloadPods } from "../../../src/dashboard/api/pod-types.ts";
+import type { KeptPods, WorkloadPods } from "../../../src/dashboard/api/pod-types.ts";
 import type { SriovStatus } from "../../../src/dashboard/api/sriov-types.ts";
 import { StreamRefused } from "../live/connection.ts";
 
@@ -67,6 +67,10 @@ export class Api {
   /** A workload's Pods, and why they are not running. Requires a token. */
   pods(key: string): Promise<WorkloadPods> {
     return this.#get("/pods", { key });
+  }
+  /** The kept log lines of an add-on's failed Pods. Requires a token. */
+  keptPods(addon: string): Promise<KeptPods> {
+    return this.#get("/kept-pods", { addon });
   }
   /** Policies and nodes of the SR-IOV operator. */
   sriov(): Promise<SriovStatus> {

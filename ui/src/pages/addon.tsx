@@ -19,6 +19,7 @@ import { Ago } from "../parts/time.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 import { AddonHistory } from "./history.tsx";
+import { KeptLogs } from "./pods.tsx";
 
 const MAX_FILES = 500;
 
@@ -71,6 +72,7 @@ function AddonOf({ addon }: { readonly addon: AddonDetail }): JSX.Element {
           <Icon name="warn" /> <span>{oneLine(warning, 600)}</span>
         </p>
       ))}
+      {(pin !== undefined || addon.causes.some(({ kind }) => kind === "hook")) && <KeptLogs addon={addon.path} />}
       <Versions addon={addon} />
       <PendingChanges addon={addon} />
       <HeldPrunes held={addon.held} />
@@ -162,8 +164,11 @@ function Versions({ addon }: { readonly addon: AddonDetail }): JSX.Element {
 
 function activeVersion({ status, source }: AddonDetail, isBehind: boolean): string {
   const { chart, version, revision, objects, kind } = status;
-  if (objects === 0 && status.held !== undefined) return "Removed from the source, and still in the cluster";
-  if (objects === 0) return source.path === undefined || !isBehind ? "None" : "Not installed";
+  if (objects === 0 && status.held !== undefined)
+    return status.state === "broken"
+      ? "Unknown: its objects stay as they are"
+      : "Removed from the source, and still in the cluster";
+  if (objects === 0) return source.path === undefined || !isBehind ? "None" : "None applied by Keelson";
   if (chart !== undefined) return describeChart(chart);
   if (version !== undefined) return version;
   if (revision !== undefined) return `Revision ${revision}`;

@@ -1,4 +1,4 @@
-import type { JSX } from "preact";
+import { Fragment, type JSX } from "preact";
 import type { EventView, LogView, PodView, WorkloadPods } from "../../../src/dashboard/api/pod-types.ts";
 import { useLoaded } from "../api/loaded.ts";
 import { block, count, oneLine, readable } from "../format.ts";
@@ -22,22 +22,62 @@ export function Pods({ subject }: { readonly subject: string }): JSX.Element {
 
 /** Like {@link Pods} without the panel, for a workload or hook in a tree. */
 export function PodList({ subject }: { readonly subject: string }): JSX.Element {
+  return (
+    <AsViewer what="Pods, their Events and logs">
+      <PodsOf subject={subject} />
+    </AsViewer>
+  );
+}
+
+/** The exits and last log lines that were kept of an add-on's failed Pods, which may be gone. */
+export function KeptLogs({ addon }: { readonly addon: string }): JSX.Element {
+  return (
+    <Panel title="Logs of failed Pods">
+      <AsViewer what="The kept log lines">
+        <KeptLogsOf addon={addon} />
+      </AsViewer>
+    </Panel>
+  );
+}
+
+function AsViewer({ what, children }: { readonly what: string; readonly children: JSX.Element }): JSX.Element {
   const { api, dialog, me } = useStore();
-  // Another user has other permissions, so the Pods are read again.
+  // Another user has other permissions, so the content is read again.
   const user = me.value?.user;
   return (
     <div class="pod-list">
       {api.token !== undefined ? (
-        <PodsOf key={user} subject={subject} />
+        <Fragment key={user}>{children}</Fragment>
       ) : (
         <p class="pad">
-          Pods, their Events and logs are read with your own RBAC permissions.{" "}
+          {what} are read with your own RBAC permissions.{" "}
           <button type="button" class="link" onClick={() => (dialog.value = { kind: "sign-in" })}>
             Sign in to see them
           </button>
         </p>
       )}
     </div>
+  );
+}
+
+function KeptLogsOf({ addon }: { readonly addon: string }): JSX.Element {
+  const store = useStore();
+  const { state, again } = useLoaded(addon, () => store.api.keptPods(addon), Math.floor(store.now.value / AGAIN_MS));
+  return (
+    <Ready state={state.value} again={again} rows={3}>
+      {({ pods }) => (
+        <>
+          {pods.length === 0 && <Empty title="No log lines were kept" />}
+          {pods.map(({ pod, message, log }) => (
+            <div key={pod} class="pod-part">
+              <h3>Pod {oneLine(pod, 320)}</h3>
+              <p>{oneLine(message, 800)}</p>
+              {log !== undefined && <LogLines text={log} />}
+            </div>
+          ))}
+        </>
+      )}
+    </Ready>
   );
 }
 
@@ -105,18 +145,24 @@ function Pod({ pod }: { readonly pod: PodView }): JSX.Element {
 }
 
 function Log({ log }: { readonly log: LogView }): JSX.Element {
-  const lines = log.text.trimEnd();
   return (
     <section class="pod-part" aria-label="Log">
       <h3>
         Last lines of {oneLine(log.container, 80)}
         {log.isPrevious && ", before its restart"}
       </h3>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a region that scrolls has to be reachable by keyboard */}
-      <pre class="log" tabIndex={0}>
-        <code>{lines === "" ? "The log is empty." : block(lines)}</code>
-      </pre>
+      <LogLines text={log.text} />
     </section>
+  );
+}
+
+function LogLines({ text }: { readonly text: string }): JSX.Element {
+  const lines = text.trimEnd();
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a region that scrolls has to be reachable by keyboard
+    <pre class="log" tabIndex={0}>
+      <code>{lines === "" ? "The log is empty." : block(lines)}</code>
+    </pre>
   );
 }
 
