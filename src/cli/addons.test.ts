@@ -9,6 +9,8 @@ import { clientOfServer, startServer } from "../setup/index.ts";
 import * as operations from "./operations.ts";
 import { runCli } from "./test-host.case.ts";
 
+const PODS = "/api/v1/namespaces/default/pods";
+
 const version = (value: string): Files => ({
   "net/keelson.yaml": descriptorOf("cni").replace("cni", "cni, namespace: default"),
   "net/release.yaml": unlabelled("cni", value),
@@ -50,7 +52,7 @@ async function cluster() {
   const values = async () => (await Promise.all(["cni", "dns", "web"].map(value))).join(" ");
   const create = (path: string, object: object) => client.raw("POST", path, { body: JSON.stringify(object) });
   await apply();
-  return { root, run, json, apply, values, create };
+  return { root, run, json, apply, values, create, client };
 }
 
 describe("one add-on", () => {
@@ -158,12 +160,14 @@ describe("one add-on", () => {
     expect((await run("history cni")).out).toMatch(/^3 .* the oldest stored revision\n$/m);
   });
 
-  it("is not offered for deletion before the error of a missing directory", async () => {
-    const { run } = await cluster();
+  it("is not called removed while its file is invalid", async () => {
+    const { root, run } = await cluster();
+    writeFiles(root, { "UP.YAML": "a: [" });
 
-    expect((await run("plan DIR/missing")).out).toMatch(
-      /does not exist[\s\S]*Check first that this is the right directory/,
-    );
+    const outs = [await run("apply -R -f DIR"), await run("status"), await run("status UP.YAML")].map(({ out }) => out);
+
+    expect(outs[1]).toContain("UP.YAML: failed; its objects stay in the cluster as they are");
+    expect(outs.join("")).not.toMatch(/removed from|restore their files/i);
   });
 
   it("is rolled back and resumed while the others follow the directory", async () => {
@@ -316,4 +320,73 @@ it("reads the first release's status from kube-system, unless there is a current
 
 it.each(["diff addons", "diff -f addons"])("keelson %s points to plan", async (line) => {
   expect(await runCli(line.split(" "))).toMatchObject({ code: 2, err: expect.stringContaining("keelson plan") });
+});
+
+describe("a missing directory", () => {
+  it.each([
+    ["apply", 1],
+    ["plan", 3],
+  ])("is the only error of %s, which leaves the status alone", async (command, code) => {
+    const { run, json } = await cluster();
+    const before = await json("status");
+
+    const [ran, report] = [await run(`${command} DIR/typo`), await json(`${command} DIR/typo`)];
+
+    expect(ran).toMatchObject({ code, out: expect.stringContaining("typo: it does not exist") });
+    expect(ran.out).not.toMatch(/keelson\.yaml|ConfigMap|prune/);
+    expect(report).toMatchObject({ steps: [], held: { objects: [] }, problems: [{ file: "" }] });
+    expect(await json("status")).toEqual(before);
+  });
+
+  it("does not keep a rollback from being applied, and is not blamed on a descriptor", async () => {
+    const { run, apply, values } = await cluster();
+    await apply(version("2"));
+    await run("rollback cni");
+
+    const { code, out } = await run("apply DIR/gone");
+
+    expect([code, await values()]).toEqual([1, "1 2 2"]);
+    expect(out).not.toContain("keelson.yaml has an error");
+  });
+});
+
+describe("a DaemonSet with one unready Pod", () => {
+  const NAMES = ["a", "b", "c", "d"];
+
+  it.each([
+    ["on a lost node is ready", "Unknown", [0, 0]],
+    ["on a node that reports is not ready", "False", [1, 4]],
+  ])("%s for wait and apply --wait", async (_, nodeReady, codes) => {
+    const { run, apply, create, client } = await cluster();
+    const ready = (status: string) => ({ conditions: [{ type: "Ready", status }] });
+    const setStatus = (path: string, status: object) =>
+      client.raw("PATCH", `${path}/status`, {
+        body: JSON.stringify({ status }),
+        headers: { "content-type": "application/merge-patch+json" },
+      });
+    const spec = { containers: [{ name: "c", image: "c" }] };
+    const daemonSet = (name: string) => ({
+      ...{ apiVersion: "apps/v1", kind: "DaemonSet", metadata: { name } },
+      spec: { selector: { matchLabels: { name } }, template: { metadata: { labels: { name } }, spec } },
+    });
+    await apply({ "net/release.yaml": NAMES.map((name) => JSON.stringify(daemonSet(name))).join("\n---\n") });
+    await create("/api/v1/namespaces/default/serviceaccounts", { metadata: { name: "default" } });
+    await create("/api/v1/nodes", { metadata: { name: "n2" }, status: ready(nodeReady) });
+    for (const name of NAMES) {
+      const counts = { desiredNumberScheduled: 2, currentNumberScheduled: 2, updatedNumberScheduled: 2 };
+      const status = { ...counts, observedGeneration: 1, numberReady: 1, numberAvailable: 1 };
+      const { body } = await setStatus(`/apis/apps/v1/namespaces/default/daemonsets/${name}`, status);
+      const owner = { apiVersion: "apps/v1", kind: "DaemonSet", name, uid: JSON.parse(body).metadata.uid };
+      for (const nodeName of ["n1", "n2"]) {
+        const metadata = { name: name + nodeName, labels: { name }, ownerReferences: [{ ...owner, controller: true }] };
+        await create(PODS, { metadata, spec: { ...spec, nodeName } });
+        await setStatus(`${PODS}/${metadata.name}`, ready(nodeName === "n1" ? "True" : "False"));
+      }
+    }
+
+    const [applied, waited] = [await run("apply -R -f DIR --timeout 500ms"), await run("wait cni --timeout 3s")];
+
+    expect([applied.code, waited.code]).toEqual(codes);
+    expect(waited.err.includes("DaemonSet default/d counts as ready without the lost node n2")).toBe(codes[1] === 0);
+  });
 });

@@ -39,7 +39,9 @@ describeWithControlPlane("the last log lines", (plane) => {
     const stored = await daemon.statusWhere("failed", ({ addons }) => addons?.[0]?.stage === "failed");
     await eventually("the Job controller deletes the Pod", async () => (await admin.list(PODS)).length === 0);
     expect(stored.addons?.[0]?.message).toMatch(/exit code 3\); for its log, see keelson status db$/);
-    expect((await runKeelson(plane(), "logs", "status", "db")).out).toMatch(/\| connecting\n +\| no table users\n/);
+    const shown = (await runKeelson(plane(), "logs", "status", "db")).out;
+    expect(shown).toMatch(/\| connecting\n +\| no table users\n/);
+    expect(shown).not.toContain("for its log");
     const viewer = await restrictedUser(plane(), "viewer", [
       { apiGroups: [""], resources: ["configmaps"], verbs: ["get"] },
     ]);

@@ -164,7 +164,7 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
         await keelson("status"),
         JSON.parse((await keelson("status", "-o", "json")).out),
       ];
-      expect(text + shown.out).not.toMatch(/removed|prune/);
+      expect(text + shown.out).not.toMatch(/removed|prune|not installed/);
       expect([held, addons[0].stage, await hasRelease()]).toEqual([{ objects: [] }, "failed", true]);
     }
 

@@ -73,11 +73,15 @@ export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): str
   return `${active} is ${stage === "failed" ? "still " : ""}active${next}`;
 }
 
-/** Describes an add-on that has no desired objects. If it has failed or is waiting, it was not removed from the source. */
-function describeAbsence({ held, stage, pending }: AddonStatus): string {
+/**
+ * Describes an add-on that has no desired objects. If it is invalid, has failed or is waiting, it was not removed from
+ * the source. It may also be installed, by the tool from which Keelson takes it over.
+ */
+function describeAbsence({ held, state, stage, pending }: AddonStatus): string {
+  if (held !== undefined && state === "broken") return "its objects stay in the cluster as they are";
   if (held !== undefined)
     return stage === "failed" || pending ? "" : "removed from the source, and still in the cluster";
-  return stage === "failed" || stage === "waiting" || stage === "hooks" ? "not installed" : "";
+  return stage === "failed" || stage === "waiting" || stage === "hooks" ? "Keelson has not applied it" : "";
 }
 
 /** Shows a line for each add-on while `apply` works, the unfinished ones first. */

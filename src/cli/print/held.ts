@@ -38,7 +38,7 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
     confirm(purposeOf(own), digest === foreignDigest ? undefined : digest) +
     (addons.some((each) => each.digest !== digest) ? command("For one add-on", "ADDON") : "");
   return joinSections([
-    titled(paint.warned("Removed from the source, and not deleted:"), printExplanation(explainRemovals(own), paint)) +
+    titled(paint.warned(titleOf(own)), printExplanation(explainRemovals(own), paint)) +
       (moreWaiting === 0 ? "" : line(1, `${countOf(moreWaiting, "more object")} will be deleted after a wait.`)) +
       ownCommands,
     titled("Never applied by Keelson:", printExplanation(explainRemovals(part(true)), paint)) +
@@ -48,6 +48,14 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
       : `No digest covers the other ${countOf(leftOut, "object")}: they are listed once those that keelson prune lists are deleted.\n`,
     ...printChanges(changes, paint, confirm),
   ]);
+}
+
+/** An object that an error may be hiding was not necessarily removed. */
+function titleOf({ objects, more = [], waiting = [], findings = [] }: HeldReport): string {
+  const mayBeHidden = [...objects, ...more, ...waiting].some((item) =>
+    item.findings?.some((at) => findings[at]?.hidden),
+  );
+  return `${mayBeHidden ? "Not found in" : "Removed from"} the source, and not deleted:`;
 }
 
 /** Each reason once, with its objects below it. */

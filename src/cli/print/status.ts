@@ -121,14 +121,27 @@ function printAddon(addon: AddonStatus, report: StatusReport, view: View): strin
   const warnings = addon.warnings?.map((warning) => `Warning: ${warning}`) ?? [];
   const [problems = [], pins = [], ...effects] = causesIn(own, now);
   const message = ownMessage(addon, own).filter((text) => !view.common.has(text));
-  const causes = [problems, pins, message, describeFailedPods(addon, isWhole), ...effects, held, warnings];
+  const failedPods = describeFailedPods(addon, isWhole);
+  // This is the command that the message of a failed hook suggests.
+  const hint = isWhole && failedPods.length > 0 ? `; for its log, see keelson status ${addon.name}` : "";
+  const causes = [
+    problems.map((text) => text.replace(hint, "")),
+    pins,
+    message,
+    failedPods,
+    ...effects,
+    held,
+    warnings,
+  ];
   const hasMore = (addon.chart ?? addon.held) !== undefined || own.objects.some(({ after }) => after !== undefined);
   if (causes.flat().length === 0 && !(isWhole && hasMore)) return "";
   const name = shellQuote(addon.name);
   const steps = [
     ...nextSteps(addon, own, directory),
     ...(isWhole || !hasHolds(own.held) ? [] : [["To review and confirm", `keelson prune ${name}`] as const]),
-    ...(addon.held === undefined ? [] : [["To keep the objects", "restore their files"] as const]),
+    ...(addon.held === undefined || addon.state === "broken"
+      ? []
+      : [["To keep the objects", "restore their files"] as const]),
   ];
   const state = cellOf(lookOfAddon(addon), paint);
   const version = describeVersion(addon, isWhole);

@@ -20,6 +20,7 @@ import type { ApplyReport } from "../reports.ts";
 import { reportApply } from "./apply-result.ts";
 import { admitPlanned, type BoundPlan, stalePlan, whatMoved } from "./bound-plan.ts";
 import {
+  missingDirectory,
   type OpenLoop,
   type OpenOptions,
   openLoop,
@@ -58,6 +59,16 @@ export function applyPass(ports: PassPorts, options: ApplyPassOptions, stop: Abo
     const checked = await readInputs(ports, { ...options, mode }, signal);
     const inputs = options.admissionWait ? undefined : checked;
     const refused = await applyControls(ports, options, signal);
+    const missing = missingDirectory(checked, options);
+    if (missing !== undefined)
+      return {
+        steps: [],
+        objects: [],
+        summary: {},
+        held: { objects: [] },
+        problems: [...refused, missing],
+        omitted: [],
+      };
     const admit: OpenOptions["admit"] = (step) =>
       step.kind !== "delete" || deletable?.has(step.live.uid) ? "execute" : "refuse";
     const opened = await openLoop(ports, { ...options, mode, inputs, ...(deletable && { admit }) }, signal);

@@ -4,6 +4,7 @@ import type { Settings } from "../../config/index.ts";
 import {
   AddonLoop,
   type AddonSnapshot,
+  describeAbsence,
   environmentConflict,
   environmentError,
   type FormerState,
@@ -15,6 +16,7 @@ import {
   namesOf,
   type OwnConfigMap,
   overridesReport,
+  type ProblemReport,
   parseControl,
   parseEnvironment,
   readFormer,
@@ -152,15 +154,25 @@ export async function readInputs(
 }
 
 /**
+ * The only result of a command whose directory is missing, as after a typo: every stored object would look removed. Undefined if there
+ * is a rollback to apply, which needs no files, and for an artifact, whose errors belong in the status.
+ */
+export function missingDirectory({ files, control }: LoopInputs, { isRemote }: PassOptions): ProblemReport | undefined {
+  const [message, { setPin, pins = [] }] = [describeAbsence(files), parseControl(control)];
+  if (message === undefined || isRemote === true || setPin !== undefined || pins.length > 0) return undefined;
+  return { file: "", line: 0, message };
+}
+
+/**
  * Like {@link openLoop}, with the settings of the process that would apply the files: the leading daemon, or else
  * `apply`.
  */
 export async function openPrediction(
   ports: PassPorts,
-  options: PassOptions,
+  options: PassOptions & Pick<OpenOptions, "inputs">,
   signal: AbortSignal,
 ): Promise<{ readonly opened: OpenLoop; readonly client: KubeClient; readonly daemon?: PredictedDaemon }> {
-  const inputs = await readInputs(ports, options, signal);
+  const inputs = options.inputs ?? (await readInputs(ports, options, signal));
   const daemon = options.isForApply === true ? undefined : leadingDaemon(inputs.stored, options);
   const defaultNamespace = daemon?.namespace ?? ports.client.defaultNamespace;
   const client = { ...fencedClient(ports.client, () => {}), defaultNamespace };

@@ -18,7 +18,14 @@ import type { PlanReport } from "../reports.ts";
 import { removedAddons } from "../status/removed-addons.ts";
 import { planOfAddon } from "./addon-plan.ts";
 import { desiredDigest } from "./bound-plan.ts";
-import { type OpenLoop, openPrediction, type PassOptions, type PassPorts } from "./open-loop.ts";
+import {
+  missingDirectory,
+  type OpenLoop,
+  openPrediction,
+  type PassOptions,
+  type PassPorts,
+  readInputs,
+} from "./open-loop.ts";
 import { omittedReport, planReport } from "./pass-report.ts";
 import { planWarnings } from "./plan-warnings.ts";
 
@@ -28,7 +35,13 @@ export async function planPass(
   options: PassOptions & { readonly addon?: string | undefined },
   signal: AbortSignal,
 ): Promise<PlanReport> {
-  const { opened, client, daemon } = await openPrediction(ports, options, signal);
+  const inputs = await readInputs(ports, options, signal);
+  const missing = missingDirectory(inputs, options);
+  if (missing !== undefined) {
+    const empty = { desired: "", steps: [], summary: {}, held: { objects: [] }, omitted: [] };
+    return { version: 1, set: options.set, path: resolve(options.path), ...empty, problems: [missing] };
+  }
+  const { opened, client, daemon } = await openPrediction(ports, { ...options, inputs }, signal);
   const planned = await reportPlan(opened, options, { client, signal });
   const warnings = await planWarnings(opened.parts, planned.steps);
   const report = {

@@ -117,7 +117,7 @@ function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { read
   return [...facts.unreadable].map(([key, file]) => ({
     file,
     since: note(`unreadable ${key}`),
-    reason: describeUnreadable(file),
+    reason: facts.isMissing ? "the directory cannot be read: restore it first" : describeUnreadable(file),
   }));
 }
 

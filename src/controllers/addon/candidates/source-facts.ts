@@ -23,6 +23,8 @@ export interface SourceFacts {
   readonly source: string;
   /** The problems that could hide any object: problem key to file. */
   readonly unreadable: ReadonlyMap<string, string>;
+  /** The whole directory cannot be read, which is then the cause of every problem. Default false. */
+  readonly isMissing?: boolean;
   /** Files that exist but declare nothing. */
   readonly blank: ReadonlySet<string>;
   /** Folders that are mount points. */
@@ -67,7 +69,8 @@ export function factsOf(
   }
   unresolved.push(...packages.flatMap((view) => (view.state === "failed" ? waitingIn(view, written) : [])));
   const descriptors = new Map(packages.map(({ name, folder }) => [name, `${folder}/${DESCRIPTOR_FILE}`]));
-  return { source, unreadable, blank: snapshot.blank, mounts: snapshot.mounts, unresolved, packages: descriptors };
+  const { blank, mounts, state } = snapshot;
+  return { source, unreadable, isMissing: state.kind === "missing", blank, mounts, unresolved, packages: descriptors };
 }
 
 /**
