@@ -39,7 +39,12 @@ const config: ViteUserConfig = defineConfig({
       project("embedded", EMBEDDED, { ...withProcesses, testTimeout: 180_000 }),
       // `make test` runs the two projects above, which need only Node.js.
       project("templates", TEMPLATES),
-      project("integration", ["test/integration/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
+      // Loading the source takes seconds, so these files share it too.
+      project("integration", ["test/integration/**/*.test.ts"], {
+        ...withProcesses,
+        isolate: false,
+        testTimeout: 120_000,
+      }),
       project("contracts", ["test/contracts/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000 }),
       project("conformance", ["test/conformance/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
       project("faults", ["test/faults/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000, exclude: CRASHES }),
