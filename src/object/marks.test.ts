@@ -20,7 +20,7 @@ describe("mistypedMarks", () => {
   });
 
   it("accepts every annotation and label that the engine or a package's installation writes", () => {
-    const keys = ["../converge", "../controllers/addon/install", "../render"].flatMap((folder) => {
+    const keys = ["../engine", "../controllers/addon/install", "../render"].flatMap((folder) => {
       const root = new URL(`${folder}/`, import.meta.url);
       return readdirSync(root, { recursive: true, encoding: "utf8" })
         .filter((file) => /(?<!\.test)\.ts$/.test(file))
