@@ -50,7 +50,10 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
       // Keelson may need an apply to find out whether an object is in sync, and a pause forbids that.
       // Nor does a new leader render a paused chart, so it does not know that the render fails.
       const isPaused = simulation.beliefs.paused.has(addon.id);
-      const state = isPaused ? "paused" : entry?.state;
+      // A rollback of the set may remove the ConfigMap that a chart's files name.
+      const mayLackValues =
+        simulation.beliefs.isSetPinned && simulation.disturbed.layoutOf(addon).values === "declared";
+      const state = isPaused ? "paused" : mayLackValues ? "pinned" : entry?.state;
       const own = isPaused && entry?.stage === "failed" ? "paused" : entry?.stage;
       // Nothing shows that an unreadable file is the renamed one of a pinned add-on.
       const stage = simulation.source.addons[addon.id]!.hasTypo && !isPackage(addon) ? "unreadable" : own;

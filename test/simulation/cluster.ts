@@ -34,10 +34,15 @@ export class Cluster {
     this.plane = plane;
     this.#client = client;
     this.effects = new Effects(() => machine.now(), log);
-    this.kubelet = new Kubelet(machine, (object, status) => {
-      const { name, uid } = object.metadata;
-      // The object may be gone, or replaced.
-      return this.patch(`${pathOf(object.kind, name)}/status`, { metadata: { uid }, status }).catch(() => {});
+    this.kubelet = new Kubelet(machine, async (object, status) => {
+      const { name, namespace, uid } = object.metadata;
+      const path = pathOf(object.kind, name, namespace);
+      try {
+        await this.patch(`${path}/status`, { metadata: { uid }, status });
+        if ("completionTime" in status && object.spec.ttlSecondsAfterFinished === 0) await this.delete(path);
+      } catch {
+        // The object is gone, or was replaced.
+      }
     });
   }
 
@@ -101,7 +106,8 @@ export class Cluster {
     const [apiVersion, plural] = RESOURCES[kind];
     const { signal } = this.#stop;
     const watching = this.#client.watch(defineResource(apiVersion, kind, plural, { namespaced: true }), {
-      namespace: NAMESPACE,
+      // Workloads run in any namespace.
+      ...(apiVersion === "v1" && { namespace: NAMESPACE }),
       resourceVersion: "",
       timeoutSeconds: 1_000_000,
       silenceMs: () => Number.POSITIVE_INFINITY,
@@ -109,7 +115,7 @@ export class Cluster {
       onEvent: (event) => {
         if (event.type === "BOOKMARK") return;
         const object = event.object as unknown as Live;
-        this.effects.observe(object, event.type === "DELETED");
+        if (object.metadata.namespace === NAMESPACE) this.effects.observe(object, event.type === "DELETED");
         this.kubelet.observe(object, event.type === "DELETED");
       },
     });

@@ -46,7 +46,7 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   await simulation.settle();
   const hooks = simulation
     .effectsIn(simulation.calm)
-    .filter((each) => each.addon === addon.id && each.what === "succeeded");
+    .filter((each) => each.addon === addon.id && each.what === "succeeded" && !each.key.endsWith("-job"));
   simulation.require(hooks.length === 0, "Truth/rollback-hooks", `a rollback ran ${hooks.map(describeEffect)}`);
   if (target === undefined) return;
   const running = simulation.running(addon);
@@ -67,6 +67,25 @@ async function rollbackSet(simulation: Simulation, back: number): Promise<void> 
   beliefs.isSetPinned = true;
   beliefs.lineage.clear();
   simulation.touch(...addons.map(({ id }) => id));
+}
+
+/** Rolls an add-on back to the oldest version that its history lists, if that is the same in both runs. */
+async function rollbackFar(simulation: Simulation, addon: Addon): Promise<void> {
+  const targets = await simulation.both(async (world) => {
+    const { code, out } = await world.keelson(["history", world.nameOf(addon), "-o", "json"]);
+    const rows: { revision: number; outcome: string }[] = code === 0 ? JSON.parse(out).revisions : [];
+    const revision = String(rows.find(({ outcome }) => outcome === "superseded")?.revision);
+    const preview = await world.keelson(["rollback", world.nameOf(addon), revision, "--dry-run"]);
+    const changes = preview.out.match(/^ *[-+] \S+$/gm)?.join();
+    return { revision, changes: preview.code === 0 ? changes : undefined };
+  });
+  if (targets[0]!.changes === undefined || targets[0]!.changes !== targets[1]!.changes) return;
+  for (const [at, world] of simulation.worlds.entries()) {
+    const { code, err } = await world.keelson(["rollback", world.nameOf(addon), targets[at]!.revision, "--yes"]);
+    simulation.require(code === 0, "Prediction/rollback", `the preview succeeded, but the rollback failed: ${err}`);
+  }
+  simulation.beliefs.commanded("rollback", addon.id);
+  simulation.touch(addon.id);
 }
 
 /** Checks that a retry repeats only the failed step. */
@@ -159,6 +178,7 @@ async function drift(simulation: Simulation, addon: Addon, how: string): Promise
 
 export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
   rollback: { weight: 8, play: rollback },
+  "rollback-far": { weight: 2, play: rollbackFar },
   "rollback-set": { weight: 1, hasNumber: true, play: (simulation, _, { n }) => rollbackSet(simulation, n! % 2) },
   resume: {
     weight: 5,

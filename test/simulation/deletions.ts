@@ -31,7 +31,7 @@ function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "o
 
 /** An uninstall has left the add-on's password, so other input is installed only after `keelson adopt`. The status must say so. */
 export function awaitsAdoption({ cluster: { effects } }: World, { id }: Addon, message = ""): boolean {
-  const hasPassword = ["generated", "kept"].some((name) => effects.live(`Secret/${id}-${name}`) !== undefined);
+  const hasPassword = ["generated", "kept", "token"].some((name) => effects.live(`Secret/${id}-${name}`) !== undefined);
   // A rollback may have brought the objects back since.
   const isUninstalled = effects.all.some(({ key, what }) => key === `Deployment/${id}` && what === "deleted");
   return hasPassword && isUninstalled && message.includes(`keelson adopt helm/${id}`);

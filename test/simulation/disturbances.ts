@@ -1,7 +1,7 @@
 // Disturbances that, by one of the laws, must make no difference. These steps happen only in the disturbed run.
 import { restoreState } from "./backups.ts";
 import { NEIGHBOUR } from "./effects.ts";
-import { deliveryOf, tinyAddon } from "./files.ts";
+import { deliveryOf, MISTYPED_NAMESPACE, tinyAddon } from "./files.ts";
 import { fitsFlaw } from "./history.ts";
 import type { Machine } from "./machine/machine.ts";
 import { requireReady } from "./outputs.ts";
@@ -137,6 +137,17 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
       };
       await simulation.publish(world);
     };
+  if (how === "stalled-overwrite")
+    return async () => {
+      const before = world.checkout.files;
+      await world.storeValues(world.commit(addons, simulation.source));
+      // The copy deletes nothing, and stalls before some templates of each chart.
+      const isLate = (path: string): boolean => path.includes("/templates/") && (path.length + n) % 2 === 0;
+      const arrived = Object.entries(world.checkout.files).filter(([path]) => !isLate(path));
+      world.deliver({ ...before, ...Object.fromEntries(arrived) });
+      await machine.sleep(1_200);
+      world.deliver();
+    };
   if (how === "stalled-copy")
     return async () => {
       const before = world.checkout.files;
@@ -157,10 +168,34 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     await Promise.all(up.map((node) => world.stop(node)));
     await simulation.publish(world);
     const saved = how === "saved-plan" ? await savePlan(world, machine) : [];
-    const { code } = await world.keelson(["apply", ...saved, "--yes", "--wait", "--timeout=30s"], world.leader);
-    if (code === 0) for (const each of addons) requireReady(simulation, world, each, "apply --wait");
+    const waits = n % 3 === 0 ? [] : ["--wait"];
+    const { code } = await world.keelson(["apply", ...saved, "--yes", ...waits, "--timeout=30s"], world.leader);
+    // Nothing watches the cluster for a while.
+    if (waits.length === 0) await machine.sleep(2_000);
+    else if (code === 0) for (const each of addons) requireReady(simulation, world, each, "apply --wait");
     for (const node of up) world.start(node);
   };
+}
+
+/** A mistake in a chart's descriptor that keeps an edit from reaching its objects. Both are taken back. */
+async function misdescribe(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  const { source, disturbed, beliefs, machine } = simulation;
+  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
+  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
+  if (beliefs.isHeld(addon.id)) return;
+  const layout = disturbed.layoutOf(addon);
+  disturbed.layouts.set(addon.id, { ...layout, mistake: how as Layout["mistake"] });
+  await simulation.publish(disturbed);
+  await machine.sleep(9_000);
+  if (how === "mode")
+    for (const note of [DETOUR, release.note]) {
+      await simulation.publish(disturbed, changed(source, addon.id, { release: { ...release, note } }));
+      await machine.sleep(7_000);
+    }
+  disturbed.layouts.set(addon.id, layout);
+  await simulation.publish(disturbed);
+  await machine.sleep(7_000);
+  await disturbed.cluster.delete(`/api/v1/namespaces/${MISTYPED_NAMESPACE}`);
 }
 
 export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
@@ -170,6 +205,13 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
     variants: ["typo", "render", "pre-fails", "pre-hangs", "paused-edit", "paused-away", "away"],
     fits: fitsFlaw,
     play: (simulation, addon, { how }) => detour(simulation, addon, how!),
+  },
+  misdescribe: {
+    law: "Undo",
+    weight: 2,
+    variants: ["namespace", "mode"],
+    fits: ({ kind }) => kind === "chart",
+    play: (simulation, addon, { how }) => misdescribe(simulation, addon, how!),
   },
   neighbour: {
     law: "Independence",
@@ -216,7 +258,7 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
     law: "Writer",
     weight: 7,
     hasNumber: true,
-    variants: ["kill", "apply", "saved-plan", "stalled-copy", "rename", "busy-neighbour"],
+    variants: ["kill", "apply", "saved-plan", "stalled-copy", "stalled-overwrite", "rename", "busy-neighbour"],
     play: async (simulation, addon, { how, n }) => {
       simulation.delivery = deliveryBy(simulation, addon, how!, n!);
     },

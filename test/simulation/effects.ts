@@ -59,6 +59,8 @@ export class Effects {
     const before = this.#objects.get(key);
     if (isDeleted) this.#objects.delete(key);
     else this.#objects.set(key, object);
+    // How often a hook creates it again depends on timers. source-steps.ts checks its password.
+    if (key.endsWith("-token")) return;
     const record = (what: Effect["what"], content = ""): void => {
       const effect = { key, addon: object.metadata.annotations?.[ADDON] ?? "", what, stamp: stampIn(object), content };
       this.all.push(effect);

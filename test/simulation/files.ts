@@ -3,6 +3,7 @@ import { type Addon, has, isPackage, type Layout, ownedBy, type Source, stampOf 
 
 /** The namespace of all add-ons. */
 export const NAMESPACE = "apps";
+export const MISTYPED_NAMESPACE = "appps";
 /** Annotations by which the simulation recognizes objects in the cluster. */
 export const ADDON = "example.test/addon";
 export const STAMP = "example.test/stamp";
@@ -39,7 +40,8 @@ function head(addon: Addon, type: string, name: string, annotations: readonly st
   const [apiVersion, kind] = type.split(" ");
   const labels = isPackage(addon) ? "" : "\n  labels: {addonmanager.kubernetes.io/mode: Reconcile}";
   const lines = annotations.map((line) => `\n    ${line}`).join("");
-  return `apiVersion: ${apiVersion}\nkind: ${kind}\nmetadata:\n  name: ${name}\n  namespace: ${NAMESPACE}${labels}${lines && `\n  annotations:${lines}`}\n`;
+  const namespace = addon.kind === "chart" ? "{{ .Release.Namespace }}" : NAMESPACE;
+  return `apiVersion: ${apiVersion}\nkind: ${kind}\nmetadata:\n  name: ${name}\n  namespace: ${namespace}${labels}${lines && `\n  annotations:${lines}`}\n`;
 }
 
 const rollbackAfter = `keelson.dev/rollback-after: ${ROLLBACK_AFTER_MS / 1000}s`;
@@ -100,6 +102,15 @@ export function chartOf(addon: Addon, source: Source): Record<string, string> {
     "templates/kept.yaml":
       has(addon, "lookup") &&
       `{{- $old := lookup "v1" "Secret" .Release.Namespace "${id}-kept" }}\n${secret("kept", `{{ if $old }}{{ $old.data.password }}{{ else }}${random}{{ end }}`)}`,
+    "templates/token.yaml":
+      has(addon, "hook-secret") &&
+      `${head(addon, "v1 Secret", `${id}-token`, [marks[0]!, "helm.sh/hook: pre-install"])}data:\n  password: ${random}\n`,
+    "templates/job.yaml":
+      has(addon, "job") &&
+      `${head(addon, "batch/v1 Job", `${id}-job`, marks)}spec:
+  ttlSecondsAfterFinished: 0
+  template:
+    spec: {restartPolicy: Never, ${podSpec("job:succeeds")}}\n`,
     "templates/install.yaml": has(addon, "pre-hooks") && hook("install", "pre-install", pre),
     "templates/migrate.yaml": has(addon, "pre-hooks") && hook("migrate", "pre-upgrade", pre),
     "templates/post.yaml":
@@ -116,6 +127,11 @@ export function chartOf(addon: Addon, source: Source): Record<string, string> {
 const descriptorHead = (id: string): string =>
   `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata:\n  name: ${id}\n`;
 
+function declaredValues(name: string, values: string): string {
+  const metadata = { name, namespace: "keelson-system", labels: { "addonmanager.kubernetes.io/mode": "Reconcile" } };
+  return `${JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { "values.yaml": values } })}\n`;
+}
+
 /** The chart, its values in the place that the layout names, and the `spec` of its descriptor. */
 function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (text: string) => string) {
   const { id } = addon;
@@ -125,15 +141,16 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
   const { note } = source.addons[id]!.release;
   const [values, inline] = [`note: ${note}\ntoken: ${TOKEN}\n`, `  values: {note: ${note}, token: ${TOKEN}}`];
   const configMaps: Record<string, string> = {};
-  let spec = "  chart: chart\n";
+  let spec = `  chart: chart\n${layout.mistake === "mode" ? "  mode: EnsureExists\n" : ""}`;
   if (layout.values === "descriptor") spec += `${inline}\n`;
   // The file keeps its length, because Keelson waits before it believes a shorter one.
   else if (layout.values === "override")
     files[`overrides/${id}-values.yaml`] = `${descriptorHead(id)}spec:\n${inline.padEnd(80)}\n`;
-  else if (layout.values === "valuesFrom") {
+  else if (layout.values === "valuesFrom" || layout.values === "declared") {
     // One name for each chart, so that a change of both chart and values is one change.
     const name = `${id}-${createHash("sha256").update(JSON.stringify(chart)).digest("hex").slice(0, 8)}`;
-    configMaps[name] = values;
+    if (layout.values === "valuesFrom") configMaps[name] = values;
+    else files[`addons/values-of-${id}.yaml`] = declaredValues(name, values);
     spec += `  valuesFrom: [{kind: ConfigMap, name: ${name}}]\n`;
   } else {
     files[`${folder}/${layout.file}`] = layout.values === "encrypted" ? encrypt(values) : values;
@@ -174,7 +191,7 @@ export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt
   const annotations = [after && `keelson.dev/after: ${after}`, has(addon, "auto-rollback") && rollbackAfter].filter(
     Boolean,
   );
-  const descriptor = `${comment}${descriptorHead(id)}  namespace: ${NAMESPACE}\n  annotations: {${annotations.join(", ")}}\nspec:\n${parts.spec}${typo}`;
+  const descriptor = `${comment}${descriptorHead(id)}  namespace: ${layout.mistake === "namespace" ? MISTYPED_NAMESPACE : NAMESPACE}\n  annotations: {${annotations.join(", ")}}\nspec:\n${parts.spec}${typo}`;
   return { files: { ...files, ...parts.files, [`${folder}/keelson.yaml`]: descriptor }, configMaps: parts.configMaps };
 }
 

@@ -72,10 +72,15 @@ export async function checkPlan(
     [
       ...steps
         .filter(({ action, addon = "" }) => action in ACTIONS && isOf(addon))
-        .map(({ action, object }) => `${object.kind}/${object.name} ${ACTIONS[action]}`),
+        .map(
+          ({ action, object }) =>
+            `${object.kind}/${object.name} ${object.kind === "Job" ? "succeeded" : ACTIONS[action]}`,
+        ),
       ...packages
         .filter(({ name, paused }) => !paused && isOf(name))
-        .flatMap(({ hooks }) => hooks.map((hook) => `Job/${hook.split(" ").at(-1)} succeeded`)),
+        .flatMap(({ hooks }) =>
+          hooks.filter((hook) => hook.includes(" Job ")).map((hook) => `Job/${hook.split(" ").at(-1)} succeeded`),
+        ),
     ].filter(isObserved);
   // The plan says which add-ons wait for others. That lasts for as long as the operator keeps one of those back.
   const isKeptBack = (id: string): boolean => {

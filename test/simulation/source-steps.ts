@@ -90,6 +90,23 @@ const toggle =
       step,
     );
 
+/** An uninstall may leave passwords with the add-on's volume. If the same input returns, they stay. */
+const removeOrRestore: StepKind["play"] = async (simulation, addon, step) => {
+  const { id } = addon;
+  const passwords = (): (string | undefined)[] =>
+    simulation.worlds.flatMap(({ cluster }) =>
+      ["generated", "token"].map((name) => cluster.effects.live(`Secret/${id}-${name}`)?.data.password),
+    );
+  const last = simulation.calm.cluster.effects.all.findLast(({ key }) => key === `Deployment/${id}`);
+  const isKept = last?.what === "deleted" && last.stamp === stampOf(simulation.source, id);
+  const before = passwords();
+  await toggle("isRemoved")(simulation, addon, step);
+  if (!isKept || simulation.source.owners.claim !== id) return;
+  await simulation.settle();
+  const isSame = passwords().every((each, at) => each === (before[at] ?? each));
+  simulation.require(isSame, "Truth/password", `${id} has returned to its volume with another password`);
+};
+
 /** The law Undo: the source returns to the active input, and pins and pauses end. The second run must have no effects. */
 async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, beliefs, calm } = simulation;
@@ -104,7 +121,9 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const release = releaseOf(stamp);
   // An object has moved since, or the version that runs has something left to do.
   if (stampOf(source, id, release) !== stamp || (release.flaw !== undefined && release.flaw !== "slow-hook")) return;
-  const { replicas } = calm.cluster.effects.live(`Deployment/${id}`)!.spec;
+  // An override of objects is no part of the input, so a newer one may stay.
+  const keepsOverride = simulation.sources.length % 2 === 0 && beliefs.pinned.has(id) && addon.kind === "chart";
+  const { replicas } = keepsOverride ? source.addons[id]! : calm.cluster.effects.live(`Deployment/${id}`)!.spec;
   await change(simulation, changed(source, id, { release, replicas, isRemoved: false, hasTypo: false }), addon);
   await simulation.settle(4_000);
   for (const verb of [beliefs.pinned.has(id) && "resume", beliefs.paused.has(id) && "unpause"].filter(
@@ -122,6 +141,7 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
     const owesHook = !all.some((each) => isPost(each) && each.what === "succeeded" && !own.includes(each));
     const effects = own
       .filter((effect) => !(owesHook && isPost(effect)))
+      .filter(({ key, stamp: own }) => !(keepsOverride && key === `Deployment/${id}` && own === stamp))
       .filter(
         ({ addon: of, key, what }) =>
           of === id && !/-extra$/.test(key) && !(key.endsWith("-config") && what !== "deleted"),
@@ -141,7 +161,18 @@ export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
     play: breakRelease,
   },
   typo: { weight: 1, changesSource: true, isToggle: true, play: toggle("hasTypo") },
-  "remove-or-restore": { weight: 4, changesSource: true, isToggle: true, play: toggle("isRemoved") },
+  "remove-or-restore": { weight: 4, changesSource: true, isToggle: true, play: removeOrRestore },
+  // Older renders expire.
+  "many-edits": {
+    weight: 1,
+    fits: ({ kind }) => kind === "chart",
+    play: async (simulation, addon, step) => {
+      for (let count = 0; count < 5; count += 1) {
+        await edit(simulation, addon, { ...step, how: "values" });
+        await simulation.settle(5_000);
+      }
+    },
+  },
   undo: { weight: 7, play: undo },
   revert: {
     weight: 5,

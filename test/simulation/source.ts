@@ -10,6 +10,8 @@ export const TRAITS = [
   "crds",
   "capabilities",
   "auto-rollback",
+  "hook-secret",
+  "job",
 ] as const;
 export type Trait = (typeof TRAITS)[number];
 
@@ -61,7 +63,8 @@ export interface Source {
   readonly owners: Readonly<Record<Movable, string>>;
 }
 
-export const VALUE_PLACES = ["descriptor", "file", "encrypted", "valuesFrom", "override"] as const;
+/** `declared` is `valuesFrom` with a ConfigMap that is an add-on of the source too. */
+export const VALUE_PLACES = ["descriptor", "file", "encrypted", "valuesFrom", "declared", "override"] as const;
 
 /** Where an add-on's parts are. By the law Layout, none of it matters. */
 export interface Layout {
@@ -69,6 +72,8 @@ export interface Layout {
   readonly file: string;
   readonly values: (typeof VALUE_PLACES)[number];
   readonly comment: string;
+  /** The descriptor of a chart has another namespace, or `mode: EnsureExists`. */
+  readonly mistake?: "namespace" | "mode" | undefined;
 }
 
 export const FIRST: AddonSource = { release: { version: 1, note: "n0", extra: true }, replicas: 1 };
