@@ -41,7 +41,8 @@ export function packageSteps(
       return CHECK_MS;
     }
     if (packages.isEmpty) return undefined;
-    return packages.isLoaded && packages.states.every(isIdle) ? IDLE_MS : Math.max(1, checkAt - clock.monotonic());
+    if (packages.isLoaded && packages.states.every(isIdle)) return IDLE_MS;
+    return Math.max(1, Math.min(checkAt - clock.monotonic(), packages.settlesInMs ?? CHECK_MS));
   };
 }
 

@@ -16,6 +16,7 @@ import { addonIdentity, type SetNames } from "../state/identity.ts";
 import { type PackageFolders, writePackageFolders } from "../state/package-folders.ts";
 import { withinInterval } from "../state/retry.ts";
 import { CapabilityReader } from "./capabilities.ts";
+import { ChangingPackages } from "./changing-packages.ts";
 import { ClusterValues, type ClusterValuesPorts } from "./cluster-values.ts";
 import type { HookPorts } from "./hook-steps.ts";
 import { Installer, type InstallerPorts } from "./installer.ts";
@@ -28,7 +29,6 @@ import { passwordsOf } from "./passwords.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { hasLegacyRender, synced, withAlias } from "./record-sync.ts";
 import { hookKey, hookRefs, latestOf } from "./records.ts";
-import { ShrunkPackages } from "./shrunk-packages.ts";
 
 const RETRY = { baseMs: 1_000, maxMs: 60_000 } as const;
 
@@ -79,7 +79,7 @@ export class Packages {
   #endedSteps = 0;
   readonly #webhooks: NewWebhooks;
   readonly #values: ClusterValues;
-  readonly #shrunk: ShrunkPackages;
+  readonly #changing: ChangingPackages;
   /** The signal of the last term in which steps were started. */
   #term: AbortSignal | undefined;
 
@@ -88,7 +88,7 @@ export class Packages {
     this.#webhooks = new NewWebhooks(ports.clock);
     this.#values = new ClusterValues(ports);
     // A single pass reads the directory once.
-    this.#shrunk = new ShrunkPackages(ports.clock, ports.isSinglePass ? 0 : ports.settleMs);
+    this.#changing = new ChangingPackages(ports.clock, ports.isSinglePass ? 0 : ports.settleMs);
     this.capabilities = new CapabilityReader(ports.clock);
   }
 
@@ -109,7 +109,7 @@ export class Packages {
     await this.#values.add(packages, signal);
     this.#unsettled = [...snapshot.unsettled];
     this.#found = packages;
-    this.#shrunk.take(packages, this.#folders.keys());
+    this.#changing.take(packages);
     this.#values.keepOnly(packages);
     // A follower records the digest of its directory, so it needs the aliases that the leader has stored in the
     // meantime.
@@ -167,6 +167,11 @@ export class Packages {
   /** The steps that are running or due. */
   get steps(): readonly PackageStep[] {
     return this.#active.flatMap(({ step }) => step ?? []);
+  }
+
+  /** See `ChangingPackages.settlesInMs`. */
+  get settlesInMs(): number | undefined {
+    return this.#changing.settlesInMs;
   }
 
   /** How many steps have ended so far. */
@@ -370,7 +375,7 @@ export class Packages {
     const isBeingWritten =
       found !== undefined &&
       (this.#unsettled.some((path) => isInFolder(path, found.folder)) ||
-        this.#shrunk.isSettling(found, record && latestOf(record)));
+        this.#changing.isSettling(found, record && latestOf(record)));
     const { isFollowing, running, barred } = this.#ports.versionOf(name);
     return {
       found,

@@ -1,0 +1,55 @@
+import type { Clock } from "../../../async/index.ts";
+import type { RenderDetails } from "../../../history/index.ts";
+import type { FoundPackage } from "../../../source/index.ts";
+
+interface Seen {
+  /** Changes with any of its files. */
+  readonly content: string;
+  readonly files: number;
+  /** When it has been unchanged for long enough, on the monotonic clock. */
+  readonly settlesAt: number;
+  /** It was already like this when the process started. */
+  readonly isInitial: boolean;
+}
+
+/**
+ * A chart or kustomization that has just changed may be half copied. A render of it would run hooks and replace generated
+ * values twice, so it waits until the package has not changed for `settleMs`.
+ */
+export class ChangingPackages {
+  readonly #clock: Clock;
+  readonly #settleMs: number;
+  #seen: ReadonlyMap<string, Seen> | undefined;
+
+  constructor(clock: Clock, settleMs: number) {
+    [this.#clock, this.#settleMs] = [clock, settleMs];
+  }
+
+  /** Milliseconds until the next package has settled; undefined if all have. */
+  get settlesInMs(): number | undefined {
+    const now = this.#clock.monotonic();
+    const times = [...(this.#seen?.values() ?? [])].map(({ settlesAt }) => settlesAt - now).filter((ms) => ms > 0);
+    return times.length === 0 ? undefined : Math.min(...times);
+  }
+
+  /** Takes the packages of the directory. */
+  take(packages: readonly FoundPackage[]): void {
+    this.#seen = new Map(packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, this.#next(each)]])));
+  }
+
+  /** Whether a package that differs from its newest render may still be incomplete. */
+  isSettling(found: FoundPackage, render: RenderDetails | undefined): boolean {
+    const seen = this.#seen?.get(found.name ?? "");
+    if (seen === undefined || found.kind === "invalid" || found.tree === undefined) return false;
+    if (render?.input === found.input || this.#clock.monotonic() >= seen.settlesAt) return false;
+    // At startup, only missing files show that a copy is under way.
+    return !seen.isInitial || seen.files < (render?.files ?? 0);
+  }
+
+  #next(found: FoundPackage): Seen {
+    const before = this.#seen?.get(found.name ?? "");
+    const [content, files] = found.kind === "valid" ? [found.legacyInput, found.tree?.size ?? 0] : [found.input, 0];
+    if (before?.content === content) return before;
+    return { content, files, settlesAt: this.#clock.monotonic() + this.#settleMs, isInitial: this.#seen === undefined };
+  }
+}
