@@ -91,7 +91,9 @@ export class ActiveVersions {
   isFollowing(addon: string): boolean {
     const { records, lag } = this.#ports;
     const isKnown = this.#stored !== undefined && lag.isKnown && this.#directory !== undefined;
-    return isKnown && overrule(records.recordOf(addon, true), lag) === undefined;
+    // Until the engine has the objects of the source, a chart would get the values of a revision.
+    const isOverruled = ["pinned", "lagging"].includes(this.#enforced?.decisions.of().stage ?? "");
+    return isKnown && !isOverruled && overrule(records.recordOf(addon, true), lag) === undefined;
   }
 
   /** Called with a new state of the source. Resolves when the result is declared. */

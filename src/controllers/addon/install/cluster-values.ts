@@ -80,8 +80,8 @@ export class ClusterValues {
   }
 
   /**
-   * A single pass gets no event for its own writes, so for an object of the set it uses the content that will be
-   * applied.
+   * For an object of the set, this is the content that will be applied. The live one may have drifted, or still be that of a
+   * rollback which has just ended.
    */
   #objectOf(reference: ValuesReference): ValuesObject {
     const live = this.#followed.get(keyOf(reference))?.object ?? NOT_READ;
@@ -94,8 +94,7 @@ export class ClusterValues {
   }
 
   #declared({ kind, name }: ValuesReference): ReturnType<LiveObjects["desired"]> {
-    const { isSinglePass, live } = this.#ports;
-    return isSinglePass ? live.desired(refKey({ group: "", kind, namespace: SYSTEM_NAMESPACE, name })) : undefined;
+    return this.#ports.live.desired(refKey({ group: "", kind, namespace: SYSTEM_NAMESPACE, name }));
   }
 
   #start(reference: ValuesReference): Promise<void> {
