@@ -7,10 +7,19 @@ import {
   type Revision,
   type RevisionStore,
 } from "../../../history/index.ts";
-import { APPLIED_ANNOTATION, type KubeObject, MODE_LABEL, PACKAGE_LABEL } from "../../../object/index.ts";
+import type { ManifestObject } from "../../../manifest/index.ts";
+import {
+  APPLIED_ANNOTATION,
+  groupVersionKindOf,
+  holdsData,
+  type KubeObject,
+  MODE_LABEL,
+  PACKAGE_LABEL,
+} from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
+import { inMode } from "./record-sync.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
-import { locate, mapInParallel } from "./take-over-managers.ts";
+import { type Located, locate, mapInParallel } from "./take-over-managers.ts";
 
 /**
  * Whether a package's objects were applied from a version that its restored record does not have. Applying the record
@@ -27,7 +36,7 @@ export async function isContradicted(
   const known = new Set(
     [...objects, ...(running?.contents.map(({ manifest }) => manifest) ?? [])].map(({ digest }) => digest),
   );
-  const reconciled = objects.filter(({ labels }) => labels[MODE_LABEL] === "Reconcile");
+  const reconciled = objects.filter(isReconciled);
   const others = (await mapInParallel(reconciled, (object) => locate(object, context)))
     .flatMap(({ live }) => (live?.metadata.labels?.[PACKAGE_LABEL] === name ? (appliedOf(live) ?? []) : []))
     .filter((applied) => !known.has(applied));
@@ -58,19 +67,30 @@ async function notYetReplaced(name: string, store: RevisionReader, signal: Abort
 }
 
 /**
- * Whether the earlier render is still live because no object of the active one was applied: the API server rejected
- * them, or the leader stopped.
+ * Whether the earlier render still runs, because the active one has not replaced its objects. The API server may have
+ * rejected them, or the leader stopped. A render for another namespace, or with `mode: EnsureExists`, never replaces them.
  */
 export async function stillRuns(earlier: Render, active: Render, context: DryRunContext): Promise<boolean> {
-  const known = new Set(context.overridden(earlier.objects).map(({ digest }) => digest));
-  const changed = context
-    .overridden(active.objects)
-    .filter((each) => !known.has(each.digest) && each.labels[MODE_LABEL] === "Reconcile" && !isFromCrds(each));
-  const located = await mapInParallel(changed, (object) => locate(object, context));
-  return (
-    located.some(({ live }) => known.has(appliedOf(live) ?? "")) &&
-    located.every(({ object, live }) => appliedOf(live) !== object.digest)
+  const own = context.overridden(earlier.objects.map((each) => inMode(each, "Reconcile")));
+  const known = new Set([...own, ...context.overridden(earlier.objects)].map(({ digest }) => digest));
+  const isBeside = active.namespace !== earlier.namespace || active.isEnsureExists === true;
+  const telling = isBeside
+    ? own.filter((each) => !holdsData(groupVersionKindOf(each)))
+    : context.overridden(active.objects).filter((each) => !known.has(each.digest) && isReconciled(each));
+  const located = await mapInParallel(
+    telling.filter((each) => !isFromCrds(each)),
+    (object) => locate(object, context),
   );
+  const runs = ({ live }: Located): boolean => known.has(appliedOf(live) ?? "");
+  if (!located.some(runs)) return false;
+  if (active.namespace !== earlier.namespace) return true;
+  return located.every((each) =>
+    isBeside ? each.live === undefined || runs(each) : appliedOf(each.live) !== each.object.digest,
+  );
+}
+
+function isReconciled({ labels }: ManifestObject): boolean {
+  return labels[MODE_LABEL] === "Reconcile";
 }
 
 function appliedOf(live: KubeObject | undefined): string | undefined {
