@@ -36,8 +36,8 @@ export interface Statement {
 type Entries = Readonly<Record<string, object | null>>;
 
 const AUTOMATIC = "Keelson";
-/** The number of digests kept for each add-on: 20 rejected versions and their inputs. */
-const REMEMBERED = 40;
+/** The number of digests kept for each add-on: up to three for each of 20 rejected versions. */
+const REMEMBERED = 60;
 const MAX_COVERED = 1_000;
 
 /** Confirms the held list or change with this digest. */

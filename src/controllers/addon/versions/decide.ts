@@ -47,11 +47,21 @@ export interface Candidate {
   /** Its objects are complete and its pre hooks have succeeded. Post hooks may still run, or fail. */
   readonly isReady: boolean;
   /** Undefined if it is missing, or a file of it is invalid or empty. */
-  readonly digests?:
-    | { readonly input: Digest; readonly version: Digest; readonly key?: Digest | undefined }
-    | undefined;
+  readonly digests?: CandidateDigests | undefined;
   /** Its input was rolled back before, so it is not rendered. */
   readonly isRefused?: boolean;
+}
+
+/** The digests by which a candidate is compared with healthy and rejected versions. */
+interface CandidateDigests {
+  /** Its input with its objects. */
+  readonly input: Digest;
+  /** Its objects alone. */
+  readonly version: Digest;
+  /** A package's input alone, which is known before a render. */
+  readonly key?: Digest | undefined;
+  /** A chart's render with its overrides. Unlike its objects, it stays the same when values become secret and are masked. */
+  readonly render?: Digest | undefined;
 }
 
 /** Facts about the whole set. */
@@ -149,8 +159,9 @@ export function overrule(
 /** Whether a version counts as rejected. It does not if it became the healthy one after a resume. */
 function isRejectedIn({ pin, rejected, resumed = [], healthy }: AddonRecord, { digests }: Candidate): boolean {
   if (digests === undefined || digests.version === healthy) return false;
-  if (pin?.rejected !== undefined) return pin.rejected.includes(digests.input);
-  return rejected.includes(digests.input) && !resumed.includes(digests.key ?? "");
+  const isIt = (each: Digest): boolean => each === digests.input || each === digests.render;
+  if (pin?.rejected !== undefined) return pin.rejected.some(isIt);
+  return rejected.some(isIt) && !resumed.includes(digests.key ?? "");
 }
 
 /** Whether a new version is on its way, and has not failed. */

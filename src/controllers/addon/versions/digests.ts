@@ -45,10 +45,10 @@ export const inputKey: (merged: Digest) => Digest = memoizeByText((merged) => di
  * caused the failure, so the input is not rejected.
  */
 export function rejectedBy(
-  { input, key }: NonNullable<Candidate["digests"]>,
+  { input, key, render }: NonNullable<Candidate["digests"]>,
   healthy: Pick<HealthyVersion, "key"> | undefined,
 ): readonly Digest[] {
-  return key === undefined || key === healthy?.key ? [input] : [input, key];
+  return [input, render ?? [], key === undefined || key === healthy?.key ? [] : key].flat();
 }
 
 /** The digests of the source's version of an add-on; undefined if the source has none. */
@@ -64,5 +64,7 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
   const version = versionDigest(own.map(({ manifest: { kind, digest }, mode }) => ({ kind, mode, digest })));
   // The CRDs of a package's next render are declared before that render is active.
   const parts = view === undefined ? own.map(({ manifest }) => manifest.digest).sort() : [view.rendered ?? "", version];
-  return { input: digestOf(parts), version, key: view?.keys?.rendered };
+  const overridden = own.filter(({ manifest }) => manifest.overridden).map(({ manifest }) => manifest.digest);
+  const render = view?.renderId && digestOf([view.renderId, view.rendered ?? "", ...overridden.sort()]);
+  return { input: digestOf(parts), version, key: view?.keys?.rendered, render };
 }
