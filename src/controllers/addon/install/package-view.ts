@@ -176,6 +176,11 @@ export function identityOf(object: ManifestObject): string {
   return `${object.kind} ${namespaceOf(object)} ${object.name}`;
 }
 
+/** Objects by {@link identityOf}. */
+export function byIdentity(objects: readonly ManifestObject[]): ReadonlyMap<string, ManifestObject> {
+  return new Map(objects.map((each) => [identityOf(each), each]));
+}
+
 /** The objects to declare. The `crds/` of the next render are included, because they must precede its pre hooks. */
 function objectsOf({ active, next }: PackageRecord): readonly ManifestObject[] {
   const objects = active?.objects ?? [];

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
-import type { ManifestObject } from "../../../manifest/index.ts";
+import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
 import { MASKED_ANNOTATION } from "../../../object/index.ts";
 import {
   differences,
@@ -16,12 +16,13 @@ import type { Term } from "../../../runtime/index.ts";
 import { inputPartsOf, type ValidPackage } from "../../../source/index.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
 import { hasInput } from "./next-step.ts";
-import { identityOf } from "./package-view.ts";
+import { byIdentity, identityOf } from "./package-view.ts";
 import { generatedSecrets, mayHavePasswords } from "./passwords.ts";
 import { type AliasedPackage, detailsOf } from "./record-sync.ts";
 import { latestOf, withRender } from "./records.ts";
 import { type Renders, type TakeOverContext, takeOver } from "./take-over.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
+import { withLiveGenerated } from "./take-over-live-values.ts";
 
 /** How a user's change is rendered. */
 interface ChangeOptions extends Omit<TakeOverContext, "renders"> {
@@ -67,30 +68,28 @@ export class ProgramRenders {
   }
 
   /**
-   * Rebuilds the render of a running revision, if the files match its input and the record no longer has it. The hooks
-   * come from a new render, and the objects with their generated values from the revision. Undefined if anything else
-   * differs.
+   * Rebuilds the render of a running revision, if the files match its input and the record no longer has it. It is a new
+   * render with the revision's generated values.
    */
   async fromRevision(revision: Revision, found: AliasedPackage, context: DryRunContext): Promise<Render | undefined> {
     if (!hasInput(revision, found)) return undefined;
     const stored = revision.contents.flatMap(({ manifest }) =>
       manifest.package?.name === found.name && manifest.package.isChart ? [manifest] : [],
     );
-    for (const isUpgrade of [true, false]) {
+    const rebuilt = async (isUpgrade: boolean): Promise<Render> => {
       const { render } = await this.#render(found, isUpgrade, context);
-      const overridden = context.overridden(render.objects);
-      const changed = differences(stored, overridden);
-      const twin = changed.length === 0 ? render : await this.#again(found, isUpgrade, context);
-      const generated = differences(render.objects, twin.objects);
-      if (!changed.every((field) => generated.includes(field))) continue;
-      const equal = new Set(overridden.map(({ digest }) => digest));
-      const differing = new Map(
-        stored.filter(({ digest }) => !equal.has(digest)).map((each) => [identityOf(each), each]),
-      );
-      const objects = render.objects.map((each) => differing.get(identityOf(each)) ?? each);
+      const [twins, ran] = [byIdentity((await this.#again(found, isUpgrade, context)).objects), byIdentity(stored)];
+      const objects = render.objects.map((each) => {
+        const old = ran.get(identityOf(each));
+        return withLiveGenerated(each, [each, twins.get(identityOf(each))], old && treeOf(old));
+      });
       return { ...render, objects, expiry: firstExpiry(objects), secrets: undefined };
-    }
-    return undefined;
+    };
+    // The revision does not say whether an installation or an upgrade rendered it.
+    const distance = ({ objects }: Render): number => differences(stored, context.overridden(objects)).length;
+    const upgrade = await rebuilt(true);
+    const install = distance(upgrade) === 0 ? upgrade : await rebuilt(false);
+    return distance(install) < distance(upgrade) ? install : upgrade;
   }
 
   /** A render in which the fields that depend on the package's secret values are masked. Nothing else changes. */

@@ -7,7 +7,7 @@ import type { ManifestObject } from "../../../manifest/index.ts";
 import { groupVersionKindOf, holdsData, isPruneDisabled, MODE_LABEL, PACKAGE_LABEL } from "../../../object/index.ts";
 import { differences } from "../../../render/index.ts";
 import { type ValidPackage, withSubcharts } from "../../../source/index.ts";
-import { identityOf } from "./package-view.ts";
+import { byIdentity, identityOf } from "./package-view.ts";
 import { hasHooks, latestOf } from "./records.ts";
 import type { Candidate, TakeOverContext } from "./take-over-candidate.ts";
 import { dryRun, withSucceededJobs } from "./take-over-dry-run.ts";
@@ -110,8 +110,6 @@ async function compared(
   twins: readonly Twins[],
   context: TakeOverContext,
 ): Promise<Pick<Candidate, "render" | "runs">> {
-  const byIdentity = (objects: readonly ManifestObject[]): ReadonlyMap<string, ManifestObject> =>
-    new Map(objects.map((each) => [identityOf(each), each]));
   const pairs = twins.map(([a, b]) => [byIdentity(a), byIdentity(b)] as const);
   const objects = await mapInParallel(render.objects, async (object) => {
     const key = identityOf(object);
