@@ -7,15 +7,18 @@ import {
   type Revision,
   type RevisionStore,
 } from "../../../history/index.ts";
-import type { ManifestObject } from "../../../manifest/index.ts";
+import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
 import {
   APPLIED_ANNOTATION,
+  digestOf,
   groupVersionKindOf,
   holdsData,
   type KubeObject,
   MODE_LABEL,
   PACKAGE_LABEL,
+  stringifyJson,
 } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import { inMode } from "./record-sync.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
@@ -87,6 +90,19 @@ export async function stillRuns(earlier: Render, active: Render, context: DryRun
   return located.every((each) =>
     isBeside ? each.live === undefined || runs(each) : appliedOf(each.live) !== each.object.digest,
   );
+}
+
+/** A render whose hooks create Secrets with the data that these have now. An upgrade generated other data, but did not apply it. */
+export async function withLiveHookSecrets(render: Render, term: Term): Promise<Render> {
+  const hooks = await mapInParallel(render.hooks, async (hook) => {
+    if (hook.kind !== "Secret") return hook;
+    const { live } = await locate({ ...hook, namespace: hook.namespace ?? render.namespace }, term);
+    if (live?.data === undefined) return hook;
+    const tree = { ...treeOf(hook), data: live.data };
+    return { ...hook, body: stringifyJson(tree), digest: digestOf(tree) };
+  });
+  // The store recognises a stored render by its array of objects.
+  return { ...render, objects: [...render.objects], hooks };
 }
 
 function isReconciled({ labels }: ManifestObject): boolean {

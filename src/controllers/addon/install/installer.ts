@@ -4,7 +4,7 @@ import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { PackageRecord, Render, RenderStore } from "../../../history/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
-import { isContradicted, type RevisionReader, stillRuns } from "./applied-versions.ts";
+import { isContradicted, type RevisionReader, stillRuns, withLiveHookSecrets } from "./applied-versions.ts";
 import { takeRelease } from "./helm-release.ts";
 import { advanceHooks, forget, type HookPorts } from "./hook-steps.ts";
 import { continuingNext, continuingWith, withHistory } from "./kept-versions.ts";
@@ -260,7 +260,8 @@ export class Installer {
     const { refresh = this.#record.refreshed } = situation().requests;
     const record = { ...this.#record, isUninstalled: undefined, refreshed: refresh };
     const { name, active } = record;
-    if (active?.input === found.input) return withRender({ ...record, active: undefined }, active, randomUUID());
+    if (active?.input === found.input)
+      return withRender({ ...record, active: undefined }, await withLiveHookSecrets(active, term), randomUUID());
     const accepted = this.#accepted;
     if (accepted === undefined && active?.namespace === found.descriptor.metadata.namespace) {
       const message = `the uninstall of package ${name} left its volumes and their generated passwords, and its input has changed since. Nothing was written: restore its earlier chart and values, delete the leftovers with keelson prune ${name}, or install it with new generated values with keelson adopt helm/${name}`;
