@@ -171,7 +171,7 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     const waits = n % 3 === 0 ? [] : ["--wait"];
     const { code } = await world.keelson(["apply", ...saved, "--yes", ...waits, "--timeout=30s"], world.leader);
     // Nothing watches the cluster for a while.
-    if (waits.length === 0) await machine.sleep(2_000);
+    if (waits.length === 0) await machine.sleep(4_000);
     else if (code === 0) for (const each of addons) requireReady(simulation, world, each, "apply --wait");
     for (const node of up) world.start(node);
   };

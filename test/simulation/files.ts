@@ -110,7 +110,7 @@ export function chartOf(addon: Addon, source: Source): Record<string, string> {
       `${head(addon, "batch/v1 Job", `${id}-job`, marks)}spec:
   ttlSecondsAfterFinished: 0
   template:
-    spec: {restartPolicy: Never, ${podSpec("job:succeeds")}}\n`,
+    spec: {restartPolicy: Never, ${podSpec("job:long")}}\n`,
     "templates/install.yaml": has(addon, "pre-hooks") && hook("install", "pre-install", pre),
     "templates/migrate.yaml": has(addon, "pre-hooks") && hook("migrate", "pre-upgrade", pre),
     "templates/post.yaml":
