@@ -2,7 +2,7 @@
 import type { StatusReport } from "../../src/controllers/addon/index.ts";
 import { shortAddonName } from "../../src/controllers/addon/state/addon.ts";
 import { awaitsAdoption } from "./deletions.ts";
-import { DETOUR } from "./disturbances.ts";
+import { DETOUR } from "./detours.ts";
 import { describeEffect, type Effect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
 import { type Addon, has, isPackage, MOVABLES, releaseOf, stampOf } from "./source.ts";

@@ -1,50 +1,12 @@
 // Disturbances that, by one of the laws, must make no difference. These steps happen only in the disturbed run.
 import { restoreState } from "./backups.ts";
 import { NEIGHBOUR } from "./effects.ts";
-import { deliveryOf, MISTYPED_NAMESPACE, tinyAddon } from "./files.ts";
-import { fitsFlaw } from "./history.ts";
+import { deliveryOf, tinyAddon } from "./files.ts";
 import type { Machine } from "./machine/machine.ts";
 import { requireReady } from "./outputs.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import {
-  type Addon,
-  type AddonSource,
-  changed,
-  type Flaw,
-  isPackage,
-  type Layout,
-  stampOf,
-  VALUE_PLACES,
-} from "./source.ts";
+import { type Addon, changed, type Flaw, isPackage, type Layout, VALUE_PLACES } from "./source.ts";
 import type { Node, World } from "./world.ts";
-
-/** The note of a release that only the disturbed run sees. */
-export const DETOUR = "detour";
-
-/** Changes an add-on in a way that must not affect its objects, and reverts the change. */
-async function detour(simulation: Simulation, addon: Addon, how: string): Promise<void> {
-  const { source, disturbed, beliefs, machine } = simulation;
-  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
-  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
-  const pauses = how.startsWith("paused") && !beliefs.paused.has(addon.id);
-  const flaw = how === "render" || how.startsWith("pre-") ? (how as Flaw) : undefined;
-  const change: Partial<AddonSource> =
-    how === "typo"
-      ? { hasTypo: true }
-      : how.endsWith("away")
-        ? { isRemoved: true }
-        : { release: { ...release, note: DETOUR, flaw } };
-  const name = disturbed.nameOf(addon);
-  if (pauses && (await disturbed.keelson(["pause", name])).code !== 0) return;
-  if (pauses) await machine.sleep(1_000);
-  await simulation.publish(disturbed, changed(source, addon.id, change));
-  // Unless it is paused, an add-on that is away for longer than --prune-settle is uninstalled.
-  await machine.sleep(how === "away" ? 1_000 : 7_000);
-  await simulation.publish(disturbed);
-  if (!pauses) return;
-  await machine.sleep(4_000);
-  await disturbed.keelson(["unpause", name]);
-}
 
 async function neighbour(simulation: Simulation, how: string, n: number): Promise<void> {
   const { disturbed, machine } = simulation;
@@ -168,51 +130,16 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     await Promise.all(up.map((node) => world.stop(node)));
     await simulation.publish(world);
     const saved = how === "saved-plan" ? await savePlan(world, machine) : [];
-    const waits = n % 3 === 0 ? [] : ["--wait"];
-    const { code } = await world.keelson(["apply", ...saved, "--yes", ...waits, "--timeout=30s"], world.leader);
+    const waits = n % 3 === 0 ? [] : ["--wait", "--timeout=30s"];
+    const { code } = await world.keelson(["apply", ...saved, "--yes", ...waits], world.leader);
     // Nothing watches the cluster for a while.
-    if (waits.length === 0) await machine.sleep(4_000);
+    if (waits.length === 0) await machine.sleep(7_000);
     else if (code === 0) for (const each of addons) requireReady(simulation, world, each, "apply --wait");
     for (const node of up) world.start(node);
   };
 }
 
-/** A mistake in a chart's descriptor that keeps an edit from reaching its objects. Both are taken back. */
-async function misdescribe(simulation: Simulation, addon: Addon, how: string): Promise<void> {
-  const { source, disturbed, beliefs, machine } = simulation;
-  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
-  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
-  if (beliefs.isHeld(addon.id)) return;
-  const layout = disturbed.layoutOf(addon);
-  disturbed.layouts.set(addon.id, { ...layout, mistake: how as Layout["mistake"] });
-  await simulation.publish(disturbed);
-  await machine.sleep(9_000);
-  if (how === "mode")
-    for (const note of [DETOUR, release.note]) {
-      await simulation.publish(disturbed, changed(source, addon.id, { release: { ...release, note } }));
-      await machine.sleep(7_000);
-    }
-  disturbed.layouts.set(addon.id, layout);
-  await simulation.publish(disturbed);
-  await machine.sleep(7_000);
-  await disturbed.cluster.delete(`/api/v1/namespaces/${MISTYPED_NAMESPACE}`);
-}
-
 export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
-  detour: {
-    law: "Undo",
-    weight: 5,
-    variants: ["typo", "render", "pre-fails", "pre-hangs", "paused-edit", "paused-away", "away"],
-    fits: fitsFlaw,
-    play: (simulation, addon, { how }) => detour(simulation, addon, how!),
-  },
-  misdescribe: {
-    law: "Undo",
-    weight: 2,
-    variants: ["namespace", "mode"],
-    fits: ({ kind }) => kind === "chart",
-    play: (simulation, addon, { how }) => misdescribe(simulation, addon, how!),
-  },
   neighbour: {
     law: "Independence",
     weight: 7,

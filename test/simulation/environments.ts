@@ -1,7 +1,7 @@
 // Histories in which both runs keep their overrides in environments, and the disturbances of those environments.
 
 import { pathOf } from "./cluster.ts";
-import { DETOUR } from "./disturbances.ts";
+import { DETOUR } from "./detours.ts";
 import { NAMESPACE } from "./files.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed, stampOf } from "./source.ts";

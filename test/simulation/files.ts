@@ -137,6 +137,7 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
   const { id } = addon;
   const folder = `addons/${layout.folder}`;
   const chart = chartOf(addon, source);
+  if (layout.hasOtherHook) chart["templates/more.yaml"] = chart["templates/migrate.yaml"]!.replace("-migrate", "-more");
   const files = Object.fromEntries(Object.entries(chart).map(([path, text]) => [`${folder}/chart/${path}`, text]));
   const { note } = source.addons[id]!.release;
   const [values, inline] = [`note: ${note}\ntoken: ${TOKEN}\n`, `  values: {note: ${note}, token: ${TOKEN}}`];
@@ -167,7 +168,16 @@ export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt
   const [comment, typo] = [`# ${layout.comment}\n`, hasTypo ? "typo: [\n" : ""];
   const override = `apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: ${id}, namespace: ${NAMESPACE}}\nspec: {replicas: ${replicas}}\n`;
   const files: Record<string, string> = replicas === 1 ? {} : { [`overrides/${id}.yaml`]: override };
-  const manifests = manifestsOf(addon, source);
+  if (layout.mistake === "override") files[`overrides/${id}.yaml`] = `${override}typo: [\n`;
+  const documents = manifestsOf(addon, source).split("---\n");
+  if (layout.mistake === "label") documents[0] = documents[0]!.replace("Reconcile", "reconcile");
+  const extra = documents.find((each) => layout.lendsExtra && each.includes(`name: ${id}-extra`));
+  if (extra !== undefined) {
+    files["addons/other-host/keelson.yaml"] =
+      `${descriptorHead("other-host")}  namespace: ${NAMESPACE}\nspec:\n  manifests: [objects.yaml]\n`;
+    files["addons/other-host/objects.yaml"] = extra.replace(/^ {2}labels: .*\n/m, "");
+  }
+  const manifests = documents.filter((each) => each !== extra).join("---\n");
   if (!isPackage(addon)) {
     // Each readable document of a plain file is applied by itself, so a typo that changes nothing is in all of them.
     const text =

@@ -78,7 +78,7 @@ export class Kubelet {
     if (tag === "hangs" || tag === "slow")
       await this.#report(job, { startTime: AT, active: 1, ready: tag === "slow" ? 1 : 0 });
     if (tag === "hangs") return;
-    await this.#machine.sleep({ slow: 25_000, long: 3_000 }[tag] ?? 600);
+    await this.#machine.sleep({ slow: 25_000, long: 6_000 }[tag] ?? 600);
     const ended = { startTime: AT, active: 0, ready: 0 };
     const all = (reason: string, ...types: string[]) => types.map((type) => condition(type, reason));
     await this.#report(

@@ -1,6 +1,7 @@
 import { BACKUP_STEPS } from "./backups.ts";
 import { checkEffects, checkOutcome, observe } from "./checks.ts";
 import { COMMAND_STEPS } from "./command-steps.ts";
+import { DETOURS } from "./detours.ts";
 import { DISTURBANCES } from "./disturbances.ts";
 import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
 import { RACE_STEPS } from "./races.ts";
@@ -13,6 +14,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...COMMAND_STEPS,
   ...RACE_STEPS,
   ...BACKUP_STEPS,
+  ...DETOURS,
   ...DISTURBANCES,
   ...UPGRADE_STEPS,
 };

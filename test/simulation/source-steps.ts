@@ -90,6 +90,25 @@ const toggle =
       step,
     );
 
+async function editHookAndRollBack(simulation: Simulation, addon: Addon): Promise<void> {
+  const { source, beliefs, worlds } = simulation;
+  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
+  const running = simulation.running(addon);
+  if (running !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo || beliefs.isHeld(addon.id)) return;
+  simulation.touch(addon.id);
+  const layouts = worlds.map((world) => world.layoutOf(addon));
+  for (const [at, world] of worlds.entries()) world.layouts.set(addon.id, { ...layouts[at]!, hasOtherHook: true });
+  await simulation.both((world) => simulation.publish(world));
+  await simulation.settle();
+  await simulation.command(["rollback", "ADDON", "--yes"], addon);
+  await simulation.settle();
+  const message = `rollback ${addon.id} must go to ${running}, but went to ${simulation.running(addon)}`;
+  simulation.require(simulation.running(addon) === running, "Independence/rollback-target", message);
+  for (const [at, world] of worlds.entries()) world.layouts.set(addon.id, layouts[at]!);
+  await simulation.both((world) => simulation.publish(world));
+  beliefs.commanded("rollback", addon.id);
+}
+
 /** An uninstall may leave passwords with the add-on's volume. If the same input returns, they stay. */
 const removeOrRestore: StepKind["play"] = async (simulation, addon, step) => {
   const { id } = addon;
@@ -162,6 +181,12 @@ export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
   },
   typo: { weight: 1, changesSource: true, isToggle: true, play: toggle("hasTypo") },
   "remove-or-restore": { weight: 4, changesSource: true, isToggle: true, play: removeOrRestore },
+  // The hooks of this upgrade run, and its objects stay the same. It is still a version.
+  "edit-hook-and-roll-back": {
+    weight: 1,
+    fits: (addon) => has(addon, "pre-hooks") && !has(addon, "generated") && addon.after === undefined,
+    play: editHookAndRollBack,
+  },
   // Older renders expire.
   "many-edits": {
     weight: 1,

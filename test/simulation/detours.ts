@@ -1,0 +1,111 @@
+import { MISTYPED_NAMESPACE } from "./files.ts";
+import { fitsFlaw } from "./history.ts";
+import type { Simulation, StepKind } from "./simulation.ts";
+import { type Addon, type AddonSource, changed, type Flaw, isPackage, type Layout, stampOf } from "./source.ts";
+
+/** The note of a release that only the disturbed run sees. */
+export const DETOUR = "detour";
+
+/** Changes an add-on in a way that must not affect its objects, and reverts the change. */
+async function detour(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  const { source, disturbed, beliefs, machine } = simulation;
+  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
+  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
+  const pauses = how.startsWith("paused") && !beliefs.paused.has(addon.id);
+  const flaw = how === "render" || how.startsWith("pre-") ? (how as Flaw) : undefined;
+  const change: Partial<AddonSource> =
+    how === "typo"
+      ? { hasTypo: true }
+      : how.endsWith("away")
+        ? { isRemoved: true }
+        : { release: { ...release, note: DETOUR, flaw } };
+  const name = disturbed.nameOf(addon);
+  if (pauses && (await disturbed.keelson(["pause", name])).code !== 0) return;
+  if (pauses) await machine.sleep(1_000);
+  await simulation.publish(disturbed, changed(source, addon.id, change));
+  // Unless it is paused, an add-on that is away for longer than --prune-settle is uninstalled.
+  await machine.sleep(how === "away" ? 1_000 : 7_000);
+  await simulation.publish(disturbed);
+  if (!pauses) return;
+  await machine.sleep(4_000);
+  await disturbed.keelson(["unpause", name]);
+}
+
+/** A mistake in a chart's descriptor that keeps an edit from reaching its objects. Both are taken back. */
+async function misdescribe(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  const { source, disturbed, beliefs, machine } = simulation;
+  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
+  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
+  if (beliefs.isHeld(addon.id)) return;
+  await withLayout(simulation, addon, { mistake: how as Layout["mistake"] }, async () => {
+    await machine.sleep(9_000);
+    for (const note of how === "mode" ? [DETOUR, release.note] : []) {
+      await simulation.publish(disturbed, changed(source, addon.id, { release: { ...release, note } }));
+      await machine.sleep(7_000);
+    }
+  });
+  await machine.sleep(7_000);
+  await disturbed.cluster.delete(`/api/v1/namespaces/${MISTYPED_NAMESPACE}`);
+}
+
+/** The source's version cannot run because of a typo that Keelson may overlook. So `keelson wait` must fail. */
+async function mistype(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  const { source, disturbed, beliefs, machine } = simulation;
+  const { release, isRemoved, hasTypo, replicas } = source.addons[addon.id]!;
+  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
+  if (beliefs.isHeld(addon.id) || (how === "override" && replicas === 1)) return;
+  await withLayout(simulation, addon, { mistake: how as Layout["mistake"] }, async () => {
+    await machine.sleep(4_000);
+    const { code } = await disturbed.keelson(["wait", disturbed.nameOf(addon), "--timeout=4s"]);
+    simulation.require(code !== 0, "Truth/wait", `keelson wait ${addon.id} exits with 0, but its ${how} has a typo`);
+  });
+}
+
+/** An unchanged object moves into a new package, and back. */
+async function lend(simulation: Simulation, addon: Addon): Promise<void> {
+  const { source, beliefs, machine } = simulation;
+  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
+  const isRunning = simulation.running(addon)?.includes("/extra/") === true;
+  if (!release.extra || !isRunning || isRemoved || hasTypo || beliefs.isHeld(addon.id)) return;
+  await withLayout(simulation, addon, { lendsExtra: true }, () => machine.sleep(9_000));
+}
+
+async function withLayout(
+  simulation: Simulation,
+  addon: Addon,
+  change: Partial<Layout>,
+  meanwhile: () => Promise<void>,
+): Promise<void> {
+  const { disturbed } = simulation;
+  const layout = disturbed.layoutOf(addon);
+  disturbed.layouts.set(addon.id, { ...layout, ...change });
+  await simulation.publish(disturbed);
+  await meanwhile();
+  disturbed.layouts.set(addon.id, layout);
+  await simulation.publish(disturbed);
+}
+
+export const DETOURS: Readonly<Record<string, StepKind>> = {
+  detour: {
+    law: "Undo",
+    weight: 5,
+    variants: ["typo", "render", "pre-fails", "pre-hangs", "paused-edit", "paused-away", "away"],
+    fits: fitsFlaw,
+    play: (simulation, addon, { how }) => detour(simulation, addon, how!),
+  },
+  misdescribe: {
+    law: "Undo",
+    weight: 2,
+    variants: ["namespace", "mode"],
+    fits: ({ kind }) => kind === "chart",
+    play: (simulation, addon, { how }) => misdescribe(simulation, addon, how!),
+  },
+  mistype: {
+    law: "Undo",
+    weight: 2,
+    variants: ["override", "label"],
+    fits: (addon, how) => how === "override" || !isPackage(addon),
+    play: (simulation, addon, { how }) => mistype(simulation, addon, how!),
+  },
+  lend: { law: "Layout", weight: 2, fits: (addon) => !isPackage(addon), play: lend },
+};
