@@ -63,6 +63,10 @@ export function expiryOf(object: KubeObject): number | undefined {
   return Date.parse(deletionTimestamp) >= expires ? 0 : undefined;
 }
 
+function hasTtl({ body }: DesiredObject["manifest"]): boolean {
+  return body.includes('"ttlSecondsAfterFinished"');
+}
+
 /**
  * Remembers finished Jobs until their manifests change. A Job that its TTL removed does not run again. If it
  * disappeared before its TTL, a user deleted it to rerun it. A failed Job runs again after a back-off. A chart's Job
@@ -72,6 +76,8 @@ export function expiryOf(object: KubeObject): number | undefined {
 export class FinishedJobs {
   readonly #clock: Pick<Clock, "now" | "monotonic">;
   readonly #jobs: Map<string, FinishedJob>;
+  /** The running Jobs of charts that have a TTL. If one is gone when the next process starts, it has run. */
+  readonly #running: Map<string, FinishedJob> = new Map();
 
   constructor(clock: Pick<Clock, "now" | "monotonic">, jobs: readonly FinishedJob[] = []) {
     this.#clock = clock;
@@ -85,8 +91,11 @@ export class FinishedJobs {
     const of = mode === "Reconcile" ? applied : digest;
     const known = this.#jobs.get(key);
     const failed = known?.digest === of && known?.failures !== undefined ? known : undefined;
-    if (hasSucceeded === true && of !== undefined && manifest.package?.isChart === true)
-      this.#jobs.set(key, { key, digest: of, expires: 0, ...(release && { release: release.id }) });
+    const isOfChart = of !== undefined && manifest.kind === "Job" && manifest.package?.isChart === true;
+    const done = isOfChart ? { key, digest: of, expires: 0, ...(release && { release: release.id }) } : undefined;
+    this.#running.delete(key);
+    if (done && !hasFailed && !hasSucceeded && hasTtl(manifest)) this.#running.set(key, done);
+    if (done && hasSucceeded === true) this.#jobs.set(key, done);
     else if (failed !== undefined && (expires === undefined || failed.uid === uid))
       this.#jobs.set(key, { ...failed, expires: expires ?? NEVER });
     else if (expires === undefined || of === undefined) this.#jobs.delete(key);
@@ -134,11 +143,11 @@ export class FinishedJobs {
 
   /** Forgets the Jobs whose manifests were permanently removed. */
   retain(isMeant: (key: string) => boolean): void {
-    for (const key of this.#jobs.keys()) if (!isMeant(key)) this.#jobs.delete(key);
+    for (const jobs of [this.#jobs, this.#running]) for (const key of jobs.keys()) if (!isMeant(key)) jobs.delete(key);
   }
 
   /** The state that must survive a restart. */
   get state(): readonly FinishedJob[] {
-    return [...this.#jobs.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
+    return [...new Map([...this.#running, ...this.#jobs]).values()].sort((a, b) => (a.key < b.key ? -1 : 1));
   }
 }
