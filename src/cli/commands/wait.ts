@@ -253,6 +253,8 @@ function notAsDeclared(report: StatusReport): string {
   if (count("held") > 0) return `${countOf(count("held"), "delete")} held: see keelson status`;
   const upgrade = upgradeUnderWay(report);
   if (upgrade !== undefined) return upgrade;
+  const skipped = objects.find(({ state }) => state === "omitted");
+  if (phase === "degraded" && skipped !== undefined) return `${formatPlace(skipped)}: ${skipped.message}`;
   if (count("desired") === 0) return objects[0]?.message ?? report.message ?? "no objects have been applied";
   return `${count("converged")} of ${count("desired")} are in sync`;
 }

@@ -2,6 +2,7 @@ import type { EngineStatus } from "../../../engine/index.ts";
 import { isHeld } from "../../../engine/index.ts";
 import { addonOf, versionOfObjects } from "../../../manifest/index.ts";
 import { compareText, equalJson } from "../../../object/index.ts";
+import type { OmittedObject } from "../candidates/labels.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { rowsByAddon } from "../health/addon-rows.ts";
 import type { DependencyReport } from "../health/dependencies.ts";
@@ -25,6 +26,8 @@ export interface AddonsInput {
   readonly moves?: Moves | undefined;
   /** The add-ons that have an object which waits for a dependency. */
   readonly delayed?: ReadonlySet<string>;
+  /** See {@link mistypedAddons}. */
+  readonly mistyped?: ReadonlySet<string>;
   readonly dependencies?: readonly DependencyReport[];
   readonly upgrades?: readonly UpgradeReport[];
   /** In addition to those of packages. */
@@ -38,7 +41,7 @@ type Part = Pick<FileStatus, "state" | "objects" | "converged" | "ready"> & {
 
 /** One status for each add-on, by name. Pure. */
 export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
-  const { files, engine, known, packages, decisions, delayed = [] } = input;
+  const { files, engine, known, packages, decisions, delayed = [], mistyped = [] } = input;
   const parts = new Map<string, Part[]>();
   const add = (addon: string | undefined, part: Part): void => {
     if (addon === undefined) return;
@@ -52,10 +55,10 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
   for (const { live, reason } of engine.waiting)
     if (reason !== undefined) add(known.addonOf(live.key), outOfSync("progressing"));
   for (const { step } of engine.paused) add(known.addonOf(step.key), outOfSync("progressing"));
-  for (const [name, decision] of decisions.all) {
+  for (const [name, decision] of decisions.all)
     if (name !== "" && isUnderWay(decision)) add(name, outOfSync("progressing"));
-    if (name !== "" && decision.stage === "rolled-back") add(name, outOfSync("failed"));
-  }
+  for (const name of [...decisions.in("rolled-back"), ...decisions.in("failed"), ...mistyped].filter(Boolean))
+    add(name, outOfSync("failed"));
   for (const name of delayed) add(name, outOfSync("progressing"));
   for (const [name, part] of [...unmanagedParts(input), ...emptyParts(input)]) add(name, part);
   for (const [name, own] of parts) if (decisions.of(name).stage === "control-error") own.push(outOfSync("failed"));
@@ -94,6 +97,14 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         ...(warnings.length === 0 ? {} : { warnings }),
       };
     });
+}
+
+/** The add-ons with an applied object whose manifest is skipped now because of a typo in a label. Its old version still runs. */
+export function mistypedAddons({ kept }: EngineStatus, omitted: readonly OmittedObject[] = []): ReadonlySet<string> {
+  const mentioned = kept.filter(({ filter, live }) => filter === "mentioned" && live.hasApplyEntry);
+  const names = new Set(mentioned.map(({ live: { ref } }) => `${ref.kind} ${ref.name}`));
+  const mistyped = omitted.filter(({ manifest: { kind, name }, hint }) => hint && names.has(`${kind} ${name}`));
+  return new Set(mistyped.map(({ manifest }) => addonOf(manifest)));
 }
 
 function warningsByAddon({ packages, warnings = [] }: AddonsInput): ReadonlyMap<string, readonly string[]> {

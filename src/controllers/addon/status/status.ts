@@ -27,7 +27,7 @@ import { groupedAddons } from "./addon-groups.ts";
 import type { ChangeMemory } from "./change-memory.ts";
 import { heldReport } from "./held.ts";
 import { within } from "./held-listing.ts";
-import { type AddonsInput, addonStatuses } from "./status-addons.ts";
+import { type AddonsInput, addonStatuses, mistypedAddons } from "./status-addons.ts";
 import { byUrgency, fileStatuses, type KnownObjects } from "./status-files.ts";
 import type {
   HeldChangeReport,
@@ -119,11 +119,14 @@ export function statusReport(input: StatusInput): StatusReport {
     );
   const held = withHeldChanges(heldReport(engine.kept, engine.failures, engine.waiting), input.heldChanges);
   const files = overview === undefined || input.isUrgentOnly ? [] : fileStatuses({ ...overview, problems });
+  const mistyped = mistypedAddons(engine, addons?.omitted);
   const byAddon =
     overview === undefined || input.isUrgentOnly
       ? []
       : byUrgency(
-          addonStatuses({ ...input, files, engine, known: overview.known, packages, decisions }).map(shortened),
+          addonStatuses({ ...input, files, engine, known: overview.known, packages, decisions, mistyped }).map(
+            shortened,
+          ),
         );
   const lists = {
     addons: input.isComplete ? byAddon : within(byAddon, BUDGET.addons),
@@ -137,7 +140,7 @@ export function statusReport(input: StatusInput): StatusReport {
   const ready = files.reduce((sum, file) => sum + file.ready, 0);
   const factsWith = (errors: number): ReturnType<typeof factsOf> =>
     factsOf(engine, {
-      hasErrors: errors > 0 || decisions.in("rolled-back").size > 0,
+      hasErrors: errors + mistyped.size > 0 || decisions.in("rolled-back").size > 0,
       isRendering: decisions.some(isUnderWay) || (input.delayed?.size ?? 0) > 0,
       isReady: files.every((file) => file.ready === file.objects),
     });
