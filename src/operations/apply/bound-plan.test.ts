@@ -56,6 +56,18 @@ describe("whatMoved", () => {
     ]);
   });
 
+  it("names a hook that was not planned", () => {
+    const withHooks = (...hooks: string[]): PlanReport => ({
+      ...plan,
+      packages: [{ name: "db", action: "upgrade", chart: { name: "db", version: "2" }, generated: [], hooks }],
+    });
+    const saved = parseBoundPlan(JSON.stringify(withHooks("post-upgrade Job check")), "p.json");
+
+    expect(whatMoved(saved, withHooks("pre-upgrade Job migrate", "post-upgrade Job check"))).toEqual([
+      "package db, pre-upgrade Job migrate: the plan does not run it",
+    ]);
+  });
+
   it("ignores held and waiting objects", () => {
     expect(
       whatMoved({ ...plan, steps: [step, { ...step, action: "hold", object: { ...dns, name: "x" } }] }, plan),

@@ -7,6 +7,8 @@ import { bareStep, isMereCheck, plannedDigest } from "./pass-report.ts";
 /** The parts of a saved plan that are compared with the current state: where it was made, and its steps. */
 export type BoundPlan = Pick<PlanReport, "set" | "path" | "cluster" | "desired" | "steps" | "environment"> & {
   readonly overridesPaths?: readonly string[];
+  /** Only {@link hooksIn} reads it. */
+  readonly packages?: unknown;
 };
 
 /** The number of differences that are listed. */
@@ -54,6 +56,7 @@ export function parseBoundPlan(text: string, from: string): BoundPlan {
     path,
     desired,
     steps,
+    ...(value.packages !== undefined && { packages: value.packages }),
     ...(overridesPaths.length > 0 && { overridesPaths }),
     ...(value.environment !== undefined && { environment: textsOf(value.environment) }),
     ...(cluster === undefined ? {} : { cluster }),
@@ -90,7 +93,17 @@ export function whatMoved(plan: BoundPlan, now: PlanReport): readonly string[] {
   if (moved.length > 0) return moved;
   const steps = stepsThatMoved(plan, now);
   if (plan.desired !== now.desired) moved.push(`the directory has changed (${now.desired})`);
-  return [...moved, ...steps];
+  const planned = hooksIn(plan.packages);
+  const unplanned = hooksIn(now.packages).filter((hook) => !planned.includes(hook));
+  return [...moved, ...steps, ...unplanned.map((hook) => `${hook}: the plan does not run it`)];
+}
+
+/** The hooks of a plan's `packages`, as `package db, pre-upgrade Job migrate`. */
+function hooksIn(packages: unknown): readonly string[] {
+  const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+  return listOf(packages).flatMap((each) =>
+    listOf(fieldOf(each, "hooks")).map((hook) => `package ${fieldOf(each, "name")}, ${hook}`),
+  );
 }
 
 function setName(set: string): string {

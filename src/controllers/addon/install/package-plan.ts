@@ -33,6 +33,8 @@ export interface PackagePlan {
 export function planOf({ record, situation, error }: PackageState, previewed: PackageRecord): PackagePlan | undefined {
   const { name, run, next, isMigrating } = previewed;
   const render = latestOf(previewed);
+  // No hook runs while the package is pinned.
+  if (!situation.isFollowing) return undefined;
   if (render?.chart === undefined || situation.found === undefined || (previewed === record && run === undefined))
     return undefined;
   const before = isMigrating === true ? previewed.active : record.active;
