@@ -140,6 +140,7 @@ export class RevisionStore {
       const isStuck = (addon: string): boolean => [...(draft.stuck?.values() ?? [])].includes(addon);
       if (
         isSame &&
+        hasSameInputs(draft, last) &&
         (last.unapplied ?? []).every(isStuck) &&
         (layout === undefined || (last.layout ?? (await this.#layoutOf(last.revision, signal))) === layout)
       )
@@ -343,6 +344,11 @@ function unappliedAddons(
     if (entry !== undefined && !stuck.has(key)) addons.delete(addonOfEntry(entry));
   }
   return [...addons].sort().slice(0, MAX_UNAPPLIED);
+}
+
+/** An upgrade of a chart may change only its hooks. An earlier release stored no inputs. */
+function hasSameInputs({ details }: RevisionDraft, { inputs = {} }: RevisionSummary): boolean {
+  return Object.entries(inputs).every(([name, input]) => (details?.inputs?.[name] ?? input) === input);
 }
 
 function hasSameSource(draft: RevisionDraft, last: RevisionSummary): boolean {

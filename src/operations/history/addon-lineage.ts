@@ -58,14 +58,31 @@ export async function readLineage(
     addon = [...changes].find(([, { formerName }]) => formerName === addon)?.[0] ?? addon;
   const stored: AddonInRevision[] = [];
   let name = addon;
-  for (const { summary, all, changes } of steps.toReversed()) {
+  for (const [at, { summary, all, changes }] of [...steps.entries()].toReversed()) {
     const [own, change] = [name, changes.get(name)];
     const members = new Map([...all].filter(([, entry]) => addonOfEntry(entry) === own));
     const isAlone = [...changes].every(([other, each]) => other === own || !isNewVersion(each));
-    stored.unshift({ summary, name, members, all, change: isNewVersion(change) ? change : undefined, isAlone });
+    const upgrade = isNewVersion(change) ? change : changeOfInput(own, steps[at - 1]?.summary, summary);
+    stored.unshift({ summary, name, members, all, change: upgrade, isAlone });
     name = change?.formerName ?? name;
   }
   return { addon, stored };
+}
+
+/** Whether two revisions have renders of different inputs for a chart. An earlier release stored no inputs. */
+export function hasOtherInput(name: string, ...summaries: readonly (RevisionSummary | undefined)[]): boolean {
+  return new Set(summaries.flatMap((each) => each?.inputs?.[name] ?? [])).size > 1;
+}
+
+/** An upgrade of a chart is a new version, even if only its hooks have changed. */
+function changeOfInput(
+  name: string,
+  before: RevisionSummary | undefined,
+  after: RevisionSummary,
+): AddonChange | undefined {
+  return hasOtherInput(name, before, after)
+    ? { added: 0, changed: 0, removed: [], files: [`package ${name}`] }
+    : undefined;
 }
 
 /** The names and objects that the rollback of one add-on covers. */

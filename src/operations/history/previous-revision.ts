@@ -6,7 +6,7 @@ import { equalJson, type KubeObject, MASKED_ANNOTATION, parseJson } from "../../
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import { unappliedOfAddon } from "./addon-history.ts";
-import { type AddonInRevision, readLineage } from "./addon-lineage.ts";
+import { type AddonInRevision, hasOtherInput, readLineage } from "./addon-lineage.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { controlOf, historyPorts, storeOf } from "./history-ports.ts";
 import { maySkipVersion, rollbackTarget } from "./rollback-target.ts";
@@ -75,6 +75,7 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
  */
 async function isSameVersion(ports: HistoryPorts, before?: AddonInRevision, after?: AddonInRevision): Promise<boolean> {
   if (before === undefined || after?.change?.added !== 0 || after.change.removed.length > 0) return false;
+  if (hasOtherInput(after.name, before.summary, after.summary)) return false;
   const [first, second] = await Promise.all(
     [before, after].map(async ({ summary }) => {
       const stored = await storeOf(ports).load(summary.revision, ports.signal).catch(ifUnreadable);

@@ -250,7 +250,8 @@ export class RevisionRecorder {
     const digest = packages.length === 0 && desired.delayed === undefined ? own.digest : setDigest(objects);
     const source = await this.#sourceOf(own, decided, signal);
     const layout = layoutDigest(objects.map(({ key, manifest }) => [key, addonOf(manifest)]));
-    const recorded = `${digest} ${source?.digest ?? digest} ${layout}`;
+    const inputs = packages.map(({ name }) => activeRender(name, decided).input);
+    const recorded = [digest, source?.digest ?? digest, layout, ...inputs].join(" ");
     if (recorded !== this.#recorded || this.#hasBeenApplied())
       await this.#record(
         { desired, decided, digest, layout, objects, source: source?.digest === digest ? undefined : source },
