@@ -81,6 +81,7 @@ export function continuingWith(record: PackageRecord, render: Render, runId: str
     next: undefined,
     run,
     owesHooks: run !== undefined,
+    namespaceUid: render.namespace === record.active?.namespace ? record.namespaceUid : undefined,
     isInstalled: true,
   };
 }
