@@ -122,7 +122,9 @@ function unreadyObject(row: DesiredRow, countsAsReady: (row: DesiredRow) => bool
   });
   if (failure?.isQuick === false) return because(`cannot be applied: ${failureText(ref, failure.error)}`, false);
   if (decision.kind === "blocked") return because(`is not applied: ${decision.detail}`, true);
-  if (decision.kind === "paused") return because("is paused and out of sync", false);
+  // After a restart, only an apply may show that an object is in sync.
+  if (decision.kind === "paused" && decision.step.reason.kind !== "unverified")
+    return because("is paused and out of sync", false);
   if (decision.kind !== "converged" && live?.applied !== digest) return because("is not applied yet", false);
   const readiness = readinessIn(row) ?? "Current";
   return readiness === "Current" || countsAsReady(row)
