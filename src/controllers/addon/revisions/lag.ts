@@ -1,4 +1,4 @@
-import type { Clock } from "../../../async/index.ts";
+import { type Clock, Limiter } from "../../../async/index.ts";
 import { isAborted, isKeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Revision, RevisionStore } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
@@ -39,6 +39,7 @@ export class LagCheck {
    * failure began.
    */
   #fallback: Facts["lag"];
+  readonly #checks: Limiter = new Limiter(1);
   #isKnown = false;
   #cancel: () => void = () => {};
 
@@ -73,7 +74,12 @@ export class LagCheck {
   }
 
   /** Compares the directory with the cluster now: at the start, and when a term begins. */
-  async check(): Promise<void> {
+  check(): Promise<void> {
+    // The result of an earlier check must not replace that of a later one.
+    return this.#checks.run(() => this.#check());
+  }
+
+  async #check(): Promise<void> {
     const { nodes, store, read, log, changeLog, signal } = this.#ports;
     // A damaged revision is no proof that the directory is up to date.
     const load = (revision: number): Promise<Revision | undefined> =>
