@@ -189,7 +189,15 @@ export class ActiveVersions {
     if (action !== "pin" || revision === undefined) return;
     const digests = view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory);
     const inputs = [digests?.input ?? view?.keys?.files ?? []].flat();
-    await writeAutomaticPin(term, names, { addon, revision, reason, at, inputs, version: digests?.version });
+    await writeAutomaticPin(term, names, {
+      addon,
+      revision,
+      reason,
+      at,
+      inputs,
+      version: digests?.version,
+      members: digests?.objects?.members,
+    });
   }
 
   /**

@@ -376,6 +376,7 @@ export class AutomaticRollback {
         reason,
         inputs: rejectedBy(digests, healthy),
         version: digests.version,
+        members: digests.objects?.members,
         objects: rows.map(({ key }) => key),
         at: new Date(clock.now()).toISOString(),
       })

@@ -38,8 +38,9 @@ export class UpgradeFacts {
       defaultMs,
     } = this.#ports;
     const written = current?.rules.rollbackAfter.get(addon);
-    // The annotation may be in a file that is invalid now.
-    const isUnknown = written === undefined && current !== undefined && hasInvalidFiles(addon, current);
+    // The annotation may be in a file that is invalid now, or in the folder that a pinned add-on was renamed to.
+    const isRenamed = [...(this.#ports.enforced()?.moves?.values() ?? [])].some((move) => move.addon === addon);
+    const isUnknown = written === undefined && current !== undefined && (isRenamed || hasInvalidFiles(addon, current));
     return (isUnknown ? healthy.get(addon)?.limitMs : written) ?? defaultMs;
   }
 

@@ -124,7 +124,7 @@ export async function removePauses(
 }
 
 /** An automatic rollback. `inputs` and `version` identify what it rejects; a version that was not rendered has no digest. */
-export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin, "objects"> {
+export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin, "objects" | "members"> {
   readonly addon: string;
   readonly revision: number;
   readonly inputs: readonly Digest[];
@@ -144,7 +144,13 @@ export function writeAutomaticPin(
     if (inputs.some((input) => before.includes(input) && !barred.includes(input))) return undefined;
     const rejected = withNewest(before, inputs);
     return {
-      [addonKey("pin", addon)]: { ...pin, objects: ifStorable(pin.objects), by: AUTOMATIC, rejected },
+      [addonKey("pin", addon)]: {
+        ...pin,
+        objects: ifStorable(pin.objects),
+        members: ifStorable(pin.members),
+        by: AUTOMATIC,
+        rejected,
+      },
       // From now on the pin blocks this input, so removing the pin allows it again.
       [addonKey("rejected", addon)]: {
         addon,

@@ -103,6 +103,8 @@ export interface Pin extends Authored {
   readonly rejected?: readonly string[];
   /** The keys of the objects that the pin of an add-on covers, wherever they are declared later. Earlier releases wrote none. */
   readonly objects?: readonly string[];
+  /** For an automatic rollback: the shortened digests of the rejected version's objects. */
+  readonly members?: readonly string[] | undefined;
 }
 
 /** The target of a pause: one object, or everything that an add-on or a file declares. */
@@ -250,6 +252,7 @@ const ADDON_PIN = v.object({
   ...SET_PIN.entries,
   addon: v.string(),
   rejected: v.exactOptional(TEXTS),
+  members: v.exactOptional(TEXTS),
   objects: v.exactOptional(TEXTS),
 });
 const REJECTIONS = v.object({

@@ -27,10 +27,12 @@ export function candidateOf(
   if (pin === undefined && rejected.length === 0) return progress;
   const declaring = [...moves].flatMap(([{ manifest }, move]) => (move.addon === addon ? addonOf(manifest) : []));
   if ([...new Set([addon, ...declaring])].some((name) => hasInvalidFiles(name, directory))) return progress;
-  const hasLostFile = pin?.version.revision.contents.some(
-    ({ manifest }) => directory.snapshot.blank.has(manifest.origin.file) && addonOf(manifest) === addon,
-  );
-  return hasLostFile === true ? progress : { ...progress, digests: digestsOf(addon, directory, moves) };
+  const pinned = pin?.version.revision.contents.filter(({ manifest }) => addonOf(manifest) === addon) ?? [];
+  if (pinned.some(({ manifest }) => directory.snapshot.blank.has(manifest.origin.file))) return progress;
+  // An add-on that was removed has no new version, even if a few of its objects have moved elsewhere.
+  const isDeclared = directory.addons.input.declared.some(({ manifest }) => addonOf(manifest) === addon);
+  if (!isDeclared && 2 * declaring.length <= pinned.length) return progress;
+  return { ...progress, digests: digestsOf(addon, directory, moves) };
 }
 
 /** Plain files are always ready: each readable document is applied by itself. */

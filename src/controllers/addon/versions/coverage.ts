@@ -47,7 +47,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     };
     // An object that two add-ons declare has not moved.
     const left = objects.source.filter((each) => isCovered(each) && !declared.has(keysOf(each, objects)[0]));
-    const renamed = own.length === 0 ? newAddons(left, revision) : new Set();
+    const renamed = own.length === 0 ? successors(left, { ...objects, revision, size: stored.size }) : new Set();
     for (const each of left) moves.set(each, { addon, isKept: true });
     for (const each of objects.source)
       if (renamed.has(addonOf(each.manifest))) moves.set(each, { addon, isKept: !isCovered(each) });
@@ -57,14 +57,26 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
         moves.set(each, { addon: undefined, isKept: true });
     }
   }
-  return moves;
+  // The pin of a renamed add-on outranks the revision that still runs under its former name.
+  const isListedByOwn = (each: Declared): boolean =>
+    keysOf(each, objects).some((key) => versions.get(addonOf(each.manifest))?.covers?.includes(key));
+  return new Map([...moves].filter(([each]) => !isListedByOwn(each)));
 }
 
-/** The folders and files of these objects that a revision does not know. */
-function newAddons(objects: readonly Declared[], { contents }: Revision): ReadonlySet<string> {
-  const known = new Set(contents.map(({ manifest }) => addonOf(manifest)));
-  const plain = objects.filter(({ manifest }) => manifest.package === undefined);
-  return new Set(plain.map(({ manifest }) => addonOf(manifest)).filter((addon) => !known.has(addon)));
+/**
+ * The new names of an add-on that had `size` objects in a revision, given those that have left it: the folders and files that
+ * the revision does not know, and that have most of these objects or consist mostly of them.
+ */
+function successors(
+  left: readonly Declared[],
+  { source, revision, size }: Objects & { readonly revision: Revision; readonly size: number },
+): ReadonlySet<string> {
+  const known = new Set(revision.contents.map(({ manifest }) => addonOf(manifest)));
+  const plain = left.filter(({ manifest }) => manifest.package === undefined);
+  const count = (all: readonly Declared[], addon: string): number =>
+    all.filter(({ manifest }) => addonOf(manifest) === addon).length;
+  const added = [...new Set(plain.map(({ manifest }) => addonOf(manifest)))].filter((addon) => !known.has(addon));
+  return new Set(added.filter((addon) => 2 * count(plain, addon) > Math.min(size, count(source, addon))));
 }
 
 /** The objects that the engine reconciles: from the revision for rolled-back add-ons, and from the source for all others. */

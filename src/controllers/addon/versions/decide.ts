@@ -62,6 +62,11 @@ interface CandidateDigests {
   readonly key?: Digest | undefined;
   /** A chart's render with its overrides. Unlike its objects, it stays the same when values become secret and are masked. */
   readonly render?: Digest | undefined;
+  /**
+   * Unless it is a chart: the shortened digest of each object, and the number of those that have moved into or out of a
+   * package, which changes their digest.
+   */
+  readonly objects?: { readonly members: readonly string[]; readonly moved: number } | undefined;
 }
 
 /** Facts about the whole set. */
@@ -156,11 +161,17 @@ export function overrule(
   return { version: pin?.version ?? newest, stage: "lagging", reason: lag.reason };
 }
 
+/** Whether the only change since an automatic rollback is that objects have moved to other add-ons. */
+function hasOnlyMoved({ members: before = [] }: Pin, { objects }: CandidateDigests): boolean {
+  const { members = [], moved = 0 } = objects ?? {};
+  return moved > 0 && members.length + moved === before.length && members.every((each) => before.includes(each));
+}
+
 /** Whether a version counts as rejected. It does not if it became the healthy one after a resume. */
 function isRejectedIn({ pin, rejected, resumed = [], healthy }: AddonRecord, { digests }: Candidate): boolean {
   if (digests === undefined || digests.version === healthy) return false;
   const isIt = (each: Digest): boolean => each === digests.input || each === digests.render;
-  if (pin?.rejected !== undefined) return pin.rejected.some(isIt);
+  if (pin?.rejected !== undefined) return pin.rejected.some(isIt) || hasOnlyMoved(pin, digests);
   return rejected.some(isIt) && !resumed.includes(digests.key ?? "");
 }
 

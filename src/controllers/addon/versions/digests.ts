@@ -7,6 +7,8 @@ import type { HealthyVersion } from "../state/saved-state.ts";
 import type { Moves } from "./coverage.ts";
 import type { Candidate } from "./decide.ts";
 
+const SHORT_DIGEST = 12;
+
 /** The parts of an object that count towards its add-on's version. */
 export interface VersionMember {
   readonly kind: string;
@@ -19,8 +21,16 @@ export interface VersionMember {
  * never upgraded, and a shared namespace moves between packages.
  */
 export function versionDigest(members: readonly VersionMember[]): Digest {
+  return digestOf(upgradedIn(members).sort());
+}
+
+function upgradedIn(members: readonly VersionMember[]): Digest[] {
   const upgraded = members.filter(({ kind, mode }) => mode === "Reconcile" && kind !== "CustomResourceDefinition");
-  return digestOf(upgraded.map(({ digest }) => digest).sort());
+  return upgraded.map(({ digest }) => digest);
+}
+
+function memberOf({ manifest: { kind, digest }, mode }: Declared): VersionMember {
+  return { kind, mode, digest };
 }
 
 /** The {@link versionDigest} of each add-on. */
@@ -61,10 +71,15 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
   };
   const own = addons.input.declared.filter((each) => ownerOf(each) === addon);
   if (own.length === 0) return undefined;
-  const version = versionDigest(own.map(({ manifest: { kind, digest }, mode }) => ({ kind, mode, digest })));
+  const version = versionDigest(own.map(memberOf));
   // The CRDs of a package's next render are declared before that render is active.
   const parts = view === undefined ? own.map(({ manifest }) => manifest.digest).sort() : [view.rendered ?? "", version];
   const overridden = own.filter(({ manifest }) => manifest.overridden).map(({ manifest }) => manifest.digest);
   const render = view?.renderId && digestOf([view.renderId, view.rendered ?? "", ...overridden.sort()]);
-  return { input: digestOf(parts), version, key: view?.keys?.rendered, render };
+  const away = [...(moves ?? [])].flatMap(([each, move]) =>
+    move.addon === addon && ownerOf(each) !== addon ? each : [],
+  );
+  const members = upgradedIn(own.map(memberOf)).map((digest) => digest.slice(-SHORT_DIGEST));
+  const objects = view?.chart === undefined ? { members, moved: upgradedIn(away.map(memberOf)).length } : undefined;
+  return { input: digestOf(parts), version, key: view?.keys?.rendered, render, objects };
 }
