@@ -70,6 +70,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     objects: hasObjects ? objectsOf(record) : [],
     stage: run && stageOf(run),
     isTakingOver: isTakingOver || undefined,
+    isUninstalled: record.isUninstalled,
     isPaused: situation.isPaused && active?.chart !== undefined,
     hook: startedHook(record),
     yieldsUntil: yieldsUntil(state),

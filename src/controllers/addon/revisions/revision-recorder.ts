@@ -289,7 +289,7 @@ export class RevisionRecorder {
 
   /** The keys of the objects that an error in the directory hides; undefined while the set is still being applied. */
   #hiddenWhereApplied(isLast: boolean): ReadonlySet<string> | undefined {
-    const { engine, evidence, clock } = this.#ports;
+    const { engine, evidence, clock, enforced } = this.#ports;
     if (engine.isBusy && !isLast) return undefined;
     const started = clock.monotonic();
     const { isSynced, unsettled, waiting, kept } = engine.status();
@@ -304,7 +304,9 @@ export class RevisionRecorder {
     const isSettling = waiting.some(({ reason }) => reason === undefined);
     // At the end of a term, unfinished work will not be finished by this process.
     const isApplied = isSynced && (isLast || (!isSettling && unsettled === 0));
-    return isApplied ? new Set([...hidden, ...unknown].map(({ live }) => live.key)) : undefined;
+    const uninstalled = enforced()?.directory.packages.flatMap((each) => (each.isUninstalled ? each.name : [])) ?? [];
+    const running = [...hidden, ...unknown].filter(({ live }) => !uninstalled.includes(live.package ?? ""));
+    return isApplied ? new Set(running.map(({ live }) => live.key)) : undefined;
   }
 
   async #record(
