@@ -8,6 +8,11 @@ export interface RemovalPolicy {
   readonly isReviewed?: boolean | undefined;
   /** No user has reviewed its removals: CRDs, Namespaces and volumes stay. */
   readonly keepsData?: boolean | undefined;
+  /**
+   * Whether its rollback removes an object. Any other one has moved in, so the source decides about it. Default: the rollback
+   * removes every object.
+   */
+  readonly isUndone?: ((key: string) => boolean) | undefined;
   /** Why its objects are orphaned instead of deleted. */
   readonly orphan?: string | undefined;
   /** Why its objects are not known, so that none of them counts as removed. */

@@ -5,7 +5,7 @@ import { awaitsAdoption } from "./deletions.ts";
 import { DETOUR } from "./detours.ts";
 import { describeEffect, type Effect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
-import { type Addon, has, isPackage, MOVABLES, releaseOf, stampOf } from "./source.ts";
+import { type Addon, has, MOVABLES, releaseOf, stampOf } from "./source.ts";
 import type { World } from "./world.ts";
 
 type Statuses = readonly (StatusReport | undefined)[];
@@ -31,6 +31,25 @@ function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
   return trails;
 }
 
+/** An add-on's state and stage, without what a disturbance may change. */
+function comparableStatus(
+  { beliefs, source, disturbed }: Simulation,
+  addon: Addon,
+  entry: ReturnType<typeof entryOf>,
+): string {
+  if (entry === undefined) return "not listed";
+  const [isPaused, { hasTypo }] = [beliefs.paused.has(addon.id), source.addons[addon.id]!];
+  // A rollback of the set may remove the ConfigMap that a chart's files name.
+  const mayLackValues = beliefs.isSetPinned && disturbed.layoutOf(addon).values === "declared";
+  // Under a pin, nothing shows to which add-on a renamed folder with a typo belongs.
+  const isUnknown = mayLackValues || (hasTypo && beliefs.isPinned(addon.id));
+  // Keelson may need an apply to find out whether an object is in sync, and a pause forbids that.
+  const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state;
+  if (hasTypo && !isPackage(addon)) return `${state} (unreadable)`;
+  // A new leader does not render a paused chart, so it does not know that the render fails.
+  return `${state} (${isPaused && entry.stage === "failed" ? "paused" : entry.stage})`;
+}
+
 /** Checks the laws Undo, Independence, Layout and Writer: the disturbances must have made no difference. */
 function compareRuns(simulation: Simulation, statuses: Statuses): void {
   const [calm, disturbed] = [
@@ -45,20 +64,9 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
     simulation.require(false, "Comparison/effects", `${key}: undisturbed ${rest(first)}; disturbed ${rest(second)}`);
   }
   for (const addon of simulation.addons) {
-    const [first, second] = simulation.worlds.map((world, at) => {
-      const entry = entryOf(statuses[at], world, addon);
-      // Keelson may need an apply to find out whether an object is in sync, and a pause forbids that.
-      // Nor does a new leader render a paused chart, so it does not know that the render fails.
-      const isPaused = simulation.beliefs.paused.has(addon.id);
-      // A rollback of the set may remove the ConfigMap that a chart's files name.
-      const mayLackValues =
-        simulation.beliefs.isSetPinned && simulation.disturbed.layoutOf(addon).values === "declared";
-      const state = isPaused ? "paused" : mayLackValues ? "pinned" : entry?.state;
-      const own = isPaused && entry?.stage === "failed" ? "paused" : entry?.stage;
-      // Nothing shows that an unreadable file is the renamed one of a pinned add-on.
-      const stage = simulation.source.addons[addon.id]!.hasTypo && !isPackage(addon) ? "unreadable" : own;
-      return entry === undefined ? "not listed" : `${state} (${stage})`;
-    });
+    const [first, second] = simulation.worlds.map((world, at) =>
+      comparableStatus(simulation, addon, entryOf(statuses[at], world, addon)),
+    );
     simulation.require(
       first === second,
       "Comparison/status",

@@ -60,6 +60,7 @@ export const CHANGE_RULES: readonly ObjectRule[] = [
 export function unappliedFor(object: Removed, { unappliedWith, policies }: PruneFacts): readonly Unapplied[] {
   const all = unappliedWith?.(object) ?? [];
   const { addon, policy } = object;
+  if (policy.isUndone?.(object.live.key) === false) return all;
   if (policy.isReviewed !== true && (policy.keepsData !== true || addon === undefined)) return all;
   const isRolledBackToo = (other: string | undefined): boolean =>
     other === addon || (policy.isReviewed === true && policies?.of(other).isReviewed === true);

@@ -19,8 +19,8 @@ const FIX_FIRST = "Fix the source first: it may still declare them.";
 const CHECK_FIRST = "Check first that this is the right directory.";
 
 /** If a user has reviewed the desired objects and their deletions, the state of the files does not matter. */
-function isReviewed({ policy }: Removed, { desired }: PruneFacts): boolean {
-  return desired.isHeld || policy.isReviewed === true;
+function isReviewed({ policy, live }: Removed, { desired }: PruneFacts): boolean {
+  return desired.isHeld || (policy.isReviewed === true && policy.isUndone?.(live.key) !== false);
 }
 
 /**

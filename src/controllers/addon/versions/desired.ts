@@ -13,7 +13,7 @@ import type { PackageView } from "../candidates/package-view.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { addonNamed } from "../state/addon.ts";
 import { declaredOf, type Moves, type Objects } from "./coverage.ts";
-import type { Decision, Decisions } from "./decide.ts";
+import type { Decision, Decisions, RevisionVersion, Stage } from "./decide.ts";
 
 /** The parts of a removal policy that change while the desired objects stay the same. */
 export interface RemovalGuards {
@@ -78,8 +78,7 @@ function policiesOf(packages: readonly PackageView[], decisions: Decisions, guar
       passwords: isPackage ? guards.passwordsOf?.(addon) : undefined,
     };
     if (stage === "control-error") return { ...always, keep: reason };
-    if (version.kind === "revision")
-      return { ...always, keepsData: version.isAutomatic, isReviewed: !version.isAutomatic && stage !== "lagging" };
+    if (version.kind === "revision") return { ...always, ...policyOfRevision(version, stage) };
     const own = view ?? nameless;
     const isUnknown = own !== undefined && own.rendered === undefined;
     return {
@@ -102,6 +101,14 @@ function policiesOf(packages: readonly PackageView[], decisions: Decisions, guar
     of: (addon) => (addon === undefined ? ofAny() : of(addon)),
     isSuspended: !isFollowing,
     pending: isFollowing ? packages.flatMap((view) => pendingOf(view, decisions.of(view.name))) : [],
+  };
+}
+
+function policyOfRevision({ revision, isAutomatic, covers }: RevisionVersion, stage: Stage): RemovalPolicy {
+  return {
+    keepsData: isAutomatic,
+    isReviewed: !isAutomatic && stage !== "lagging",
+    isUndone: (key) => covers?.includes(key) !== false && !revision.contents.some((each) => each.key === key),
   };
 }
 
