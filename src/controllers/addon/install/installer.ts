@@ -65,6 +65,8 @@ export class Installer {
 
   /** A save is in progress. It is not aborted, because an aborted write may still reach the server. */
   #isSaving = false;
+  /** A plan has previewed it. If that render is discarded, the next one must still match the plan. */
+  #isPlanned = false;
 
   constructor(record: PackageRecord, ports: InstallerPorts) {
     this.#record = record;
@@ -109,6 +111,7 @@ export class Installer {
     const { found, isFollowing, isBeingWritten } = situation;
     if (found?.kind !== "valid" || isUnmanaged(found) || !isFollowing || isBeingWritten) return;
     const inputs = this.#inputs;
+    this.#isPlanned = true;
     try {
       if (this.#record.isRestored === true) this.#record = await this.#verified(term);
       // A plan also shows the changes that a pause delays.
@@ -169,7 +172,7 @@ export class Installer {
       this.#save(changed && "found" in step ? keepingAlias(changed, step.found) : changed, term);
     switch (step.kind) {
       case "render":
-        return save(this.#valid(this.#preview)?.record ?? (await this.#render(step.found, term, false)));
+        return save(this.#valid(this.#preview)?.record ?? (await this.#render(step.found, term, this.#isPlanned)));
       case "rerender":
         return save({
           ...record,
