@@ -5,7 +5,7 @@ import { awaitsAdoption } from "./deletions.ts";
 import { DETOUR } from "./detours.ts";
 import { describeEffect, type Effect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
-import { type Addon, has, MOVABLES, releaseOf, stampOf } from "./source.ts";
+import { type Addon, has, isPackage, MOVABLES, releaseOf, stampOf } from "./source.ts";
 import type { World } from "./world.ts";
 
 type Statuses = readonly (StatusReport | undefined)[];

@@ -111,7 +111,8 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const isListed = version.kind === "revision" && version.covers !== undefined;
     return (isListed || isInRevision) && hasOnlyMoved(ran, each, moved) ? each : ran;
   };
-  const following = source.flatMap((each) => versionOf(each) ?? []);
+  // While an object moves, two add-ons may declare it, and both may stay at the one version that runs.
+  const following = [...new Set(source.flatMap((each) => versionOf(each) ?? []))];
   // An object that had moved to another add-on before the rollback follows that add-on.
   const taken = byKey(following, objects);
   return [...following, ...withNewestCrds(stored, objects).filter((each) => !taken.has(keysOf(each, objects)[0]))];
