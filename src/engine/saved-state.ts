@@ -1,9 +1,9 @@
-import { groupKindKey, parseRefKey } from "../object/index.ts";
+import { groupKindKey, holdsData, parseRefKey } from "../object/index.ts";
 import type { EngineState } from "./engine-types.ts";
 import type { FinishedJobs } from "./live/finished-jobs.ts";
 import type { KnownKinds } from "./live/known-kinds.ts";
 import type { Watches } from "./live/watches.ts";
-import type { Objects } from "./objects.ts";
+import type { ObjectRow, Objects } from "./objects.ts";
 import type { RemovalJudge } from "./prune/removal-judge.ts";
 
 /** The parts of an engine whose state must survive a restart. */
@@ -30,7 +30,11 @@ export function savedState(
   const isUnavailable = (key: string): boolean => watches.unavailable.has(groupKindKey(parseRefKey(key)));
   const { missing, ...judged } = judge.state(isSynced, isUnavailable);
   if (isDeclared)
-    jobs.retain((key) => objects.desired.objects.has(key) || objects.desired.delayed?.has(key) || !judge.hasLeft(key));
+    jobs.retain(({ key, package: of }) => {
+      const { objects: desired, delayed } = objects.desired;
+      if (desired.has(key) || delayed?.has(key) || !judge.hasLeft(key)) return true;
+      return of !== undefined && runsWithoutRender(of, objects, isSynced);
+    });
   const kinds = new Set(parts.kinds.all);
   for (const { key } of missing.missing) kinds.add(groupKindKey(parseRefKey(key)));
   const verified = objects.verified(isSynced);
@@ -42,4 +46,13 @@ export function savedState(
     ...(verified.length > 0 && { verified }),
   };
   return isSearched ? { ...state, isSearched } : state;
+}
+
+/** Whether a chart may be installed while its render is unknown: its folder is missing, or a backup is being checked. */
+function runsWithoutRender(name: string, objects: Objects, isSynced: boolean): boolean {
+  if (objects.desired.releases?.has(name) === true) return false;
+  // An uninstall leaves volumes and their passwords.
+  const isInstalled = ({ live }: ObjectRow): boolean =>
+    live?.package === name && !holdsData(live.ref) && live.ref.kind !== "Secret";
+  return !isSynced || [...objects.all].some(isInstalled);
 }

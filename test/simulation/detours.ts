@@ -1,7 +1,7 @@
 import { MISTYPED_NAMESPACE } from "./files.ts";
 import { fitsFlaw } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, type AddonSource, changed, type Flaw, isPackage, type Layout, stampOf } from "./source.ts";
+import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout, stampOf } from "./source.ts";
 
 /** The note of a release that only the disturbed run sees. */
 export const DETOUR = "detour";
@@ -97,7 +97,8 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
     law: "Undo",
     weight: 2,
     variants: ["namespace", "mode"],
-    fits: ({ kind }) => kind === "chart",
+    // Another render runs the Job again, because it is missing.
+    fits: (addon) => addon.kind === "chart" && !has(addon, "job"),
     play: (simulation, addon, { how }) => misdescribe(simulation, addon, how!),
   },
   mistype: {

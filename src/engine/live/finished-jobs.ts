@@ -12,6 +12,8 @@ export interface FinishedJob {
   readonly expires: number;
   /** The {@link ChartRelease} that it was last seen in. */
   readonly release?: string;
+  /** The name of its chart's package. */
+  readonly package?: string;
   /** How many runs of this manifest failed in a row. Absent if the Job succeeded. */
   readonly failures?: number;
   /** The uid of the last run that failed. */
@@ -92,7 +94,9 @@ export class FinishedJobs {
     const known = this.#jobs.get(key);
     const failed = known?.digest === of && known?.failures !== undefined ? known : undefined;
     const isOfChart = of !== undefined && manifest.kind === "Job" && manifest.package?.isChart === true;
-    const done = isOfChart ? { key, digest: of, expires: 0, ...(release && { release: release.id }) } : undefined;
+    const done = isOfChart
+      ? { key, digest: of, expires: 0, ...(release && { release: release.id, package: manifest.package?.name ?? "" }) }
+      : undefined;
     this.#running.delete(key);
     if (done && !hasFailed && !hasSucceeded && hasTtl(manifest)) this.#running.set(key, done);
     if (done && hasSucceeded === true) this.#jobs.set(key, done);
@@ -130,6 +134,8 @@ export class FinishedJobs {
       this.#jobs.delete(key);
       return false;
     }
+    // Labels and masks change a manifest without an upgrade.
+    if (job.release !== undefined && job.release === release?.id) return true;
     if (job.digest !== digest || job.failures !== undefined) return false;
     // An earlier release of Keelson stored no release, and an upgrade of Keelson must run no Job.
     if (job.release === undefined && release !== undefined) this.#jobs.set(key, { ...job, release: release.id });
@@ -138,12 +144,17 @@ export class FinishedJobs {
 
   /** Adds the Jobs that another process saw. This process's own records are newer, and win. */
   remember(jobs: readonly FinishedJob[]): void {
-    for (const job of jobs) if (!this.#jobs.has(job.key)) this.#jobs.set(job.key, job);
+    for (const job of jobs) {
+      const own = this.#jobs.get(job.key);
+      // Only the leader knows the release: a follower may have an outdated render.
+      if (own === undefined || (own.digest === job.digest && job.release !== undefined)) this.#jobs.set(job.key, job);
+    }
   }
 
   /** Forgets the Jobs whose manifests were permanently removed. */
-  retain(isMeant: (key: string) => boolean): void {
-    for (const jobs of [this.#jobs, this.#running]) for (const key of jobs.keys()) if (!isMeant(key)) jobs.delete(key);
+  retain(isMeant: (job: FinishedJob) => boolean): void {
+    for (const jobs of [this.#jobs, this.#running])
+      for (const job of jobs.values()) if (!isMeant(job)) jobs.delete(job.key);
   }
 
   /** The state that must survive a restart. */
