@@ -13,7 +13,7 @@ import { versionInRevision } from "../status/addon-name.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
 import { type AddonInRevision, readLineage } from "./addon-lineage.ts";
 import { type HistoryPorts, isoOf, storeOf } from "./history-ports.ts";
-import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
+import { hasRun, ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
 type Row = HistoryReport["revisions"][number];
 
@@ -29,6 +29,8 @@ export async function historyOfAddon(
   for (const [at, each] of stored.entries()) {
     const isPinned = each.summary.revision === pin;
     if (each.change === undefined && !isPinned) continue;
+    // The CRDs that precede a chart's installation are no version of it.
+    if (each.members.size > 0 && !hasRun(each.members) && hasRun(stored.at(-1)?.members ?? each.members)) continue;
     const version = await readVersion(ports, each);
     const outcome = isPinned ? "pinned" : outcomeOf(stored, at);
     revisions.push({ ...rowOf(each, at === 0), outcome, ...(version && { version }) });
@@ -41,8 +43,8 @@ export function outcomeOf(stored: readonly AddonInRevision[], at: number): Addon
   const [own, next] = [stored[at], stored.slice(at + 1).find(({ change }) => change !== undefined)];
   if (own === undefined || own.members.size === 0) return "removed";
   const lifetime = stored.slice(at, next && stored.indexOf(next));
-  const hasRun = lifetime.some(({ summary, name }) => summary.unapplied?.includes(name) !== true);
-  if (!hasRun) return next === undefined ? "pending" : "abandoned";
+  const wasApplied = lifetime.some(({ summary, name }) => summary.unapplied?.includes(name) !== true);
+  if (!wasApplied) return next === undefined ? "pending" : "abandoned";
   if (next === undefined) return "active";
   const versionOf = ({ name, members }: AddonInRevision): string => storedVersionOf(name, members);
   const firstSeen = (of: AddonInRevision): number => stored.map(versionOf).indexOf(versionOf(of));

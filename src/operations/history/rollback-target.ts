@@ -1,10 +1,9 @@
 // Chooses the target revision of `keelson rollback ADDON`. Pure.
-import { type IndexEntry, type Members, VERSIONS_PER_ADDON } from "../../history/index.ts";
+import { VERSIONS_PER_ADDON } from "../../history/index.ts";
 import type { Digest } from "../../object/index.ts";
-import { isFromCrds } from "../../source/index.ts";
 import { outcomeOf } from "./addon-history.ts";
 import type { AddonInRevision } from "./addon-lineage.ts";
-import { storedVersionOf } from "./stored-version.ts";
+import { hasRun, storedVersionOf } from "./stored-version.ts";
 
 /** The inputs for choosing the target, other than the add-on's history. */
 export interface TargetFacts {
@@ -29,17 +28,6 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
     return hasRun(members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
   });
   return found?.[1].summary.revision;
-}
-
-/**
- * Whether the add-on was really installed in a revision. A revision may have only a chart's Namespace and `crds/`,
- * which precede its install hooks. A rollback to it would uninstall the chart.
- */
-function hasRun(members: Members): boolean {
-  const precedesHooks = (key: string, { file, mode, package: of }: IndexEntry): boolean =>
-    of !== undefined &&
-    (key.startsWith("Namespace/") ? mode === "EnsureExists" : of.isChart === true && isFromCrds({ origin: { file } }));
-  return [...members].some(([key, entry]) => !precedesHooks(key, entry));
 }
 
 /** Whether the files returned to the version at `stored[at]` before any other had run. Then it has never been replaced. */

@@ -1,7 +1,8 @@
 import { versionDigest } from "../../controllers/addon/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
-import { addonOfEntry, type IndexEntry } from "../../history/index.ts";
+import { addonOfEntry, type IndexEntry, type Members } from "../../history/index.ts";
 import { type Digest, parseRefKey } from "../../object/index.ts";
+import { isFromCrds } from "../../source/index.ts";
 
 /** The digest of an add-on's version, from the index of a revision. */
 export function storedVersionOf(addon: string, members: ReadonlyMap<string, IndexEntry>): Digest {
@@ -12,4 +13,15 @@ export function storedVersionOf(addon: string, members: ReadonlyMap<string, Inde
 /** A revision that is damaged, or has just expired, must not hide the others. */
 export function ifUnreadable(error: unknown): undefined {
   if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
+}
+
+/**
+ * Whether the add-on was really installed in a revision. A revision may have only a chart's Namespace and `crds/`,
+ * which precede its install hooks. A rollback to it would uninstall the chart.
+ */
+export function hasRun(members: Members): boolean {
+  const precedesHooks = (key: string, { file, mode, package: of }: IndexEntry): boolean =>
+    of !== undefined &&
+    (key.startsWith("Namespace/") ? mode === "EnsureExists" : of.isChart === true && isFromCrds({ origin: { file } }));
+  return [...members].some(([key, entry]) => !precedesHooks(key, entry));
 }
