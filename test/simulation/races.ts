@@ -114,6 +114,8 @@ async function race(simulation: Simulation, addon: Addon, step: Step): Promise<v
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
   if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
   if (beliefs.isHeld(addon.id)) return;
+  // While a prune is held, plain files must settle before they are stored as a revision.
+  if (step.how === "revert" && (await simulation.calm.status())?.held.objects.length) return;
   await RACES[step.how!]!(simulation, addon, step);
   beliefs.lineage.delete(addon.id);
   simulation.compareFromHere();

@@ -147,7 +147,7 @@ export class FinishedJobs {
     for (const job of jobs) {
       const own = this.#jobs.get(job.key);
       // Only the leader knows the release: a follower may have an outdated render.
-      if (own === undefined || (own.digest === job.digest && job.release !== undefined)) this.#jobs.set(job.key, job);
+      if (own === undefined || (own.digest === job.digest && own.release !== undefined)) this.#jobs.set(job.key, job);
     }
   }
 

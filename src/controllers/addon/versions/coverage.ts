@@ -111,11 +111,26 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const isListed = version.kind === "revision" && version.covers !== undefined;
     return (isListed || isInRevision) && hasOnlyMoved(ran, each, moved) ? each : ran;
   };
-  // While an object moves, two add-ons may declare it, and both may stay at the one version that runs.
-  const following = [...new Set(source.flatMap((each) => versionOf(each) ?? []))];
+  const following = withoutRepeats(
+    source.map((each) => [each, versionOf(each)]),
+    objects,
+  );
   // An object that had moved to another add-on before the rollback follows that add-on.
   const taken = byKey(following, objects);
   return [...following, ...withNewestCrds(stored, objects).filter((each) => !taken.has(keysOf(each, objects)[0]))];
+}
+
+/** While an object moves, two add-ons may declare it. The version that runs stands in for it only if nothing else does. */
+function withoutRepeats(
+  versions: readonly (readonly [Declared, Declared | undefined])[],
+  objects: Objects,
+): readonly Declared[] {
+  const taken = new Set(versions.flatMap(([each, version]) => (each === version ? keysOf(each, objects)[0] : [])));
+  return versions.flatMap(([each, version]) => {
+    if (version === undefined || version === each) return version ?? [];
+    const [key] = keysOf(each, objects);
+    return taken.has(key) || !taken.add(key) ? [] : version;
+  });
 }
 
 /** Whether an object has moved unchanged. In a pinned add-on that was renamed, it stays under the former name. */
