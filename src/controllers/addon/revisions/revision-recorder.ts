@@ -298,8 +298,8 @@ export class RevisionRecorder {
     const hidden = kept.filter(
       ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),
     );
-    // The objects of a package whose render is lost still run while its next render waits.
-    const unknown = waiting.filter(({ live }) => live.package && engine.desired.policies?.of(live.package).unknown);
+    // An object may belong to a package that waits for its render or hooks, or have moved into it. It still runs.
+    const unknown = waiting.filter(({ findings }) => findings?.some(({ rule }) => rule === "package-not-rendered"));
     // A rollout that never finishes must not prevent the revision, because a rollback starts from it.
     const isSettling = waiting.some(({ reason }) => reason === undefined);
     // At the end of a term, unfinished work will not be finished by this process.
