@@ -330,6 +330,8 @@ export class Objects {
     if (desired !== undefined && live !== undefined) jobs.seen(desired, live, release);
     const isAbsent = desired !== undefined && row.isKnown && (live === undefined || isLeavingJob(live));
     row.isDone = isAbsent && jobs.isDone(desired, release);
+    // Its next run belongs to an upgrade, and reverts no drift.
+    if (row.isDone) row.wasThere = false;
     row.jobBackoff = isAbsent ? jobs.backoffOf(desired) : undefined;
     if (row.jobBackoff === undefined) return;
     queue.add(row.key, row.jobBackoff.untilMs);
