@@ -1,3 +1,5 @@
+import * as events from "node:events";
+
 type Listener = () => void;
 
 /** An `AbortSignal` with its listeners in a set. Node searches a list for each one, and every request adds several. */
@@ -51,6 +53,11 @@ function any(sources: readonly (Signal | AbortSignal)[]): Signal {
     else source.addEventListener("abort", () => abort(signal, source.reason));
   }
   return signal;
+}
+
+/** Only the real signals that a history passes in have a limit. */
+export function setMaxListeners(limit: number, signal: Signal | AbortSignal): void {
+  if (signal instanceof AbortSignal) events.setMaxListeners(limit, signal);
 }
 
 /** Replacements for `AbortController` and `AbortSignal`, with timeouts on a virtual clock. */

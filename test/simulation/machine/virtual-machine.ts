@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import * as zlib from "node:zlib";
 import { memoizeByText } from "../../../src/object/index.ts";
 import { generator } from "../../seed.ts";
+import { setMaxListeners } from "./abort.ts";
 import { VirtualFiles } from "./files.ts";
 import { loadProgram, type Machine, type Plane, PROGRAM_URL, type Program } from "./machine.ts";
 import { VirtualNetwork } from "./network.ts";
@@ -144,7 +145,7 @@ export class VirtualMachine implements Machine {
       child_process: only("child_process", childProcessModule({ files, network, sleep, random })),
       "timers/promises": only("timers/promises", { setTimeout: sleep, setImmediate: () => sleep() }),
       os: { ...real("node:os"), hostname: () => "workstation", tmpdir: () => "/tmp" },
-      events: { ...real("node:events"), setMaxListeners: () => {} },
+      events: { ...real("node:events"), setMaxListeners },
       zlib: { ...zlib, gzipSync, gunzipSync, gzip: later(gzipSync), gunzip: later(gunzipSync) },
       crypto: { ...real("node:crypto"), randomBytes, randomUUID: () => [4, 2, 2, 2, 6].map(hex).join("-") },
       // Keelson uses it to limit the CPU time of a parser, which costs a thread for each file.
