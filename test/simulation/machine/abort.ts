@@ -1,4 +1,4 @@
-import * as events from "node:events";
+import { setMaxListeners as setRealLimit } from "node:events";
 
 type Listener = () => void;
 
@@ -57,7 +57,7 @@ function any(sources: readonly (Signal | AbortSignal)[]): Signal {
 
 /** Only the real signals that a history passes in have a limit. */
 export function setMaxListeners(limit: number, signal: Signal | AbortSignal): void {
-  if (signal instanceof AbortSignal) events.setMaxListeners(limit, signal);
+  if (signal instanceof AbortSignal) setRealLimit(limit, signal);
 }
 
 /** Replacements for `AbortController` and `AbortSignal`, with timeouts on a virtual clock. */

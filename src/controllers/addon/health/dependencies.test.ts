@@ -50,7 +50,11 @@ const ROWS: readonly Row[] = [
     row: { live: undefined, decision: { kind: "step" } },
     reason: "not applied",
   },
-  { name: "a paused change", row: { decision: { kind: "paused", step: { reason: { kind: "changed" } } } }, reason: "is paused and out of sync" },
+  {
+    name: "a paused change",
+    row: { decision: { kind: "paused", step: { reason: { kind: "changed" } } } },
+    reason: "is paused and out of sync",
+  },
   {
     name: "drift",
     row: { decision: { kind: "step", step: { reason: { kind: "drifted" } } } },
