@@ -24,6 +24,9 @@ function transcriptOn(machine: Machine): Promise<Record<string, unknown>> {
     const apply = async (source: Source) => {
       world.commit(ADDONS, source);
       const { code, out, err } = await world.keelson(["apply", world.directoryOf(checkout), "--yes"]);
+      // Real and virtual commands take different times, so a Job must end before the next one starts.
+      do await machine.sleep(200);
+      while (cluster.kubelet.isBusy);
       return { code, saysWhy: (out + err).includes("this release does not render") };
     };
     const render = async (name: string): Promise<unknown[]> => {
