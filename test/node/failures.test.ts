@@ -110,7 +110,11 @@ describeWithNodes("releases that fail on real kubelets", 2, (cluster) => {
       async () => (await cluster().kubectl("get", "pods", "-l", "job-name", "-o", "name")) === "",
     );
     expect(await cluster().keelson("status hooked")).toMatch(new RegExp(`exit code 3.*${LOG_LINE}`, "s"));
-    write("hooked", { hook: "true" });
+    write("hooked", { hook: "echo done" });
+    await until("the fix runs", async () => (await addon("hooked"))?.stage === "current");
+    const path = "jsonpath={.data.failures\\.json}";
+    const kept = await cluster().kubectl("get", "secret", "keelson-failures", "-n", "keelson-system", "-o", path);
+    expect(Buffer.from(kept, "base64").toString()).toContain(LOG_LINE);
   });
 
   test("roll back a container that crashes after it has become healthy, and keep its log", async () => {
@@ -131,6 +135,7 @@ describeWithNodes("releases that fail on real kubelets", 2, (cluster) => {
 
   test("protect a DaemonSet beside a lost node, and do not hold up its dependents", async () => {
     await until("the node is ignored", async () => (await addon("net"))?.warnings?.join().includes("lost node node-2"));
+    expect(await cluster().keelson("wait net --timeout 30s 2>&1")).toContain("ready without the lost node node-2");
     write("user", { script: "sleep 3601" }, { "keelson.dev/after": "net" });
     await until("the dependent is upgraded", async () =>
       (await cluster().kubectl("get", "deployment", "user", "-o", "json")).includes("3601"),
