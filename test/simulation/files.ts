@@ -201,7 +201,7 @@ export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt
   const annotations = [after && `keelson.dev/after: ${after}`, has(addon, "auto-rollback") && rollbackAfter].filter(
     Boolean,
   );
-  const descriptor = `${comment}${descriptorHead(id)}  namespace: ${layout.mistake === "namespace" ? MISTYPED_NAMESPACE : NAMESPACE}\n  annotations: {${annotations.join(", ")}}\nspec:\n${parts.spec}${typo}`;
+  const descriptor = `${comment}${descriptorHead(layout.mistake === "name" ? `${id}x` : id)}  namespace: ${layout.mistake === "namespace" ? MISTYPED_NAMESPACE : NAMESPACE}\n  annotations: {${annotations.join(", ")}}\nspec:\n${parts.spec}${typo}`;
   return { files: { ...files, ...parts.files, [`${folder}/keelson.yaml`]: descriptor }, configMaps: parts.configMaps };
 }
 

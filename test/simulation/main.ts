@@ -17,6 +17,7 @@ const { values } = parseArgs({
     jobs: { type: "string", default: "1" },
     replay: { type: "string" },
     without: { type: "string", default: "" },
+    shrink: { type: "boolean", default: false },
     "no-shrink": { type: "boolean", default: false },
     environments: { type: "boolean", default: false },
     log: { type: "boolean", default: false },
@@ -24,7 +25,7 @@ const { values } = parseArgs({
 });
 const without = values.without.split(",");
 const skips = (name: string): boolean => without.includes(name);
-const hasLog = values.log || values.replay !== undefined;
+const hasLog = values.log || (values.replay !== undefined && !values.shrink);
 const choices = Object.fromEntries(
   Object.entries(values.environments ? ALL_STEPS : STEPS).filter(([name]) => !skips(name)),
 );

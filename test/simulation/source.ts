@@ -73,10 +73,10 @@ export interface Layout {
   readonly values: (typeof VALUE_PLACES)[number];
   readonly comment: string;
   /**
-   * The descriptor of a chart has another namespace, or `mode: EnsureExists`. Or the add-on's override does not parse, or the
+   * The descriptor of a chart has another name or namespace, or `mode: EnsureExists`. Or the add-on's override does not parse, or the
    * mode label of a plain ConfigMap is mistyped.
    */
-  readonly mistake?: "namespace" | "mode" | "override" | "label" | undefined;
+  readonly mistake?: "name" | "namespace" | "mode" | "override" | "label" | undefined;
   /** A chart has one more pre-upgrade hook. Unlike the rest of a layout, this changes its input. */
   readonly hasOtherHook?: boolean;
   /** Its extra ConfigMap is in a package of its own. Not for charts. */
