@@ -1,5 +1,5 @@
 import type { Clock } from "../../async/index.ts";
-import { type Digest, fieldOf, type KubeObject } from "../../object/index.ts";
+import { type Digest, digestOf, fieldOf, type KubeObject, MODE_LABEL, parseJson } from "../../object/index.ts";
 import type { ChartRelease, DesiredObject } from "../desired.ts";
 import type { LiveRecord } from "./record.ts";
 
@@ -8,6 +8,8 @@ export interface FinishedJob {
   readonly key: string;
   /** The digest of the manifest that it ran from. */
   readonly digest: Digest;
+  /** See {@link contentOf}. Absent for a chart's Job. */
+  readonly content?: Digest;
   /** See {@link expiryOf}. 0 for a chart's Job that has succeeded: any deletion is final. */
   readonly expires: number;
   /** The {@link ChartRelease} that it was last seen in. */
@@ -69,6 +71,17 @@ function hasTtl({ body }: DesiredObject["manifest"]): boolean {
   return body.includes('"ttlSecondsAfterFinished"');
 }
 
+/** A digest of a Job's manifest that stays the same if the Job moves into, out of or between packages. */
+function contentOf({ body }: DesiredObject["manifest"]): Digest {
+  const { metadata, spec } = parseJson(body) as KubeObject;
+  const { [MODE_LABEL]: _, ...labels } = metadata.labels ?? {};
+  return digestOf([labels, metadata.annotations ?? {}, spec ?? null]).slice(-16);
+}
+
+function contentIfFrom(applied: Digest, { digest, manifest }: DesiredObject): Pick<FinishedJob, "content"> {
+  return applied === digest ? { content: contentOf(manifest) } : {};
+}
+
 /**
  * Remembers finished Jobs until their manifests change. A Job that its TTL removed does not run again. If it
  * disappeared before its TTL, a user deleted it to rerun it. A failed Job runs again after a back-off. A chart's Job
@@ -87,7 +100,8 @@ export class FinishedJobs {
   }
 
   /** Records the live state of a desired object. */
-  seen({ key, mode, digest, manifest }: DesiredObject, live: LiveRecord, release?: ChartRelease): void {
+  seen(desired: DesiredObject, live: LiveRecord, release?: ChartRelease): void {
+    const { key, mode, digest, manifest } = desired;
     const { applied, expires, hasFailed, hasSucceeded, uid } = live;
     // An EnsureExists Job satisfies the current manifest, whichever manifest it was created from.
     const of = mode === "Reconcile" ? applied : digest;
@@ -103,7 +117,7 @@ export class FinishedJobs {
     else if (failed !== undefined && (expires === undefined || failed.uid === uid))
       this.#jobs.set(key, { ...failed, expires: expires ?? NEVER });
     else if (expires === undefined || of === undefined) this.#jobs.delete(key);
-    else if (hasFailed !== true) this.#jobs.set(key, { key, digest: of, expires });
+    else if (hasFailed !== true) this.#jobs.set(key, { key, digest: of, expires, ...contentIfFrom(of, desired) });
     else {
       const before = failed?.failures ?? 0;
       const retryAt = this.#clock.now() + Math.min(LONGEST_RETRY_MS, FIRST_RETRY_MS * 2 ** before);
@@ -125,10 +139,11 @@ export class FinishedJobs {
   }
 
   /** Whether a missing desired object is a Job that has already succeeded. */
-  isDone({ key, ref, digest }: DesiredObject, release?: ChartRelease): boolean {
+  isDone({ key, ref, digest, manifest }: DesiredObject, release?: ChartRelease): boolean {
     const wasTakenOver =
       ref.kind === "Job" && release?.succeededJobs?.includes(`${ref.namespace}/${ref.name}`) === true;
-    const job = this.#jobs.get(key) ?? (wasTakenOver ? { key, digest, expires: 0 } : undefined);
+    // A record from before a take-over is outdated, for example one from a backup.
+    const job: FinishedJob | undefined = wasTakenOver ? { key, digest, expires: 0 } : this.#jobs.get(key);
     if (job === undefined) return false;
     if (job.expires > this.#clock.now()) {
       this.#jobs.delete(key);
@@ -136,10 +151,11 @@ export class FinishedJobs {
     }
     // Labels and masks change a manifest without an upgrade.
     if (job.release !== undefined && job.release === release?.id) return true;
-    if (job.digest !== digest || job.failures !== undefined) return false;
+    const isSame = job.digest === digest || (job.content !== undefined && job.content === contentOf(manifest));
+    if (!isSame || job.failures !== undefined) return false;
     // An earlier release of Keelson stored no release, and an upgrade of Keelson must run no Job.
     if (job.release === undefined && release !== undefined) this.#jobs.set(key, { ...job, release: release.id });
-    return release === undefined || wasTakenOver || (job.release ?? release.id) === release.id;
+    return release === undefined || (job.release ?? release.id) === release.id;
   }
 
   /** Adds the Jobs that another process saw. This process's own records are newer, and win. */
