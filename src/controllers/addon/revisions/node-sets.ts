@@ -232,10 +232,12 @@ export class NodeSets {
     if (directory === undefined || this.#noted === changed || this.#ports.isReadOnly) return;
     const { client, names, node } = this.#ports;
     const own = await readOwn(client, names.nodesConfigMap, signal);
-    if (own?.data[node] !== directory || own.annotations[releaseMark(node)] !== directory) {
+    // A node that has lost its files has not reverted them, so it stays ahead of the nodes that it was ahead of.
+    const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
+    if (own?.data[node] !== entry || own.annotations[releaseMark(node)] !== entry) {
       const write = {
-        data: { [node]: directory },
-        annotations: { [releaseMark(node)]: directory },
+        data: { [node]: entry },
+        annotations: { [releaseMark(node)]: entry },
         manager: `${names.manager}-nodes`,
         signal,
       };
