@@ -20,8 +20,8 @@ export interface LiveObjects {
   isRunning(name: string): boolean;
   /** The kinds of its objects that exist and are not being deleted. */
   remainingKinds(name: string): readonly string[];
-  /** Whether an object of the set exists and is not being deleted. */
-  exists(key: string): boolean;
+  /** Whether an object exists, still belongs to the package, and is not being deleted. */
+  exists(name: string, key: string): boolean;
   namespaceUid(namespace: string): string | undefined;
   isPaused(name: string): boolean;
   /** The desired version of an object, unless a pause keeps it from being applied. */
@@ -65,9 +65,9 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       [...engine.objects].flatMap(({ live }) =>
         live?.package === name && live.terminating === undefined ? live.ref.kind : [],
       ),
-    exists(key) {
+    exists(name, key) {
       const live = engine.object(key)?.live;
-      return live?.package !== undefined && live.terminating === undefined;
+      return live?.package === name && live.terminating === undefined;
     },
     namespaceUid: (name) => engine.object(refKey({ group: "", kind: "Namespace", namespace: "", name }))?.live?.uid,
     isPaused: (name) => engine.isAddonPaused(name),

@@ -197,7 +197,7 @@ function removalStep(record: PackageRecord, situation: Situation, live: LiveObje
  */
 export function keepsRender(record: PackageRecord, live: LiveObjects): boolean {
   const passwords = [...passwordsOf(record)];
-  if (passwords.some((key) => live.exists(key))) return true;
+  if (passwords.some((key) => live.exists(record.name, key))) return true;
   return passwords.length > 0 && live.remainingKinds(record.name).includes("PersistentVolumeClaim");
 }
 
