@@ -150,6 +150,27 @@ describe("one add-on", () => {
     expect(await json("history app")).not.toHaveProperty("failure");
   });
 
+  it.skipIf(LACKS_PROGRAMS)("is named by a plan that adds an API which its chart tests for", async () => {
+    const { root, json, apply } = await cluster();
+    const app = (name: string, group: string): Files => ({
+      [`${name}/chart/Chart.yaml`]: `apiVersion: v2\nname: ${name}\nversion: 1.0.0\n`,
+      [`${name}/chart/templates/all.yaml`]: configMap(name, `{{ .Capabilities.APIVersions.Has "${group}/v1" }}`),
+      [`${name}/keelson.yaml`]: descriptorOf(name).replace(/manifests.*/, "{chart: chart}"),
+    });
+    await apply({ ...app("asks", "new.example.test"), ...app("other", "other.example.test") });
+    const versions = [{ name: "v1", served: true, storage: true, schema: { openAPIV3Schema: { type: "object" } } }];
+    writeFiles(root, {
+      "crd.json": JSON.stringify({
+        apiVersion: "apiextensions.k8s.io/v1",
+        kind: "CustomResourceDefinition",
+        metadata: { name: "things.new.example.test", labels: { "addonmanager.kubernetes.io/mode": "Reconcile" } },
+        spec: { group: "new.example.test", scope: "Cluster", names: { kind: "Thing", plural: "things" }, versions },
+      }),
+    });
+
+    expect((await json("plan DIR")).warnings).toEqual([{ addon: "asks", message: expect.stringContaining("API") }]);
+  });
+
   it("is not blamed for the oldest revision, once its own has expired", async () => {
     const { root, run } = await cluster();
     for (const value of ["2", "3", "4", "5", "6", "7"]) {

@@ -119,7 +119,7 @@ export interface PlanReport {
   readonly hold?: PinReport;
   /** Absent if no paused object is out of sync. */
   readonly paused?: readonly PausedReport[];
-  /** Upgrades that automatic rollback does not protect, and Pods that keep a StatefulSet from rolling out. Absent if there are none. */
+  /** Upgrades without automatic rollback, Pods that block a StatefulSet, and charts that test for a new API. Absent if there are none. */
   readonly warnings?: readonly { readonly addon: string; readonly message: string }[];
 }
 

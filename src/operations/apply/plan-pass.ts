@@ -43,7 +43,7 @@ export async function planPass(
   }
   const { opened, client, daemon } = await openPrediction(ports, { ...options, inputs }, signal);
   const planned = await reportPlan(opened, options, { client, signal });
-  const warnings = await planWarnings(opened.parts, planned.steps);
+  const warnings = await planWarnings(opened.parts, planned.steps, signal);
   const report = {
     ...planned,
     ...(warnings.length > 0 && { warnings }),

@@ -1,12 +1,20 @@
 import { rowsByAddon, type SetParts } from "../../controllers/addon/index.ts";
 import { refKey } from "../../object/index.ts";
+import { isFromCrds } from "../../source/index.ts";
 import type { PlanReport, StepReport } from "../reports.ts";
 
-/** Warnings that a plan's steps do not show: upgrades that would not be rolled back, and stuck Pods of StatefulSets. */
+type Warnings = NonNullable<PlanReport["warnings"]>;
+
+/**
+ * Warnings that a plan's steps do not show: upgrades that would not be rolled back, stuck Pods of StatefulSets, and charts
+ * that test for an API of this plan.
+ */
 export async function planWarnings(
-  { engine, rollback, stuckPods }: SetParts,
+  parts: SetParts,
   steps: readonly StepReport[],
-): Promise<NonNullable<PlanReport["warnings"]>> {
+  signal: AbortSignal,
+): Promise<Warnings> {
+  const { engine, rollback, stuckPods } = parts;
   const rows = rowsByAddon(engine);
   const upgraded = new Set(
     steps.flatMap(({ action, addon, adopts }) => (action === "apply" && adopts !== true ? (addon ?? []) : [])),
@@ -18,5 +26,31 @@ export async function planWarnings(
     ),
   );
   const stuck = await stuckPods.preview(({ key }) => restarted.has(key));
-  return [...unprotected.flat(), ...stuck.map(([addon, message]) => ({ addon, message }))];
+  return [
+    ...unprotected.flat(),
+    ...stuck.map(([addon, message]) => ({ addon, message })),
+    ...(await ofNewApis(parts, steps, signal)),
+  ];
+}
+
+/** A plan renders against the APIs that are served now. Only a chart's own `crds/` are known to it in advance. */
+async function ofNewApis(
+  { engine, packages }: SetParts,
+  steps: readonly StepReport[],
+  signal: AbortSignal,
+): Promise<Warnings> {
+  const added = steps.flatMap(({ action, object, addon }) => {
+    if (action !== "create" || !["CustomResourceDefinition", "APIService"].includes(object.kind)) return [];
+    const manifest = engine.desired.objects.get(refKey(object))?.manifest;
+    const knownTo = manifest !== undefined && isFromCrds(manifest) ? addon : undefined;
+    return [{ group: object.name.slice(object.name.indexOf(".") + 1), knownTo }];
+  });
+  const warnings: Warnings[number][] = [];
+  for (const { name: addon } of packages.views) {
+    const groups = [...new Set(added.filter(({ knownTo }) => knownTo !== addon).map(({ group }) => group))];
+    const message =
+      "its chart may test for an API that this plan adds, and then gets objects that the plan does not list";
+    if (groups.length > 0 && (await packages.mayAskFor(addon, groups, signal))) warnings.push({ addon, message });
+  }
+  return warnings;
 }

@@ -125,6 +125,13 @@ export class Installer {
     }
   }
 
+  /** Whether the chart is rendered again if one of these API groups appears. */
+  async mayAskFor(groups: readonly string[], signal: AbortSignal): Promise<boolean> {
+    const { found, isFollowing } = this.#ports.situation();
+    if (found?.kind !== "valid" || !isFollowing || latestOf(this.previewed)?.capabilities === undefined) return false;
+    return (await this.#ports.programs()).mayAskFor(found, groups, signal);
+  }
+
   /** Starts the next step unless one is running. Resolves when that step has ended; never rejects. */
   advance({ client, signal }: Term): Promise<void> {
     if (this.#running !== undefined) {

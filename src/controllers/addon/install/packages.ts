@@ -211,13 +211,15 @@ export class Packages {
     return { reason: `package ${name} may have delete hooks, but ${this.#loadError}`, until: "they can be read" };
   }
 
-  /**
-   * Renders the changed packages without storing the result. Until {@link endPreview}, views show the state after all
-   * hooks.
-   */
+  /** Renders the changed packages without storing them. Until {@link endPreview}, views show the state after all hooks. */
   async preview(term: Term): Promise<void> {
     await Promise.all(this.#active.map((installer) => installer.preview(term)));
     this.#isPreview = true;
+  }
+
+  /** See `Installer.mayAskFor`. */
+  async mayAskFor(name: string, groups: readonly string[], signal: AbortSignal): Promise<boolean> {
+    return (await this.#installers.get(name)?.mayAskFor(groups, signal)) === true;
   }
 
   /** Starts the due steps of the given kinds, or of all kinds. Returns a promise for each step; none rejects. */

@@ -101,6 +101,11 @@ export class ProgramRenders {
     return { ...masked, secrets: found.secrets };
   }
 
+  /** Whether a chart may test for APIs of these groups. */
+  mayAskFor(found: ValidPackage, groups: readonly string[], signal: AbortSignal): Promise<boolean> {
+    return this.#renderer.mayAskFor(found, groups, signal);
+  }
+
   /** The active render after a change of the cluster's version or APIs. No generated value changes. */
   async automatic(active: Render, found: AliasedPackage, term: Term): Promise<Render> {
     const [before, capabilities] = [active.capabilities, await this.#capabilities.read(term)];
