@@ -99,6 +99,8 @@ export class Lookups {
     // Includes lookups that an earlier call started.
     await Promise.all(new Set(rows.map(({ key }) => this.#running.get(key)))).finally(cancel);
     count();
+    // That call may still be waiting for other objects.
+    this.#objects.know(rows.map(({ key }) => key));
   }
 }
 
