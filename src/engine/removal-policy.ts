@@ -4,6 +4,8 @@ import type { Digest } from "../object/index.ts";
 export interface RemovalPolicy {
   /** The add-on is still in the source. Default: not known. */
   readonly isPresent?: boolean | undefined;
+  /** The input of a package that is in the source, as in `PendingVersion.digest`. */
+  readonly input?: Digest | undefined;
   /** A user has reviewed its objects, so no error in the source can hide one of them. */
   readonly isReviewed?: boolean | undefined;
   /** No user has reviewed its removals: CRDs, Namespaces and volumes stay. */

@@ -1,5 +1,6 @@
 import type { Digest } from "../../object/index.ts";
 import { compareText } from "../../object/index.ts";
+import type { RemovalPolicies } from "../removal-policy.ts";
 import type { Inventory } from "./inventory.ts";
 
 /** The unfinished removals and applies of earlier changes. JSON. */
@@ -40,6 +41,9 @@ export class Changes {
   #byAddon: ReadonlyMap<string | undefined, readonly number[]> = new Map();
   /** By key: the changes that removed an object before a rollback restored it. They apply again after the rollback ends. */
   #restored: Map<string, readonly number[]> = new Map();
+  #policies: RemovalPolicies | undefined;
+  /** The changes of the unapplied package versions that the current change has replaced. */
+  #replaced: readonly number[] = [];
 
   constructor(inventory: Inventory) {
     this.#inventory = inventory;
@@ -64,6 +68,19 @@ export class Changes {
     [this.#begun, this.#earlier, this.#byAddon] = [state, earlier, byAddon];
     const numbers = [...removing, ...unapplied.map(([, , change]) => change), ...[...byAddon.values()].flat()];
     this.#current = numbers.reduce((a, b) => Math.max(a, b), 0) + 1;
+    this.takeInputs(this.#policies);
+  }
+
+  /**
+   * Notes which packages have changed again before their earlier version was applied. An object that had moved into that
+   * version may have moved on, so whatever changes with such a package continues the earlier change.
+   */
+  takeInputs(policies: RemovalPolicies | undefined): void {
+    this.#policies = policies;
+    const isReplaced = ([key, { addon, digest }]: readonly [string, Earlier]): boolean =>
+      key === packageKey(addon ?? "") && policies?.of(addon).input !== digest;
+    const replaced = policies === undefined || policies.isSuspended ? [] : [...this.#earlier].filter(isReplaced);
+    this.#replaced = replaced.flatMap(([, { joined }]) => joined);
   }
 
   /** The changes of an object that is removed now. A package drops objects only once its earlier changes are applied. */
@@ -96,9 +113,8 @@ export class Changes {
   }
 
   /** The change that introduced this version. */
-  thatBrought({ key, digest }: Version): number {
-    const known = this.#earlier.get(key);
-    return known?.digest === digest ? known.change : this.#current;
+  thatBrought(version: Version): number {
+    return this.#earlierOf(version)?.change ?? this.#current;
   }
 
   /**
@@ -106,9 +122,20 @@ export class Changes {
    * of them.
    */
   joinedBy(version: Version): readonly number[] {
+    const earlier = this.#earlierOf(version);
+    if (earlier !== undefined) return earlier.joined;
     const known = this.#earlier.get(version.key);
-    if (known?.digest === version.digest) return known.joined;
-    return union([this.#current], [...(known?.joined ?? []), ...(this.#byAddon.get(version.addon) ?? [])]);
+    return union(
+      [this.#current, ...this.#replaced],
+      [...(known?.joined ?? []), ...(this.#byAddon.get(version.addon) ?? [])],
+    );
+  }
+
+  /** The entry of a version from an earlier change, or of the package input that it was rendered from since. */
+  #earlierOf({ key, digest, addon = "" }: Version): Earlier | undefined {
+    const [known, ofPackage] = [this.#earlier.get(key), this.#earlier.get(packageKey(addon))];
+    if (known?.digest === digest) return known;
+    return ofPackage && this.#policies?.of(addon).input === ofPackage.digest ? ofPackage : undefined;
   }
 
   /** The versions that earlier changes had not applied when this one began. */

@@ -49,6 +49,7 @@ export class PruneMemory {
     if (this.#changeBegan !== undefined && this.#changeBegan !== source?.changeBegan)
       changes.begin(changes.state(removed, this.#unapplied()));
     this.#changeBegan = source?.changeBegan;
+    changes.takeInputs(desired.policies);
     this.#suspended = desired.policies?.isSuspended === true ? this.#unapplied() : [];
     // If there is a source, it tracks which objects its errors may hide, more precisely and in less space.
     const declared = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };

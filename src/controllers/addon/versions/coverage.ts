@@ -79,6 +79,16 @@ function successors(
   return new Set(added.filter((addon) => 2 * count(plain, addon) > Math.min(size, count(source, addon))));
 }
 
+/** By folder or file: the rolled-back add-on that covers all of its objects, and has thus been renamed to it. */
+export function pinnedNames(moves: Moves, source: readonly Declared[]): ReadonlyMap<string, string | undefined> {
+  const names = new Map<string, string | undefined>();
+  for (const each of moves.size === 0 ? [] : source.filter(({ manifest }) => manifest.package === undefined)) {
+    const [name, pinned] = [addonOf(each.manifest), moves.get(each)?.addon];
+    names.set(name, names.has(name) && names.get(name) !== pinned ? undefined : pinned);
+  }
+  return names;
+}
+
 /** The objects that the engine reconciles: from the revision for rolled-back add-ons, and from the source for all others. */
 export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects): readonly Declared[] {
   const { source } = objects;

@@ -12,7 +12,7 @@ import type { ChartVersion } from "../../../render/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { addonNamed } from "../state/addon.ts";
-import { declaredOf, type Moves, type Objects } from "./coverage.ts";
+import { declaredOf, type Moves, type Objects, pinnedNames } from "./coverage.ts";
 import type { Decision, Decisions, RevisionVersion, Stage } from "./decide.ts";
 
 /** The parts of a removal policy that change while the desired objects stay the same. */
@@ -36,7 +36,8 @@ export function desiredInput(
   guards: RemovalGuards,
 ): DesiredInput {
   const { input } = directory.addons;
-  const policies = policiesOf(directory.packages, decisions, guards);
+  const [byName, pinnedAs] = [policiesOf(directory.packages, decisions, guards), pinnedNames(moves, objects.source)];
+  const policies: RemovalPolicies = { ...byName, of: (addon) => byName.of(pinnedAs.get(addon ?? "") ?? addon) };
   const releases = releasesOf({ directory, decisions });
   const { stage } = decisions.of();
   const declared = declaredOf(decisions, moves, objects);
@@ -74,6 +75,7 @@ function policiesOf(packages: readonly PackageView[], decisions: Decisions, guar
     const hold = isPackage && (view === undefined || version.kind === "source") ? guards.holdOf(addon) : undefined;
     const always = {
       isPresent: view !== undefined,
+      input: view?.input,
       hold,
       passwords: isPackage ? guards.passwordsOf?.(addon) : undefined,
     };
