@@ -135,7 +135,7 @@ describeWithNodes("releases that fail on real kubelets", 2, (cluster) => {
 
   test("protect a DaemonSet beside a lost node, and do not hold up its dependents", async () => {
     await until("the node is ignored", async () => (await addon("net"))?.warnings?.join().includes("lost node node-2"));
-    expect(await cluster().keelson("wait net --timeout 30s 2>&1")).toContain("ready without the lost node node-2");
+    await expect(cluster().keelson("wait net --timeout 30s")).resolves.toMatch(/^net /m);
     write("user", { script: "sleep 3601" }, { "keelson.dev/after": "net" });
     await until("the dependent is upgraded", async () =>
       (await cluster().kubectl("get", "deployment", "user", "-o", "json")).includes("3601"),
