@@ -1,4 +1,4 @@
-import { MISTYPED_NAMESPACE } from "./files.ts";
+import { MISTYPED_NAMESPACE, TASK, taskFiles } from "./files.ts";
 import { fitsFlaw } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout, stampOf } from "./source.ts";
@@ -33,10 +33,13 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
 
 /** A mistake in a chart's descriptor that keeps an edit from reaching its objects. Both are taken back. */
 async function misdescribe(simulation: Simulation, addon: Addon, how: string): Promise<void> {
-  const { source, disturbed, beliefs, machine } = simulation;
+  const { source, disturbed, beliefs, machine, addons } = simulation;
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
   if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
   if (beliefs.isHeld(addon.id)) return;
+  // Overrides and dependencies refer to the name.
+  const isNamed = disturbed.layoutOf(addon).values === "override" || addons.some(({ after }) => after === addon.id);
+  if (how === "name" && isNamed) return;
   await withLayout(simulation, addon, { mistake: how as Layout["mistake"] }, async () => {
     await machine.sleep(9_000);
     for (const note of how === "mode" ? [DETOUR, release.note] : []) {
@@ -70,6 +73,21 @@ async function lend(simulation: Simulation, addon: Addon): Promise<void> {
   await withLayout(simulation, addon, { lendsExtra: true }, () => machine.sleep(9_000));
 }
 
+/** Both runs get a plain Job with a TTL for a while. After it has run, its folder becomes a package in the disturbed one. */
+async function packageJob(simulation: Simulation): Promise<void> {
+  const { disturbed, beliefs } = simulation;
+  if (beliefs.isSetPinned) return;
+  simulation.touch(TASK);
+  for (const world of simulation.worlds) world.neighbours.set(TASK, taskFiles(false));
+  await simulation.both((world) => simulation.publish(world));
+  await simulation.settle();
+  disturbed.neighbours.set(TASK, taskFiles(true));
+  await simulation.publish(disturbed);
+  await simulation.settle();
+  for (const world of simulation.worlds) world.neighbours.delete(TASK);
+  await simulation.both((world) => simulation.publish(world));
+}
+
 async function withLayout(
   simulation: Simulation,
   addon: Addon,
@@ -96,7 +114,7 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
   misdescribe: {
     law: "Undo",
     weight: 2,
-    variants: ["namespace", "mode"],
+    variants: ["name", "namespace", "mode"],
     // Another render runs the Job again, because it is missing.
     fits: (addon) => addon.kind === "chart" && !has(addon, "job"),
     play: (simulation, addon, { how }) => misdescribe(simulation, addon, how!),
@@ -108,5 +126,6 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
     fits: (addon, how) => how === "override" || !isPackage(addon),
     play: (simulation, addon, { how }) => mistype(simulation, addon, how!),
   },
+  "package-a-job": { weight: 1, play: packageJob },
   lend: { law: "Layout", weight: 2, fits: (addon) => !isPackage(addon), play: lend },
 };

@@ -23,7 +23,8 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
       await simulation.publish(disturbed);
       await machine.sleep(3_000);
     }
-  } else {
+  } else if (!simulation.beliefs.isSetPinned) {
+    // A resume of the set makes one change of all that has happened meanwhile, so this would be part of it.
     const addon: Addon = { id: NEIGHBOUR, kind: "chart", traits: ["pre-hooks", "crds", "generated"] };
     const release = {
       version: fresh,
@@ -33,6 +34,12 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
     };
     const source = changed(simulation.source, addon.id, { release });
     neighbours.set("chart", deliveryOf(addon, source, disturbed.layoutOf(addon), String).files);
+    // The deletions of a resume count as part of the newest change, so that must be another one.
+    if (simulation.addons.some(({ id }) => simulation.beliefs.isPinned(id))) {
+      await simulation.publish(disturbed);
+      await machine.sleep(3_000);
+      return neighbour(simulation, "busy", 0);
+    }
   }
   await simulation.publish(disturbed);
 }
@@ -66,6 +73,12 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
     const follower = followers(world)[0]!;
     follower.isDown = true;
     return world.stop(follower);
+  }
+  if (n === 5) {
+    // The other nodes have lost their files, for example with a mount.
+    const overrides = Object.entries(world.checkout.files).filter(([path]) => path.startsWith("overrides/"));
+    world.deliver(Object.fromEntries(overrides));
+    await simulation.machine.sleep(4_000);
   }
   world.start(node);
   await world.elect(node);

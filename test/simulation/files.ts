@@ -209,3 +209,15 @@ export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt
 export function tinyAddon(name: string, value: string): string {
   return `${head({ id: name, kind: "file", traits: [] }, "v1 ConfigMap", name, [`${ADDON}: other`])}data: {value: "${value}"}\n`;
 }
+
+/** An add-on of one Job, which its TTL removes. */
+export const TASK = "task";
+
+export function taskFiles(asPackage: boolean): Delivery["files"] {
+  const job = `${head({ id: TASK, kind: "folder", traits: [] }, "batch/v1 Job", TASK, [`${ADDON}: ${TASK}`])}spec:
+  ttlSecondsAfterFinished: 0
+  template:
+    spec: {restartPolicy: Never, ${podSpec("job:short")}}\n`;
+  const descriptor = `${descriptorHead(TASK)}  namespace: ${NAMESPACE}\nspec:\n  manifests: [job.yaml]\n`;
+  return { [`addons/${TASK}/job.yaml`]: job, ...(asPackage && { [`addons/${TASK}/keelson.yaml`]: descriptor }) };
+}

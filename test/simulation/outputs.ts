@@ -36,6 +36,7 @@ interface Plan {
   readonly held: HeldReport;
   readonly steps: readonly {
     readonly action: string;
+    readonly reason: string;
     readonly addon?: string;
     readonly after?: readonly string[];
     readonly object: { readonly kind: string; readonly name: string };
@@ -46,7 +47,9 @@ interface Plan {
 /** Undefined if the plan says that it is incomplete. */
 export async function planIn(world: World): Promise<Plan | undefined> {
   const { code, out } = await world.keelson(["plan", world.directoryOf(world.checkout), "-o", "json"]);
-  return code <= 1 ? JSON.parse(out) : undefined;
+  const plan: Plan | undefined = code <= 1 ? JSON.parse(out) : undefined;
+  for (const { action, object, reason } of plan?.steps ?? []) world.log(`plan: ${action} ${object.name}: ${reason}`);
+  return plan;
 }
 
 const ACTIONS: Readonly<Record<string, string>> = { create: "created", apply: "updated", delete: "deleted" };
@@ -63,11 +66,11 @@ export async function checkPlan(
     releaseOf(world.cluster.effects.running(id) ?? "v0/good").flaw,
   ]);
   if (flaws.some((flaw) => flaw !== undefined && flaw !== "slow-hook")) return;
-  await simulation.deletions.checkPlan(world, held);
+  // The ConfigMaps of `valuesFrom`, whose names end with a hash, are in another namespace.
   const isObserved = (line: string): boolean =>
     new RegExp(
       `^(ConfigMap|Secret|Deployment|Job|PersistentVolumeClaim)/(claim|settings|${addons.map(({ id }) => id).join("|")})\\b`,
-    ).test(line);
+    ).test(line) && !/-[0-9a-f]{8} /.test(line);
   const linesOf = (isOf: (addon: string) => boolean): readonly string[] =>
     [
       ...steps
@@ -94,6 +97,7 @@ export async function checkPlan(
     );
   };
   const waiting = steps.filter(({ after }) => after?.some(isKeptBack)).map(({ addon }) => addon);
+  if (waiting.length === 0) await simulation.deletions.checkPlan(world, held);
   const [planned, due] = [linesOf(() => true), linesOf((addon) => !waiting.includes(addon))];
   const effects = simulation.effectsIn(world).filter(({ what }) => what !== "started");
   const unplanned = effects.filter(({ key, what }) => !planned.includes(`${key} ${what}`));

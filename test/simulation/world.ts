@@ -77,6 +77,10 @@ export class World {
     await this.cluster.close();
   }
 
+  log(line: string): void {
+    this.#options.log(line);
+  }
+
   layoutOf({ id }: Addon): Layout {
     return this.layouts.get(id) ?? { folder: id, file: "main.yaml", values: "descriptor", comment: "managed in Git" };
   }
@@ -134,7 +138,9 @@ export class World {
     const { machine } = this.#options;
     const paths = Object.keys(files);
     for (let path of Object.keys(node.files).filter((each) => !(each in files))) {
-      while (!paths.some((each) => each.startsWith(`${dirname(path)}/`))) path = dirname(path);
+      const isLeftEmpty = (folder: string): boolean =>
+        folder.includes("/") && !paths.some((each) => each.startsWith(`${folder}/`));
+      while (isLeftEmpty(dirname(path))) path = dirname(path);
       machine.remove(this.directoryOf(node, path));
     }
     for (const path of paths)
