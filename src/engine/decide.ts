@@ -117,7 +117,9 @@ function applyReason(desired: DesiredObject, live: LiveRecord, baseline: Baselin
   if (baseline !== undefined && baseline.digest !== desired.digest) return changed;
   if (baseline === undefined && !live.hasApplyEntry) return { kind: "adopted" };
   if (baseline === undefined && live.applied !== desired.digest) return changed;
-  if (baseline === undefined && live.drift.length === 0) return { kind: "unverified" };
+  // A follower may have seen the leader's write before it had the manifest.
+  const isCompared = (live.comparedWith ?? desired.digest) === desired.digest;
+  if (baseline === undefined && (!isCompared || live.drift.length === 0)) return { kind: "unverified" };
   return {
     kind: "drifted",
     // A getter, because the drift is computed lazily: see `observe`.

@@ -88,6 +88,8 @@ export interface LiveRecord {
   readonly emptyLeaves: EmptyLeaves | undefined;
   /** The live values literally equal the desired ones. Only computed if there is no baseline. */
   readonly holdsDesired: boolean;
+  /** The digest of the manifest that it was compared with. */
+  readonly comparedWith?: Digest | undefined;
   /** The drifted fields and their managers. Only computed if the record differs from its baseline. */
   readonly drift: readonly DriftedField[];
   /** The override that would keep the drift, as JSON; see `driftPatch`. */
