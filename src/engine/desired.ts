@@ -112,6 +112,8 @@ export interface DesiredInput extends DeprecatedAddons {
   readonly isMissing: boolean;
   /** The set is intentionally empty, so previously declared objects may be pruned. Default false. */
   readonly isEmptyMeant?: boolean;
+  /** Whether the source declares nothing, if `declared` has objects from elsewhere too. */
+  readonly isSourceEmpty?: boolean;
   readonly reduced: ReadonlyMap<string, number>;
   /** See {@link DesiredSet.isHeld}. Default false. */
   readonly isHeld?: boolean;
@@ -178,7 +180,8 @@ export async function resolveDesired(
     for (const each of [key, ...others]) mentioned.add(each);
     remarks.push({ severity: "error", code: "OtherApplySet", message, origin: manifest.origin, key });
   }
-  const isEmpty = input.isMissing || (input.declared.length === 0 && input.isEmptyMeant !== true);
+  const { isMissing, isSourceEmpty = input.declared.length === 0, isEmptyMeant = false } = input;
+  const isEmpty = isMissing || (isSourceEmpty && !isEmptyMeant);
   const reported = remarks.filter(({ code, key }) => code !== "NoMatch" || !isDefinedIn(objects, key));
   const { snapshot, broken, reduced, isHeld = false, cause, policies, releases, packages, pinned, rolledBack } = input;
   return {

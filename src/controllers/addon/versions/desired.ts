@@ -47,7 +47,8 @@ export function desiredInput(
   // as hiding them.
   if (stage === "pinned")
     return { ...NOTHING, snapshot: input.snapshot, broken: input.broken, isHeld: true, policies, releases, declared };
-  return { ...input, policies, releases, declared };
+  // The objects of a pinned add-on do not show that the directory is there.
+  return { ...input, policies, releases, declared, isSourceEmpty: input.declared.length === 0 };
 }
 
 /**
