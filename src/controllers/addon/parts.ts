@@ -384,7 +384,7 @@ export class SetParts {
       intervalMs,
       limit: revisions.limit,
       enforced: () => this.versions.enforced,
-      retention: new Retention({ store: this.store, nodes: this.nodes, limit: revisions.limit, needed }),
+      retention: new Retention({ ...this.#ports, ...this, limit: revisions.limit, needed }),
       note: (signal) => this.noteDirectory(signal),
       resolve: (input, signal) => this.#resolve(input, signal),
       onRevision: this.#context.onChange,

@@ -6,20 +6,13 @@ import type { Digest } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { SetNames } from "../state/identity.ts";
 import { releaseMark } from "../state/node-releases.ts";
-import { type OwnConfigMap, readOwn, writeOwn } from "../state/own-config-map.ts";
+import { readOwn, writeOwn } from "../state/own-config-map.ts";
 import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
+import { addKnown, appended, knownIn, shortened } from "./known-directories.ts";
 import type { SetDigests } from "./set-digests.ts";
 
 /** The digest of a directory that declares nothing, as on a new node or with an unmounted disk. */
 const NOTHING = setDigest([]);
-
-/**
- * The shortened directory digests of deleted revisions, oldest first. An annotation, because earlier releases treat
- * every data key as a node.
- */
-const EXPIRED_ANNOTATION = "keelson.dev/expired-directories";
-const MAX_EXPIRED = 1_000;
-const SHORT_DIGEST = 15;
 
 /** A directory that was superseded, or is empty, while another node has a newer one. */
 export interface Lag {
@@ -43,7 +36,7 @@ export interface LagInput {
   readonly revisions: readonly Pick<RevisionSummary, "revision" | "digest">[];
   /** Digests of the nodes' directories, by node. */
   readonly noted: ReadonlyMap<string, string>;
-  /** See {@link EXPIRED_ANNOTATION}. */
+  /** See `knownIn`. */
   readonly expired?: readonly string[];
   readonly unrecorded?: Unrecorded | undefined;
 }
@@ -57,7 +50,7 @@ export function lagOf({ node, directory, revisions, noted, expired = [], unrecor
   if (newest === undefined) return undefined;
   const revisionOf = (digest: string): Lag["own"] =>
     revisions.findLast((each) => each.digest === digest)?.revision ??
-    (expired.includes(digest.slice(0, SHORT_DIGEST)) ? "expired" : undefined);
+    (expired.includes(shortened(digest)) ? "expired" : undefined);
   const isKnown = (digest: string): boolean => digest === NOTHING || revisionOf(digest) !== undefined;
   if (!isKnown(directory)) return undefined;
   const changed = unrecordedSince(newest.revision, unrecorded);
@@ -128,11 +121,13 @@ export class NodeSets {
     const { client, store, names, node } = this.#ports;
     const own = await readOwn(client, names.nodesConfigMap, signal);
     if (this.#ports.isReadOnly && own?.data[node] === undefined) return undefined;
-    const [stored, desired] = await Promise.all([store.list(signal), this.#ports.resolve(addons.input, signal)]);
+    const [stored, all] = await Promise.all([store.list(signal), this.#ports.resolve(addons.input, signal)]);
     const revisions = stored.map((each) => ({ ...each, digest: (each.source ?? each).digest }));
-    this.#known = appended(expiredIn(own), [...revisions.map(({ digest }) => digest), ...this.#known]);
+    this.#known = appended(knownIn(own), [...revisions.map(({ digest }) => digest), ...this.#known]);
     const noted = new Map(Object.entries(own?.data ?? {}));
     noted.delete(node);
+    const isKnown = this.#known.includes(shortened(this.#ports.digests.of(all, packageInputs).digest));
+    const desired = isKnown || noted.size === 0 ? all : await this.#withoutRenders(all, addons.input, signal);
     const directory = await this.#standsFor(
       { desired, packageInputs, packageAliases },
       noted.size === 0 ? [] : revisions,
@@ -145,27 +140,12 @@ export class NodeSets {
         directory,
         revisions,
         noted,
-        expired: expiredIn(own),
+        expired: knownIn(own),
         unrecorded: this.#ports.unrecorded(),
       });
       if (lag === undefined || !(await this.#isGone(lag.node, signal))) return lag;
       noted.delete(lag.node);
     }
-  }
-
-  /** The digests of all nodes' directories. */
-  async reported(signal: AbortSignal): Promise<readonly string[]> {
-    const { client, names } = this.#ports;
-    return Object.values((await readOwn(client, names.nodesConfigMap, signal))?.data ?? {});
-  }
-
-  /** Remembers the directories of revisions that are about to be deleted: a node that is down may return with one of them. */
-  async expire(directories: readonly string[], signal: AbortSignal): Promise<void> {
-    const { client, names } = this.#ports;
-    const before = expiredIn(await readOwn(client, names.nodesConfigMap, signal));
-    const all = appended(before, directories);
-    const write = { annotations: { [EXPIRED_ANNOTATION]: all.join(" ") }, manager: `${names.manager}-nodes`, signal };
-    await writeOwn(client, names.nodesConfigMap, write);
   }
 
   /**
@@ -175,11 +155,17 @@ export class NodeSets {
   async storeAgain(signal: AbortSignal): Promise<void> {
     const own = this.#noted;
     if (own === undefined) return;
-    await this.expire(
-      this.#known.filter((digest) => !own.startsWith(digest)),
-      signal,
-    );
+    const { client, names } = this.#ports;
+    const others = this.#known.filter((digest) => !own.startsWith(digest));
+    await addKnown({ client, names, signal }, await readOwn(client, names.nodesConfigMap, signal), others);
     await this.#note(undefined, signal);
+  }
+
+  /** Stored renders may be newer than the directory. If an object has moved into one, it hides the plain file's copy. */
+  async #withoutRenders(all: DesiredSet, input: DesiredInput, signal: AbortSignal): Promise<DesiredSet> {
+    if (!all.remarks.some(({ code }) => code === "DuplicateObject")) return all;
+    const declared = input.declared.filter(({ manifest }) => manifest.package === undefined);
+    return this.#ports.resolve({ ...input, declared }, signal);
   }
 
   /**
@@ -266,14 +252,4 @@ export class NodeSets {
       throw error;
     }
   }
-}
-
-/** Shortened digests, with `directories` as the newest. */
-function appended(before: readonly string[], directories: readonly string[]): readonly string[] {
-  const added = new Set(directories.map((digest) => digest.slice(0, SHORT_DIGEST)));
-  return [...before.filter((digest) => !added.has(digest)), ...added].slice(-MAX_EXPIRED);
-}
-
-function expiredIn(own: OwnConfigMap | undefined): readonly string[] {
-  return own?.annotations[EXPIRED_ANNOTATION]?.split(" ") ?? [];
 }

@@ -9,13 +9,16 @@ import {
   type RevisionSummary,
   revisionsOfVersions,
 } from "../../../history/index.ts";
-import type { NodeSets } from "./node-sets.ts";
+import type { KubeClient } from "../../../kube/index.ts";
+import type { SetNames } from "../state/identity.ts";
+import { readOwn } from "../state/own-config-map.ts";
+import { addKnown } from "./known-directories.ts";
 
 /** The dependencies of {@link Retention}. */
 export interface RetentionPorts {
   readonly store: Pick<RevisionStore, "list" | "members" | "prune">;
-  /** Undefined if the source is not a node's own directory. */
-  readonly nodes: Pick<NodeSets, "reported" | "expire"> | undefined;
+  readonly client: KubeClient;
+  readonly names: SetNames;
   /** `--revisions` */
   readonly limit: number;
   /** The pinned, active and healthy revisions. */
@@ -33,17 +36,19 @@ export class Retention {
   }
 
   async prune(signal: AbortSignal): Promise<void> {
-    const { store, nodes, limit, needed } = this.#ports;
+    const { store, client, names, limit, needed } = this.#ports;
     const all = await store.list(signal);
     const oldest = oldestListed(all, limit);
     const old = all.filter(({ revision }) => revision < oldest);
     if (old.length === 0) return;
-    const reported = (await nodes?.reported(signal)) ?? [];
+    const nodes = await readOwn(client, names.nodesConfigMap, signal).catch(ifForbidden);
+    // The previous release may lead next. It deletes the revisions of nodes too, and remembers no directory.
+    if (nodes !== undefined) await addKnown({ client, names, signal }, nodes, all.map(directoryOf));
+    const reported = Object.values(nodes?.data ?? {});
     const ofNodes = reported.flatMap((digest) => all.findLast((each) => directoryOf(each) === digest)?.revision ?? []);
     const keep = new Set([...(await this.#ofVersions(all, signal)), ...ofNodes, ...needed()]);
     const gone = old.filter(({ revision }) => !keep.has(revision));
     if (gone.length === 0) return;
-    await nodes?.expire(gone.map(directoryOf), signal);
     await store.prune(all.length - old.length, keep, signal);
   }
 
@@ -72,6 +77,11 @@ export class Retention {
 
 function directoryOf(summary: RevisionSummary): string {
   return (summary.source ?? summary).digest;
+}
+
+/** A set without a daemon on the nodes needs no permission for their ConfigMap. */
+function ifForbidden(error: unknown): undefined {
+  if (!isKeelsonError(error, "Forbidden")) throw error;
 }
 
 function ifDamaged(error: unknown): Members {

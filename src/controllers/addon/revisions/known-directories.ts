@@ -1,0 +1,38 @@
+// The directories that revisions were made from. They outlive the revisions, because a node that is down may return with
+// one of them.
+import type { KubeClient } from "../../../kube/index.ts";
+import type { SetNames } from "../state/identity.ts";
+import { type OwnConfigMap, writeOwn } from "../state/own-config-map.ts";
+
+/** Shortened digests, oldest first. An annotation, because earlier releases treat every data key as a node. */
+const ANNOTATION = "keelson.dev/expired-directories";
+const MAX_KNOWN = 1_000;
+const SHORT_DIGEST = 15;
+
+/** The form in which a directory's digest is stored. */
+export function shortened(digest: string): string {
+  return digest.slice(0, SHORT_DIGEST);
+}
+
+/** Shortened digests, with `directories` as the newest. */
+export function appended(before: readonly string[], directories: readonly string[]): readonly string[] {
+  const added = new Set(directories.map(shortened));
+  return [...before.filter((digest) => !added.has(digest)), ...added].slice(-MAX_KNOWN);
+}
+
+/** The directories in the nodes ConfigMap. */
+export function knownIn(nodes: OwnConfigMap | undefined): readonly string[] {
+  return nodes?.annotations[ANNOTATION]?.split(" ") ?? [];
+}
+
+/** Adds directories to the nodes ConfigMap, which was just read, unless it has them all. */
+export async function addKnown(
+  { client, names, signal }: { readonly client: KubeClient; readonly names: SetNames; readonly signal: AbortSignal },
+  nodes: OwnConfigMap | undefined,
+  directories: readonly string[],
+): Promise<void> {
+  const before = knownIn(nodes);
+  if (directories.every((digest) => before.includes(shortened(digest)))) return;
+  const annotations = { [ANNOTATION]: appended(before, directories).join(" ") };
+  await writeOwn(client, names.nodesConfigMap, { annotations, manager: `${names.manager}-nodes`, signal });
+}
