@@ -62,7 +62,9 @@ export async function readLineage(
     const [own, change] = [name, changes.get(name)];
     const members = new Map([...all].filter(([, entry]) => addonOfEntry(entry) === own));
     const isAlone = [...changes].every(([other, each]) => other === own || !isNewVersion(each));
-    const upgrade = isNewVersion(change) ? change : changeOfInput(own, steps[at - 1]?.summary, summary);
+    const before = steps[at - 1]?.summary;
+    const isNew = isNewVersion(change) && (change.added + change.changed > 0 || !hasSameFiles(own, before, summary));
+    const upgrade = isNew ? change : changeOfInput(own, before, summary);
     stored.unshift({ summary, name, members, all, change: upgrade, isAlone });
     name = change?.formerName ?? name;
   }
@@ -72,6 +74,12 @@ export async function readLineage(
 /** Whether two revisions have renders of different inputs for a chart. An earlier release stored no inputs. */
 export function hasOtherInput(name: string, ...summaries: readonly (RevisionSummary | undefined)[]): boolean {
   return new Set(summaries.flatMap((each) => each?.inputs?.[name] ?? [])).size > 1;
+}
+
+/** Whether two revisions have a package's same input and overrides. An object that only the first has waited for its prune. */
+function hasSameFiles(name: string, before: RevisionSummary | undefined, after: RevisionSummary): boolean {
+  const [input, files] = [after.inputs?.[name], after.source?.packages[name]];
+  return input !== undefined && before?.inputs?.[name] === input && before.source?.packages[name] === files;
 }
 
 /** An upgrade of a chart is a new version, even if only its hooks have changed. */
