@@ -93,6 +93,8 @@ export class FinishedJobs {
   readonly #jobs: Map<string, FinishedJob>;
   /** The running Jobs of charts that have a TTL. If one is gone when the next process starts, it has run. */
   readonly #running: Map<string, FinishedJob> = new Map();
+  /** Another process's records that differ from this one's. The desired manifest shows which is the newer. */
+  readonly #others: Map<string, FinishedJob> = new Map();
 
   constructor(clock: Pick<Clock, "now" | "monotonic">, jobs: readonly FinishedJob[] = []) {
     this.#clock = clock;
@@ -112,6 +114,7 @@ export class FinishedJobs {
       ? { key, digest: of, expires: 0, ...(release && { release: release.id, package: manifest.package?.name ?? "" }) }
       : undefined;
     this.#running.delete(key);
+    this.#others.delete(key);
     if (done && !hasFailed && !hasSucceeded && hasTtl(manifest)) this.#running.set(key, done);
     if (done && hasSucceeded === true) this.#jobs.set(key, done);
     else if (failed !== undefined && (expires === undefined || failed.uid === uid))
@@ -142,6 +145,8 @@ export class FinishedJobs {
   isDone({ key, ref, digest, manifest }: DesiredObject, release?: ChartRelease): boolean {
     const wasTakenOver =
       ref.kind === "Job" && release?.succeededJobs?.includes(`${ref.namespace}/${ref.name}`) === true;
+    const other = this.#others.get(key);
+    if (other?.digest === digest && this.#others.delete(key)) this.#jobs.set(key, other);
     // A record from before a take-over is outdated, for example one from a backup.
     const job: FinishedJob | undefined = wasTakenOver ? { key, digest, expires: 0 } : this.#jobs.get(key);
     if (job === undefined) return false;
@@ -158,18 +163,19 @@ export class FinishedJobs {
     return release === undefined || (job.release ?? release.id) === release.id;
   }
 
-  /** Adds the Jobs that another process saw. This process's own records are newer, and win. */
+  /** Adds the Jobs that another process saw. For the same manifest, this process's own record is newer. */
   remember(jobs: readonly FinishedJob[]): void {
     for (const job of jobs) {
       const own = this.#jobs.get(job.key);
       // Only the leader knows the release: a follower may have an outdated render.
       if (own === undefined || (own.digest === job.digest && own.release !== undefined)) this.#jobs.set(job.key, job);
+      else if (own.digest !== job.digest) this.#others.set(job.key, job);
     }
   }
 
   /** Forgets the Jobs whose manifests were permanently removed. */
   retain(isMeant: (job: FinishedJob) => boolean): void {
-    for (const jobs of [this.#jobs, this.#running])
+    for (const jobs of [this.#jobs, this.#running, this.#others])
       for (const job of jobs.values()) if (!isMeant(job)) jobs.delete(job.key);
   }
 
