@@ -229,7 +229,9 @@ export class ActiveVersions {
     const all = [...names].map((addon) => [addon, records.recordOf(addon, packages.has(addon))] as const);
     // A rollback of the whole set already covers every object.
     const rolledBack = all.flatMap(([addon, { pin, active }]) => {
-      const version = pin === undefined ? active : pin.addon === addon ? pin.version : undefined;
+      // The object list of a pin ends with it, even if its revision stays active for a while.
+      const version =
+        pin === undefined ? { ...active, covers: undefined } : pin.addon === addon ? pin.version : undefined;
       return addon !== "" && version?.kind === "revision" ? [[addon, version] as const] : [];
     });
     const moves = this.#movesOf(new Map(rolledBack), objects);

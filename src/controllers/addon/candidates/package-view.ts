@@ -41,6 +41,8 @@ export interface PackageView extends PackageContent {
   readonly waitsFor?: "rejected" | "dependency" | "pause" | "orphaning" | undefined;
   /** It is a chart, and a user has paused it. */
   readonly isPaused?: boolean;
+  /** Its files match the render that a rollback runs, which is about to become its active render. */
+  readonly isReturning?: boolean | undefined;
   /** It was uninstalled, so its remaining objects are leftovers. */
   readonly isUninstalled?: boolean | undefined;
   /** Its objects exist, and still belong to another manager. */

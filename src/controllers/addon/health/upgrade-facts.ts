@@ -39,8 +39,8 @@ export class UpgradeFacts {
     } = this.#ports;
     const written = current?.rules.rollbackAfter.get(addon);
     // The annotation may be in a file that is invalid now, or in the folder that a pinned add-on was renamed to.
-    const isRenamed = [...(this.#ports.enforced()?.moves?.values() ?? [])].some((move) => move.addon === addon);
-    const isUnknown = written === undefined && current !== undefined && (isRenamed || hasInvalidFiles(addon, current));
+    const isUnknown =
+      written === undefined && current !== undefined && (this.isPinned(addon) || hasInvalidFiles(addon, current));
     return (isUnknown ? healthy.get(addon)?.limitMs : written) ?? defaultMs;
   }
 

@@ -19,6 +19,7 @@ import {
   obstacleOf,
   type PackageStep,
   returnedTo,
+  returnsToChosen,
 } from "./next-step.ts";
 import { describeHook, type PackageState } from "./package-view.ts";
 import type { ProgramRenders } from "./program-renders.ts";
@@ -244,10 +245,12 @@ export class Installer {
     const [record, situation, { store, programs, overridden }] = [this.#record, this.#ports.situation(), this.#ports];
     const { active, next } = record;
     if (isRefreshed(record, situation)) return undefined;
-    if (next?.input === found.input && next.progress !== undefined) return continuingNext(record);
-    if (active?.input === found.input) return continuingWith(record, active, randomUUID());
-    if (found.descriptor.spec.chart === undefined) return undefined;
     const [{ running }, context] = [situation, { ...term, overridden }];
+    if (!returnsToChosen(record, situation)) {
+      if (next?.input === found.input && next.progress !== undefined) return continuingNext(record);
+      if (active?.input === found.input) return continuingWith(record, active, randomUUID());
+    }
+    if (found.descriptor.spec.chart === undefined) return undefined;
     const earlier = running
       ? returnedTo(record, situation)
       : record.earlier?.findLast(({ input }) => input === found.input);

@@ -24,6 +24,8 @@ export interface Situation {
   readonly isFollowing: boolean;
   /** The revision that is active in place of its render: after a rollback, until the source's version is ready. */
   readonly running?: Revision | undefined;
+  /** A user chose that revision. */
+  readonly isReviewed?: boolean;
   /** The inputs that were rolled back automatically, and that no user has resumed since. */
   readonly barred: readonly Digest[];
   readonly isPaused: boolean;
@@ -119,7 +121,7 @@ function hasSetupHooks({ active }: PackageRecord): boolean {
 export function needsRender(record: PackageRecord, situation: Situation): boolean {
   const { found } = situation;
   if (found?.kind !== "valid") return false;
-  if (record.isUninstalled === true) return true;
+  if (record.isUninstalled === true || returnsToChosen(record, situation)) return true;
   const isInterrupted = record.run === undefined && (record.owesHooks === true || record.next !== undefined);
   return isInterrupted || latestOf(record)?.input !== found.input || isRefreshed(record, situation);
 }
@@ -133,6 +135,14 @@ export function isRefreshed({ refreshed }: PackageRecord, { requests: { refresh 
 export function returnedTo(record: PackageRecord, { found, running }: Situation): EarlierRender | undefined {
   const id = running?.renders?.[record.name];
   return record.earlier?.findLast((each) => each.id === id && each.input === found?.input);
+}
+
+/**
+ * Whether the files match the render that a user has rolled back to. It stays, even if a newer render has the same input, as
+ * after a revert or a refresh.
+ */
+export function returnsToChosen(record: PackageRecord, situation: Situation): boolean {
+  return situation.isReviewed === true && returnedTo(record, situation) !== undefined;
 }
 
 /** Whether a revision's version of a chart was rendered from these files. An earlier release stored only their digest in its source. */

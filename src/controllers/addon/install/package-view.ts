@@ -13,7 +13,15 @@ import {
 import type { PackageView } from "../candidates/package-view.ts";
 import { inputKey } from "../versions/digests.ts";
 import { stageOf } from "./live-objects.ts";
-import { hasDeleteHooks, hasLostNamespace, isUnmanaged, needsRender, obstacleOf, type Situation } from "./next-step.ts";
+import {
+  hasDeleteHooks,
+  hasLostNamespace,
+  isUnmanaged,
+  needsRender,
+  obstacleOf,
+  returnsToChosen,
+  type Situation,
+} from "./next-step.ts";
 import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
 import { hooksOf, latestOf } from "./records.ts";
 
@@ -71,6 +79,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     stage: run && stageOf(run),
     isTakingOver: isTakingOver || undefined,
     isUninstalled: record.isUninstalled,
+    isReturning: returnsToChosen(record, situation),
     isPaused: situation.isPaused && active?.chart !== undefined,
     hook: startedHook(record),
     yieldsUntil: yieldsUntil(state),

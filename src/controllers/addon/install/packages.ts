@@ -50,7 +50,7 @@ export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "sign
   /** `--prune-settle` */
   readonly settleMs: number;
   /** The limits that the package's pins and a lagging directory put on its version. */
-  readonly versionOf: (name: string) => Pick<Situation, "isFollowing" | "running" | "barred">;
+  readonly versionOf: (name: string) => Pick<Situation, "isFollowing" | "running" | "isReviewed" | "barred">;
   /** See `Situation.isRemoved`. */
   readonly isRemoved: (name: string) => boolean;
   /** See `Dependencies.awaitedBy`. */
@@ -378,14 +378,11 @@ export class Packages {
       found !== undefined &&
       (this.#unsettled.some((path) => isInFolder(path, found.folder)) ||
         this.#changing.isSettling(found, record && latestOf(record)));
-    const { isFollowing, running, barred } = this.#ports.versionOf(name);
     return {
+      ...this.#ports.versionOf(name),
       found,
       isBeingWritten,
       isRemoved: found === undefined && this.#ports.isRemoved(name),
-      isFollowing,
-      running,
-      barred,
       isPaused: this.isPaused(name),
       awaited: found?.kind === "valid" ? this.#ports.awaitedBy(found) : undefined,
       isListed: found !== undefined && this.#folders.get(name) === found.folder,

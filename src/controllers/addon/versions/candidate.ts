@@ -18,12 +18,17 @@ export function candidateOf(
   moves: Moves,
 ): Candidate {
   const view = directory.packages.find(({ name }) => name === addon);
-  const progress = progressOf(view);
+  const progress = view?.isPaused === true ? { ...progressOf(view), isPaused: true } : progressOf(view);
   // The revision stays active until the pause ends, so the files must still be compared with it.
   if (view?.isPaused === true && active.kind === "revision" && progress.isReady && pin === undefined)
-    return { stage: "paused", reason: "waiting for the end of its pause", isReady: false };
+    return { stage: "paused", reason: "waiting for the end of its pause", isReady: false, isPaused: true };
   if (directory.staleOverrides.has(addon))
-    return { stage: "failed", reason: progress.reason ?? "one of its overrides has an error", isReady: false };
+    return {
+      stage: "failed",
+      reason: progress.reason ?? "one of its overrides has an error",
+      isReady: false,
+      isPaused: progress.isPaused,
+    };
   if (pin === undefined && rejected.length === 0) return progress;
   const declaring = [...moves].flatMap(([{ manifest }, move]) => (move.addon === addon ? addonOf(manifest) : []));
   if ([...new Set([addon, ...declaring])].some((name) => hasInvalidFiles(name, directory))) return progress;
@@ -38,8 +43,8 @@ export function candidateOf(
 /** Plain files are always ready: each readable document is applied by itself. */
 function progressOf(view: PackageView | undefined): Candidate {
   if (view === undefined) return { stage: "current", isReady: true };
-  const { state, message: reason, rendered, input, waitsFor, isTakingOver } = view;
-  const isReady = state === "unmanaged" || waitsFor === "orphaning" || rendered === input;
+  const { state, message: reason, rendered, input, waitsFor, isTakingOver, isReturning } = view;
+  const isReady = state === "unmanaged" || waitsFor === "orphaning" || (rendered === input && isReturning !== true);
   if (isTakingOver === true) return { stage: state === "failed" ? state : "taking-over", reason, isReady: false };
   if (state !== "progressing") return { stage: state, reason, isReady };
   return {

@@ -32,7 +32,11 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
   const moves = new Map<Declared, Move>();
   if (versions.size === 0) return moves;
   const running = byKey(objects.running, objects);
-  for (const [addon, { revision, covers }] of versions) {
+  // A pin that lists its objects comes last, and so outranks a revision that still runs under another name.
+  const ranked = [...versions].toSorted(
+    ([, a], [, b]) => Number(a.covers !== undefined) - Number(b.covers !== undefined),
+  );
+  for (const [addon, { revision, covers }] of ranked) {
     const isOwn = ({ manifest }: Declared): boolean => addonOf(manifest) === addon;
     const own = objects.source.filter(isOwn);
     const [declared, stored] = [byKey(own, objects), byKey(revision.contents.filter(isOwn), objects)];

@@ -50,6 +50,8 @@ export interface Candidate {
   readonly digests?: CandidateDigests | undefined;
   /** Its input was rolled back before, so it is not rendered. */
   readonly isRefused?: boolean;
+  /** It is a chart, and a user has paused it. */
+  readonly isPaused?: boolean | undefined;
 }
 
 /** The digests by which a candidate is compared with healthy and rejected versions. */
@@ -108,7 +110,7 @@ export interface Decision {
   readonly stage: Stage;
   readonly reason?: string | undefined;
   /** The version differs from the record's and becomes the active one. That is stored before the version is applied. */
-  readonly activates?: true;
+  readonly activates?: true | undefined;
   /** The change that the leader writes to the control ConfigMap. */
   readonly action?: "pin" | "unpin" | undefined;
 }
@@ -121,7 +123,8 @@ export const UNKNOWN: Version = { kind: "unknown" };
 /** The first row of the table in docs/reference/versions.md that matches. */
 export function decide(record: AddonRecord, candidate: Candidate, facts: Facts): Decision {
   const overruled = overrule(record, facts);
-  if (overruled !== undefined) return overruled;
+  // A pause keeps a pinned revision from being applied, so the version that ran before stays the active one.
+  if (overruled !== undefined) return candidate.isPaused === true ? { ...overruled, activates: undefined } : overruled;
   const { active, pin } = record;
   const { stage, reason, isReady, isRefused = false } = candidate;
   const isRejected = isRejectedIn(record, candidate);

@@ -23,6 +23,16 @@ export interface RecordsPorts {
   readonly signal: AbortSignal;
 }
 
+/** How rollbacks limit a package's renders. */
+interface Rollback {
+  /** The revision that is active in place of its render. */
+  readonly running: Revision | undefined;
+  /** A user chose that revision. */
+  readonly isReviewed: boolean;
+  /** The inputs that it must not render. */
+  readonly barred: readonly Digest[];
+}
+
 /** An active revision, and the version that it decodes to. */
 interface Active {
   readonly stored: ActiveRevision;
@@ -136,12 +146,12 @@ export class AddonRecords {
     };
   }
 
-  /** The revision that is active in place of a package's render, and the inputs that the package must not render. */
-  rollbackOf(addon: string): { readonly running: Revision | undefined; readonly barred: readonly Digest[] } {
+  rollbackOf(addon: string): Rollback {
     const { active, pin, healthy, rejected } = this.recordOf(addon, true);
     const version = pin?.version ?? active;
     return {
       running: version.kind === "revision" ? version.revision : undefined,
+      isReviewed: version.kind === "revision" && !version.isAutomatic,
       // Without a healthy version, there is no revision to pin.
       barred: pin?.rejected ?? (healthy === undefined ? [] : rejected),
     };
