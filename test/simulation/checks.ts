@@ -184,16 +184,22 @@ export function checkEffects(simulation: Simulation): void {
   }
 }
 
+function noteNames({ addons, source, beliefs }: Simulation, world: World, status: StatusReport | undefined): void {
+  for (const addon of addons) {
+    const isUnlisted = source.addons[addon.id]!.isRemoved || beliefs.isSetPinned;
+    if (!isUnlisted) world.removedAs.delete(addon.id);
+    const name = isUnlisted ? entryOf(status, world, addon)?.name : undefined;
+    if (name !== undefined) world.removedAs.set(addon.id, shortAddonName(name));
+  }
+}
+
 /** Updates the simulated user's knowledge. */
 export async function observe(simulation: Simulation): Promise<void> {
   const { addons, beliefs, source, calm } = simulation;
   const statuses = await simulation.both((world) => world.status());
   for (const [at, world] of simulation.worlds.entries()) {
     simulation.deletions.note(world, statuses[at]?.held);
-    for (const addon of addons.filter(({ id }) => source.addons[id]!.isRemoved)) {
-      const name = entryOf(statuses[at], world, addon)?.name;
-      if (name !== undefined) world.removedAs.set(addon.id, shortAddonName(name));
-    }
+    noteNames(simulation, world, statuses[at]);
   }
   const revisions = statuses.map((status) => status?.revision ?? 0);
   if (revisions[0] !== beliefs.revisions.at(-1)?.[0]) beliefs.revisions.push(revisions);

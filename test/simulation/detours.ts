@@ -78,10 +78,11 @@ async function packageJob(simulation: Simulation): Promise<void> {
   const { disturbed, beliefs } = simulation;
   if (beliefs.isSetPinned) return;
   simulation.touch(TASK);
-  for (const world of simulation.worlds) world.neighbours.set(TASK, taskFiles(false));
+  const run = Math.floor(simulation.machine.now());
+  for (const world of simulation.worlds) world.neighbours.set(TASK, taskFiles(run, false));
   await simulation.both((world) => simulation.publish(world));
   await simulation.settle();
-  disturbed.neighbours.set(TASK, taskFiles(true));
+  disturbed.neighbours.set(TASK, taskFiles(run, true));
   await simulation.publish(disturbed);
   await simulation.settle();
   for (const world of simulation.worlds) world.neighbours.delete(TASK);

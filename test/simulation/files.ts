@@ -213,11 +213,11 @@ export function tinyAddon(name: string, value: string): string {
 /** An add-on of one Job, which its TTL removes. */
 export const TASK = "task";
 
-export function taskFiles(asPackage: boolean): Delivery["files"] {
+export function taskFiles(run: number, asPackage: boolean): Delivery["files"] {
   const job = `${head({ id: TASK, kind: "folder", traits: [] }, "batch/v1 Job", TASK, [`${ADDON}: ${TASK}`])}spec:
   ttlSecondsAfterFinished: 0
   template:
-    spec: {restartPolicy: Never, ${podSpec("job:short")}}\n`;
+    spec: {restartPolicy: Never, ${podSpec(`job:${run}`)}}\n`;
   const descriptor = `${descriptorHead(TASK)}  namespace: ${NAMESPACE}\nspec:\n  manifests: [job.yaml]\n`;
   return { [`addons/${TASK}/job.yaml`]: job, ...(asPackage && { [`addons/${TASK}/keelson.yaml`]: descriptor }) };
 }

@@ -192,6 +192,8 @@ export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
     weight: 1,
     fits: ({ kind }) => kind === "chart",
     play: async (simulation, addon, step) => {
+      // Whether a flawed release is rolled back between two edits depends on timers.
+      if (simulation.source.addons[addon.id]!.release.flaw) return;
       for (let count = 0; count < 5; count += 1) {
         await edit(simulation, addon, { ...step, how: "values" });
         await simulation.settle(5_000);

@@ -39,7 +39,7 @@ export class World {
   readonly nodes: readonly Node[];
   readonly checkout: Node = { name: "checkout", files: {}, isDown: false };
   readonly layouts: Map<string, Layout> = new Map();
-  /** The name under which the status lists an add-on that has no files. A rollback may have restored a former one. */
+  /** The name under which the status lists an add-on that has no files, or any while the set is pinned. A rollback may have restored a former one. */
   readonly removedAs: Map<string, string> = new Map();
   /** The add-ons that only this run has, by any key. */
   readonly neighbours: Map<string, Delivery["files"]> = new Map();
