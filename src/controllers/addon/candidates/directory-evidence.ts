@@ -75,6 +75,7 @@ export class DirectoryEvidence implements RemovalSource {
   /** Suspends all deletions for this reason. Undefined ends the suspension. */
   suspend(reason: string | undefined): void {
     this.#suspended = reason;
+    this.#memory.suspend(reason !== undefined);
   }
 
   protectedBy(ref: ObjectRef): string | undefined {

@@ -13,6 +13,9 @@ import type { SourceFacts } from "./source-facts.ts";
 export class SourceMemory {
   #set = 0;
   #known = -1;
+  /** The oldest set that the restored state names for an object. */
+  #oldest = -1;
+  #isSuspended = false;
   #since: Since = new Map();
   #mounts: ReadonlySet<string> = new Set();
   #source: string | undefined;
@@ -57,6 +60,15 @@ export class SourceMemory {
     this.#restore(state);
     if (wasEmptyHere) this.#since = new Map([...this.#since, ["was empty", this.#set + 1]]);
     if (last !== undefined) this.advance(last.desired, last.facts);
+  }
+
+  /**
+   * A lagging leader applies a revision, which also has the objects that an error hides on other nodes. Their entries are lost
+   * meanwhile, so every object counts as last declared no later than any of them.
+   */
+  suspend(isSuspended: boolean): void {
+    this.#isSuspended = isSuspended;
+    if (isSuspended) this.#known = this.#oldest;
   }
 
   /** See `RemovalEvidence.protectedBy`. */
@@ -118,7 +130,7 @@ export class SourceMemory {
     return {
       source: this.#source ?? "",
       set: this.#set,
-      known: this.#set,
+      known: this.#isSuspended ? this.#known : this.#set,
       since: Object.fromEntries(this.#since),
       mounts: [...this.#mounts].filter((folder) => folder !== "").sort(),
       left: [...left.values()],
@@ -128,7 +140,8 @@ export class SourceMemory {
   #restore({ source, set, known, since, mounts, left }: SourceState): void {
     this.#source = source;
     this.#set = set;
-    this.#known = known;
+    this.#oldest = left.reduce((oldest, [, last]) => Math.min(oldest, last), known);
+    this.#known = this.#isSuspended ? this.#oldest : known;
     this.#since = new Map(Object.entries(since));
     this.#mounts = new Set(mounts);
     const origins = new Map<string, Origin>();

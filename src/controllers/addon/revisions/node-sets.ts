@@ -114,25 +114,19 @@ export class NodeSets {
   }
 
   /** Records this node's directory digest, and reports whether it lags behind the cluster now. */
-  async findLag(
-    { addons, packageInputs, packageAliases }: AddonSnapshot,
-    signal: AbortSignal,
-  ): Promise<Lag | undefined> {
+  async findLag(snapshot: AddonSnapshot, signal: AbortSignal): Promise<Lag | undefined> {
     const { client, store, names, node } = this.#ports;
     const own = await readOwn(client, names.nodesConfigMap, signal);
     if (this.#ports.isReadOnly && own?.data[node] === undefined) return undefined;
-    const [stored, all] = await Promise.all([store.list(signal), this.#ports.resolve(addons.input, signal)]);
+    const [stored, desired] = await Promise.all([
+      store.list(signal),
+      this.#ports.resolve(snapshot.addons.input, signal),
+    ]);
     const revisions = stored.map((each) => ({ ...each, digest: (each.source ?? each).digest }));
     this.#known = appended(knownIn(own), [...revisions.map(({ digest }) => digest), ...this.#known]);
     const noted = new Map(Object.entries(own?.data ?? {}));
     noted.delete(node);
-    const isKnown = this.#known.includes(shortened(this.#ports.digests.of(all, packageInputs).digest));
-    const desired = isKnown || noted.size === 0 ? all : await this.#withoutRenders(all, addons.input, signal);
-    const directory = await this.#standsFor(
-      { desired, packageInputs, packageAliases },
-      noted.size === 0 ? [] : revisions,
-      signal,
-    );
+    const directory = await this.#standsFor({ ...snapshot, desired }, noted.size === 0 ? [] : revisions, signal);
     await this.#note(directory, signal);
     for (;;) {
       const lag = lagOf({
@@ -161,33 +155,26 @@ export class NodeSets {
     await this.#note(undefined, signal);
   }
 
-  /** Stored renders may be newer than the directory. If an object has moved into one, it hides the plain file's copy. */
-  async #withoutRenders(all: DesiredSet, input: DesiredInput, signal: AbortSignal): Promise<DesiredSet> {
-    if (!all.remarks.some(({ code }) => code === "DuplicateObject")) return all;
-    const declared = input.declared.filter(({ manifest }) => manifest.package === undefined);
-    return this.#ports.resolve({ ...input, declared }, signal);
-  }
-
   /**
    * The set that a directory is treated as. A directory that matches no revision may be an old one with an error, such
    * as a broken file. That is assumed if a superseded revision contains all its objects, and the newest does not.
    */
   async #standsFor(
-    {
-      desired,
-      packageInputs,
-      packageAliases,
-    }: Pick<AddonSnapshot, "packageInputs" | "packageAliases"> & { readonly desired: DesiredSet },
+    { desired, packages, packageInputs, packageAliases }: AddonSnapshot & { readonly desired: DesiredSet },
     revisions: readonly RevisionSummary[],
     signal: AbortSignal,
   ): Promise<Digest> {
-    const { digest: own, packages } = this.#ports.digests.of(desired, packageInputs);
+    const { digest: own } = this.#ports.digests.of(desired, packageInputs);
     if (own === NOTHING || revisions.some(({ digest }) => digest === own)) return own;
     const newest = revisions.at(-1);
+    // An invalid package has the input of its stored render, which may be newer than the directory.
+    const valid = Object.entries(packageInputs).filter(([name]) =>
+      packages.every((each) => each.name !== name || each.state !== "failed"),
+    );
     for (const each of revisions.toReversed()) {
       const has = ([name, input]: readonly [string, string]): boolean =>
         [input, ...(packageAliases?.[name] ?? [])].includes(each.source?.packages[name] ?? "");
-      if (!Object.entries(packages).every(has)) continue;
+      if (!valid.every(has)) continue;
       if (await this.#holdsAll(each.revision, desired, signal)) return each === newest ? own : each.digest;
     }
     return own;
