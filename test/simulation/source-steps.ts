@@ -179,7 +179,7 @@ export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
     fits: fitsFlaw,
     play: breakRelease,
   },
-  typo: { weight: 1, changesSource: true, isToggle: true, play: toggle("hasTypo") },
+  typo: { weight: 3, changesSource: true, isToggle: true, play: toggle("hasTypo") },
   "remove-or-restore": { weight: 4, changesSource: true, isToggle: true, play: removeOrRestore },
   // The hooks of this upgrade run, and its objects stay the same. It is still a version.
   "edit-hook-and-roll-back": {
