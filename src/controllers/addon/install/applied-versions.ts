@@ -61,7 +61,8 @@ async function notYetReplaced(name: string, store: RevisionReader, signal: Abort
     for (const { revision, failed, unapplied } of (await store.list(signal)).toReversed()) {
       for (const entry of (await store.members(revision, signal)).values())
         if (addonOfEntry(entry) === name) digests.add(entry.digest);
-      if (failed === 0 && unapplied?.includes(name) !== true) break;
+      // The newest revisions lack a package whose removal is held.
+      if (digests.size > 0 && failed === 0 && unapplied?.includes(name) !== true) break;
     }
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
