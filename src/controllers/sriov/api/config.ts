@@ -11,11 +11,11 @@ export interface ConfigSpec {
   readonly logLevel: number;
   readonly usesSystemd: boolean;
   readonly useCDI: boolean;
-  /** Config daemons go ahead without a drain. */
+  /** If true, config daemons configure their nodes without waiting for a drain. */
   readonly disableDrain: boolean;
   readonly disablePlugins: readonly string[];
   readonly featureGates: Readonly<Record<string, boolean>>;
-  /** `configDaemonEnvVars`. */
+  /** The field `configDaemonEnvVars`: additional environment variables for the config daemon. */
   readonly daemonVariables?: Readonly<Record<string, string>>;
 }
 
@@ -30,11 +30,11 @@ export interface OperatorConfig {
   readonly isDeleting: boolean;
   readonly spec: ConfigSpec;
   readonly status: JsonObject;
-  /** Changes if anything but the status changes, which is when a reconcile is needed. */
+  /** A value that changes whenever any part of the config except its status changes. A new value triggers a reconcile. */
   readonly trigger: string;
   /** The operand changes that `keelson sriov confirm` has confirmed. */
   readonly confirmed?: readonly string[];
-  /** Its field managers. The upstream operator is among them if it has ever reconciled this config. */
+  /** The config's field managers. They include the upstream operator if it has ever reconciled this config. */
   readonly managers?: readonly string[];
   /** Fields of the spec that a newer CRD accepts and Keelson does not know. */
   readonly unknownFields?: readonly string[];

@@ -3,10 +3,10 @@ import type { ConfigSpec } from "./config.ts";
 /** Config daemons after 1.6 have this feature gate on by default, and then wait for an init container of the device plugin. */
 export const BLOCK_GATE = "blockDevicePluginUntilConfigured";
 
-/** The version in an image's tag. Vendors' numbers, such as 4.x and 25.x, do not show the upstream version. Pure. */
+/** Compares the version in an image's tag with upstream 1.6. Vendor versions, such as 4.x and 25.x, give "unknown". Pure. */
 export function imageAge(image: string): "older" | "1.6" | "newer" | "unknown" {
   const tag = /:([^:/]+)$/.exec(image.replace(/@.*/, ""))?.[1] ?? "";
-  // `git describe` names a commit after a release.
+  // The second pattern matches `git describe` output for a commit after a 1.6 release.
   if (/^(?:latest|master|main)$|^v?1\.6\.\d+-\d+-g[0-9a-f]+/.test(tag)) return "newer";
   const [, major, minor] = /^v?([12])\.(\d+)/.exec(tag) ?? [];
   if (major === undefined) return "unknown";
@@ -15,7 +15,7 @@ export function imageAge(image: string): "older" | "1.6" | "newer" | "unknown" {
   return order < 0 ? "older" : "newer";
 }
 
-/** Whether a config daemon of this image is known to lack the init container's subcommand. Pure. */
+/** Whether this config daemon image is known to lack the subcommand that the device plugin's init container runs. Pure. */
 export function lacksBlockGate(image: string): boolean {
   return ["older", "1.6"].includes(imageAge(image));
 }

@@ -4,8 +4,8 @@ import { CURRENT_ANNOTATION, DRAIN_COMPLETE, IDLE, REBOOT_REQUIRED } from "./dra
 const MAX_NAMED = 20;
 
 /**
- * What setting `disableDrain` would do to the nodes that wait for a drain; undefined if none waits. `requestOf` returns the
- * request of a node state's config daemon. Pure.
+ * Describes what setting `disableDrain` would do to the nodes that are waiting for a drain; undefined if there are none.
+ * `requestOf` returns the config daemon's drain request for a node state. Pure.
  */
 export function effectOfDisableDrain(
   states: readonly KubeObject[],

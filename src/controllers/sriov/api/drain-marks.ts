@@ -7,8 +7,8 @@ export const REQUEST_ANNOTATION: string = `${SRIOV_GROUP}/state`;
 /** On a node state: a copy of the request on the Node. */
 export const DESIRED_ANNOTATION: string = `${SRIOV_GROUP}/desired-state`;
 /**
- * On a node state: the operator's answer to a drain request (Idle, Draining or DrainComplete). The config daemon waits
- * for it.
+ * On a node state: the drain state (Idle, Draining or DrainComplete). The operator sets it in response to a drain request,
+ * and the config daemon waits for that response.
  */
 export const CURRENT_ANNOTATION: string = `${SRIOV_GROUP}/current-state`;
 /** On a node state: `true` if another controller drains the node. */
@@ -41,7 +41,7 @@ export function isUnavailable(current: string | undefined): boolean {
   return current === DRAINING || current === DRAIN_COMPLETE;
 }
 
-/** Whether the node state's DrainComplete was given without a drain. */
+/** Whether the node state was set to DrainComplete without an actual drain. */
 export function isSkipped({ metadata: { annotations = {} } }: KubeObject): boolean {
   return annotations[CURRENT_ANNOTATION] === DRAIN_COMPLETE && RESTORED_ANNOTATION in annotations;
 }

@@ -127,7 +127,7 @@ export function readEnvironment(environment: Environment): OperatorEnvironment {
   };
 }
 
-/** The required variables, each with a description of its value. */
+/** The required variables, each with a description of the expected value. */
 const REQUIRED: readonly (readonly [string, string])[] = [
   ["NAMESPACE", "the operator's own namespace, such as sriov-network-operator"],
   ["RESOURCE_PREFIX", "the prefix of the resource names that Pods request, such as openshift.io"],

@@ -10,7 +10,7 @@ export type FeatureGate =
 export class FeatureGates {
   #gates: ReadonlyMap<string, boolean> = new Map();
 
-  /** Replaces the whole state. */
+  /** Replaces the values of all gates. */
   init(gates: Readonly<Record<string, boolean>>): void {
     this.#gates = new Map(Object.entries(gates));
   }

@@ -35,7 +35,10 @@ function isLabel(key: string, value: unknown): boolean {
   return LABEL_KEY.test(key) && LABEL_VALUE.test(String(value));
 }
 
-/** Describes the first pair of the selector in `field` that is not a valid label. Pure. */
+/**
+ * Returns an error message for the first key-value pair of `selector` that is not a valid label. `field` names the selector
+ * in the message. Pure.
+ */
 export function errorOfLabels(field: string, selector: Readonly<Record<string, string>>): string | undefined {
   const pair = Object.entries(selector).find(([key, value]) => !isLabel(key, value));
   return pair === undefined ? undefined : `${field}: "${pair.join("=")}" is not a valid label`;

@@ -23,7 +23,7 @@ export interface NicDifference {
 const USERSPACE_DRIVERS: readonly string[] = ["vfio-pci", "igb_uio", "uio_pci_generic"];
 const NO_GUID = "0000:0000:0000:0000";
 
-/** At most one difference per NIC, and those of bridges and the RDMA mode. Pure. */
+/** Lists the differences between spec and status: at most one per NIC, plus any in the bridges and the RDMA mode. Pure. */
 export function nicDifferences({ spec, status }: SpecAndStatus): readonly NicDifference[] {
   const reported = itemsOf(status, "interfaces");
   const wanted = itemsOf(spec, "interfaces");
@@ -36,7 +36,7 @@ export function nicDifferences({ spec, status }: SpecAndStatus): readonly NicDif
   });
   const unrequested = reported
     .filter((nic) => numberOf(nic, "numVfs") > 0 && nic.externallyManaged !== true)
-    // In an OpenStack VM, every NIC reports itself as its only VF.
+    // Skip the NICs of an OpenStack VM: each one reports itself as its only VF.
     .filter((nic) => textOf(nic, "netFilter") === "")
     .filter((nic) => !wanted.some(({ pciAddress }) => pciAddress === nic.pciAddress))
     .map((nic): NicDifference => ({ kind: "unrequested", text: `${nicNameOf(nic)} has ${nic.numVfs} VFs, not 0` }));
@@ -69,7 +69,7 @@ function differenceOfNic(asked: JsonObject, nic: JsonObject): string | undefined
   return undefined;
 }
 
-/** A VF that is not listed counts as an ordinary network device. */
+/** Describes how a VF differs from its VF group. A VF that the status does not list is treated as a `netdevice`. */
 function differenceOfVf(group: JsonObject, vf: JsonObject | undefined): string | undefined {
   const type = textOf(group, "deviceType") || "netdevice";
   const driver = textOf(vf, "driver");

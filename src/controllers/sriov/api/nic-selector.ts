@@ -60,7 +60,7 @@ function hasName({ name, altNames }: NodeInterface, pfName: string): boolean {
   return wanted === name || altNames?.includes(wanted) === true;
 }
 
-/** The policy with primary names in `pfNames`: the device plugin does not know alternative names. Pure. */
+/** Replaces alternative NIC names in `pfNames` with primary names, because the device plugin knows only those. Pure. */
 export function resolveAltNames(policy: NodePolicy, nics: readonly NodeInterface[]): NodePolicy {
   const pfNames = policy.pfNames.map((text) => {
     const nic = nics.find((each) => each.altNames !== undefined && hasName(each, text));
@@ -72,7 +72,7 @@ export function resolveAltNames(policy: NodePolicy, nics: readonly NodeInterface
 /** Whitespace around the colon is ignored. The key may contain colons. */
 const NET_FILTER = /^[\t\n\f\r ]*([^\t\n\f\r ]+)[\t\n\f\r ]*:[\t\n\f\r ]*([^\t\n\f\r ]+)/m;
 
-/** Whether both name the same key and value. */
+/** Whether two `KEY:VALUE` filters have the same key and value. */
 export function matchesNetFilter(wanted: string, found: string): boolean {
   const [one, other] = [NET_FILTER.exec(wanted), NET_FILTER.exec(found)];
   return one !== null && other !== null && one[1] === other[1] && one[2] === other[2];

@@ -107,7 +107,7 @@ export function selectsNode(
   selector: Readonly<Record<string, string>>,
   labels: Readonly<Record<string, string>>,
 ): boolean {
-  // Runs for each policy and node in every pass, so it allocates nothing.
+  // A plain loop avoids allocations, because this runs for each policy and node in every pass.
   for (const key in selector) if (labels[key] !== selector[key]) return false;
   return true;
 }

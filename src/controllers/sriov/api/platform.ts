@@ -17,7 +17,7 @@ const INFRASTRUCTURES = defineResource("config.openshift.io/v1", "Infrastructure
 const WITHIN_MS = 30_000;
 
 /**
- * CLUSTER_TYPE tells OpenShift from Kubernetes, and the Infrastructure `cluster` tells HyperShift from OpenShift.
+ * Detects OpenShift from CLUSTER_TYPE, and HyperShift from the Infrastructure object named `cluster`.
  *
  * @throws KeelsonError if the Infrastructure cannot be read
  */

@@ -11,7 +11,7 @@ const CONTAINER_LISTS = ["initContainers", "containers", "ephemeralContainers"];
  * prefix of the device plugin's resources. Pure.
  */
 export function isInScope(pod: KubeObject, scope: DrainScope, resourcePrefix: string): boolean {
-  // A mirror Pod: the kubelet would only recreate it.
+  // Skip mirror Pods: the kubelet would only recreate them.
   if (pod.metadata.annotations?.[MIRROR_ANNOTATION] !== undefined) return false;
   if (scope === "node") return true;
   return scope === "virtual-functions" && requestsOf(pod).some((name) => name.startsWith(`${resourcePrefix}/`));

@@ -13,8 +13,8 @@ export interface NodePool {
   /** `shared`, `exclusive`, or "" if it is not set. */
   readonly rdmaMode: string;
   /**
-   * The pool sets both `rdmaMode` and an offload name. It has no members, but nodes that already use its RDMA mode keep
-   * that mode.
+   * Set if the pool config has both `rdmaMode` and `ovsHardwareOffloadConfig.name`. The pool then has no members, but nodes
+   * that already use its RDMA mode keep that mode.
    */
   readonly isOffload?: true;
 }
@@ -50,7 +50,7 @@ export function parseNodePool({ metadata, spec }: KubeObject): NodePool | undefi
   };
 }
 
-/** The pool of a node with these labels. Pools that are being deleted still count. Pure. */
+/** Finds the pool of a node with these labels. Pools that are being deleted are included. Pure. */
 export function poolOf(labels: Labels, pools: readonly NodePool[]): PoolMembership {
   const possible = pools.filter((pool) => selects(pool, labels) !== false);
   // An invalid selector must not affect the members of valid pools.

@@ -1,5 +1,5 @@
-// After DrainComplete, a config daemon may do any pending work, including a reboot. These rules predict whether any
-// work is pending. If they cannot tell, they assume that it is.
+// After DrainComplete, a config daemon may do any pending work, including a reboot. These rules predict whether any work is
+// pending. When in doubt, they assume that work is pending.
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
 import { itemsOf, numberOf, textOf } from "./fields.ts";
 import { nicDifferences, nicNameOf, type SpecAndStatus } from "./nic-differences.ts";
@@ -32,7 +32,7 @@ export function mayLeaveReboot(
   { spec, hasVfio }: { readonly spec: JsonObject; readonly hasVfio: boolean },
   next: JsonObject,
 ): boolean {
-  // The mode is a kernel argument. The status shows the same for `shared` and for no argument.
+  // The RDMA mode is a kernel argument. The status reports `shared` both for that mode and for a missing argument.
   if (rdmaModeOf(spec) !== rdmaModeOf(next)) return true;
   // Once a config daemon has read a spec with vfio-pci, it requires the IOMMU kernel arguments, even if later specs do not.
   return !hasVfio && nested(spec, "vfGroups").some(({ deviceType }) => deviceType === "vfio-pci");
@@ -45,7 +45,7 @@ function needsFirmwareChange(nic: JsonObject, wanted: readonly JsonObject[]): bo
   return ports.length > 0 && Math.max(...ports) !== numberOf(nic, "totalvfs");
 }
 
-/** The PCI address without its function number, which the ports of one NIC share. */
+/** Identifies the NIC that a port belongs to: the port's PCI address without the function number. */
 function deviceOf(port: JsonObject): string {
   return textOf(port, "pciAddress").slice(0, -1);
 }

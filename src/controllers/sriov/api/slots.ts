@@ -11,7 +11,7 @@ export type SlotGroup =
 /** Whether a node may be drained now. */
 export type Slot =
   | { readonly kind: "free" }
-  /** Other nodes of the pool have all the slots. */
+  /** Other nodes occupy all of the pool's drain slots (`maxUnavailable`). */
   | { readonly kind: "taken"; readonly reason: string }
   /** The pool allows no drain until its settings change. */
   | { readonly kind: "refused"; readonly reason: string };
@@ -44,7 +44,7 @@ export function judgeSlot(name: string, group: SlotGroup, currentOf: (name: stri
   const { pool, members } = group;
   const limit = limitOf(pool, members.length);
   if (typeof limit === "string") return { kind: "refused", reason: `${titleOf(pool)}: ${limit}` };
-  // Runs for every waiting node whenever a slot is freed, so it stops counting at the limit.
+  // Stop counting at the limit, because this runs for every waiting node whenever a slot is freed.
   let unavailable = 0;
   for (const member of members) {
     if (member !== name && isUnavailable(currentOf(member))) unavailable += 1;
@@ -54,7 +54,7 @@ export function judgeSlot(name: string, group: SlotGroup, currentOf: (name: stri
   return { kind: "taken", reason: `waiting for other nodes to finish draining (${titleOf(pool)}: ${limit} at a time)` };
 }
 
-/** How many nodes of a pool may be unavailable, or the reason why none may. */
+/** How many nodes of a pool may be unavailable, or a message that explains why the pool allows no drain. */
 function limitOf({ maxUnavailable }: NodePool, members: number): number | string {
   const limit = parseMaxUnavailable(maxUnavailable);
   switch (limit.kind) {

@@ -10,7 +10,7 @@ interface NicIds {
 /** The supported NICs, from the ConfigMap `supported-nic-ids`. */
 export class SupportedNics {
   readonly #ids: readonly NicIds[];
-  /** The list is missing, empty or has a malformed entry: a NIC that it lacks may be supported all the same. */
+  /** True if the list is missing, empty or has a malformed entry. An unlisted NIC may then still be supported. */
   readonly isIncomplete: boolean;
   /** Names of the entries that are not `VENDOR PF VF`. */
   readonly malformed: readonly string[];

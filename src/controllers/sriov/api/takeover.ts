@@ -23,7 +23,7 @@ export type ManagedPath = readonly string[];
 
 /** A write that a controller would make. */
 export interface ObjectChange {
-  /** `NetworkAttachmentDefinition app1/net`. */
+  /** The object's kind and name, such as `NetworkAttachmentDefinition app1/net`. */
   readonly object: string;
   /** `confirm`: the write waits for `keelson sriov confirm`. */
   readonly action: "create" | "configure" | "delete" | "confirm";
@@ -48,8 +48,8 @@ export function manages({ metadata }: KubeObject, manager: string, path: Managed
 }
 
 /**
- * Who manages `spec`. An edit by another client is only drift. The upstream operator alone can take it back, after a
- * rollback.
+ * Determines who manages `spec`. Once Keelson manages it, another client's edit is only drift. Only the upstream operator
+ * can take ownership back, which happens after a rollback.
  */
 export function claimOnSpec(object: KubeObject, manager: string, fields: readonly ManagedPath[]): Claim {
   if (fields.some((path) => manages(object, UPSTREAM_MANAGER, path) && !manages(object, manager, path)))
@@ -88,7 +88,7 @@ export async function adopt(client: KubeClient, adoption: Adoption): Promise<voi
     try {
       return await adoptObject(client, live, adoption);
     } catch (error) {
-      // Config daemons write their status at any moment.
+      // Retry on a conflict: a config daemon may update the status at any moment.
       if (attempt === ATTEMPTS || !isKeelsonError(error, "Conflict")) throw error;
     }
   }

@@ -1,12 +1,12 @@
 // The TLS settings of the webhooks and the exporter, read as upstream's builds after 1.6 read them.
 
-/** A cipher suite or key exchange group, in the spelling of Go's flags and in OpenSSL's. */
+/** A cipher suite or key exchange group, with its name in Go's command-line flags and its name in OpenSSL. */
 interface Algorithm {
   readonly flag: string;
   readonly openssl: string;
 }
 
-/** Validated settings. An empty list or text leaves the default. */
+/** Parsed TLS settings. An empty list or string selects the default. */
 export interface TlsSettings {
   readonly ciphers: readonly Algorithm[];
   readonly minVersion: string;
@@ -33,7 +33,7 @@ const CIPHERS: readonly Algorithm[] = [
 /** Suites that Go calls insecure are dropped: RSA key exchange, RC4, 3DES, and CBC with SHA-256. */
 const INSECURE = /^TLS_RSA_WITH_|^AES(?:128|256)-|RC4|3DES|DES-CBC3|_CBC_SHA256$|-AES128-SHA256$/;
 
-/** Flags take the number that IANA has assigned. */
+/** The key exchange groups by name. Command-line flags identify a group by its IANA number. */
 const CURVES: ReadonlyMap<string, Algorithm> = new Map([
   ["secp256r1", { flag: "23", openssl: "P-256" }],
   ["secp384r1", { flag: "24", openssl: "P-384" }],
@@ -42,7 +42,10 @@ const CURVES: ReadonlyMap<string, Algorithm> = new Map([
   ["X25519MLKEM768", { flag: "4588", openssl: "X25519MLKEM768" }],
 ]);
 
-/** Reads lists separated by commas. If a setting is invalid, `fault` gives the reason, and the entry is left out. Pure. */
+/**
+ * Parses the settings. Ciphers and curves are comma-separated lists, from which unknown entries are dropped. `fault`
+ * describes the first invalid value. Pure.
+ */
 export function parseTlsSettings(
   texts: Readonly<Record<keyof TlsSettings, string>>,
 ): TlsSettings & { readonly fault: string | undefined } {

@@ -12,8 +12,8 @@ export function serviceAccounts(namespace: string): Informer<string> {
 }
 
 /**
- * The ServiceAccounts that these objects' Pods use but that are not among the objects. The installation must provide
- * them.
+ * The ServiceAccounts that the DaemonSets in `manifests` use but that `manifests` does not define. The installation must
+ * provide them.
  */
 export function accountsOfOthers(manifests: readonly ManifestObject[]): readonly string[] {
   const own = new Set(manifests.filter(({ kind }) => kind === "ServiceAccount").map(({ name }) => name));

@@ -32,7 +32,7 @@ export interface Component {
   /** Why it cannot be deployed although the config enables it. */
   readonly unsupported: (context: RenderContext) => string | undefined;
   readonly data: (context: RenderContext) => Variables;
-  /** The variables that its objects need in order to work. */
+  /** The environment variables that must be set for the component to work. */
   readonly required: readonly string[];
   /** Replaces the Pods' node selector in the template. Undefined keeps the template's. */
   readonly nodeSelector: (context: RenderContext) => Readonly<Record<string, string>> | undefined;
@@ -61,7 +61,10 @@ function metricsSelector(context: RenderContext): Readonly<Record<string, string
   return selectorOf(context) ?? WORKERS;
 }
 
-/** Both webhook folders use the same variable for their configuration's name, so each gets its own value. */
+/**
+ * The template variables of a webhook. Both webhooks' templates read the name of their webhook configuration from the same
+ * variable, so the caller passes `name`.
+ */
 function webhookData(name: string, { environment, platform, gates }: RenderContext): Variables {
   const { text } = environment;
   return {
@@ -101,7 +104,7 @@ function daemonData({ environment, config, gates }: RenderContext): Variables {
     ParallelNicConfig: gates.isEnabled("parallelNicConfig"),
     ManageSoftwareBridges: gates.isEnabled("manageSoftwareBridges"),
     CNIBinPath: environment.cniBinPath,
-    // Templates test whether the key exists.
+    // Omit the key if the list is empty, because templates test whether it exists.
     ...(disablePlugins.length === 0 ? {} : { DisablePlugins: disablePlugins.join(",") }),
   };
 }

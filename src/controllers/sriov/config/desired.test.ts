@@ -150,7 +150,7 @@ describe("desiredOperands", () => {
   });
 });
 
-/** The fields that differ from those of `base`, by object and path. */
+/** The fields, by object and path, that differ between the operands rendered for `setting` and for `base`. */
 function changes(setting: Setting, base: Setting = {}): readonly string[] {
   const [before, after] = [paths(operands(base)), paths(operands(setting))];
   const all = new Set([...before.keys(), ...after.keys()]);

@@ -13,7 +13,7 @@ import { runsOnNodes, toOperand } from "./operand.ts";
 export interface RenderedComponent {
   readonly name: ComponentName;
   readonly isEnabled: boolean;
-  /** The keys of its objects. They must exist if it is enabled, and must not if it is disabled. */
+  /** The keys of the component's objects. The objects must exist if it is enabled, and must be absent if it is disabled. */
   readonly keys: readonly string[];
   /** The ServiceAccounts that its Pods use and that the installation provides. */
   readonly accounts: readonly string[];
@@ -31,8 +31,8 @@ export interface DesiredOperands {
 export type Templates = Pick<TemplateFolder, "render" | "root">;
 
 /**
- * Renders every component. A disabled one is rendered too, to find the objects that must be deleted, whoever created
- * them. A component that fails to render blocks no other, and its existing objects are not pruned.
+ * Renders every component. Disabled components are rendered too, to find the objects to delete, regardless of who created
+ * them. A component that fails to render does not block the others, and its existing objects are not pruned.
  */
 export function desiredOperands(templates: Templates, context: RenderContext): DesiredOperands {
   const declared: Declared[] = [];
@@ -89,7 +89,10 @@ function renderComponent(templates: Templates, component: Component, context: Re
   return { objects: operands, errors };
 }
 
-/** An empty file or folder is a failed copy or a lost mount, not a request to delete the operands. */
+/**
+ * Reports an empty template file or folder as an error. It indicates a failed copy or a lost mount, not a request to delete
+ * the operands.
+ */
 function missingTemplates(
   { name, folder }: Component,
   files: ReadonlyMap<string, string>,

@@ -28,7 +28,7 @@ export async function ignoreFailures(client: KubeClient, log: Logger, signal: Ab
   );
 }
 
-/** Undefined if every webhook already has the policy Ignore. Pure. */
+/** The JSON patch that sets every webhook's failure policy to Ignore; undefined if no change is needed. Pure. */
 export function ignorePatch(live: KubeObject): JsonPatch | undefined {
   const { webhooks } = live;
   const list: readonly unknown[] = Array.isArray(webhooks) ? webhooks : [];

@@ -60,7 +60,10 @@ async function cluster(spec: JsonObject = {}) {
         await client.create(resource, refOf(object), body, { fieldManager: UPSTREAM_MANAGER });
       }
     },
-    /** Resolves when the new controller has recreated a deleted object of the last phase that it applies. */
+    /**
+     * Restarts the controller and waits for its last apply phase: deletes a webhook configuration, and resolves when the
+     * new controller has recreated it.
+     */
     async restart(variables: Environment = {}, templates = TEMPLATES): Promise<void> {
       await stop();
       const { resource, name } = WEBHOOK_CONFIGURATIONS[2] ?? expect.fail();

@@ -11,21 +11,21 @@ import { bundlesToKeep } from "./webhooks.ts";
 export type Hold = Pick<Inspection, "change" | "error">;
 
 /**
- * Decides which operands the engine may write during one leadership term. Every decision follows from the cluster; the
- * gate only remembers which operands it need not read again.
+ * Decides which operands the engine may write during one leadership term. Every decision is based on the cluster state; the
+ * gate only remembers which operands it does not have to read again.
  */
 export class OperandGate {
   /** By key: the result of {@link inputsOf} when the operand was last allowed through. */
   readonly #passed: Map<string, string> = new Map();
 
-  /** The operands to leave unchanged, by key. Those that `isSafe` pass without a request. */
+  /** Returns the operands to leave unchanged, by key. Operands for which `isSafe` is true pass without an API request. */
   async holds(
     declared: readonly Declared[],
     options: InspectOptions,
     isSafe: (manifest: ManifestObject) => boolean,
   ): Promise<ReadonlyMap<string, Hold>> {
     const open = declared.filter(({ manifest }) => this.#passed.get(keyOf(manifest)) !== inputsOf(manifest));
-    // Whether a MachineConfig is held depends on the config daemon.
+    // To check a MachineConfig, inspect all operands: whether it is held depends on the config daemon's DaemonSet.
     const hasMachineConfig = open.some(({ manifest }) => manifest.kind === "MachineConfig");
     const unknown = hasMachineConfig ? declared : open.filter(({ manifest }) => !isSafe(manifest));
     const holds = new Map<string, Hold>();
@@ -43,7 +43,7 @@ export class OperandGate {
   }
 }
 
-/** An operand that has passed is inspected again when this changes. */
+/** A digest of the operand's inputs. An operand that has passed the gate is inspected again when this digest changes. */
 function inputsOf({ kind, digest, annotations }: ManifestObject): string {
   return kind.endsWith("WebhookConfiguration") ? digest : (annotations[INPUTS_ANNOTATION] ?? "");
 }

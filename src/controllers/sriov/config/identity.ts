@@ -50,9 +50,9 @@ export const WEBHOOK_CONFIGURATIONS: readonly { readonly resource: ApiResource; 
   { resource: MUTATING, name: INJECTOR_WEBHOOK },
 ];
 
-/** Changing one reboots nodes. It is read only by name, never listed or watched. */
+/** Changing a MachineConfig reboots nodes. This kind is read only by name, never listed or watched. */
 export const MACHINE_CONFIG: GroupKind = { group: "machineconfiguration.openshift.io", kind: "MachineConfig" };
-/** Name of the one MachineConfig. */
+/** Name of the only MachineConfig among the operands. */
 export const MACHINE_CONFIG_NAME = "sriov-config-service";
 
 const RBAC = { group: "rbac.authorization.k8s.io", version: "v1" } as const;

@@ -6,9 +6,9 @@
  * with the engine, `gate.ts` holds disruptive changes, `teardown.ts` deletes what the garbage collector cannot, and
  * `status.ts` computes the config's status.
  *
- * Invariants: only the leader writes; only the config's finalizer and status are written; a component that fails to
- * render blocks no other, and its existing objects stay; the MachineConfig is neither listed nor watched, and is never
- * deleted with the config.
+ * Invariants: only the leader writes; on the config itself, only the finalizer and status are written; a component that
+ * fails to render does not block the others, and its existing objects stay; the MachineConfig is neither listed nor
+ * watched, and is never deleted with the config.
  *
  * It does not configure nodes: other controllers handle policies, networks, node states and drains.
  */

@@ -34,7 +34,10 @@ const BOOLEANS: Partial<Record<ComponentName, readonly string[]>> = {
   "metrics-exporter": ["METRICS_EXPORTER_PROMETHEUS_OPERATOR_ENABLED", "METRICS_EXPORTER_PROMETHEUS_DEPLOY_RULES"],
 };
 
-/** A mistyped switch of the component. Reading it as "off" would remove what it had enabled. */
+/**
+ * Returns an error message if a feature gate, boolean variable or TLS setting of the component is mistyped. Treating a typo
+ * as "off" would delete the objects that the setting had enabled.
+ */
 export function mistypedSwitch(component: Component, context: RenderContext): string | undefined {
   const { featureGates } = context.config.spec;
   for (const [gate, owner] of GATES) {
@@ -83,7 +86,7 @@ export function templateData(component: Component, context: RenderContext): Temp
   return { ...component.data(context), ...post16Data(component.name, context) };
 }
 
-/** The template files of a component, by path. Empty if they cannot be read, which rendering reports. */
+/** The template files of a component, by path. Empty if they cannot be read; rendering reports that error. */
 export function readTemplates(root: string, { folder }: Component): ReadonlyMap<string, string> {
   try {
     const names = readdirSync(join(root, folder), { recursive: true, encoding: "utf8" });
@@ -94,7 +97,7 @@ export function readTemplates(root: string, { folder }: Component): ReadonlyMap<
   }
 }
 
-/** Digest of all that a component is rendered from, except the config. It distinguishes an upgrade from a config edit. */
+/** Digest of a component's templates and variables, excluding the config. It distinguishes an upgrade from a config edit. */
 export function inputsDigest(files: ReadonlyMap<string, string>, component: Component, context: RenderContext): string {
   const config = parseConfig({ apiVersion: "", kind: "", metadata: {} });
   return digestOf([

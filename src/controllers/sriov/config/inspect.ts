@@ -26,7 +26,9 @@ export interface OperandChange {
   /** `adopt`: only labels, annotations and field ownership change. */
   readonly action: "create" | "configure" | "delete" | "adopt";
   readonly diff: readonly FieldChange[];
-  /** Present if the change is held. Identifies exactly this change, so that confirming it confirms no other. */
+  /**
+   * Present if the change is held. A token for exactly this change, so that a confirmation cannot apply to a different one.
+   */
   readonly confirmation?: string;
 }
 
@@ -46,16 +48,16 @@ export interface InspectOptions {
   readonly client: KubeClient;
   readonly config: OperatorConfig;
   readonly signal: AbortSignal;
-  /** Also compute the differences that can never be held; costs a dry run per operand. */
+  /** Also compute the changes that never need confirmation. This costs one dry run per operand. */
   readonly isComplete?: boolean;
 }
 
-/** Each parallel request needs a connection of its own. */
+/** How many operands are inspected concurrently. Kept low because each concurrent request needs its own connection. */
 const AT_ONCE = 4;
 
 /**
- * Finds out what applying the operands would change, and which changes need confirmation: those to an object that another
- * operator wrote, and those to a Pod template or MachineConfig that follow from new templates or variables. Writes nothing.
+ * Computes what applying the operands would change. Writes nothing. A change needs confirmation if another operator wrote
+ * the object, or if new templates or variables alter a Pod template or MachineConfig.
  */
 export async function inspectOperands(
   declared: readonly Declared[],
@@ -67,7 +69,7 @@ export async function inspectOperands(
   return holdFirstMachineConfig(found, options.config);
 }
 
-/** Whether the object is another program's, or was written by the upstream operator after a rollback. */
+/** Whether Keelson has never applied the object, or the upstream operator has written it again after a rollback. */
 export function isForeign(live: KubeObject): boolean {
   return entryOf(live, MANAGER, "Apply") === undefined || entryOf(live, UPSTREAM_MANAGER, "Update") !== undefined;
 }
@@ -109,7 +111,7 @@ async function inspect({ manifest, mode }: Declared, options: InspectOptions): P
   }
 }
 
-/** Without the API group, as `keelson sriov confirm` takes it. */
+/** The object's kind and name without the API group, in the form that `keelson sriov confirm` accepts. */
 function nameOf(object: KubeObject): string {
   return describeRef({ ...refOf(object), group: "" });
 }
@@ -135,7 +137,10 @@ async function compare(pair: Pair, options: InspectOptions): Promise<OperandChan
   return isGated && !isHarmless ? held(change, live, options.config) : change;
 }
 
-/** Adoption drops the fields that only the upstream operator set. A dry-run apply would keep them; a replace does not. */
+/**
+ * Predicts the result of writing an operand. For an object that will be adopted, it uses a dry-run replace: adoption drops
+ * the fields that only the upstream operator set, and a dry-run apply would keep them.
+ */
 async function dryRun({ desired, resource, live }: Pair, { client, signal }: InspectOptions): Promise<KubeObject> {
   const object = withLiveBundles(desired, live);
   const options = { fieldManager: MANAGER, dryRun: true, signal };
@@ -146,13 +151,19 @@ async function dryRun({ desired, resource, live }: Pair, { client, signal }: Ins
   return (await client.update(resource, refOf(live), body, options)).object;
 }
 
-/** `kubectl rollout restart` owns its annotation: the dry-run replace drops it, the real apply does not. */
+/**
+ * Whether the change only removes the annotation of `kubectl rollout restart`. The dry-run replace drops that annotation,
+ * but the real apply keeps it, because kubectl owns it.
+ */
 function dropsRestartMark({ path, before, after }: FieldChange): boolean {
   const mark = "kubectl.kubernetes.io/restartedAt";
   return after === undefined && (path.includes(mark) || equalJson(Object.keys(before ?? {}), [mark]));
 }
 
-/** The fields that have an effect. Of the metadata: requests for certificates, and the labels that select a MachineConfig. */
+/**
+ * Reduces an object to the fields that affect its behaviour. From the metadata, it keeps only the annotations that request
+ * certificates, and the labels by which a pool selects a MachineConfig.
+ */
 function contentOf(object: KubeObject): KubeObject {
   const { metadata, status: _status, secrets: _tokens, imagePullSecrets: _pullSecrets, ...content } = object;
   const annotations = Object.entries(metadata.annotations ?? {}).filter(([key]) =>
@@ -182,8 +193,9 @@ function held(change: OperandChange, live: KubeObject | undefined, config: Opera
 }
 
 /**
- * Holds a MachineConfig that the upstream operator failed to create, because creating it reboots the pool. The config
- * daemon is not adopted until the user confirms, so that it still shows an unfinished migration after a restart.
+ * Holds the creation of a MachineConfig that the upstream operator failed to create, because it would reboot the pool. The
+ * config daemon's DaemonSet is not adopted until the user confirms, so that Keelson can still detect the unfinished
+ * migration after a restart.
  */
 function holdFirstMachineConfig(found: readonly Inspection[], config: OperatorConfig): readonly Inspection[] {
   const daemon = found.find(({ desired }) => desired.kind === "DaemonSet" && desired.metadata.name === CONFIG_DAEMON);

@@ -36,9 +36,9 @@ export interface ActiveOperands {
 }
 
 /**
- * Removed operands are deleted without delay, because they follow from the config and not from files that may be half
- * written. Pruning is limited to the operator's namespace: elsewhere, anyone could put an operand's labels on an object
- * to get it deleted. Cluster-scoped operands are deleted by the names in the templates.
+ * Removed operands are deleted without delay, because a removal comes from the config and not from files that may be half
+ * written. Pruning is limited to the operator's namespace: elsewhere, anyone could put an operand's labels on an object to
+ * get it deleted. Cluster-scoped operands are deleted by the names in the templates.
  */
 const PRUNE: PrunePolicy = {
   kinds: OPERAND_KINDS.filter((kind) => !CLUSTER_KINDS.has(groupKindKey(kind))),
@@ -54,7 +54,7 @@ export class OperandSet {
   readonly engine: Engine;
   readonly #templates: Templates;
   #gate: OperandGate = new OperandGate();
-  /** Whether the cluster may contain a published plan. */
+  /** Whether the ConfigMap with the published plan may exist in the cluster. */
   #mayHavePlan = true;
   #isPaused = false;
   #active: ActiveOperands | undefined;
@@ -87,16 +87,19 @@ export class OperandSet {
     return this.#componentOf.get(key);
   }
 
-  /** The engine watches nothing before the first declaration, and deletes nothing until a declaration has passed the gate. */
+  /**
+   * Starts the engine with pruning off. It watches nothing until operands are declared, and deletes nothing until they have
+   * passed the gate.
+   */
   start(signal: AbortSignal): void {
     this.engine.setPrune(false);
     this.engine.start(signal);
   }
 
   /**
-   * Gives the engine the operands without letting it write. The engine can verify an object without an apply only if it
-   * knows the desired state when it lists the object. So call this before the first list, and before the gate's
-   * requests.
+   * Declares the operands to the engine with writes paused. Call this before the engine's first list and before the gate's
+   * requests: the engine can skip the apply of an unchanged object only if it already knows the desired state when it lists
+   * that object.
    */
   async preload(context: RenderContext): Promise<void> {
     await this.#declarePaused(desiredOperands(this.#templates, context).input);

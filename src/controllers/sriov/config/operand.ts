@@ -117,7 +117,7 @@ function withNodeSelector(object: JsonObject, nodeSelector: Readonly<Record<stri
   );
 }
 
-/** The API server drops an empty `value`, so the live object would never equal its manifest. */
+/** Removes empty `value` fields from `env`. The API server drops them, so the live object would never equal its manifest. */
 function withoutEmptyVariables(object: JsonObject): JsonObject {
   const ofContainer = (container: unknown): unknown =>
     isJsonObject(container) ? mapList(container, "env", withoutEmptyValue) : container;
@@ -136,7 +136,10 @@ function withoutEmptyValue(variable: unknown): unknown {
   return rest;
 }
 
-/** The API server defaults `scope`, and `rules` is an atomic list, so the live value would differ from the manifest. */
+/**
+ * Sets the default `scope` on each rule, as the API server does. `rules` is an atomic list, so without the default the live
+ * value would always differ from the manifest.
+ */
 function withScopes(webhook: unknown): unknown {
   if (!isJsonObject(webhook)) return webhook;
   return mapList(webhook, "rules", (rule) => (isJsonObject(rule) ? { ...rule, scope: rule.scope ?? "*" } : rule));
@@ -152,7 +155,7 @@ function mapList(object: JsonObject, field: string, change: (item: unknown) => u
   return Array.isArray(list) ? { ...object, [field]: list.map(change) } : object;
 }
 
-/** Applying an empty bundle would erase the one that the service CA or cert-manager has injected. */
+/** Removes an empty caBundle. Applying it would erase the bundle that the service CA or cert-manager has injected. */
 function withoutEmptyBundle(webhook: unknown): unknown {
   const clientConfig = fieldOf(webhook, "clientConfig");
   if (!isJsonObject(webhook) || !isJsonObject(clientConfig) || clientConfig.caBundle !== "") return webhook;

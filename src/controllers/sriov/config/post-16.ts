@@ -13,7 +13,7 @@ export function blocksDevicePlugin({ environment, config }: RenderContext): bool
   );
 }
 
-/** What a component's templates get in addition to the variables of 1.6. `Post16` is Keelson's own. */
+/** The template variables that a component gets in addition to the 1.6 variables. `Post16` exists only in Keelson. */
 export function post16Data(component: ComponentName, context: RenderContext): Variables {
   return context.environment.isPost16 ? { Post16: true, ...upstreamData(component, context) } : {};
 }
@@ -26,7 +26,7 @@ function upstreamData(component: ComponentName, context: RenderContext): Variabl
       BlockDevicePluginUntilConfigured: blocksDevicePlugin(context),
       SRIOVNetworkConfigDaemonImage: text(DAEMON_IMAGE),
     };
-  // The config's variables are appended to the rendered container, whichever templates are used.
+  // Leave ConfigDaemonEnvVars empty: Keelson appends those variables after rendering, which works with any templates.
   if (component === "config-daemon")
     return { UseExternalDrainer: text("USE_EXTERNAL_DRAINER").toLowerCase() === "true", ConfigDaemonEnvVars: {} };
   if (!SERVES_TLS.includes(component)) return {};

@@ -110,7 +110,7 @@ export class SriovOperatorConfigController implements Runnable {
     this.#rollouts = new Informer({ resource: DAEMON_SETS, namespace: this.#namespace, project: rolloutOf });
     this.#rollouts.follow(({ before, after }) => {
       this.#writer.burst.changed();
-      // The engine does not watch a held DaemonSet.
+      // The engine does not watch a held DaemonSet, so trigger a reconcile here when a DaemonSet's spec changes.
       if (before?.generation !== after?.generation && (this.#operands.active?.holds.size ?? 0) > 0) this.rescan();
     });
     const changeLog = new ChangeLog(log);
@@ -155,7 +155,7 @@ export class SriovOperatorConfigController implements Runnable {
     await this.#reconciler.start(ports);
   }
 
-  /** Compares the operands before any term, so that a new leader applies none that is unchanged. */
+  /** Preloads the operands before this instance leads, so that it does not reapply unchanged operands as the new leader. */
   #follow(): void {
     if (!this.#configs.isSynced || this.#operands.active !== undefined) return;
     const config = this.#config;
@@ -167,7 +167,7 @@ export class SriovOperatorConfigController implements Runnable {
   }
 
   async lead(term: ManagedTerm): Promise<void> {
-    // The upstream operator may have run since our last term: everything passes the gate again.
+    // The upstream operator may have run since our last term, so make every operand pass the gate again.
     if (this.#operands.active !== undefined) await this.#operands.declareNothing();
     this.#wasWithoutConfig = false;
     this.#isLeading = true;
@@ -260,7 +260,7 @@ export class SriovOperatorConfigController implements Runnable {
     this.#writer.burst.changed();
     await this.#operands.publish(context, term);
     const errors = holds.flatMap(({ error }) => error ?? []);
-    // Retried with back-off.
+    // Throw, so that the reconcile is retried with back-off.
     if (errors.length > 0) throw new KeelsonError("Conflict", errors.join("; "));
   }
 

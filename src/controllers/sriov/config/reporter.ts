@@ -80,7 +80,7 @@ export class OperandReporter implements EngineListener {
     this.event("Warning", "Fight", note);
   }
 
-  /** The monitoring CRDs are optional. If a needed one is missing, the affected object reports it. */
+  /** Does nothing, because the monitoring CRDs are optional. If an operand needs a missing CRD, that operand is reported. */
   onUnserved(): void {}
 
   onSelfCheckMiss(key: string): void {
@@ -129,7 +129,9 @@ export class OperandReporter implements EngineListener {
       this.event("Warning", reason, note);
   }
 
-  /** Call after a status write. A change of Ready is also an Event, because upstream's CRD has no conditions. */
+  /**
+   * Call after a status write. Records an Event when the Ready condition changes, because upstream's CRD has no conditions.
+   */
   status(status: ConfigStatus): void {
     const ready = status.conditions.find(({ type }) => type === "Ready");
     if (ready === undefined || this.#ready === readyText(ready)) return;

@@ -14,7 +14,7 @@ export interface ConfigStatusWriterOptions {
   readonly status: () => ConfigStatus | undefined;
   /** Whether the initial lists are complete. */
   readonly isSynced: () => boolean;
-  /** Whether writes are running that will end soon. */
+  /** Whether operand writes are still in progress, so that the status would soon be outdated. */
   readonly isBusy: () => boolean;
   readonly onWritten: (status: ConfigStatus) => void;
   readonly onError: (error: KeelsonError) => void;
@@ -28,7 +28,7 @@ const MAX_DELAY_MS = 3_000;
 const MAX_SYNC_WAIT_MS = 30_000;
 const RETRY = { baseMs: 2_000, maxMs: 60_000 } as const;
 
-/** The status fields of Keelson's CRD, of upstream's after 1.6, and of upstream's 1.6. */
+/** The status fields that each CRD accepts: Keelson's CRD, upstream's CRD after 1.6, and upstream's 1.6 CRD. */
 const SCHEMAS: readonly (readonly (keyof ConfigStatus)[])[] = [
   ["injector", "operatorWebhook", "conditions", "components", "observedGeneration"],
   ["injector", "operatorWebhook", "conditions"],

@@ -9,7 +9,7 @@ import type { Hold } from "./gate.ts";
 export interface ComponentStatus {
   readonly name: ComponentName;
   readonly enabled: boolean;
-  /** How many objects must exist, or must not if the component is disabled. */
+  /** The number of the component's objects. If the component is disabled, these objects must be absent. */
   readonly objects: number;
   readonly ready: boolean;
   readonly message?: string;
@@ -57,13 +57,13 @@ export interface ConfigStatusInput {
 
 /** A problem of one component or object. */
 interface Problem {
-  /** `failed`: it needs a fix or a retry. `waiting`: it resolves by itself. */
+  /** `failed`: needs a fix or a retry. `waiting`: a rollout, an apply or a confirmation is still pending. */
   readonly kind: "failed" | "waiting";
   readonly reason: string;
   readonly message: string;
 }
 
-/** The reason of a condition only if every object is in sync. */
+/** Used as a condition's reason only if every object is in sync. Any other reason takes precedence. */
 const PODS_NOT_READY = "PodsNotReady";
 const MAX_MESSAGE = 2_000;
 

@@ -6,13 +6,16 @@ import type { Hold } from "./gate.ts";
 import { MANAGER } from "./identity.ts";
 import { findObject, type InspectOptions, type OperandChange } from "./inspect.ts";
 
-/** Pending changes to operands, and the errors that may hide others. */
+/** Pending changes to operands, and the errors that may hide further changes. */
 export interface OperandPlan {
   readonly changes: readonly OperandChange[];
   readonly errors: readonly string[];
 }
 
-/** Only the controller has its templates and variables: it publishes held changes here for the command line. */
+/**
+ * The ConfigMap in which the controller publishes held changes for the CLI. The CLI cannot compute them, because only the
+ * controller has the templates and variables.
+ */
 const NAME = "keelson-sriov-plan";
 
 /** Collects the changes and errors of a rendering. */
@@ -55,7 +58,7 @@ export async function readStoredPlan(options: InspectOptions): Promise<OperandPl
   throw new KeelsonError("Unreadable", message);
 }
 
-/** Enough for every operand, so that a second `confirm` does not withdraw the first. */
+/** How many confirmations are kept. Enough for every operand, so that a second `confirm` does not push out the first. */
 const MAX_CONFIRMATIONS = 64;
 
 /** Confirms held changes by an annotation on the config, which also triggers the reconcile. */

@@ -12,9 +12,9 @@ export interface TeardownOptions {
 }
 
 /**
- * Deletes the cluster-scoped operands, which the garbage collector cannot. The webhook configurations go first, because
- * without their Pods they would reject every write, and each is attempted even if another fails. The MachineConfig
- * stays, because deleting it reboots nodes. A missing object counts as deleted.
+ * Deletes the cluster-scoped operands, which the garbage collector cannot delete. The webhook configurations go first,
+ * because without their Pods they would reject every write. Each deletion is attempted even if another fails. The
+ * MachineConfig stays, because deleting it reboots nodes. A missing object counts as deleted.
  *
  * @throws KeelsonError with every failure in its message
  */

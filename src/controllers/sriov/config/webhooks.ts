@@ -34,7 +34,10 @@ export function withConfigFailingOpen<T extends JsonObject>(object: T): T {
   return { ...object, webhooks };
 }
 
-/** For each desired entry that has no caBundle and would lose the live one: the smallest valid entry that contains it. */
+/**
+ * Finds the webhooks whose live caBundle would be lost because the desired object has none. Returns a minimal valid webhook
+ * entry with the live caBundle for each.
+ */
 export function bundlesToKeep(desired: KubeObject, live: KubeObject): readonly JsonObject[] {
   const present = webhooksOf(withConfigFailingOpen(live));
   return webhooksOf(desired).flatMap((webhook) => {
@@ -45,7 +48,7 @@ export function bundlesToKeep(desired: KubeObject, live: KubeObject): readonly J
   });
 }
 
-/** The desired object with the live caBundles that it keeps. */
+/** The desired object, with the live caBundle copied into each webhook that has none. */
 export function withLiveBundles(desired: KubeObject, live: KubeObject): KubeObject {
   const kept = bundlesToKeep(desired, live);
   if (kept.length === 0) return desired;

@@ -10,7 +10,7 @@ export interface Annotation {
   readonly key: string;
   /** Null removes the annotation. */
   readonly value: string | null;
-  /** Other annotations for the same write. */
+  /** Other annotations to set in the same patch. */
   readonly along?: Readonly<Record<string, string | null>>;
   /** Fail if the object has changed since it was read. */
   readonly isGuarded?: boolean;

@@ -10,7 +10,7 @@ interface Answer {
   readonly resourceVersion: string;
 }
 
-/** An answer as the informer has it. */
+/** A node's drain state in the informer's cache. */
 export interface CachedAnswer extends Answer {
   readonly name: string;
 }
@@ -25,13 +25,13 @@ export interface LoadOptions extends Term {
 const WATCH_LAG_MS = 10_000;
 
 /**
- * The drain state of every node, as current as a fresh list. It costs one list request per leadership term. The
- * informer may lag behind two kinds of write: that list covers the previous leader's, and the responses to our own are
- * recorded here.
+ * Tracks the drain state of every node, as current as a fresh list. The informer may lag behind the previous leader's
+ * writes, so this class lists the node states once per leadership term. It may also lag behind our own writes, so this
+ * class records their responses.
  */
 export class Answers {
   readonly #clock: Clock;
-  /** Answers that the informer does not have yet, each with the monotonic time at which it was recorded. */
+  /** Drain states that the informer does not have yet, each with the monotonic time at which it was recorded. */
   readonly #ahead: Map<string, Answer & { readonly since: number }> = new Map();
   #isListed = false;
 
@@ -59,7 +59,7 @@ export class Answers {
   note(state: KubeObject): void {
     const { name = "", resourceVersion = "" } = state.metadata;
     const known = this.#ahead.get(name);
-    // A list that began before a write can return after it.
+    // Ignore an older version: a list that began before a write can return after that write.
     if (known !== undefined && isOlder(resourceVersion, known.resourceVersion)) return;
     const since = this.#clock.monotonic();
     this.#ahead.set(name, { slotAnswer: slotAnswerOf(state), resourceVersion, since });
@@ -75,12 +75,12 @@ export class Answers {
     this.#ahead.delete(name);
   }
 
-  /** Drops the recorded answer once the informer has caught up with it. */
+  /** Drops the recorded drain state once the informer has caught up with it. */
   confirm(cached: CachedAnswer): void {
     if (!this.#isAhead(cached.name, cached)) this.#ahead.delete(cached.name);
   }
 
-  /** The newer of the recorded answer and the informer's. */
+  /** Returns the recorded drain state or the cached one, whichever is newer. */
   currentOf(name: string, cached: CachedAnswer | undefined): string | undefined {
     return this.#isAhead(name, cached) ? this.#ahead.get(name)?.slotAnswer : cached?.slotAnswer;
   }

@@ -161,7 +161,7 @@ export class Cluster {
     await this.client.patch(NODES, { namespace: "", name }, { type: "merge", body }, { fieldManager: "daemon" });
   }
 
-  /** Cordons a node and answers its daemon, as another operator would. */
+  /** Cordons a node and sets its drain state, as another operator would. */
   async leave(name: string, current: string, fieldManager: string): Promise<void> {
     const cordon = JSON.stringify({ spec: { unschedulable: true } });
     await this.client.patch(NODES, { namespace: "", name }, { type: "merge", body: cordon }, { fieldManager });

@@ -44,7 +44,7 @@ export interface DrainControllerOptions {
 
 /** How many nodes are reconciled at once. */
 const CONCURRENCY = 8;
-/** A queue key that is no Node's name: a slot may be free, so every waiting node is reconciled. */
+/** A special queue key that cannot be a Node's name. It reconciles every waiting node when a drain slot may be free. */
 const SLOTS = "";
 
 /** The controller that drains nodes for their config daemons. */

@@ -86,7 +86,7 @@ class Play {
       case "sync":
         return this.#leader.sync();
       case "ask":
-        // A config daemon changes its request only before it is answered.
+        // A config daemon changes its request only until the operator has responded.
         return this.#mayAsk(move.name, move.request) ? cluster.ask(move.name, move.request) : undefined;
       case "finish":
         return this.#last.get(move.name)?.current === "DrainComplete" ? cluster.ask(move.name, "Idle") : undefined;
@@ -158,7 +158,8 @@ describe("a drain with nothing in its way", () => {
     await leader.drainer.reconcile("n1");
 
     expect((await cluster.snapshot()).get("n1")).toMatchObject({ current: "DrainComplete", isCordoned: true });
-    // Read the node and the slots; claim; cordon and list Pods; evict; list Pods again; answer.
+    // The six round trips: read the node and the slots; take a slot; cordon and list Pods; evict; list Pods again; write
+    // DrainComplete.
     expect(leader.rounds()).toBe(6);
     for (const each of ["n1", "n2"]) await cluster.removeNode(each);
   });

@@ -53,7 +53,7 @@ interface Running {
   readonly since: number;
 }
 
-/** A node that we have cordoned keeps its slot, even if its node state was recreated. */
+/** Used for a node that we have already cordoned: it keeps its slot, even if its node state was recreated. */
 const FREE: Slot = { kind: "free" };
 const UNMARKED = { [RESTORED_ANNOTATION]: null };
 const BUSY: Requeue = { requeueAfterMs: 5_000 };
@@ -101,7 +101,7 @@ export class Drainer {
     if (step.kind === "claim") {
       const slot = record.isCordoned || this.#slots.holders.has(name) ? FREE : this.#slots.estimate(name);
       if (slot.kind !== "free") {
-        // A change of another node triggers the next reconcile, so waiting costs no request.
+        // Do not poll: a change to another node triggers the next reconcile.
         await reporter.waits(record, slot);
         return undefined;
       }
@@ -142,7 +142,7 @@ export class Drainer {
   async #take(step: DrainStep, subject: Subject): Promise<Requeue | undefined> {
     switch (step.kind) {
       case "rest":
-        // Its node state was recreated before the cordon.
+        // Free the slot of a node that is Idle again because its node state was recreated before the cordon.
         if (marksOf(subject).current === IDLE && this.#slots.holders.delete(subject.name)) await this.#resumePools();
         return undefined;
       case "initialise":
@@ -185,7 +185,10 @@ export class Drainer {
     return BUSY;
   }
 
-  /** Undefined if the node is gone. Runs under the lock, so that no slot is taken between the count and the claim. */
+  /**
+   * Tries to take a drain slot; undefined if the node is gone. Runs under the lock, so that no other node takes a slot
+   * between the count and the write.
+   */
   async #takeSlot(name: string): Promise<{ readonly subject: Subject; readonly slot: Slot } | undefined> {
     const [subject] = await Promise.all([readSubject(name, this.#options), this.#slots.load()]);
     if (subject === undefined) return undefined;
@@ -224,7 +227,7 @@ export class Drainer {
   #runningOf({ name, node }: Subject, scope: DrainScope): Running {
     const known = this.#running.get(name);
     const { uid } = node.metadata;
-    // A Node that was recreated during the drain has other Pods.
+    // Compare the uid too: a Node that was recreated during the drain has different Pods.
     if (known?.eviction.scope === scope && known.uid === uid) return known;
     const { resourcePrefix, clock } = this.#options;
     const eviction = new Eviction({ node: name, scope, resourcePrefix });
@@ -245,7 +248,7 @@ export class Drainer {
   async #skip(subject: Subject): Promise<undefined> {
     const { name, state } = subject;
     const manager = marksOf(subject).current === IDLE ? DRAIN_MANAGER : writerOf(state, CURRENT_ANNOTATION);
-    // Fail if the object changed: the answer is valid only for the spec that was read.
+    // Fail if the object changed: skipping the drain is valid only for the spec that was read.
     await this.#slots.answer(state, DRAIN_COMPLETE, { manager, isGuarded: true });
     this.#running.delete(name);
     await this.#options.reporter.skipped(stateRefOf(state));
@@ -263,14 +266,14 @@ export class Drainer {
     await this.#resumePools();
   }
 
-  /** `ended`: the annotations that end with this drain. */
+  /** Uncordons the node and sets its drain state to Idle. `ended` lists the annotations to remove from the node state. */
   async #undo({ name, node, state }: Subject, ended: readonly string[]): Promise<undefined> {
     const { reporter } = this.#options;
     this.#running.delete(name);
     this.#slots.holders.delete(name);
     await lowerFlag(node, CORDON, { ...this.#options, raisedBy: writerOf(state, CURRENT_ANNOTATION) });
     await this.#resumePools();
-    // Remove only the annotations that were read. A newer one belongs to the next sync.
+    // Remove only the annotations that were present when the node state was read. Any added since belong to the next sync.
     const present = ended.filter((key) => state.metadata.annotations?.[key]);
     await this.#slots.answer(state, IDLE, { along: Object.fromEntries(present.map((key) => [key, null])) });
     await reporter.restored(stateRefOf(state));
@@ -291,11 +294,11 @@ export class Drainer {
     }
   }
 
-  /** Ends a drain without a node state. The cordon goes last: it is the only record of the drain. */
+  /** Ends the drain of a node that has no node state. Uncordons last, because the cordon is the only record of the drain. */
   async #abandon(name: string, request: string | undefined): Promise<void> {
     const node = await findObject(this.#options.client, NODES, { namespace: "", name });
     if (node === undefined || node.metadata.annotations?.[REQUEST_ANNOTATION] !== request) return;
-    // No config daemon is left to withdraw the request, which would keep the MachineConfigPool paused.
+    // Reset the request, because no config daemon is left to do so. It would otherwise keep the MachineConfigPool paused.
     if (request !== IDLE)
       await annotate(node, { key: REQUEST_ANNOTATION, value: IDLE }, { ...this.#options, resource: NODES });
     await this.#resumePools();

@@ -13,7 +13,7 @@ afterAll(() => cluster.stop());
 beforeEach(() => cluster.addNode("n1"));
 afterEach(() => cluster.removeNode("n1"));
 
-/** A term that calls `onListed` when it has seen all Pods for the first time. */
+/** A term whose client calls `onListed` after its first complete list of Pods. */
 function watching(onListed: () => Promise<void>): Term {
   const client = fencedClient(cluster.client, () => {});
   let isFirst = true;
@@ -38,7 +38,7 @@ describe("the eviction of a node's Pods while it is being cordoned", () => {
       finish = resolve;
     });
     const term = watching(async () => {
-      // An eviction that did not wait would have happened by now.
+      // Allow time for an eviction that wrongly does not wait for the cordon.
       await cluster.snapshot();
       before = await cluster.countPods("n1");
       finish();

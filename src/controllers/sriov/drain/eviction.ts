@@ -19,8 +19,8 @@ export interface RemainingPod {
 }
 
 /**
- * Drains one node over several reconciles. Only the Pods that exist once the node is cordoned are evicted. A later Pod
- * tolerates the cordon, so it would be recreated and evicted forever.
+ * Drains one node over several reconciles. It evicts only the Pods that exist when the node is cordoned. A Pod that arrives
+ * later must tolerate the cordon, so it would be recreated and evicted forever.
  */
 export class Eviction {
   readonly #options: EvictionOptions;
@@ -46,7 +46,7 @@ export class Eviction {
   }
 
   /**
-   * Evicts the Pods once `cordoning` has resolved. Omit it if the node is already cordoned. Returns the Pods that
+   * Evicts the Pods once `cordoning` has resolved. Omit `cordoning` if the node is already cordoned. Returns the Pods that
    * remain, so an empty list means that the node is drained.
    */
   async reconcile(term: Term, cordoning?: Promise<unknown>): Promise<readonly RemainingPod[]> {
@@ -54,7 +54,7 @@ export class Eviction {
     const asked = await this.#ask(pods, { isCordoned: cordoning === undefined, term });
     if (asked.some(({ heldBy }) => heldBy !== undefined)) return asked;
     if (asked.length === 0 && cordoning === undefined) return asked;
-    // Pods without a grace period are gone by now, and others may have been scheduled before the cordon.
+    // List again: Pods without a grace period are gone by now, and new Pods may have been scheduled before the cordon.
     return this.#ask(await this.#podsInScope(term), { isCordoned: true, term });
   }
 
@@ -100,7 +100,10 @@ export function pollDelayOf(elapsedMs: number, remaining: readonly RemainingPod[
   return Math.min(Math.max(elapsedMs / part, least), most);
 }
 
-/** Resolves to `answer` once both have settled. A write that outlived its reconcile could undo the next one's work. */
+/**
+ * Waits until both promises have settled, then returns the result of `answer`. Returning earlier could leave `write`
+ * running after its reconcile, and it could then undo the next reconcile's work.
+ */
 async function during<T>(write: Promise<unknown> | undefined, answer: Promise<T>): Promise<T> {
   const [written] = await Promise.allSettled([write, answer]);
   if (written.status === "rejected") throw written.reason;
@@ -119,7 +122,7 @@ async function isOfLiveDaemonSet(pod: KubeObject, { client, signal }: Term): Pro
   }
 }
 
-/** Undefined if the Pod is gone. As in `kubectl drain`, only a 404 response shows that. */
+/** Evicts a Pod. Returns undefined if the Pod is gone. As in `kubectl drain`, only a 404 response proves that. */
 async function evict(
   { metadata }: KubeObject,
   conflicts: Set<string | undefined>,
@@ -150,7 +153,10 @@ async function evict(
   }
 }
 
-/** Prefers the response's causes, which name the PodDisruptionBudget and count its Pods. The message does neither. */
+/**
+ * Why an eviction was rejected. Prefers the response's causes to its message, because only the causes name the
+ * PodDisruptionBudget and count its Pods.
+ */
 function reasonOf({ causes, message }: KeelsonError): string {
   return causes.map((cause) => cause.message).find((text) => text !== undefined && text !== "") ?? message;
 }

@@ -1,6 +1,6 @@
-// Works around a bug in the 1.6 config daemon. It ignores a generation that it has already applied, and a recreated
-// node state counts from 1 again. If the node state reaches that generation during a drain request, the daemon never
-// reads the answer. Any new generation unblocks it.
+// Works around a bug in the 1.6 config daemon. The daemon ignores a generation that it has already applied, but a recreated
+// node state starts again at generation 1. If the node state reaches the applied generation during a drain request, the
+// daemon never sees DrainComplete. Any new generation unblocks the daemon.
 import type { Clock } from "../../../async/index.ts";
 import { fieldOf, isJsonObject, type JsonObject, stringifyJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
@@ -8,13 +8,16 @@ import { findObject, NODE_STATES, withoutEmptyContainers } from "../api/index.ts
 import { DRAIN_MANAGER } from "./annotate.ts";
 import type { DrainRecord } from "./view.ts";
 
-/** A daemon with nothing to configure only restarts the device plugin, which takes a few seconds. */
+/**
+ * How long the daemon has to react to DrainComplete. With nothing to configure, it only restarts the device plugin, which
+ * takes a few seconds.
+ */
 const ANSWER_WITHIN_MS = 30_000;
 
 interface Wait {
   /** uid and generation of the node state. */
   readonly version: string;
-  /** Monotonic milliseconds. Undefined if this class caused the generation, so that it does not cause another one. */
+  /** When to bump the generation, in monotonic milliseconds. Undefined after the bump, so that it is not repeated. */
   readonly until: number | undefined;
 }
 
@@ -23,7 +26,7 @@ interface Options extends Term {
   readonly namespace: string;
 }
 
-/** Gives a node state a new generation, once, if its config daemon has nothing to do and does not react to DrainComplete. */
+/** Bumps a node state's generation once if its config daemon has nothing to configure and does not react to DrainComplete. */
 export class IgnoredAnswers {
   readonly #options: Options;
   readonly #waits: Map<string, Wait> = new Map();
@@ -66,7 +69,10 @@ export class IgnoredAnswers {
   }
 }
 
-/** Adds or removes an empty part, which means the same to every reader. Undefined if both parts are in use. */
+/**
+ * A spec patch that changes the generation but not the meaning: it adds or removes an empty `bridges` or `system`.
+ * Undefined if both fields have content.
+ */
 function neutralPatch(spec: unknown): JsonObject | undefined {
   const used = withoutEmptyContainers(isJsonObject(spec) ? spec : {});
   const part = ["bridges", "system"].find((each) => !(each in used));

@@ -31,7 +31,7 @@ export async function pausePoolOf(node: KubeObject, term: Term): Promise<boolean
     return true;
   }
   if (!isSettled(pool)) return false;
-  // Annotate first: after a crash in between, a pause without the annotation would never be lifted.
+  // Annotate before pausing. In the other order, a crash in between would leave a pause that is never lifted.
   await mark(pool, PAUSED, term);
   const paused = await raiseFlag(pool, PAUSE, term);
   if (isSettled(paused)) return true;
@@ -40,8 +40,8 @@ export async function pausePoolOf(node: KubeObject, term: Term): Promise<boolean
 }
 
 /**
- * Unpauses every pool that has no drain left, also if its nodes are gone. `isAbandoned` names the nodes whose request will not
- * be served.
+ * Unpauses every pool that has no drain left, even if its nodes are gone. Drain requests of nodes for which `isAbandoned`
+ * is true are ignored, because they will never be served.
  */
 export async function resumePools(term: Term, isAbandoned: (node: string) => boolean = () => false): Promise<void> {
   const pools = await listObjects(term.client, MACHINE_CONFIG_POOLS, { signal: term.signal });

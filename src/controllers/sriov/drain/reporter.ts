@@ -22,7 +22,7 @@ interface EventText {
   readonly note: string;
 }
 
-/** The reason and the notes of these Events are the upstream operator's, because users alert on them. */
+/** These Events use the same reason and messages as the upstream operator, because users alert on them. */
 const REASON = "DrainController";
 const DRAINED: EventText = { type: "Normal", note: "node drain completed" };
 const RESTORED: EventText = { type: "Normal", note: "node un drain completed" };
@@ -131,7 +131,7 @@ export class DrainReporter {
     await this.#options.condition.set(state, progress, this.#options);
   }
 
-  /** Warns on both objects, because users check the Node first. */
+  /** Records a warning on the node state and also on the Node, which users check first. */
   #warn(state: ConditionedRef, note: string): void {
     for (const resource of [NODE_STATES, NODES]) this.#record(resource, state, { type: "Warning", note });
   }

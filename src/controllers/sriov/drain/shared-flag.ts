@@ -5,8 +5,8 @@ import { MACHINE_CONFIG_POOLS, NODES, UPSTREAM_MANAGER } from "../api/index.ts";
 import { DRAIN_MANAGER } from "./annotate.ts";
 
 /**
- * A boolean field of `spec` that others may set too. managedFields record who has set it, and it stays true until the
- * last field manager releases it.
+ * A boolean field of `spec` that other clients may set too. managedFields record who has set it, and it stays true until
+ * the last field manager gives up ownership.
  */
 export interface SharedFlag {
   readonly resource: ApiResource;
@@ -29,8 +29,8 @@ export async function raiseFlag(object: KubeObject, flag: SharedFlag, term: Term
 }
 
 /**
- * Releases a flag. `raisedBy` is the field manager that set it for this drain. If that was a previous operator, the
- * flag is cleared on its behalf.
+ * Gives up the drain's ownership of a flag. `raisedBy` is the field manager that set the flag for this drain. If that was a
+ * previous operator, the flag is cleared on its behalf.
  */
 export async function lowerFlag(
   object: KubeObject,

@@ -14,7 +14,7 @@ interface Options extends Term {
 
 /** Knows which nodes have a drain slot during one leadership term, even if the informers lag. */
 export class SlotLedger {
-  /** Nodes that have taken a slot in this term. If a node state is deleted, the informer may not show our cordon yet. */
+  /** Nodes that have taken a slot in this term. Needed if a node state is deleted before the informer shows our cordon. */
   readonly holders: Set<string> = new Set();
   readonly #options: Options;
   readonly #answers: Answers;
@@ -24,7 +24,7 @@ export class SlotLedger {
     this.#answers = new Answers(options.clock);
   }
 
-  /** Must have resolved before {@link judge}. */
+  /** Loads the current drain states. Await it before calling {@link judge}. */
   load(): Promise<void> {
     return this.#answers.load(this.#options);
   }
@@ -39,7 +39,7 @@ export class SlotLedger {
     this.#answers.forget(name);
   }
 
-  /** Like {@link judge}, but from the informers alone. It is only good for deciding that a node has to wait. */
+  /** Like {@link judge}, but uses only the informer caches. Use it to decide that a node must wait, never to grant a slot. */
   estimate(name: string): Slot {
     const { view } = this.#options;
     return judgeSlot(name, view.groupOf(name), (other) =>
@@ -65,7 +65,7 @@ export class SlotLedger {
     return !isUnavailable(this.#answers.currentOf(name, state));
   }
 
-  /** Writes the answer to a config daemon, and returns the written node state. */
+  /** Sets the drain state that the config daemon waits for, and returns the updated node state. */
   async answer(state: KubeObject, value: string, how: Omit<Annotation, "key" | "value"> = {}): Promise<KubeObject> {
     const annotation = { key: CURRENT_ANNOTATION, value, ...how };
     try {

@@ -2,13 +2,13 @@ import { DRAIN_COMPLETE, DRAIN_REQUIRED, type DrainScope, IDLE, REBOOT_REQUIRED 
 
 /** The state of a drain, from a Node and its node state. */
 export interface DrainMarks {
-  /** The config daemon's request. It withdraws one only by writing `Idle`. */
+  /** The config daemon's drain request. The daemon withdraws a request only by writing `Idle`. */
   readonly request: string | undefined;
   /** The copy of the request on the node state, which the daemon writes second. */
   readonly desired: string | undefined;
-  /** Our answer. */
+  /** The drain state that the operator has set in response to the request. */
   readonly current: string | undefined;
-  /** We have cordoned the Node. Unlike the answer, this survives the deletion of the node state. */
+  /** We have cordoned the Node. Unlike `current`, the cordon survives the deletion of the node state. */
   readonly isCordoned?: boolean;
   /** The config no longer selects the node, so it has no config daemon. */
   readonly hasLeft?: boolean;
@@ -17,15 +17,16 @@ export interface DrainMarks {
   /** Another controller drains the node. */
   readonly isExternal?: boolean;
   /**
-   * Whether the spec that caused the request is replaced by one that needs no work. `due`: it is about to be.
-   * `outdated`: the node state is marked as restored, but the sync is over or work remains.
+   * Whether the spec that caused the request is replaced by a spec that needs no work. `due`: the replacement is about to
+   * be written. `done`: it has been written. `outdated`: the node state has the `spec-restored` annotation, but the sync is
+   * over or work remains.
    */
   readonly restoration?: "due" | "done" | "outdated" | undefined;
 }
 
 /** The cluster-wide inputs of the next step. */
 export interface DrainSettings {
-  /** `disableDrain` of the config: config daemons go ahead without a drain. */
+  /** `disableDrain` of the config: config daemons configure their nodes without waiting for a drain. */
   readonly isDisabled: boolean;
   /** In systemd mode a config daemon reboots for every change. */
   readonly usesSystemd?: boolean;
@@ -41,17 +42,17 @@ export type DrainStep =
   /** Take a slot, then drain. */
   | { readonly kind: "claim" }
   | { readonly kind: "drain"; readonly scope: DrainScope }
-  /** Answer DrainComplete without further evictions. */
+  /** Set DrainComplete without further evictions. */
   | { readonly kind: "complete" }
-  /** Answer DrainComplete without a slot, because the config daemon will find nothing to do. */
+  /** Set DrainComplete without taking a slot, because the config daemon will find nothing to do. */
   | { readonly kind: "skip" }
-  /** Withdraw the answer to a skipped drain, because the config daemon may have work after all. */
+  /** Reset a skipped drain to Idle, because the config daemon may have work after all. */
   | { readonly kind: "withdraw" }
-  /** The spec is about to change. */
+  /** Wait, because the spec is about to change. */
   | { readonly kind: "wait" }
   /** Remove an outdated `spec-restored` annotation. */
   | { readonly kind: "unmark" }
-  /** Uncordon the node and answer Idle. */
+  /** Uncordon the node and set Idle. */
   | { readonly kind: "undo" }
   /** Undo the drain of a node that has lost its config daemon. The request stays, in case the daemon returns. */
   | { readonly kind: "release" }
@@ -62,7 +63,7 @@ const SCOPES: ReadonlyMap<string, DrainScope> = new Map([
   [REBOOT_REQUIRED, "node"],
 ]);
 
-/** The state machine of a drain: the next step for the config daemon's request and the current answer. Pure. */
+/** The state machine of a drain: returns the next step for the config daemon's request and the current drain state. Pure. */
 export function nextStep(marks: DrainMarks, settings: DrainSettings): DrainStep {
   const { request, desired, current, isCordoned = false, isExternal = false, restoration } = marks;
   if (request === undefined || desired === undefined || current === undefined) return { kind: "initialise" };
@@ -82,7 +83,7 @@ function mayBeRebooting({ current, restoration, isDown = false }: DrainMarks): b
 function answerTo(request: string, marks: DrainMarks, settings: DrainSettings): DrainStep {
   const { current, desired, restoration } = marks;
   const { isDisabled, isOnlyNode, usesSystemd = false } = settings;
-  // The Node and the node state are read at slightly different times, so a request for a reboot on either counts.
+  // The Node and the node state are read at slightly different times, so honour a reboot request on either object.
   const requested = request === DRAIN_REQUIRED && desired === REBOOT_REQUIRED ? desired : request;
   // A daemon that has requested a reboot may already have changed the host. It reboots even if the spec has changed since.
   const isRestorable = requested === DRAIN_REQUIRED && !usesSystemd;
@@ -94,7 +95,7 @@ function answerTo(request: string, marks: DrainMarks, settings: DrainSettings): 
   if (canSkip) return { kind: "skip" };
   if (isRestorable && restoration === "due" && !isDisabled) return { kind: "wait" };
   if (current === IDLE) return { kind: isDisabled ? "rest" : "claim" };
-  // The answer is Draining or unknown. The daemon waits for it to change, even with disableDrain.
+  // The drain state is Draining or an unknown value. The daemon waits for it to change, even with disableDrain.
   if (isDisabled) return { kind: "complete" };
   return { kind: "drain", scope: isOnlyNode && scope === "node" ? "nothing" : scope };
 }

@@ -21,7 +21,7 @@ export interface Subject {
   readonly state: KubeObject;
 }
 
-/** Undefined if either is gone. */
+/** Reads a Node and its node state from the API server. Undefined if one of them does not exist. */
 export async function readSubject(
   name: string,
   { client, signal, namespace }: Term & { readonly namespace: string },
@@ -65,6 +65,6 @@ export async function initialise(subject: Subject, term: Term): Promise<void> {
  */
 async function inheritedRequest({ name, node, state }: Subject, { client, signal }: Term): Promise<string> {
   if (!projectNodeState(state).isOwned || (projectNode(node).request ?? IDLE) === IDLE) return IDLE;
-  // Read after the node state: the daemon writes any later request to this node state too.
+  // Read the Node again now that the node state exists. The daemon writes any later request to the node state itself.
   return projectNode(await client.get(NODES, { namespace: "", name }, { signal })).request ?? IDLE;
 }

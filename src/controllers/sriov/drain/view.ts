@@ -39,11 +39,11 @@ export interface DrainNodeState
   extends ConditionedRef,
     Omit<DrainMarks, "request" | "isCordoned" | "isDown" | "hasLeft"> {
   readonly resourceVersion: string;
-  /** `current`, as it counts against the pool's limit. */
+  /** The drain state that counts against the pool's limit: `current`, or Idle if the drain was skipped. */
   readonly slotAnswer: string | undefined;
-  /** A config owns the node state, so it selects the node or has done so. */
+  /** A SriovOperatorConfig owns the node state, which means that the config selects the node or once did. */
   readonly isOwned: boolean;
-  /** The generation, if the answer is DrainComplete and every reported NIC of the spec is configured. */
+  /** The node state's generation, if the drain state is DrainComplete and every reported NIC in the spec is configured. */
   readonly settledGeneration: number | undefined;
 }
 
@@ -102,7 +102,7 @@ function restorationOf(state: KubeObject): DrainMarks["restoration"] {
   return remainingWork({ spec: state.spec, status: state.status }) === undefined ? "done" : "outdated";
 }
 
-/** The cluster as the informers have it. Reading it costs no request, but it may be stale. */
+/** A view of the cluster from the informer caches. Reading it needs no API request, but it may be stale. */
 export class DrainView {
   readonly #sources: DrainSources;
   #groups: ReadonlyMap<string, SlotGroup> | undefined;
@@ -129,7 +129,7 @@ export class DrainView {
     return { ...state, request, isCordoned, isDown, hasLeft: state.isOwned && !this.hasDaemon(node) };
   }
 
-  /** Cheaper than {@link recordOf}, which copies. */
+  /** The cached node state. Cheaper than {@link recordOf}, which makes a copy. */
   stateOf(name: string): DrainNodeState | undefined {
     return this.#sources.state(name);
   }
