@@ -19,7 +19,7 @@ export interface NetworkControllerOptions extends RenderSettings {
   readonly recorder: EventRecorder;
 }
 
-/** A queue key that is no network's name, for the networks in other namespaces. */
+/** A special queue key for the networks in other namespaces. It cannot be a network's name. */
 const ELSEWHERE = "";
 const AT_ONCE = 16;
 /** Watched because a network's target namespace may be created later. */
@@ -126,7 +126,7 @@ class NetworkKeeper {
       await writeStep(step, { client: term.client, fieldManager: managerOf(this.#options.namespace) });
     } catch (error) {
       const owner = "content" in step ? step.content.owner : undefined;
-      // A conflict from a stale cache is not reported, and is retried at once.
+      // Conflict and AlreadyExists come from a stale cache. They are retried, and not reported in the condition.
       if (owner !== undefined && !isKeelsonError(error, "Conflict", "AlreadyExists"))
         await this.#ready?.set(owner, { reason: "InvalidNetwork", note: messageOf(error) }, term);
       throw error;
@@ -134,14 +134,17 @@ class NetworkKeeper {
     this.#reporter.done(step);
   }
 
-  /** A watch that lags behind is no evidence that a network was deleted. */
+  /** Asks the API server whether a network of this name exists. The cache may lag, so it cannot prove a deletion. */
   async #exists(name: string, client: KubeClient): Promise<boolean> {
     const selection = { namespace: onlyNamespaceOf(this.#options), fieldSelector: `metadata.name=${name}` };
     const lists = await Promise.all(NETWORK_KINDS.map((resource) => listObjects(client, resource, selection)));
     return lists.flat().length > 0;
   }
 
-  /** These watches need cluster-wide permissions, so reconciling and readiness do not wait for them. */
+  /**
+   * Watches networks outside the operator's namespace and reports them as unsupported. These watches need cluster-wide
+   * permissions, so reconciling and readiness do not wait for them.
+   */
   reportOtherNamespaces(term: Term): void {
     if (this.#reportingTerm === term) return;
     this.#reportingTerm = term;

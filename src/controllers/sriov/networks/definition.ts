@@ -21,7 +21,7 @@ const CONTENT_FIELDS: readonly ManagedPath[] = [CONFIG, ["f:metadata", "f:annota
 /** The fields that we own in a NetworkAttachmentDefinition that we have created. */
 export const OWNED_FIELDS: readonly ManagedPath[] = [SPEC, ...CONTENT_FIELDS];
 
-/** The fields of a NetworkAttachmentDefinition that are compared. */
+/** The fields of a live NetworkAttachmentDefinition that are needed to compare it with its network. */
 export interface Definition {
   readonly namespace: string;
   readonly name: string;
@@ -34,7 +34,10 @@ export interface Definition {
   readonly claim: Claim;
   /** We have created or adopted it, not just overwritten it. */
   readonly isAdopted: boolean;
-  /** When another program wrote its current config (RFC 3339). Undefined if Keelson wrote it, or if it is drift. */
+  /**
+   * The time (RFC 3339) at which another program wrote the current `config`. Undefined if Keelson wrote it, or if the other
+   * program's write is drift on an object that Keelson manages.
+   */
   readonly inheritedAt: string | undefined;
 }
 

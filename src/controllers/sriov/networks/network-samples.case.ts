@@ -2,7 +2,7 @@ import type { JsonObject } from "../../../object/index.ts";
 import type { Definition } from "./definition.ts";
 import { FINALIZER, LAST_NAMESPACE, NETWORK_KINDS, type Network, parseNetwork } from "./network.ts";
 
-/** How a sample differs from a new SriovNetwork `net` in the namespace `operator`. */
+/** Overrides for a sample network. The default is a new SriovNetwork `net` in the namespace `operator`. */
 export interface NetworkSetting {
   readonly kind?: string;
   readonly name?: string;

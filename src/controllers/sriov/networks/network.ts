@@ -39,7 +39,7 @@ export interface Network extends ConditionedRef {
   readonly finalizers: readonly string[];
   /** The namespace that {@link LAST_NAMESPACE} names; "" without it. */
   readonly lastNamespace: string;
-  /** Keelson has written that annotation, not a previous operator. */
+  /** True if Keelson, and not a previous operator, wrote the {@link LAST_NAMESPACE} annotation. */
   readonly isNotedByUs: boolean;
   /** The namespace of its NetworkAttachmentDefinition. */
   readonly target: string;

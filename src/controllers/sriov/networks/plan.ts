@@ -24,7 +24,7 @@ export type NetworkStep =
   | { readonly kind: "delete"; readonly definition: Definition }
   | { readonly kind: "adopt"; readonly definition: Definition }
   | { readonly kind: "create"; readonly network: Network; readonly content: Content }
-  /** `keeps`: fields that others have added stay. */
+  /** Updates a NetworkAttachmentDefinition. If `keeps` is true, fields that other clients have added are preserved. */
   | {
       readonly kind: "correct";
       readonly definition: Definition;
@@ -47,7 +47,7 @@ export interface Complaint {
 }
 
 export interface NetworkPlan {
-  /** They must run in this order, one at a time. */
+  /** The steps must run in this order, one at a time. */
   readonly steps: readonly NetworkStep[];
   readonly complaints: readonly Complaint[];
   /** Changes to objects that another program wrote. They wait for `keelson sriov confirm`. */
@@ -65,8 +65,8 @@ export function planNetworks(same: Namesakes, options: PlanOptions): NetworkPlan
   ]).filter((definition) => !isOfUnknownNetwork(definition, same, options));
   const steps = plans.flatMap((plan) => plan.steps);
   return {
-    // A failed step ends the list. So the old object is deleted only once the new one exists, and the annotation that
-    // locates it is overwritten last.
+    // A failed step stops the remaining steps. With this order, the old NetworkAttachmentDefinition is deleted only after
+    // the new one exists, and the annotation that records the old namespace is overwritten last.
     steps: [
       ...live
         .filter((network) => !isHeld(network) && !network.isOutside)
@@ -85,7 +85,10 @@ function isHeld({ finalizers }: Network): boolean {
   return finalizers.includes(FINALIZER);
 }
 
-/** Whether a definition names a network that is not reconciled here, and so may still exist. */
+/**
+ * Whether the NetworkAttachmentDefinition's owner is a network that this controller does not reconcile, and that may
+ * therefore still exist.
+ */
 function isOfUnknownNetwork({ owner, claim }: Definition, same: Namesakes, { onlyNamespace }: PlanOptions): boolean {
   if (owner === "" || same.networks.some((network) => ownerRefOf(network) === owner)) return false;
   return claim !== "ours" || (onlyNamespace !== undefined && owner.split("/")[1] !== onlyNamespace);
@@ -98,9 +101,9 @@ interface Leaving {
 }
 
 /**
- * The NetworkAttachmentDefinitions to delete: that of a terminating network, that in a network's previous namespace,
- * and any that Keelson wrote for a network that no longer exists. The last case occurs because a SriovNetwork has no
- * finalizer while the operator is stopped.
+ * The NetworkAttachmentDefinitions to delete: those whose network is terminating, has moved to another target namespace, or
+ * no longer exists (if Keelson wrote them). The last case occurs because a SriovNetwork has no finalizer while the operator
+ * is stopped.
  */
 function staleDefinitions({ definitions }: Namesakes, all: readonly Leaving[]): readonly Definition[] {
   const wanted = new Set<string>();
@@ -122,7 +125,10 @@ interface NetworkDecision {
   readonly unconfirmed?: readonly Overwrite[];
 }
 
-/** Holds all steps of a network if one would change or delete a definition that the previous operator wrote. */
+/**
+ * Holds all steps of a network for confirmation if any step would change or delete a NetworkAttachmentDefinition that the
+ * previous operator wrote.
+ */
 function gate(network: Network, decision: NetworkDecision, same: Namesakes): NetworkDecision {
   if (decision.complaint !== undefined) return decision;
   const { lastNamespace, isNotedByUs } = network;
@@ -204,11 +210,14 @@ function correction({ network, definition, content }: Comparison): readonly Netw
   if (definition.claim !== "ours") return [{ kind: "adopt", definition }];
   if (content.owner !== undefined && definition.owner !== ownerRefOf(network))
     return [{ kind: "correct", definition, content, keeps: true }];
-  // The process may have ended between the creation and the annotation.
+  // Add a missing annotation: the process may have stopped after creating the object but before annotating the network.
   return !isNoted && (definition.isAdopted || network.lastNamespace !== "") ? [{ kind: "note", network }] : [];
 }
 
-/** The upstream operator removes all blanks from `ipam`. That alone is not corrected until the network is edited. */
+/**
+ * Whether the config differs only in whitespace, which the upstream operator strips from `ipam`. That difference is not
+ * corrected until the network is edited.
+ */
 function isOnlyRespaced({ network, definition, content }: Comparison): boolean {
   const withoutBlanks = (text: string): string => text.replace(/\s/g, "");
   const { inheritedAt } = definition;

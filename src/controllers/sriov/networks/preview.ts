@@ -58,7 +58,7 @@ export async function previewNetworks(
   };
 }
 
-/** In all namespaces, or in the operator's if the caller may not list others. */
+/** Lists the networks in all namespaces. Falls back to the operator's namespace if the caller lacks the permission. */
 async function listNetworks(client: KubeClient, namespace: string): Promise<readonly Network[]> {
   const lists = NETWORK_KINDS.map(async (resource) => {
     const objects = await listServed(client, resource).catch((error: unknown) => {

@@ -5,7 +5,7 @@ import { managerOf } from "./definition.ts";
 import { NETWORK_KINDS, type Network, READY } from "./network.ts";
 import type { Complaint } from "./plan.ts";
 
-/** The same text as upstream's, so that a migration rewrites no condition. */
+/** Uses the same text as upstream, so that a migration does not rewrite any condition. */
 const IN_SYNC: ConditionText = {
   status: "True",
   reason: "NetworkReady",

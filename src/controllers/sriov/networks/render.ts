@@ -15,7 +15,7 @@ export type Rendering =
   /** A field of the network is invalid. */
   | { readonly kind: "invalid"; readonly fault: string };
 
-/** JSON text of a field's value; undefined: the key is left out. */
+/** Formats a field's value as JSON text. Returns undefined to omit the key. */
 type Form = (value: unknown) => string | undefined;
 
 const isNumber = (value: unknown): boolean => typeof value === "number" || typeof value === "bigint";
@@ -35,7 +35,7 @@ const trunk: Form = (value) => {
   return JSON.stringify(items);
 };
 
-/** A CNI plugin's keys in output order. Each has the key, the network's field, and its format. */
+/** A CNI plugin's type and config keys, in output order. Each entry is: config key, field of the network's spec, formatter. */
 type Plugin = { readonly type: string; readonly keys: readonly (readonly [string, string, Form])[] };
 
 const PLUGINS: Readonly<Record<string, Plugin>> = {

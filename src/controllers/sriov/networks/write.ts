@@ -34,7 +34,7 @@ export async function writeStep(step: NetworkStep, writer: NetworkWriter): Promi
   }
 }
 
-/** Adopts a definition as it is: later changes to it need no confirmation. */
+/** Adopts a NetworkAttachmentDefinition unchanged. Later changes to it need no confirmation. */
 export function adoptDefinition(definition: Definition, { client, fieldManager }: NetworkWriter): Promise<void> {
   return adopt(client, {
     resource: DEFINITIONS,
@@ -102,7 +102,10 @@ function annotationsOf({ resourceName, owner }: Content): Readonly<Record<string
   return { [RESOURCE_NAME]: resourceName, ...(owner && { [OWNER_REF]: ownerRefOf(owner) }) };
 }
 
-/** A network owns a definition in its own namespace, in place of any earlier network. Owner references cannot cross namespaces. */
+/**
+ * The owner references of a NetworkAttachmentDefinition. Its network replaces any earlier network as the owner, but is
+ * added only if both are in the same namespace, because owner references cannot cross namespaces.
+ */
 function ownersOf({ owner }: Content, live: readonly OwnerReference[] = []): object {
   if (owner === undefined) return {};
   const { resource, name, uid } = owner;

@@ -6,14 +6,14 @@ import { PODS, textOf } from "../api/index.ts";
 export interface OriginalPod {
   readonly name: string;
   readonly isRunning: boolean;
-  /** Its template folders that are hidden by a volume mount, so that it renders nothing from them. */
+  /** The template folders that a volume mount hides in this Pod. The upstream operator renders nothing from them. */
   readonly covered: readonly string[];
 }
 
-/** The label of its Pods, with every installation method. */
+/** The label that the upstream operator's Pods have with every installation method. */
 const SELECTOR = "name=sriov-network-operator";
 const TEMPLATES = "/bindata/manifests/";
-/** The template folders that its config controller renders. */
+/** The template folders that the upstream operator's config controller renders. */
 const RENDERED = [
   "webhook",
   "operator-webhook",

@@ -16,7 +16,8 @@ export class Changes {
   }
 
   /**
-   * Enqueues `key` only if `relevant` of an object changes, because config daemons write their status twice a minute.
+   * Watches `informer`, and enqueues `key` only if the part of an object that `relevant` returns has changed. This ignores
+   * the status writes that config daemons make twice a minute.
    */
   of<R>(informer: Informer<R>, key: string, relevant: (record: R) => unknown = (record) => record): Watch {
     return watch(informer, ({ before, after }) => {

@@ -48,7 +48,7 @@ export interface PolicyControllerOptions {
   readonly isPost16?: boolean;
 }
 
-/** One key covers all nodes, because they share a ConfigMap and planning costs no request. */
+/** One queue key covers all nodes, because they share a ConfigMap and planning needs no API requests. */
 const NODES = "nodes";
 const PLUGINS = "plugins";
 
@@ -81,7 +81,7 @@ export interface PlannedSpecs {
 
 type ClusterOptions = Pick<PolicyControllerOptions, "informers" | "namespace" | "isPost16">;
 
-/** Answers from the informers' caches, without a request. */
+/** Predicts spec writes from the informer caches, without an API request. */
 export function plannedSpecs(options: ClusterOptions): PlannedSpecs {
   const { nodes, policies, supportedNics, pluginMaps } = options.informers;
   return {

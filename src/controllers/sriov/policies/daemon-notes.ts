@@ -48,7 +48,7 @@ export class DaemonNotes {
     const { name } = state.metadata;
     const node = this.#nodes.get(name);
     const since = node && notReadySince(node);
-    // The status of such a node and of its Pods is stale, and its logs cannot be read.
+    // If the Node is not ready, its status and its Pods' status are stale, and their logs cannot be read.
     if (since !== undefined && syncProblemOf(state) === "in_progress")
       return `the Node is not ready${since && ` since ${since}`}: if it does not come back, check its console; to give it up, which frees any drain slot, run: kubectl delete node ${name}`;
     const notes = [this.#ofDaemon(state, isAwaiting), this.#ofPlugin(state)];

@@ -1,5 +1,5 @@
-// Predicts under which resource the device plugin offers each VF. It gives a VF to the first resource whose selectors
-// all match, and its list starts with the lowest-priority policy.
+// Predicts under which resource the device plugin offers each VF. The plugin assigns a VF to the first resource whose
+// selectors all match, and the resource list starts with the lowest-priority policy.
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
 import {
   type ConditionText,
@@ -80,7 +80,7 @@ function offersOf({ spec, state, plugin }: NodePlan, nics: SupportedNics): reado
   return itemsOf(spec, "interfaces").flatMap((nic) => {
     const nodeNic = state?.nodeNics?.find(({ pciAddress }) => pciAddress === nic.pciAddress);
     if (nodeNic === undefined) return [];
-    // Without the webhook, numVfs can be any number.
+    // Cap the count: without the webhook, numVfs can be arbitrarily large.
     return Array.from({ length: Math.min(numberOf(nic, "numVfs"), 1024) }, (_, id) => {
       const group = itemsOf(nic, "vfGroups").find((each) => isInRange(id, `#${textOf(each, "vfRange")}`));
       const vf = { nodeNic, id, group };
@@ -89,7 +89,7 @@ function offersOf({ spec, state, plugin }: NodePlan, nics: SupportedNics): reado
   });
 }
 
-/** Link types and RDMA depend on the hardware, and count as matching. */
+/** Whether a resource's selectors match a VF. Link type and RDMA depend on the hardware, so they are assumed to match. */
 function matches(selectors: unknown, { nodeNic, id, group }: PlannedVf, nics: SupportedNics): boolean {
   const listOf = (name: string): readonly string[] | undefined => {
     const list = fieldOf(selectors, name);

@@ -57,7 +57,7 @@ export class DrainNotes {
     this.#groups = groupNodes(new Map(cluster.nodes.map(({ name, labels }) => [name, labels])), cluster.pools);
   }
 
-  /** Undefined if no drain is requested, or the config daemon goes ahead without one. */
+  /** The note about a node's drain. Undefined if no drain is requested, or if `disableDrain` lets the daemon skip it. */
   of(state: KubeObject): DrainNote | undefined {
     const { name = "", annotations } = state.metadata;
     const [request = IDLE, current] = [this.#requests.get(name), this.#answers.get(name)];
@@ -75,7 +75,7 @@ export class DrainNotes {
     };
   }
 
-  /** For a node that the config no longer selects; undefined if its config daemon left no request behind. */
+  /** The note for a node that the config no longer selects. Undefined if the node has no leftover drain request. */
   ofUnselected({ metadata: { name = "", annotations } }: KubeObject): string | undefined {
     if ((this.#requests.get(name) ?? IDLE) === IDLE) return undefined;
     const cause = "has no config daemon, because configDaemonNodeSelector does not select it";

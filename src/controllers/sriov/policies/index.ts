@@ -6,8 +6,8 @@
  * function, and `pass.ts` writes the differences.
  *
  * Invariants: only differences are written, because a new generation makes the config daemon check its NICs; an invalid
- * policy keeps what it has configured and blocks no other policy; changes to a node that another program configured
- * wait for confirmation; every decision follows from the cluster, none from the memory of a process.
+ * policy's existing configuration is kept, and the policy blocks no other; changes to a node that another program
+ * configured wait for confirmation; every decision is based on the cluster state, never on in-memory state.
  *
  * It configures no NICs and drains no nodes.
  */

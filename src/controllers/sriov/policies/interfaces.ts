@@ -86,7 +86,10 @@ function isBeside(one: Partition, other: Partition): boolean {
   return !holdsEndOf(one.range, other.range) && !holdsEndOf(other.range, one.range);
 }
 
-/** A backward range contains nothing, but its ends can lie in another range. */
+/**
+ * Whether the first range contains an end of `other`. A reversed range (first > last) contains nothing, but its ends can
+ * lie in another range.
+ */
 function holdsEndOf({ first, last }: VfRange, other: VfRange): boolean {
   return [other.first, other.last].some((end) => first <= end && end <= last);
 }

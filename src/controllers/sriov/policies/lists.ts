@@ -5,7 +5,7 @@ export function objectsOf(value: unknown): readonly JsonObject[] {
   return Array.isArray(value) ? value.filter(isJsonObject) : [];
 }
 
-/** Sorts items as in the live list, new ones last. A mere change of order would restart the device plugin. */
+/** Sorts items in the order of the live list, with new items last. Even a reordering would restart the device plugin. */
 export function inLiveOrder(
   items: readonly JsonObject[],
   live: readonly JsonObject[],

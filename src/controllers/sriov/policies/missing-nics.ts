@@ -1,5 +1,5 @@
-// A NIC can drop out of a config daemon's report for a while, for example during a firmware reset. Removing it from the spec
-// would cost a drain if it returns with its VFs, and in systemd mode two reboots.
+// A NIC can drop out of a config daemon's report for a while, for example during a firmware reset. Its spec entry is kept
+// meanwhile. Removing the entry would cause a drain if the NIC returns with its VFs, and two reboots in systemd mode.
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
 import { type NodePolicy, parsePfName, textOf, withoutEmptyContainers } from "../api/index.ts";
 import { inLiveOrder, objectsOf } from "./lists.ts";
@@ -34,13 +34,16 @@ function includesNic(nics: readonly JsonObject[], { pciAddress }: JsonObject): b
 }
 
 function isMissing(nic: JsonObject, { nodeNics, policies }: Input): boolean {
-  // The same name at another address is a NIC that was moved.
+  // A NIC that is reported under the same name at another PCI address was moved, and is not missing.
   if (nodeNics.some(({ pciAddress, name }) => pciAddress === nic.pciAddress || name === nic.name)) return false;
   const authors = objectsOf(nic.vfGroups).map(({ policyName }) => policyName);
   return policies.some((policy) => authors.includes(policy.name) && maySelect(policy, nic));
 }
 
-/** A spec has only the name and the address of a NIC, so selectors by vendor or device count as matching. */
+/**
+ * Whether the policy may select this NIC. A spec entry has only the NIC's name and address, so vendor and device selectors
+ * are assumed to match.
+ */
 function maySelect({ numVfs, pfNames, rootDevices }: NodePolicy, nic: JsonObject): boolean {
   return (
     numVfs > 0 &&

@@ -33,7 +33,8 @@ export function nodeStatePatch(plan: NodePlan, config: OperatorConfig, isHeld: b
   const metadata = { ...owner, ...(Object.keys(annotations).length > 0 && { annotations }) };
   if (Object.keys(metadata).length === 0 && !isSpecDue) return undefined;
   const parts = Object.fromEntries(PARTS.map((part) => [part, spec[part] ?? null]));
-  // The spec and its annotations are computed from the cached node state, which may not show a skipped drain yet.
+  // Make a spec change conditional on the resourceVersion: the spec and its annotations are computed from the cached node
+  // state, which may not show a skipped drain yet.
   const guard = isSpecDue ? { resourceVersion: state.resourceVersion } : {};
   return { metadata: { uid: state.uid, ...guard, ...metadata }, ...(isSpecDue ? { spec: parts } : {}) };
 }

@@ -48,7 +48,7 @@ export class PolicyPass {
     const failures: unknown[] = [];
     // The device plugin's configuration comes first, because a config daemon restarts the plugin right after its sync.
     await this.#writePlugins(cluster, { plan, held }, term).catch((error: unknown) => {
-      // The cache is stale, and the retry is immediate.
+      // These errors mean that the cache is stale, so abort the pass. It will be retried.
       if (isKeelsonError(error, "Conflict", "AlreadyExists")) throw error;
       failures.push(error);
     });
@@ -67,7 +67,8 @@ export class PolicyPass {
     const waits = await Promise.all(
       tasks.map((task) => this.#limiter.run(task).catch((error: unknown) => void failures.push(error))),
     );
-    // The thrown error decides when the pass is retried, so a permanent error must not delay the retry of a transient one.
+    // Prefer a transient error: the thrown error decides when the pass is retried, and a permanent one would delay the
+    // retry.
     if (failures.length > 0) throw failures.find(isTransient) ?? failures[0];
     const next = Math.min(...waits.filter((ms) => ms !== undefined));
     return Number.isFinite(next) ? { requeueAfterMs: next } : undefined;

@@ -200,7 +200,8 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
     plugin = retainResources(plugin, { live: live.livePlugin, groups: groupsOf(live.spec), invalid, unresolved });
   }
   if (plugin?.hasResources === false) {
-    // The device plugin does not run here, so an invalid name harms nothing and the entry can be the same as upstream's.
+    // Include the policies with an invalid resource name, so that the entry matches upstream's. This is harmless, because
+    // the device plugin does not run on this node.
     const misnamed = inputs.invalid.filter(
       (each) => selects(each) && errorOfResourceName(each.resourceName) !== undefined,
     );
@@ -217,7 +218,10 @@ function mayHaveConfigured({ name, isEdited, nodeSelector }: NodePolicy, { node,
   return groupsOf(spec).some(({ policyName }) => policyName === name);
 }
 
-/** Changing the mode reboots the node, so the live one stays if the node's pool is ambiguous or invalid. */
+/**
+ * The RDMA mode for a node. Changing the mode reboots the node, so the live mode is kept if the node's pool is ambiguous or
+ * invalid.
+ */
 function rdmaModeOf(
   { node, spec }: NodePlan,
   pools: readonly NodePool[],

@@ -11,7 +11,7 @@ import {
 export interface PluginInput {
   /** The policies that select the node, in merge order. */
   readonly policies: readonly NodePolicy[];
-  /** Undefined until the config daemon has reported them. */
+  /** The node's NICs. Undefined until the config daemon has reported them. */
   readonly nodeNics: readonly NodeInterface[] | undefined;
   readonly nics: SupportedNics;
   /** Behaves as upstream after 1.6: omits the driver selector and duplicate names. */
@@ -92,7 +92,7 @@ function joinResources(first: PluginResource, later: PluginResource): PluginReso
   return { ...first, lists, excludeTopology: later.excludeTopology };
 }
 
-/** Duplicates within `known` stay. */
+/** Appends the entries of `more` that `known` lacks. Duplicates within `known` are kept. */
 function union(known: readonly string[], more: readonly string[]): readonly string[] {
   return [...known, ...new Set(more.filter((text) => !known.includes(text)))];
 }
@@ -125,7 +125,7 @@ export function isSamePluginConfig(one: string, other: string): boolean {
   try {
     return compactPluginText(one) === compactPluginText(other);
   } catch {
-    // Another writer's text is not JSON, so the plugin cannot read it either.
+    // Another client wrote invalid JSON. Treat it as different, because the device plugin cannot read it.
     return false;
   }
 }

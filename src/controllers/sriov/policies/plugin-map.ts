@@ -20,7 +20,7 @@ export interface PluginMap {
   readonly uid: string;
   /** The uid of its controller; "" if it has none. */
   readonly owner: string;
-  /** By node. */
+  /** The device plugin configuration of each node, by node name. */
   readonly texts: Readonly<Record<string, string>>;
   /** Who manages the entries that are not ours, by node. */
   readonly claims: Readonly<Record<string, Claim>>;
@@ -98,7 +98,7 @@ function sizeOf(texts: ReadonlyMap<string, string>): number {
 interface PluginWrite {
   readonly map: PluginMap | undefined;
   readonly changes: PluginChanges;
-  /** Nodes whose device plugin has to restart. Recorded in the same write, so that a crash cannot lose them. */
+  /** Nodes whose device plugin has to restart. Recorded in the same write as the changes, so that a crash cannot lose them. */
   readonly restarting: readonly string[];
 }
 
@@ -121,7 +121,7 @@ export async function writePluginMap(
   const { uid, resourceVersion } = map;
   const restarts = restartsOf(map);
   for (const node of restarting) restarts.set(node, resourceVersion);
-  // Retained resources come from the cached version, which may be stale.
+  // Make the patch conditional on the resourceVersion: retained resources are copied from the cache, which may be stale.
   const guard = restarting.length === 0 ? { resourceVersion } : restartsPatch(map, restarts);
   const metadata = { uid, ...guard, ...(isOwned ? {} : { ownerReferences }) };
   const body = stringifyJson({ metadata, ...(changes.size === 0 ? {} : { data }) });

@@ -97,7 +97,7 @@ export class PluginRestarts {
     try {
       await client.delete(PODS, { namespace: this.#options.namespace, name }, { uid });
     } catch (error) {
-      // Any Pod that replaced this one has started after the change.
+      // The Pod is gone or replaced. A replacement has started after the change, so it needs no restart.
       if (!isKeelsonError(error, "NotFound", "Conflict")) throw error;
     }
     this.#restarted.set(node, { uid, token, since: this.#options.now() });

@@ -41,9 +41,9 @@ export interface PolicyNodeState {
   /** Its condition {@link CONDITION}; undefined if there has never been a problem. */
   readonly applied: ConditionedRef["condition"];
   readonly isDeleting: boolean;
-  /** Without empty containers, because one program writes `{}` where another omits the field. */
+  /** The spec without empty objects and lists, because one program writes `{}` where another omits the field. */
   readonly spec: JsonObject;
-  /** Undefined until the config daemon has reported them. */
+  /** The node's NICs. Undefined until the config daemon has reported them. */
   readonly nodeNics: readonly NodeInterface[] | undefined;
   /** The config's uid if the config is the only owner; otherwise "". */
   readonly owner: string;
@@ -54,7 +54,7 @@ export interface PolicyNodeState {
   readonly resourceVersion: string;
   /** The node reports a VF that is bound to vfio-pci. */
   readonly hasVfio?: boolean;
-  /** Cached only during a sync without an external drainer, because the lists of VFs are large. */
+  /** The sync in progress. Absent between syncs and with an external drainer, to avoid caching the large lists of VFs. */
   readonly sync?: RunningSync;
 }
 
@@ -102,7 +102,7 @@ function syncOf(object: KubeObject): Pick<PolicyNodeState, "sync"> {
   return { sync: { status: object.status, isRestored, mayReboot, isRequesting, isDrained } };
 }
 
-/** The fields whose change needs a reconcile. A shared informer's record has more. */
+/** The fields of a node state whose change triggers a reconcile. A shared informer may cache additional fields. */
 export function relevantOfState(state: PolicyNodeState): JsonObject {
   const { uid, isDeleting, spec, nodeNics, owner, keepUntil, claim } = state;
   return { uid, isDeleting, spec, nodeNics, owner, keepUntil, claim };

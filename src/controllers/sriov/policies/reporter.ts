@@ -77,7 +77,7 @@ export class PolicyReporter {
     this.#wrong = wrong;
   }
 
-  /** Sets the node state's condition if a policy cannot be applied, and resets it afterwards. */
+  /** Sets the node state's condition if a policy cannot be applied, and resets it once the problem is resolved. */
   async applied(node: NodePlan, isHeld: boolean, term: Term): Promise<void> {
     const { state, problem } = node;
     if (state === undefined) return;
@@ -86,7 +86,7 @@ export class PolicyReporter {
     await this.#condition.set({ ...state, condition: state.applied }, text ?? APPLIED, term);
   }
 
-  /** Sets the policy's condition if it has a problem, and resets it afterwards. */
+  /** Sets the policy's condition if the policy has a problem, and resets it once the problem is resolved. */
   async judged({ policy, remark }: PolicyVerdict, term: Term): Promise<undefined> {
     if (remark === undefined && policy.condition === undefined) return;
     await this.#accepted.set(policy, remark ?? COUNTS, term);

@@ -112,7 +112,7 @@ function problemsOf(plan: PolicyPlan): readonly SriovProblem[] {
   ];
 }
 
-/** Policies, and for each node that is stuck the cause and the next step. Pure. */
+/** The status of policies and nodes, with the cause and the next step for each node that is stuck. Pure. */
 export function statusReport(survey: PolicySurvey, workloads: Workloads): SriovStatusReport {
   const plan = planPolicies(survey.cluster);
   const notes = { drains: new DrainNotes(survey, workloads), daemons: new DaemonNotes(survey, workloads) };

@@ -1,5 +1,5 @@
 // A config daemon requests a drain for the spec that it read, even if that spec is replaced a moment later. The write that
-// replaces the spec records this, so that the drain controller can answer without evicting.
+// replaces the spec also adds an annotation, so that the drain controller can set DrainComplete without evicting Pods.
 import type { JsonObject } from "../../../object/index.ts";
 import {
   CURRENT_ANNOTATION,
@@ -25,7 +25,7 @@ export function restorationPatch(plan: NodePlan): JsonObject {
   return { ...(leavesReboot(plan) && { [MAY_REBOOT_ANNOTATION]: "true" }), ...withdrawal(plan) };
 }
 
-/** Withdraws a DrainComplete that was not given for the planned spec. */
+/** The annotation changes that withdraw a DrainComplete that is not valid for the planned spec. */
 function withdrawal(plan: NodePlan): JsonObject {
   const sync = plan.state?.sync;
   if (sync?.isRestored === true) {
@@ -33,7 +33,8 @@ function withdrawal(plan: NodePlan): JsonObject {
       ? {}
       : { [RESTORED_ANNOTATION]: null, ...(sync.isDrained && { [CURRENT_ANNOTATION]: IDLE }) };
   }
-  // The daemon has finished and the node is about to be uncordoned. Draining makes the daemon wait for that.
+  // The daemon has finished and the node is about to be uncordoned. Set Draining, so that the daemon waits for the
+  // uncordon.
   return sync?.isDrained === true && !sync.isRequesting ? { [CURRENT_ANNOTATION]: DRAINING } : {};
 }
 

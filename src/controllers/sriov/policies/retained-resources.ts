@@ -27,7 +27,8 @@ export function retainResources(desired: PluginConfig, retention: ResourceRetent
   const kept = invalid.flatMap(({ name, resourceName }) => {
     const own = groups.filter(({ policyName }) => policyName === name).map(nameOf);
     if (own.length > 0) return own;
-    // A policy without VF groups has a resource too, and the invalid edit may have renamed it.
+    // A policy without VF groups has a resource too. If the invalid edit may have renamed that resource, keep every live
+    // resource that belongs to no valid policy or VF group.
     return live.has(resourceName) ? [resourceName] : unattributed;
   });
   for (const { resourceName } of unresolved) {
@@ -50,12 +51,15 @@ export function resourcesOf(text: string | undefined): ReadonlyMap<string, JsonO
   try {
     return new Map(objectsOf(fieldOf(JSON.parse(text ?? "{}"), "resourceList")).map((each) => [nameOf(each), each]));
   } catch {
-    // The device plugin cannot read it either: there is nothing to keep.
+    // The device plugin cannot read invalid JSON, so there are no resources to keep.
     return new Map();
   }
 }
 
-/** Valid policies of the same resource extend its selector lists. A new list would narrow the selection. */
+/**
+ * Extends a retained resource's selector lists with the entries of valid policies for the same resource. It adds no new
+ * lists, because an additional selector would narrow the selection.
+ */
 function widen(kept: JsonObject, desired: JsonObject | undefined): JsonObject {
   if (desired === undefined || !isJsonObject(kept.selectors)) return kept;
   const selectors = Object.entries(kept.selectors).map(([key, value]) => {
@@ -68,7 +72,7 @@ function widen(kept: JsonObject, desired: JsonObject | undefined): JsonObject {
   return { ...kept, selectors: Object.fromEntries(selectors) };
 }
 
-/** If the ConfigMap has lost a resource, the node state still says which VFs belong to it. */
+/** Rebuilds a resource that is missing from the ConfigMap, using the VF groups in the node state. */
 function resourceOfGroups(resourceName: string, all: readonly JsonObject[]): JsonObject {
   const groups = all.filter((group) => nameOf(group) === resourceName);
   const pfNames = groups.map(({ pfName, vfRange }) => `${pfName}#${vfRange}`);

@@ -1,5 +1,6 @@
-// An invalid policy keeps what it has configured on a node. Each VF group of the live node state names its policy, so
-// this needs no memory, and also works for node states that the upstream operator wrote.
+// The configuration that a policy applied to a node is kept if the policy becomes invalid. Each VF group of the live node
+// state names its policy, so this needs no in-memory state, and also works for node states that the upstream operator
+// wrote.
 import { equalJson, fieldOf, type JsonObject } from "../../../object/index.ts";
 import {
   type NodePolicy,
@@ -46,7 +47,8 @@ function retainInterface(
 ): JsonObject | undefined {
   const kept = keptGroups(live, invalid);
   if (kept.length === 0) {
-    // A policy that has no VF group still raises numVfs and mtu for another policy of equal priority.
+    // Do not lower numVfs or mtu. Even without a VF group of its own, the invalid policy may have raised them for another
+    // policy of equal priority.
     return desired !== undefined && equalJson(live.vfGroups, desired.vfGroups) ? atLeast(desired, [live]) : desired;
   }
   const beside = objectsOf(desired?.vfGroups).filter((group) => kept.every((other) => isBeside(group, other)));

@@ -17,7 +17,7 @@ export function isForeign(claim: Claim | undefined): boolean {
 /** Whether the policies would change a node that another program configured. That waits for `keelson sriov confirm`. */
 export function isHeldBack(plan: NodePlan): boolean {
   const claims = [plan.state?.claim, plan.pluginClaim];
-  // Once Keelson manages either part, another client's edit of the other part counts as drift.
+  // Once Keelson manages the node state or the device plugin entry, another client's edit of the other one is only drift.
   if (claims.includes("ours") && !claims.includes("upstream")) return false;
   if (!claims.some(isForeign)) return plan.isSelected && plan.state !== undefined && losesPlugin(plan);
   return isDifferent(plan) || isPluginDifferent(plan) || losesPlugin(plan);
@@ -77,7 +77,7 @@ export async function confirmNodes(
   const confirmed = held.filter(({ node }) => nodes.length === 0 || nodes.includes(node.name));
   const writer = fencedClient(client, () => {}, signal);
   const { namespace } = cluster.config;
-  // Adopt only what releases the hold, because a running controller starts to write as soon as it is released.
+  // Adopt only the objects needed to lift the hold, because a running controller starts to write as soon as it is lifted.
   const entries = confirmed.filter(({ state, pluginClaim }) => pluginClaim === "upstream" || state === undefined);
   await adoptPluginEntries(writer, namespace, entries);
   for (const plan of confirmed) {

@@ -10,10 +10,10 @@ import { errorOfBridge } from "./bridges.ts";
 
 const PCI_ID = /^[0-9a-f]{4}$/;
 const PCI_ADDRESS = /^[0-9a-f]{4,}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$/;
-/** Linux allows no blank, slash or colon in the name of an interface. A comma is a list written as one item. */
+/** Linux allows no whitespace, slash or colon in an interface name. A comma suggests a list mistakenly written as one item. */
 const INTERFACE_NAME = /^[^\s/:,]+$/;
 
-/** Why a policy is invalid; undefined if it is valid. The admission webhook may be off. Pure. */
+/** Why a policy is invalid; undefined if it is valid. Checked here because the admission webhook may be disabled. Pure. */
 export function errorOfPolicy(policy: NodePolicy, gates: { readonly managesBridges: boolean }): string | undefined {
   const broken = policy.pfNames.find((text) => parsePfName(text) === undefined);
   if (broken !== undefined) return `pfNames: "${broken}" is not of the form NAME#FIRST-LAST`;
@@ -21,12 +21,13 @@ export function errorOfPolicy(policy: NodePolicy, gates: { readonly managesBridg
     errorOfResourceName(policy.resourceName) ??
     errorOfLabels("nodeSelector", policy.nodeSelector) ??
     (gates.managesBridges ? errorOfBridge(policy) : undefined) ??
-    // In a new policy, these errors remove no configuration, and upstream accepts them.
+    // Check the NIC selector only after an edit. In a new policy, a bad selector removes no configuration, and upstream
+    // accepts it.
     (policy.isEdited ? errorOfNicSelector(policy) : undefined)
   );
 }
 
-/** Parts of a selector that no NIC or VF can ever match. */
+/** Describes the first part of the NIC selector that can never match a NIC or VF. */
 function errorOfNicSelector(policy: NodePolicy): string | undefined {
   const { rootDevices, pfNames, netFilter } = policy;
   if (isEmptySelector(policy)) return "nicSelector is empty";

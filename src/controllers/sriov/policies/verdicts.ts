@@ -11,9 +11,7 @@ import { deviceRemarks } from "./devices.ts";
 import type { NodePlan, PolicyPlan } from "./plan.ts";
 import { contradictionsOf } from "./plugin-config.ts";
 
-/**
- * The reasons of a valid policy that selects nothing. That may be intended, because nodes and NICs can be added later.
- */
+/** The condition reasons for a valid policy that selects nothing. This may be intended: nodes and NICs can be added later. */
 export const IDLE_REASONS: ReadonlySet<string> = new Set(["NoNodeSelected", "NoCardSelected"]);
 
 /** How many NICs a message names. The others are only counted. */
@@ -50,7 +48,10 @@ export function verdictsOf(plan: PolicyPlan): readonly PolicyVerdict[] {
   ];
 }
 
-/** The webhook rejects such a range. Without it, upstream applies the policy as written, so this only warns. */
+/**
+ * Warns about a VF range that is reversed or exceeds numVfs. The webhook rejects these ranges, but without the webhook
+ * upstream applies the policy as written, so this is not an error.
+ */
 function remarkOnRanges({ pfNames, numVfs }: NodePolicy): ConditionText | undefined {
   for (const text of pfNames) {
     const { first = -1, last = -1 } = parsePfName(text) ?? {};

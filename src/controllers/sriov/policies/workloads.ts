@@ -1,5 +1,5 @@
-// The Pods and DaemonSets that explain why a node is stuck. They are read directly, because upstream's CRDs have no room for
-// the conditions in which the operator reports the same.
+// The Pods and DaemonSets that explain why a node is stuck. They are read directly, because the operator reports this
+// information in conditions, which upstream's CRDs do not have.
 import { isKeelsonError } from "../../../errors/index.ts";
 import { type ApiResource, defineResource, type KubeClient, type RequestOptions } from "../../../kube/index.ts";
 import { fieldOf, type KubeObject } from "../../../object/index.ts";
@@ -23,7 +23,7 @@ export interface Workloads {
   readonly plugin: { readonly resourcePrefix: string; readonly hasInitContainer: boolean } | undefined;
 }
 
-/** Costs two requests, and more only while nodes are drained. */
+/** Lists the workloads. Needs two API requests, plus more while nodes are being drained. */
 export async function surveyWorkloads(
   client: KubeClient,
   { cluster, states }: PolicySurvey,

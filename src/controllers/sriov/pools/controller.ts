@@ -28,11 +28,11 @@ export interface OffloadControllerOptions {
   readonly recorder: EventRecorder;
   /** The operator's namespace. */
   readonly namespace: string;
-  /** If false, a pool config only gets its finalizer. */
+  /** Whether the cluster has a Machine Config Operator. If not, the controller only adds the finalizer to a pool config. */
   readonly hasMachineConfigs: boolean;
 }
 
-/** MachineConfigs and their pools are not watched. */
+/** MachineConfigs and MachineConfigPools are not watched, so they are checked at this interval. */
 const RESYNC_MS = 60_000;
 
 /** The controller that enables Open vSwitch hardware offload for MachineConfigPools. */

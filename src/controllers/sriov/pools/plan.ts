@@ -32,7 +32,7 @@ const MASTERS = "master";
 /** The hardware offload fields of a SriovNetworkPoolConfig. */
 export interface OffloadPool extends Finalizable {
   readonly isDeleting: boolean;
-  /** The MachineConfigPool; "" if it does not offload. */
+  /** The name of the MachineConfigPool; "" if the pool config does not enable hardware offload. */
   readonly machineConfigPool: string;
   /** The whole object, if its finalizer shows that the previous operator reconciled it and we have not adopted it. */
   readonly inherited: KubeObject | undefined;
@@ -122,7 +122,8 @@ export async function adoptOffload(
       verb: "patch",
     });
   } catch (error) {
-    // Adopting the MachineConfig has lifted the hold, and a running controller may have been faster.
+    // Ignore a conflict or deletion: adopting the MachineConfig lifted the hold, so a running controller may already have
+    // changed the pool config.
     if (live === undefined || !isKeelsonError(error, "Conflict", "NotFound")) throw error;
   }
 }

@@ -16,7 +16,7 @@ import type { SimulatedHost } from "./node.ts";
 /** How a config daemon interrupts the Pods of its node. */
 export type Disruption = "virtual-functions" | "reboot";
 
-/** `retry`: the sync failed, which only the log shows. `reboot`: the process has ended with its node. */
+/** `retry`: the sync failed, and the failure appears only in the log. `reboot`: the node rebooted, which ended the process. */
 export type SyncOutcome = "retry" | "reboot" | undefined;
 
 /** The writes and reads of a simulated config daemon. */
@@ -35,11 +35,11 @@ export interface DaemonPorts {
 
 /** How a simulated daemon differs from the default. */
 export interface DaemonTraits {
-  /** As in 1.6, it mistakes a spec that was written during a sync for the one that it has applied. */
+  /** As in 1.6, the daemon treats a spec that was written during a sync as already applied. */
   readonly losesEdits?: boolean;
-  /** As 1.6, it compares only generations, so it can take a recreated node state for the one that it has applied. */
+  /** As in 1.6, the daemon compares only generations, so it can treat a recreated node state as already applied. */
   readonly ignoresUid?: boolean;
-  /** As in later versions, it ends a partial drain before it requests a reboot. */
+  /** As in versions after 1.6, the daemon ends a partial drain before it requests a reboot. */
   readonly escalates?: boolean;
 }
 
@@ -102,7 +102,7 @@ export class SimulatedDaemon {
     return this.#host.lacksFirmware(spec) || this.#host.lacksKernelArguments(spec, this.#wantsIommu);
   }
 
-  /** The drain request whose answer the daemon waits for; undefined if it is not waiting. */
+  /** The drain request that the daemon is waiting on; undefined if it is not waiting. */
   #awaited({ desired, current, needed }: Handshake, { disableDrain }: Settings): string | undefined {
     const isEscalation = needed === REBOOT_REQUIRED && current !== IDLE && desired !== REBOOT_REQUIRED;
     if (this.#traits.escalates === true && isEscalation) return IDLE;

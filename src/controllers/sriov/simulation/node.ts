@@ -45,7 +45,7 @@ export class SimulatedHost {
   #kernel: KernelArguments;
   readonly #isKernelFixed: boolean;
 
-  /** With `kernel`, other kernel arguments need a reboot. Without it they take effect at once. */
+  /** If `kernel` is set, changing the kernel arguments needs a reboot. Otherwise changes take effect immediately. */
   constructor(nics: readonly Nic[] = NICS, kernel?: KernelArguments) {
     this.#blank = nics;
     this.#nics = nics;
@@ -85,7 +85,7 @@ export class SimulatedHost {
     return this.#nics.some((nic) => numberOf(nic, "numVfs") > 0 && differs(nic, entryFor(nic, spec)));
   }
 
-  /** The check between syncs. It covers only the NICs that the spec names, so it misses VFs that should be gone. */
+  /** The drift check between syncs. It covers only the NICs in the spec, so it misses leftover VFs on other NICs. */
   hasDrifted(spec: unknown): boolean {
     return this.#nics.some((nic) => entryFor(nic, spec) !== undefined && differs(nic, entryFor(nic, spec)));
   }

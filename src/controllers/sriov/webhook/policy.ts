@@ -30,7 +30,7 @@ export interface PolicyRules {
   readonly isDevMode: boolean;
 }
 
-/** Describes the first rule that a policy violates, whatever its nodes are. Pure. */
+/** Describes the first rule that a policy violates, among the rules that do not depend on nodes. Pure. */
 export function errorOfPolicy(policy: NodePolicy, rules: PolicyRules): string | undefined {
   return (
     errorOfResourceName(policy.resourceName) ??

@@ -32,8 +32,8 @@ export type Reviewer = (request: AdmissionRequest) => Promise<AdmissionVerdict>;
 export const ALLOWED: AdmissionVerdict = { kind: "allowed" };
 
 /**
- * The response to a request body; undefined if it is no AdmissionReview (HTTP 400). Never rejects: an error is a
- * denial.
+ * The response to a request body; undefined if the body is not an AdmissionReview (HTTP 400). Never throws: an error
+ * becomes a denial.
  */
 export async function answerReview(body: string, review: Reviewer): Promise<JsonObject | undefined> {
   const request = requestIn(body);

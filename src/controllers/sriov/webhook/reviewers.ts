@@ -15,7 +15,7 @@ export interface AdmissionContext extends Omit<PolicyRules, "nics"> {
   readonly cluster: AdmissionCluster;
 }
 
-/** The reviewers by the paths under which the webhook configurations name them. */
+/** The reviewers by URL path, as the webhook configurations refer to them. */
 export function reviewers(context: AdmissionContext): Readonly<Record<string, Reviewer>> {
   return {
     "/mutating-custom-resource": async ({ kind, operation, object }) =>

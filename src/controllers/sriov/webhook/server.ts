@@ -18,7 +18,7 @@ export interface AdmissionServerOptions {
   readonly tls?: TlsSettings | undefined;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Called with the port once it is served. */
+  /** Called with the port number once the server is listening. */
   readonly onListening?: (port: number) => void;
 }
 
@@ -29,7 +29,7 @@ interface Pair {
 
 /** How often the certificate's files are polled. File notifications are unreliable on Kubernetes volumes. */
 const POLL_MS = 1_000;
-/** The API server's own limit of a request is 3 MiB. */
+/** Well above the API server's own request size limit of 3 MiB. */
 const MAX_BODY_BYTES = 8 * 1024 * 1024;
 const TIMEOUT_MS = 30_000;
 
