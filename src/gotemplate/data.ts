@@ -34,8 +34,8 @@ export function toGo(data: TemplateData): Value {
 function numberToGo(value: number): Value {
   if (Number.isSafeInteger(value)) return intOf(value);
   if (!Number.isInteger(value) || Math.abs(value) > INT64_LIMIT) return floatOf(value);
-  // Beyond the safe range, use the digits that JSON would print, which are what the author wrote, not the exact value.
-  // For the smallest int64, those digits are out of range.
+  // Beyond the safe integer range, use the digits that JSON would print instead of the exact binary value, because the
+  // author wrote those digits. For the smallest int64 they are out of range, so it becomes a float.
   const shown = BigInt(String(value));
   return shown === BigInt.asIntN(64, shown) ? intOf(shown) : floatOf(value);
 }

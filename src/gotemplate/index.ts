@@ -19,7 +19,7 @@
  * (randomness); `bcrypt` `htpasswd` `derivePassword` `encryptAES` `decryptAES` `buildCustomCert` and all of `gen…`
  * (secrets); `urlParse` and `urlJoin` (not implemented).
  *
- * It is frozen: Helm itself renders charts (docs/adr/0007-go-templates.md).
+ * This module is frozen except for bug fixes: Helm itself renders charts (docs/adr/0007-go-templates.md).
  *
  * It does not read files, know Kubernetes, or parse YAML. A caller can add `fromYaml` with the dialect that it needs.
  */

@@ -11,7 +11,7 @@ import type { ParsedText, Tree } from "./parse/nodes.ts";
 import { parseText } from "./parse/parser.ts";
 import { SPRIG } from "./sprig/index.ts";
 
-/** A function that the caller adds to a template's own. */
+/** A custom function that the caller adds to the built-in template functions. */
 export interface ExtraFunction {
   /** Go types of the parameters, such as `string`, `int` or `interface {}`: they decide Go's error texts. */
   readonly params: readonly GoType[];
@@ -22,7 +22,7 @@ export interface ExtraFunction {
 }
 
 export interface ParseOptions {
-  /** Go's own functions only, or sprig's and the manifest functions besides. Default `builtin`. */
+  /** `builtin` (the default): only Go's functions. `sprig`: also sprig's functions and the manifest functions. */
   readonly functions?: "builtin" | "sprig";
   /** The result of a missing map key: `<no value>`, the element's zero value, or an error. Default `default`. */
   readonly missingKey?: MissingKey;

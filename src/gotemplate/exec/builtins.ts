@@ -82,7 +82,7 @@ function textOf(value: Ref): string {
   return value.kind === "string" ? value.value : "";
 }
 
-/** Arguments as an action would print them: nil is `<no value>` there, and `<nil>` in print. */
+/** Formats arguments as a template action would. Unlike `print`, which writes `<nil>`, an action writes `<no value>`. */
 function shown(args: readonly Value[]): string {
   return sprint(args.map((arg) => (arg.kind === "nil" ? stringOf("<no value>") : arg)));
 }
@@ -140,7 +140,10 @@ function indexWithin(index: Ref, limit: number): number {
   return Number(index.value);
 }
 
-/** The indexes are not unboxed: as in Go, one from a list or map has the type `interface {}` and is rejected. */
+/**
+ * The builtin `slice`. As in Go, indexes are not unboxed: an index read from a list or map has the type `interface {}` and
+ * is rejected.
+ */
 function sliced(item: Value, indexes: readonly Ref[]): Value {
   if (item.kind === "nil") throw failure("slice of untyped nil");
   if (indexes.length > 3) throw failure(`too many slice indexes: ${indexes.length}`);

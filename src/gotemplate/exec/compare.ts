@@ -6,7 +6,8 @@ import { isUnsigned, stringOf, typeOf, type Value } from "../go/values.ts";
 type BasicKind = "bool" | "complex" | "int" | "uint" | "float" | "string" | "invalid";
 
 /**
- * Go's `eq`: whether `first` equals any of the others. Signed and unsigned integers compare; other mixed types fail.
+ * Go's `eq`: whether `first` equals any of `others`. Signed and unsigned integers can be compared with each other; other
+ * mixed types are an error.
  */
 export function isEqualToAny(first: Value, others: readonly Value[]): boolean {
   if (others.length === 0) throw failure("missing argument for comparison");
@@ -30,7 +31,9 @@ function hasSameContent(left: Value, right: Value): boolean {
   return "value" in left && "value" in right && left.value === right.value;
 }
 
-/** Values that Go cannot compare are equal only if both are nil. */
+/**
+ * Compares non-basic values. Nil equals only nil, objects compare by identity, and two non-nil maps or slices are an error.
+ */
 function isSameReference(left: Value, right: Value): boolean {
   const canCompare = left.kind === right.kind || left.kind === "nil" || right.kind === "nil";
   if (!canCompare) {

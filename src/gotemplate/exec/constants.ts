@@ -18,7 +18,7 @@ function isHexadecimal(text: string): boolean {
   return /^0[xX]./.test(text) && !/[pP]/.test(text);
 }
 
-/** A constant for a parameter of known type. Other nodes, and types without constants, are errors. */
+/** Converts a constant node to a parameter's type. Fails if the node is not a constant, or if the type has no constants. */
 export function typedConstant(state: State, node: OperandNode, type: GoType): Value {
   switch (type) {
     case "bool":

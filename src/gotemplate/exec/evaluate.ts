@@ -146,7 +146,7 @@ interface Fields {
   readonly node: Node;
 }
 
-/** `.X.Y.Z`, of which only the last may get arguments. */
+/** Evaluates a field chain such as `.X.Y.Z`. Only the last field receives arguments. */
 function fieldChain(state: State, fields: Fields, application: Application): Ref {
   const alone: Application = { dot: application.dot, args: [], final: undefined };
   const last = fields.names.length - 1;
@@ -261,7 +261,7 @@ function parameterType(spec: GoFunction, index: number): GoType {
   return spec.params[index] ?? spec.rest ?? ANY;
 }
 
-/** `and` and `or` stop at the first argument that decides; those after it are never evaluated. */
+/** `and` and `or` stop at the first argument that decides the result. Later arguments are not evaluated. */
 function shortCircuit(state: State, plan: Call, dot: Ref): Ref {
   let value: Ref = NIL;
   for (const node of plan.args) {

@@ -8,7 +8,10 @@ import type { Node, ParsedText, TemplateNode, Tree } from "../parse/nodes.ts";
 /** The result of a missing map key: no value, the element type's zero value, or an error. */
 export type MissingKey = "default" | "zero" | "error";
 
-/** A function by its name; a builtin that is not shadowed has rules of its own (`and`, `or`, `call`). */
+/**
+ * The result of a function lookup. `isBuiltin` matters because the evaluator treats the builtins `and`, `or` and `call`
+ * specially, unless another function shadows them.
+ */
 export interface FoundFunction {
   readonly spec: GoFunction;
   readonly isBuiltin: boolean;
@@ -61,7 +64,7 @@ export class State {
     this.#variables.push({ name, value });
   }
 
-  /** Overwrites the nth variable from the top: a range's own, at each iteration. */
+  /** Overwrites the nth variable from the top of the stack. `range` uses this to set its variables at each iteration. */
   setFromTop(nth: number, value: Ref): void {
     const variable = this.#variables.at(-nth);
     if (variable !== undefined) variable.value = value;

@@ -81,7 +81,7 @@ function walkRange(state: State, dot: Ref, node: BranchNode): Flow {
   let flow: Flow = "next";
   if (isEmpty && node.elseList !== undefined) flow = walkList(state, dot, node.elseList);
   state.pop(outer);
-  // In Go, a break in a range's else branch ends only this range, although it belongs to the enclosing one.
+  // As in Go, a `break` in the else branch ends only this range, although syntactically it belongs to the enclosing range.
   return flow === "break" ? "next" : flow;
 }
 

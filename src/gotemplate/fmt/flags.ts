@@ -5,7 +5,7 @@ export interface Flags {
   readonly sharp: boolean;
   readonly space: boolean;
   readonly zero: boolean;
-  /** `%+v`: the plus belongs to the value's syntax, not to its numbers. */
+  /** `%+v`: the plus selects a format variant, and does not add a sign to numbers. */
   readonly plusV: boolean;
   /** `%#v`: Go syntax. */
   readonly sharpV: boolean;

@@ -14,7 +14,7 @@ const FORMATS: ReadonlyMap<string, readonly [FloatFormat, number]> = new Map([
   ["E", ["E", 6]],
 ]);
 
-/** A floating-point number as a verb prints it, or undefined for a verb that floats do not have. */
+/** Formats a float for a format verb. Undefined if the verb does not apply to floats. */
 export function formatFloatVerb(value: number, verb: string, flags: Flags): string | undefined {
   const entry = FORMATS.get(verb);
   if (entry === undefined) return undefined;

@@ -4,7 +4,7 @@ import { type Flags, pad, padBlank } from "./flags.ts";
 
 const MAX_RUNE = 0x10ffffn;
 
-/** An integer as a verb prints it, or undefined for a verb that integers do not have. */
+/** Formats an integer for a format verb. Undefined if the verb does not apply to integers. */
 export function formatInteger(value: bigint, verb: string, flags: Flags): string | undefined {
   switch (verb) {
     case "v":

@@ -61,7 +61,7 @@ function formatScalar(value: Value, verb: string, flags: Flags): string | undefi
   }
 }
 
-/** Verbs that take text get the String method's; the others print the struct. */
+/** String verbs format the result of the object's String method. All other verbs print the struct. */
 function formatObject(value: ObjectValue, verb: string, flags: Flags): string {
   return formatString(value.text, verb, flags) ?? formatStruct(value, verb, flags);
 }
@@ -110,7 +110,10 @@ function address(flags: Flags): string {
   return pad(flags.sharp ? "c000000000" : "0xc000000000", flags);
 }
 
-/** `%w` is only valid in Errorf. Other verbs are applied to the items; this one fails for the whole value. */
+/**
+ * The error text for `%w`, which is valid only in Errorf. Other verbs are applied to each item, but `%w` fails for the
+ * whole value.
+ */
 function badErrorVerb(value: SliceValue | MapValue | ObjectValue, flags: Flags): string {
   const text = value.kind === "object" ? formatStruct(value, "v", flags) : formatValue(value, "v", flags);
   return `%!w(${typeOf(value)}=${text})`;

@@ -2,7 +2,7 @@ import { typeOf, type Value } from "../go/values.ts";
 import { type Flags, NO_FLAGS } from "./flags.ts";
 import { formatArgument, formatDefault } from "./printer.ts";
 
-/** Widths and precisions beyond a million are taken for mistakes. */
+/** A width or precision above this limit is treated as an error. */
 const TOO_LARGE = 1_000_000;
 
 /** Go's fmt.Sprint: adds a space between two operands if neither is a string. */
@@ -20,12 +20,12 @@ export function sprintln(args: readonly Value[]): string {
   return `${args.map(formatDefault).join(" ")}\n`;
 }
 
-/** Go's fmt.Sprintf, with its notes about mistakes: `%!d(string=x)`, `%!s(MISSING)`, `%!(EXTRA int=1)`. */
+/** Go's fmt.Sprintf, including its inline error markers: `%!d(string=x)`, `%!s(MISSING)`, `%!(EXTRA int=1)`. */
 export function sprintf(format: string, args: readonly Value[]): string {
   return new Formatter(format, args).run();
 }
 
-/** Reads one format string from left to right; the fields are Go's own bookkeeping. */
+/** Processes one format string from left to right. The fields mirror the state of Go's formatter. */
 class Formatter {
   readonly #format: string;
   readonly #args: readonly Value[];
@@ -139,7 +139,7 @@ class Formatter {
     return Number(digits);
   }
 
-  /** A `*`: the next argument, if it is an integer of sensible size. */
+  /** Reads the argument for a `*` width or precision. Undefined unless it is an integer within the size limit. */
   #integerArgument(): number | undefined {
     const value = this.#args[this.#argument];
     if (value !== undefined) this.#argument += 1;

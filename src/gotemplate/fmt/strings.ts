@@ -2,7 +2,7 @@ import { toBytes } from "../go/bytes.ts";
 import { canBackquote, quote } from "../go/quote.ts";
 import { type Flags, pad } from "./flags.ts";
 
-/** A string as a verb prints it, or undefined for a verb that strings do not have. */
+/** Formats a string for a format verb. Undefined if the verb does not apply to strings. */
 export function formatString(text: string, verb: string, flags: Flags): string | undefined {
   switch (verb) {
     case "v":
@@ -19,7 +19,7 @@ export function formatString(text: string, verb: string, flags: Flags): string |
   }
 }
 
-/** Text cut to the precision, in characters, and filled to the width. */
+/** Truncates text to the precision, counted in characters, and pads it to the width. */
 export function plainString(text: string, flags: Flags): string {
   return pad(truncate(text, flags), flags);
 }

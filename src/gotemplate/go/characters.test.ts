@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { isLetter, isLower, isPrintable, toLowerCharacter, toUpperCharacter } from "./characters.ts";
 
-// Expected: Go 1.26, whose package unicode is that of Unicode 15.0.
+// The expected values come from Go 1.26, whose `unicode` package implements Unicode 15.0.
 describe("characters that Unicode got after 15.0", () => {
   it.each([
     ["an ideographic description character of 15.1", "\u2ffc"],

@@ -1,7 +1,7 @@
 import { isAssigned } from "./assigned.ts";
 import { wellFormed } from "./bytes.ts";
 
-/** Unicode as Go's package unicode sees it: one character in, one character out, no locale and no context. */
+/** Character classes and case mappings as in Go's `unicode` package: one character maps to one, without locale or context. */
 
 const LETTER = /^\p{L}$/u;
 const DIGIT = /^\p{Nd}$/u;
@@ -38,7 +38,7 @@ export function isUpper(character: string): boolean {
 }
 
 export function isLower(character: string): boolean {
-  // Unicode 17 made this one (a pharyngeal fricative) a letter without case.
+  // U+0295 (a pharyngeal fricative) is lower case in Go, but Unicode 17 made it a letter without case.
   return (LOWER.test(character) && isAssigned(character)) || character === "\u0295";
 }
 
@@ -75,7 +75,10 @@ export function toUpperCharacter(character: string): string {
   return isAssigned(character) && isAssigned(upper) ? upper : character;
 }
 
-/** Greek vowels with a small iota below: their simple upper-case form keeps it, the full one writes it out. */
+/**
+ * Upper case of Greek vowels with an iota subscript. Go's simple mapping keeps the subscript, while JavaScript's full
+ * mapping expands it to a separate letter.
+ */
 function withIota(character: string): string {
   const code = character.charCodeAt(0);
   if (code >= 0x1f80 && code <= 0x1faf && (code & 8) === 0) return String.fromCharCode(code + 8);

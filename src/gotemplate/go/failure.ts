@@ -5,7 +5,7 @@ export function failure(message: string): KeelsonError {
   return new KeelsonError("InvalidTemplate", message);
 }
 
-/** A slice expression out of bounds, as Go's runtime words it. */
+/** The error for an out-of-bounds slice expression, with the Go runtime's message. */
 export function boundsFailure(bounds: string): KeelsonError {
   return failure(`runtime error: slice bounds out of range [${bounds}]`);
 }

@@ -11,7 +11,7 @@ interface Decimal {
   readonly point: number;
 }
 
-/** Formats a number; precision -1 means as few digits as identify it. */
+/** Formats a number. Precision -1 uses the fewest digits that parse back to the same number. */
 export function formatFloat(value: number, format: FloatFormat, precision = -1): string {
   if (Number.isNaN(value)) return "NaN";
   if (!Number.isFinite(value)) return value > 0 ? "+Inf" : "-Inf";
@@ -44,7 +44,8 @@ function exponentFormat(value: number, letter: "e" | "E", precision: number): st
 }
 
 /**
- * %g uses an exponent if that is below -4 or at least the precision. For the shortest form, Go's limit is 6, not 21.
+ * %g uses scientific notation if the exponent is below -4 or at least the precision. For the shortest form, Go switches at
+ * exponent 6, whereas JavaScript switches at 21.
  */
 function generalFormat(value: number, format: "g" | "G", precision: number): string {
   const isShortest = precision < 0;
@@ -128,7 +129,7 @@ function trimmed(digits: string, point: number): Decimal {
   return significant === "" ? { digits: "", point: 0 } : { digits: significant, point };
 }
 
-/** value = mantissa × 2^exponent, with the mantissa of the stored form. */
+/** Splits a number into its IEEE 754 mantissa and exponent: value = mantissa × 2^exponent. */
 function decompose(value: number): { readonly mantissa: bigint; readonly exponent: number } {
   const view = new DataView(new ArrayBuffer(8));
   view.setFloat64(0, value);

@@ -65,7 +65,7 @@ export function canBackquote(text: string): boolean {
   return true;
 }
 
-/** One character or byte escape of a literal, and the start of the next. */
+/** One decoded character or byte escape of a literal, and the index at which the next one starts. */
 export interface LiteralCharacter {
   readonly code: number;
   readonly isByte: boolean;

@@ -41,7 +41,7 @@ export interface ComplexValue {
   readonly imaginary: number;
 }
 
-/** A slice: a window on a shared backing array, because `slice (slice .x 0 1) 0 3` may look beyond its length. */
+/** A slice: a window on a shared backing array, because `slice (slice .x 0 1) 0 3` may extend a slice beyond its length. */
 export interface SliceValue {
   readonly kind: "slice";
   readonly element: GoType;
@@ -51,7 +51,7 @@ export interface SliceValue {
   readonly isNil: boolean;
 }
 
-/** A map with string keys. Its entries change under `set` and `merge`, as Go's do; it is never the caller's data. */
+/** A map with string keys. As in Go, `set` and `merge` modify it in place. It is a copy, never the caller's data. */
 export interface MapValue {
   readonly kind: "map";
   readonly element: GoType;
@@ -65,7 +65,7 @@ export interface ObjectValue {
   readonly type: GoType;
   /** What its String method returns. */
   readonly text: string;
-  /** The fields of the struct, for the verbs that do not take text. */
+  /** The fields of the struct, printed by format verbs that do not apply to strings. */
   readonly fields: readonly (readonly [name: string, value: Value])[];
   readonly methods: ReadonlyMap<string, GoFunction>;
 }
@@ -201,7 +201,7 @@ export function typeOf(ref: Ref): GoType {
   }
 }
 
-/** reflect's name of the value's kind: what sprig's kindOf prints and its error texts name. */
+/** The name of the value's reflect.Kind, as used by sprig's `kindOf` and in sprig's error messages. */
 export function kindOf(value: Value): string {
   switch (value.kind) {
     case "int":
@@ -233,7 +233,7 @@ export function zeroOf(type: GoType): Ref {
   return type === ANY ? box(NIL) : NIL;
 }
 
-/** Go's truth: whether a value is not its type's zero (empty, 0, false, nil). */
+/** Truthiness in Go templates: a value is true unless it is empty, 0, false or nil. */
 export function isTrue(value: Value): boolean {
   switch (value.kind) {
     case "nil":

@@ -161,7 +161,7 @@ export class Lexer {
     return this.#literal(character) ?? this.#punctuation(character);
   }
 
-  /** A run of blanks; its last one may belong to the closing delimiter's trim marker. */
+  /** Reads a run of white space. Its last character may belong to the closing delimiter's trim marker. */
   #blanks(): Token {
     const from = this.#position;
     this.#skipBlanks();
@@ -279,7 +279,7 @@ export class Lexer {
     return this.#error(`bad number syntax: ${quote(this.#input.slice(this.#start, this.#position))}`);
   }
 
-  /** Takes everything that looks like a number; the parser finds out whether it is one. */
+  /** Consumes everything that looks like a number. The parser validates it later. */
   #scanNumber(): boolean {
     this.#accept(/[+-]/);
     let digits = /[0-9_]/;

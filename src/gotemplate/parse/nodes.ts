@@ -129,7 +129,7 @@ export interface Tree {
 
 /** Everything that one text defines. */
 export interface ParsedText {
-  /** The name that error texts give the text: the top-level template's. */
+  /** The name of the top-level template, used in error messages. */
   readonly name: string;
   readonly text: string;
   readonly trees: ReadonlyMap<string, Tree>;

@@ -2,7 +2,10 @@ import { failure } from "../go/failure.ts";
 import { parseFloat64, parseInteger, parseUnsigned } from "../go/number-text.ts";
 import { quote, unquoteCharacter } from "../go/quote.ts";
 
-/** The possible values of a number constant. If the context requires no type, its spelling decides. */
+/**
+ * The value of a number constant in each type that can represent it. If the context requires no type, the constant's syntax
+ * selects one.
+ */
 export interface NumberConstant {
   /** Its value as a signed integer, if it has one. */
   readonly int: bigint | undefined;
@@ -43,7 +46,7 @@ function complexConstant(text: string): NumberConstant {
   return simplified(real, imaginary);
 }
 
-/** A complex number without an imaginary part is a real one as well. */
+/** A complex constant. If its imaginary part is zero, it is also usable as a real number. */
 function simplified(real: number, imaginary: number): NumberConstant {
   const float = imaginary === 0 ? real : undefined;
   return {

@@ -30,7 +30,8 @@ interface ParseContext {
 }
 
 /**
- * Parses a template's text. The last non-empty definition of a name wins; two of them are an error.
+ * Parses a template's text. A non-empty definition replaces an empty one of the same name. Two non-empty definitions of
+ * one name are an error.
  *
  * @throws KeelsonError InvalidTemplate `template: NAME:LINE: …`, Go's text
  */
@@ -181,7 +182,10 @@ class TreeParser {
     return { kind, at: pipe.at, pipe, list, elseList };
   }
 
-  /** `{{else if}}` and `{{else with}}` are read as a branch of their own, whose end closes both. */
+  /**
+   * Parses an else branch. `{{else if}}` and `{{else with}}` become a nested branch whose `{{end}}` also closes the outer
+   * one.
+   */
   #elseBranch(kind: BranchNode["kind"], end: EndNode): ListNode {
     if ((kind === "if" || kind === "with") && this.#tokens.peek().type === kind) {
       this.#tokens.next();

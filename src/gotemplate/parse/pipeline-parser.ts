@@ -102,7 +102,7 @@ export class PipelineParser {
     const declared: VariableNode[] = [];
     while (this.#tokens.peekNonSpace().type === "variable") {
       const variable = this.#tokens.next();
-      // White space is a token. `$x foo` must be pushed back with it, or `$x` and `foo` would be one operand.
+      // White space is a token. For `$x foo`, push the space back too, or `$x` and `foo` would be read as one operand.
       const following = this.#tokens.peek();
       const next = this.#tokens.peekNonSpace();
       if (next.type === "assign" || next.type === "declare") {

@@ -2,10 +2,10 @@ import type { Lexer } from "./lexer.ts";
 import type { Token } from "./tokens.ts";
 
 /**
- * A view on the lexer with three tokens of look-ahead: `$x foo` needs them to tell an argument from a declaration.
+ * A view on the lexer with three tokens of look-ahead: `$x foo` needs them to distinguish an argument from a declaration.
  *
- * Each definition within a text has a stream of its own on the shared lexer, because the line that a parse error names
- * is that of the token this stream read last.
+ * Each template definition in a text has its own stream on the shared lexer, because a parse error reports the line of
+ * the last token that this definition's stream has read.
  */
 export class TokenStream {
   readonly #lexer: Lexer;

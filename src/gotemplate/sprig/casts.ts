@@ -6,7 +6,10 @@ import type { Value } from "../go/values.ts";
 const MIN_INT64 = -(1n << 63n);
 const LIMIT_INT64 = 2 ** 63;
 
-/** A value as int64: numbers cut, text read with Go's prefixes, booleans 0 or 1, everything else 0. */
+/**
+ * Converts a value to int64. Floats are truncated, strings are parsed with Go's base prefixes, booleans become 0 or 1, and
+ * everything else becomes 0.
+ */
 export function toInteger(value: Value): bigint {
   switch (value.kind) {
     case "int":
@@ -22,7 +25,7 @@ export function toInteger(value: Value): bigint {
   }
 }
 
-/** A value as float64, by the same rules. */
+/** Converts a value to float64. Strings are parsed, booleans become 0 or 1, and other non-numbers become 0. */
 export function toFloat(value: Value): number {
   switch (value.kind) {
     case "int":

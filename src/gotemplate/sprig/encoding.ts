@@ -7,7 +7,7 @@ const BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/
 const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 const PADDING = "=";
 
-/** sprig's encodings and checksums. A decoder returns the text of its error, as sprig's do. */
+/** sprig's encodings and checksums. As in sprig, a decoder that fails returns the error message as its result. */
 export const ENCODING_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   b64enc: fn([text], text, (str) => Buffer.from(toBytes(str)).toString("base64")),
   b64dec: fn([text], text, (str) => decoded(str, decodeBase64)),
@@ -47,7 +47,7 @@ function isNewLine(byte: number | undefined): boolean {
   return byte === 0x0a || byte === 0x0d;
 }
 
-/** Groups of four characters, newlines between them ignored, padding where the last group is short. */
+/** Decodes groups of four characters, ignoring newlines. A short last group must be padded. */
 function decodeBase64(input: Uint8Array): Decoded & { readonly name: string } {
   const name = "base64";
   const bytes: number[] = [];
@@ -116,7 +116,7 @@ function encodeBase32(str: string): string {
   return result;
 }
 
-/** Groups of eight characters; short last groups of 2, 4, 5 or 7 and their padding. */
+/** Decodes groups of eight characters. The last group may have 2, 4, 5 or 7 characters, followed by padding. */
 function decodeBase32(source: Uint8Array): Decoded & { readonly name: string } {
   const name = "base32";
   const input = source.filter((byte) => !isNewLine(byte));

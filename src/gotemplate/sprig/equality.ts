@@ -1,6 +1,6 @@
 import { itemsOf, type MapValue, type SliceValue, typeOf, type Value } from "../go/values.ts";
 
-/** reflect.DeepEqual: same types, same contents; a nil list is not an empty one, and NaN is not itself. */
+/** Go's reflect.DeepEqual: types and contents must match. A nil list differs from an empty list, and NaN differs from NaN. */
 export function isDeepEqual(left: Value, right: Value): boolean {
   if (typeOf(left) !== typeOf(right)) return false;
   if (left.kind === "slice" && right.kind === "slice") return areSlicesEqual(left, right);

@@ -196,9 +196,10 @@ class JsonReader {
 
   #fail(context: string): never {
     const character = String.fromCodePoint(this.#input.codePointAt(this.#at) ?? 0x20);
-    // At the end of the input Go's scanner tries a space, and reports it in contexts that do not allow one.
+    // At the end of the input, Go's scanner processes an extra space, and reports that space if the context does not allow
+    // it.
     if (this.#at >= this.#input.length && !BLANK_REFUSED.test(context)) throw failure("unexpected end of JSON input");
-    // Go names the byte, as if it were a character.
+    // Go's message shows only the first byte of the character, as if that byte were a character.
     const byte = String.fromCharCode(toBytes(character)[0] ?? 0);
     const shown = byte === "'" ? "\\'" : byte === '"' ? '"' : quote(byte).slice(1, -1);
     throw failure(`invalid character '${shown}' ${context}`);

@@ -26,7 +26,7 @@ function swallowed<T>(compute: () => T, otherwise: T): T {
 }
 
 interface JsonStyle {
-  /** `<`, `>` and `&` as `\u003c` and so on. Default true, as Go's Marshal does. */
+  /** Whether to escape `<`, `>` and `&` as `\u003c` and so on. Default true, as in Go's Marshal. */
   readonly escapesHtml?: boolean;
   readonly indent?: string;
 }

@@ -14,7 +14,7 @@ export const LAYOUT_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   ),
 };
 
-/** The library's AbbreviateFull, in bytes: an ellipsis at one or both ends. */
+/** AbbreviateFull from sprig's string library: shortens text with an ellipsis at one or both ends. Counts bytes. */
 function abbreviated(str: string, from: number, width: number): string {
   const length = byteLength(str);
   if (length <= width) return str;
@@ -35,7 +35,7 @@ interface Wrapping {
   readonly cutsWords: boolean;
 }
 
-/** The library's WrapCustom, in bytes: breaks lines at spaces, and inside words only on request. */
+/** WrapCustom from sprig's string library: breaks lines at spaces, and inside words if `cutsWords` is set. Counts bytes. */
 function wrapped(str: string, wrapping: Wrapping): string {
   const width = Math.max(wrapping.width, 1);
   const newLine = wrapping.newLine === "" ? "\n" : wrapping.newLine;

@@ -19,7 +19,10 @@ import { any, bool, fn, int, list, typed, variadic } from "./signature.ts";
 const anyList = typed(`[]${ANY}`);
 const chunks = typed(`[][]${ANY}`);
 
-/** sprig's list functions. Those that panic in Go have the same text as the error of their `must…` form. */
+/**
+ * sprig's list functions. A function and its `must…` form share one implementation, because in Go the panic of the first
+ * has the same message as the error of the second.
+ */
 export const LIST_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   list: variadic({ params: [], rest: any, result: list }, (_, items) => items),
   tuple: variadic({ params: [], rest: any, result: list }, (_, items) => items),
@@ -123,7 +126,10 @@ function sliced(value: Value, indexes: readonly Value[]): Value {
   return { ...slice, start: slice.start + Number(from), length: Number(to - from), isNil: false };
 }
 
-/** Lists of `size` elements, the last one shorter; sizes below one end as they do in Go, mostly in a panic. */
+/**
+ * Splits a list into chunks of `size` elements; the last may be shorter. A size below 1 behaves as in Go, which usually
+ * panics.
+ */
 function chunked(size: bigint, value: Value): Value {
   const items = elements(value, "Cannot chunk type");
   const length = Number(size);

@@ -10,7 +10,7 @@ const MAX_INT64 = (1n << 63n) - 1n;
 /** Longer sequences are rejected. */
 const MAX_SEQUENCE = 10_000_000n;
 
-/** sprig's arithmetic: on int64 with wrap-around, on decimals for the names that end in f. */
+/** sprig's arithmetic. It uses int64 with wrap-around, or exact decimals for functions such as `addf` whose names end in f. */
 export const NUMBER_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   atoi: fn([text], int, atoi),
   int: fn([any], int, toInteger),
@@ -84,7 +84,7 @@ function divisor(value: Value): bigint {
   return number;
 }
 
-/** Go's strconv.Atoi with the error thrown away: beyond the range it is the nearest number, else 0. */
+/** Go's strconv.Atoi, ignoring the error: an out-of-range number is clamped to int64, and invalid text gives 0. */
 function atoi(str: string): bigint {
   if (!/^[-+]?[0-9]+$/.test(str)) return 0n;
   const value = BigInt(str.replace(/^\+/, ""));

@@ -39,13 +39,16 @@ export const REGEX_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
 interface Match {
   readonly index: number;
   readonly text: string;
-  /** By number; null for a group that took no part. */
+  /** The capture groups by number; null for a group that did not participate in the match. */
   readonly groups: readonly (string | null)[];
 }
 
 type Compile = (pattern: string) => RE2JS;
 
-/** The plain form panics on a bad pattern, which names the pattern; the `must` form returns the error. */
+/**
+ * Defines a function and its `must` form. For an invalid pattern, the plain form fails with Go's panic message, which
+ * quotes the pattern, and the `must` form fails with the compile error alone.
+ */
 function both(name: string, make: (compile: Compile) => GoFunction): Readonly<Record<string, GoFunction>> {
   return { [name]: make(compileOrPanic), [`must${name[0]?.toUpperCase()}${name.slice(1)}`]: make(compile) };
 }
@@ -149,7 +152,10 @@ function split(compiled: RE2JS, str: string, count: number): Value {
   return strings.give(parts);
 }
 
-/** `$1`, `${1}`, `$name`, `$$`; a name takes all letters and digits it can get, and an unknown one is empty. */
+/**
+ * Expands `$1`, `${1}`, `$name` and `$$` in a replacement. A name is the longest run of letters, digits and underscores. An
+ * unknown name expands to "".
+ */
 function expand(template: string, match: Match, compiled: RE2JS): string {
   let result = "";
   for (let at = 0; at < template.length; ) {

@@ -25,7 +25,7 @@ interface Comparison {
 /**
  * Whether a version satisfies a constraint such as `>=1.2, <2 || ^3`.
  *
- * @throws KeelsonError InvalidTemplate with the library's text, for the constraint first, then for the version
+ * @throws KeelsonError InvalidTemplate with sprig's message if the constraint (checked first) or the version is invalid
  */
 export function satisfies(constraint: string, text: string): boolean {
   const alternatives = parseConstraint(constraint);
@@ -76,7 +76,10 @@ function constraintVersion(text: string): Version {
   }
 }
 
-/** A pre-release only satisfies a constraint that names one. */
+/**
+ * Whether a version satisfies one comparison. A pre-release matches only if the comparison's version is also a pre-release,
+ * except for `!=` with a complete version.
+ */
 function holds(version: Version, comparison: Comparison): boolean {
   const isForeignPrerelease = version.prerelease !== "" && comparison.version.prerelease === "";
   switch (comparison.operator) {

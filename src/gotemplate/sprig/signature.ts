@@ -73,7 +73,7 @@ export const ints: Codec<readonly bigint[]> = {
     ),
 };
 
-/** A result whose Go value the body makes itself, such as a nil slice. */
+/** A codec that converts nothing, for a function that builds its Go result itself, such as a nil slice. */
 export function typed(type: GoType): Codec<Value> {
   return { type, take: (value) => value, give: (value) => value };
 }

@@ -74,7 +74,7 @@ export function repeat(count: bigint, str: string): string {
   return str.repeat(Number(count));
 }
 
-/** Takes every character of the set away from both ends. */
+/** Removes all characters in `set` from both ends of the string. */
 function trimAll(set: string, str: string): string {
   const cut = new Set(set);
   const characters = [...str];
@@ -117,7 +117,7 @@ function sortAlpha(values: Value): readonly string[] {
   return values.kind === "slice" ? [...strslice(values)].sort(compareStrings) : [formatDefault(values)];
 }
 
-/** Go's strings.SplitN: at most `limit` parts, the last one with the rest; a negative limit is none. */
+/** Go's strings.SplitN: at most `limit` parts, of which the last contains the remainder. A negative limit means no limit. */
 export function splitText(str: string, separator: string, limit = -1): readonly string[] {
   if (limit === 0) return [];
   if (separator === "") {

@@ -2,7 +2,7 @@ import { compareStrings } from "../go/bytes.ts";
 import { failure } from "../go/failure.ts";
 import { parseUnsigned } from "../go/number-text.ts";
 
-/** A semantic version, read as leniently as the library behind sprig does: a v before it, parts left out. */
+/** A semantic version, parsed as leniently as in sprig: a leading `v` is allowed, and minor and patch may be omitted. */
 export interface Version {
   readonly major: bigint;
   readonly minor: bigint;
@@ -17,7 +17,7 @@ const VERSION = new RegExp(
   `^v?([0-9]+)(?:\\.([0-9]+))?(?:\\.([0-9]+))?(?:-(${IDENTIFIERS}))?(?:\\+(${IDENTIFIERS}))?$`,
 );
 
-/** @throws KeelsonError InvalidTemplate with the library's text */
+/** @throws KeelsonError InvalidTemplate with the same message as sprig */
 export function parseVersion(original: string): Version {
   const match = VERSION.exec(original);
   if (match === null) throw failure("Invalid Semantic Version");
@@ -68,7 +68,7 @@ export function comparePrereleases(left: string, right: string): number {
   return 0;
 }
 
-/** Numbers come before words, and a part that is missing before both. */
+/** Compares two pre-release identifiers. A missing identifier sorts first, then numbers, then words. */
 function compareParts(left: string, right: string): number {
   if (left === right) return 0;
   if (left === "" || right === "") return left === "" ? -1 : 1;

@@ -96,7 +96,7 @@ function isConnector(character: string): boolean {
   return character === "-" || character === "_" || isSpace(character);
 }
 
-/** `some_words` to `SomeWords`; leading connectors stay, and so does all but the last of a run. */
+/** Converts `some_words` to `SomeWords`. Leading separators are kept. In a run of separators, only the last is removed. */
 function pascalCase(str: string): string {
   const characters = [...wellFormed(str)];
   const start = characters.findIndex((character) => !isConnector(character));
@@ -199,7 +199,7 @@ class WordJoiner {
     this.#connect("invalid", "connector", "punctuation");
   }
 
-  /** Letters and digits that follow a number without a capital belong to it. */
+  /** Writes the lower-case letters and digits that follow a number, as part of the same word. */
   #writeTail(): void {
     while (this.#current().type === "alphabet" || this.#current().type === "number") {
       this.#write(this.#current());
@@ -245,7 +245,9 @@ function wordType(character: string): WordType {
   return isAlphabetic(character) ? "alphabet" : isNumber(character) ? "number" : "other";
 }
 
-/** Letters, except Chinese characters, which do not form words of this kind. */
+/**
+ * Whether the character is a letter. Chinese characters are excluded, because case conversion does not treat them as words.
+ */
 function isAlphabetic(character: string): boolean {
   const code = character.codePointAt(0) ?? 0;
   const isChinese =
@@ -266,7 +268,10 @@ function continues(character: string, type: WordType): boolean {
   return type === "punctuation" ? isPunctuation(character) : wordType(character) === type;
 }
 
-/** A capital and its small letters, or a run of capitals without the one that starts the next word. */
+/**
+ * The end of a word that starts with a capital. The word is either that capital and the lower-case letters after it, or a
+ * run of capitals without the capital that starts the next word.
+ */
 function upperEnd(characters: readonly string[], at: number): number {
   const next = wordType(characters[at + 1] ?? "");
   if (at + 1 >= characters.length || (next !== "upper" && next !== "alphabet")) return at + 1;

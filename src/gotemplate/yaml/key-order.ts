@@ -1,7 +1,8 @@
 import { isDigit, isLetter } from "../go/characters.ts";
 
 /**
- * go-yaml's order of map keys: numbers within them by value (`a2` before `a10`), letters after everything else.
+ * go-yaml's order of map keys. Numbers inside keys compare by value (`a2` before `a10`), and letters sort after all other
+ * characters.
  */
 export function compareKeys(left: string, right: string): number {
   const lefts = [...left];

@@ -1,8 +1,6 @@
 import { parseFloat64, parseInteger, parseUnsigned } from "../go/number-text.ts";
 
-/**
- * Which plain scalars YAML 1.1 does not read as text, as go-yaml v2 decides it: such text must be quoted.
- */
+/** Decides, as go-yaml v2 does, which strings must be quoted because YAML 1.1 would read them as another type. */
 
 const WORDS: ReadonlySet<string> = new Set([
   ...["", "~", "null", "Null", "NULL", "true", "True", "TRUE", "false", "False", "FALSE"],
@@ -17,7 +15,7 @@ const TIMESTAMP = new RegExp(
   `^([0-9]{4})-([0-9]{1,2})-([0-9]{1,2})(?:[Tt]${CLOCK}(?:Z|[-+]([0-9]{2}):([0-9]{2}))| ${CLOCK})?$`,
 );
 
-/** Whether the text, unquoted, would be read as itself. */
+/** Whether the text would still be parsed as a string if it were not quoted. */
 export function readsAsText(text: string): boolean {
   if (WORDS.has(text) || BASE60.test(text)) return false;
   const first = text[0] ?? "";
@@ -30,7 +28,7 @@ function isNumber(text: string): boolean {
   return isInteger || (FLOAT.test(text) && parseFloat64(text) !== undefined);
 }
 
-/** A date, or a date and a time that exist. */
+/** Whether the text is a valid date, with or without a time. */
 function isTimestamp(text: string): boolean {
   const match = TIMESTAMP.exec(text);
   if (match === null) return false;

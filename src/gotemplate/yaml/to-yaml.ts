@@ -6,7 +6,7 @@ import { readsAsText } from "./resolve.ts";
 import { analyzeScalar } from "./scalar-analysis.ts";
 import { YamlWriter } from "./writer.ts";
 
-/** A longer key is written with a question mark. */
+/** A longer key is written in YAML's explicit form, `? key`. */
 const MAX_SIMPLE_KEY = 128;
 const INDENT = 2;
 /** Characters that go-yaml's reader rejects. The value is converted through JSON, which does not escape them. */

@@ -73,7 +73,7 @@ export class YamlWriter {
   doubleQuoted(text: string, allowsFolding: boolean): void {
     this.indicator('"', { blank: true });
     const characters = [...text];
-    // go-yaml looks for a byte order mark at the text's start while it writes each character.
+    // go-yaml escapes every character if the text starts with a byte order mark.
     const escapesAll = text.startsWith("\ufeff");
     let isAfterSpace = false;
     characters.forEach((character, index) => {
