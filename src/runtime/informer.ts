@@ -31,7 +31,7 @@ interface Listener<R> {
   onChange(change: RecordChange<R>): void;
 }
 
-/** Short, because a missing CRD is often being installed together with Keelson. */
+/** The maximum retry delay for an unavailable kind. Short, because a missing CRD is often being installed with Keelson. */
 const RETRY_WITHIN_MS = 30_000;
 
 /**
@@ -117,7 +117,7 @@ export class Informer<R> {
       },
     });
     this.#reflector = reflector;
-    // It only rejects when the signal fires.
+    // `run` rejects only when the signal fires, so the error can be ignored.
     reflector.run(signal).catch(() => {});
   }
 

@@ -22,7 +22,7 @@ export interface ManagerPorts {
 
 /** Options of a {@link Manager}. */
 export interface ManagerOptions {
-  /** Used in logs: `sriov`. */
+  /** The name used in logs, such as `sriov`. */
   readonly name: string;
   /** Prefix of its health check names; default: the name and a hyphen. */
   readonly healthPrefix?: string;
@@ -30,7 +30,7 @@ export interface ManagerOptions {
   readonly waitFor?: WaitFor;
   /** Milliseconds that a graceful shutdown allows for running work; default 3,000. */
   readonly drainWithinMs?: number;
-  /** Milliseconds that it then allows for final writes; default 800. The Lease is released after both. */
+  /** Milliseconds allowed for final writes after running work has ended; default 800. The Lease is released afterwards. */
   readonly lastWritesWithinMs?: number;
 }
 

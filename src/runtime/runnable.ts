@@ -27,7 +27,7 @@ export interface Runnable {
   readonly informers: readonly Informer<unknown>[];
   /** Called once, after the API server is ready and before the first term. A rejection stops the manager. */
   start(ports: RunnablePorts, signal: AbortSignal): Promise<void>;
-  /** Runs on leaders and followers until `signal` fires. An earlier rejection stops the manager gracefully. */
+  /** Runs on leaders and followers until `signal` fires. If it rejects before then, the manager shuts down gracefully. */
   follow?(signal: AbortSignal): Promise<void>;
   /**
    * Runs until the term's `stopping` fires, then starts no new work and resolves when running work has finished. The

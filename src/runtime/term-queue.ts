@@ -25,7 +25,10 @@ export interface TermQueueOptions {
   readonly heartbeat?: Heartbeat | undefined;
 }
 
-/** A conflict ends as soon as the watch delivers the change, and an outage as soon as the server responds. */
+/**
+ * The short back-off for conflicts and API server outages. A conflict clears as soon as the watch delivers the change, and
+ * an outage as soon as the server responds.
+ */
 const QUICK_RETRY: BackoffOptions = { baseMs: 10, maxMs: 5_000 };
 
 interface Failing {
