@@ -78,7 +78,7 @@ function stepsOf(path: string): readonly string[] {
   return path.replace("[*]", "").split(".");
 }
 
-/** Returns `value` itself if nothing is dropped. */
+/** Removes the strings at the path `steps` for which `isDropped` is true. Returns `value` itself if nothing is removed. */
 function withoutText(value: unknown, steps: readonly string[], isDropped: (text: string) => boolean): unknown {
   const [name, ...below] = steps;
   if (name === undefined) return typeof value === "string" && isDropped(value) ? undefined : value;

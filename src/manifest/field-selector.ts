@@ -1,6 +1,6 @@
 import { isJsonObject } from "../object/index.ts";
 
-/** One step of a written path: a field, an index, every item, or the item with these values. */
+/** One step of a field path: a field, a list index, every list item, or the list item with these key values. */
 export type Selector =
   | { readonly kind: "field"; readonly name: string }
   | { readonly kind: "index"; readonly index: number }

@@ -43,8 +43,9 @@ export function withoutIgnoredFields(object: JsonObject, paths: readonly Path[])
 }
 
 /**
- * A whole manifest as it is applied onto `live`. Ignored fields are left out, with two exceptions. An apply replaces an
- * atomic list or map as a whole, so inside one they get their live values. In a new list item they keep the manifest's.
+ * The manifest to apply to `live`, without its ignored fields. There are two exceptions. Ignored fields inside an atomic
+ * list or map get their live values, because an apply replaces the list or map as a whole. Ignored fields in a new list
+ * item keep the manifest's values.
  */
 export function withLiveIgnoredFields(object: JsonObject, live: KubeObject): JsonObject {
   const root = { value: live, fields: shapeOf(live) };
@@ -57,7 +58,7 @@ interface Live {
   readonly fields: FieldSet | undefined;
 }
 
-/** managedFields name nothing inside an atomic value. */
+/** An atomic value is a leaf in managedFields, which never list the fields inside it. */
 function isAtomic(live: Live | undefined): boolean {
   return live?.fields !== undefined && isLeaf(live.fields);
 }
@@ -107,7 +108,7 @@ function inList(list: readonly unknown[], [selector, ...rest]: Path, live: Live 
   });
 }
 
-/** The live item of each declared one: by a key such as `name`, else by equal content, else by position. */
+/** Finds the matching live item for each declared item: by a key such as `name`, else by equal content, else by position. */
 function counterpartsOf(list: readonly unknown[], current: readonly unknown[], ignored: Path): readonly unknown[] {
   const [ours = [], theirs = []] = [list, current].map((items) =>
     items.map((item) => inValue(item, ignored, undefined)),

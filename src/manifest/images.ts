@@ -2,9 +2,12 @@ import { compareText, fieldOf, isJsonObject, MASKED_ANNOTATION, parseJson } from
 import type { ManifestObject } from "./snapshot.ts";
 
 const CONTAINER_LISTS: readonly string[] = ["containers", "initContainers", "ephemeralContainers"];
-/** Excludes the wildcards of admission policies. */
+/** Matches an image reference, but not the wildcard patterns that admission policies contain. */
 const REFERENCE = /^\w[\w./:@-]*$/;
-/** An operator may put an image together from several fields, of which `image` is only the name. */
+/**
+ * Matches a reference with a `/` and a tag or digest. In a custom resource, `image` may be only a name that the operator
+ * combines with other fields.
+ */
 const COMPLETE_REFERENCE = /\/[^/]*[:@]/;
 
 /** The images of an object's containers and image volumes, and the `image` fields of a custom resource. */
@@ -26,8 +29,8 @@ function imagesIn(value: unknown, key: string): readonly string[] {
 }
 
 /**
- * The version that manifests show: their most frequent `app.kubernetes.io/version` label, else their most frequent image tag.
- * Objects with decrypted values do not count.
+ * Infers a version from manifests: their most frequent `app.kubernetes.io/version` label, else their most frequent image
+ * tag. Skips objects with decrypted values.
  */
 export function versionOfObjects(objects: readonly ManifestObject[]): string | undefined {
   const open = objects.filter(

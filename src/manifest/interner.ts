@@ -1,6 +1,6 @@
 import { detach } from "../object/index.ts";
 
-// Most objects have no annotations of ours.
+// Shared empty record, because most objects have no `keelson.dev/` annotations.
 const NO_ENTRIES: Readonly<Record<string, string>> = {};
 
 /**
@@ -10,7 +10,7 @@ const NO_ENTRIES: Readonly<Record<string, string>> = {};
 export class Interner {
   readonly #known: Map<string, string> = new Map();
 
-  /** The one copy of `text`. For strings that repeat: kinds, namespaces, labels. */
+  /** Returns the shared copy of `text`. Use it for strings that repeat: kinds, namespaces, labels. */
   intern(text: string): string {
     const known = this.#known.get(text);
     if (known !== undefined) return known;

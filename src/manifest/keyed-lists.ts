@@ -13,12 +13,12 @@ const TYPES: ReadonlyMap<string, Fields> = new Map(
   ]),
 );
 
-/** A list in which items were dropped. */
+/** A keyed list from which items with duplicate keys were dropped. */
 export interface DuplicateKeys {
   readonly path: FieldPath;
   /** The duplicate keys, formatted for users: `name=A`. */
   readonly keys: readonly string[];
-  /** One of them whose dropped item has an effect that the remaining item lacks. */
+  /** The first duplicate key for which dropping an item changes the list's meaning; undefined if there is none. */
   readonly lossy: string | undefined;
 }
 
@@ -28,12 +28,12 @@ export interface Deduplicated {
   readonly duplicates: readonly DuplicateKeys[];
 }
 
-/** Whether the kind is built in, and the table has the schema of this version. */
+/** Whether `keyed-lists.json` has the schema of this built-in kind and version. */
 export function isBuiltIn(apiVersion: string, kind: string): boolean {
   return KINDS.has(`${apiVersion}/${kind}`);
 }
 
-/** The name of a built-in object's type in the table. */
+/** The name of a built-in object's type in `keyed-lists.json`. */
 export function typeOfObject(object: JsonObject): string | undefined {
   return KINDS.get(`${String(object.apiVersion)}/${String(object.kind)}`);
 }
@@ -129,7 +129,10 @@ function lastOfEachKey(list: readonly unknown[], keys: readonly string[], walk: 
 /** Whether the meaning of a list changes if the item at `dropped` is dropped in favour of the one at `kept`. */
 type IsLost = (dropped: number, kept: number) => boolean;
 
-/** The last definition of a variable wins, but `$(NAME)` expands to the definition before it. */
+/**
+ * The last definition of an environment variable wins. But `$(NAME)` expands to the preceding definition, so a definition
+ * that is referenced this way cannot be dropped.
+ */
 function referencedVariables(env: readonly unknown[]): IsLost {
   const defined = new Map<unknown, number>();
   const referenced = new Set<number | undefined>();
@@ -143,7 +146,7 @@ function referencedVariables(env: readonly unknown[]): IsLost {
 }
 
 function differingItems(list: readonly unknown[], keys: readonly string[]): IsLost {
-  // A CRD's validation rule rejects the same objects whatever its message is.
+  // Ignore the message fields: they do not affect which objects a CRD's validation rule rejects.
   const ignored = [...keys.map((key) => key.split("=")[0]), "message", "messageExpression"];
   return (dropped, kept) => {
     const item = list[dropped];

@@ -1,4 +1,4 @@
-/** A pointer has three short lines. */
+/** A Git LFS pointer has three short lines, so a larger file cannot be a pointer. */
 const MAX_POINTER_BYTES = 1024;
 
 /** The error message for a file that Git LFS has not replaced by its content; undefined for any other file. */

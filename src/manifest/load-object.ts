@@ -52,7 +52,10 @@ type LoadError = Pick<ProblemParts, "message" | "identity"> & {
   readonly path?: FieldPath;
 };
 
-/** Converts one item of a document to an object. On error, returns a lazy problem, because not all are reported. */
+/**
+ * Converts one item of a document to an object. On error, returns a function that builds the problem, because not every
+ * problem is reported.
+ */
 export function loadObject(item: FlatItem, context: DocumentContext): ManifestObject | (() => Problem) {
   return new ObjectLoader(item, context).load();
 }
@@ -133,7 +136,10 @@ class ObjectLoader {
   }
 }
 
-/** Go's decoder accepts `apiVersion` and `kind` in any letter case, but the server's strict decoder does not. */
+/**
+ * Corrects the letter case of the keys `apiVersion` and `kind`. Go's decoder accepts any case, but the server's strict
+ * decoder does not.
+ */
 function withCanonicalKeys(value: JsonObject): { readonly object: JsonObject; readonly findings: readonly Finding[] } {
   const findings: Finding[] = [];
   let object = value;
@@ -198,7 +204,7 @@ function errorOfMetadata(object: JsonObject, identity: ManifestIdentity): LoadEr
     const fault = errorOfTexts(metadata[field], ["metadata", field]);
     if (fault !== undefined) return { ...fault, identity };
   }
-  // The server would reject this too, but its message would quote the secret value.
+  // Check a Secret's values here. The server would reject a non-string too, but its message would quote the value.
   if (identity.kind !== "Secret" || identity.apiVersion !== "v1") return undefined;
   const fault = errorOfTexts(object.data, ["data"]) ?? errorOfTexts(object.stringData, ["stringData"]);
   if (fault === undefined) return undefined;
@@ -234,7 +240,7 @@ function textsOf(value: unknown): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(value).map(([name, text]) => [name, String(text)]));
 }
 
-/** A value's kind with its article: `the number 5`, `a list`. */
+/** Describes a value's type for an error message: `the number 5`, `a list`. */
 function nameOf(value: unknown): string {
   if (Array.isArray(value)) return "a list";
   if (isJsonObject(value)) return "a mapping";

@@ -24,8 +24,8 @@ export function lineOf(text: string | Uint8Array, line: number, path: string): n
 }
 
 /**
- * Finds lines in one document. It indexes the text once, and parses it once more if field positions are needed, because
- * a list of thousands of items may have an error in each.
+ * Finds line numbers in one document. A list of thousands of items may have an error in each, so the line index is cached,
+ * and so is the second parse that finds field positions.
  */
 export class DocumentLines {
   readonly #document: ValueDocument;

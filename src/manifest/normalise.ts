@@ -131,7 +131,7 @@ const fromEntries = (entries: readonly (readonly [string, unknown])[]): JsonObje
 function withoutNulls(object: JsonObject): JsonObject {
   if (!holdsNull(object)) return object;
   const apiVersion = String(object.apiVersion);
-  // The group of a CRD has a dot.
+  // An API group without a dot is built in, because the group of a CRD always has a dot.
   if (!apiVersion.includes(".") || isBuiltIn(apiVersion, String(object.kind))) return cleanedObject(object);
   return { ...object, metadata: cleaned(object.metadata) };
 }

@@ -2,7 +2,7 @@ import type { KubeObject } from "../object/index.ts";
 import { detach, digestOf, MODE_LABEL, PACKAGE_LABEL, parseJson } from "../object/index.ts";
 import type { ManifestObject, PackageRef } from "./snapshot.ts";
 
-/** An object as a member of a package. The body is shared with the original: release manifests have megabytes. */
+/** Marks an object as a member of a package. The body is not copied, because release manifests can be megabytes in size. */
 export function inPackage(manifest: ManifestObject, of: PackageRef): ManifestObject {
   return withPackage({ ...manifest, digest: detach(digestOf([manifest.digest, of.name, of.mode])) }, of);
 }

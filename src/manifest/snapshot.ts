@@ -43,13 +43,19 @@ export interface ManifestObject extends ManifestIdentity {
   readonly digest: Digest;
   readonly origin: Origin;
   readonly warnings: readonly ObjectWarning[];
-  /** The package that it belongs to; absent for a plain manifest. Its labels are in {@link labels}, but not in {@link body}. */
+  /**
+   * The object's package; absent for a plain manifest. The labels that the package adds are in {@link labels}, but not in
+   * {@link body}.
+   */
   readonly package?: PackageRef;
   /** The events of its `helm.sh/hook` annotation; absent without one. */
   readonly hooks?: readonly string[];
   /** For a chart's CRD: the digest of its text in Helm's output, and the digest that the object had when it was parsed. */
   readonly parsedFrom?: { readonly text: string; readonly digest: Digest };
-  /** In plans only: the fields that its chart generates in each render, and its digest without their values. */
+  /**
+   * Only set in plans: the fields that the chart regenerates in each render, and the object's digest without their
+   * values.
+   */
   readonly generated?: { readonly fields: readonly string[]; readonly digest: Digest };
   /** The fields that overrides have changed, in the order of merging. Absent without overrides, and in stored revisions. */
   readonly overridden?: readonly OverriddenField[];
@@ -57,18 +63,18 @@ export interface ManifestObject extends ManifestIdentity {
 
 /** A field that an override changes. `before` is the add-on's own value; the values of a Secret are masked. */
 export interface OverriddenField extends FieldChange {
-  /** The override. Its file starts with the overrides directory, as an absolute path. */
+  /** Where the override is declared. `file` is an absolute path in the overrides directory. */
   readonly origin: Origin;
 }
 
 /** The settings of a package's descriptor that apply to each of its objects. */
 export interface PackageRef {
   readonly name: string;
-  /** For namespaced objects that name none. */
+  /** The default for namespaced objects that specify no namespace. */
   readonly namespace: string;
-  /** For objects without a mode label. */
+  /** The default for objects without a mode label. */
   readonly mode: "Reconcile" | "EnsureExists";
-  /** The object comes from a chart. No digest covers this. */
+  /** Set if the object comes from a chart. This flag is not part of any digest. */
   readonly isChart?: true;
 }
 
@@ -155,7 +161,7 @@ export interface Artifact {
 export interface SourceFailure {
   /** What failed and what to do. */
   readonly message: string;
-  /** The digest of the artifact that the tag points to, if its signature or its content is the reason. */
+  /** The digest of the artifact that the tag points to, if that artifact was rejected for its signature or its content. */
   readonly rejected?: string | undefined;
 }
 
@@ -174,9 +180,9 @@ export interface ManifestSnapshot {
   readonly state: SnapshotState;
   /** Increases by one with every snapshot of a source. */
   readonly sequence: number;
-  /** By path bytewise, then by line, then by place in the document. Duplicates are all listed. */
+  /** Sorted by path (bytewise), then by line, then by position in the document. Includes duplicates. */
   readonly objects: readonly ManifestObject[];
-  /** By path bytewise, then by line. */
+  /** Sorted by path (bytewise), then by line. */
   readonly problems: readonly Problem[];
   readonly warnings: readonly FileWarning[];
   readonly ignored: readonly IgnoredFile[];
@@ -207,24 +213,27 @@ export interface ManifestSnapshot {
    */
   readonly nested?: ReadonlyMap<string, SourceFile>;
   /**
-   * The first overrides directory, if there is one. It has no objects: all of its files are in `nested`, with their bytes.
-   * Its own `overrides` is the next directory, which wins over it.
+   * The snapshot of the first overrides directory, if any. It has no objects: all of its files are in `nested`, with their
+   * bytes. Its own `overrides` field is the next overrides directory, which takes precedence.
    */
   readonly overrides?: ManifestSnapshot;
   /**
-   * The digest of the paths and stored bytes of its manifests, packages and selected environments. Absent if it could
-   * not be read.
+   * The digest of the paths and stored bytes of the source's manifests, packages and selected environments. Absent if the
+   * source could not be read.
    */
   readonly contentDigest?: string;
-  /** Present if the directory is a volume: the ConfigMaps that it names as its origin, as `NAMESPACE/NAME`. */
+  /**
+   * Present if the directory is a volume: the ConfigMaps that it was built from, according to its marker keys, as
+   * `NAMESPACE/NAME`.
+   */
   readonly configMaps?: readonly string[];
   /** Present if the source has the folder `_environments`, or if an environment is selected. */
   readonly environments?: Environments;
-  /** Present if the files are those of an artifact. All nodes follow the same tag, so no node lags behind another. */
+  /** Present if the files come from an OCI artifact. All nodes follow the same tag, so no node lags behind another. */
   readonly artifact?: Artifact;
   /**
-   * Present while the source is unavailable or unverified. The files, if there are any, are the last good ones of this node,
-   * and may be older than the cluster's. The message is also in `problems`, or in `state` if there are no files.
+   * Present while the source is unavailable or unverified. Any files in the snapshot are this node's last good copy, which
+   * may be older than what the cluster runs. The message is also in `problems`, or in `state` if there are no files.
    */
   readonly failure?: SourceFailure;
 }

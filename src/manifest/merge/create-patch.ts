@@ -62,7 +62,10 @@ function setPatch(name: string, { from, to }: Pair<readonly unknown[]>): Entries
   ];
 }
 
-/** The order directive, if the merge would produce another order without it. The lists contain keys. */
+/**
+ * The `$setElementOrder` directive, if the merged list would be in the wrong order without it. The arguments list the keys
+ * of the items.
+ */
 function orderEntry(name: string, { from, to }: Pair<readonly unknown[]>, named: readonly unknown[]): Entries {
   const remaining = new Set(to.map(canonicalJson));
   const original = from.filter((key) => remaining.has(canonicalJson(key)));

@@ -3,7 +3,7 @@
  *
  * Strategic merge patches for built-in kinds and JSON merge patches for all others. Pure; no input is changed.
  *
- * The result is that of `kubectl patch`, list order included, except where that loses data or fails to remove it:
+ * The result matches `kubectl patch`, including list order, except in these cases, in which kubectl loses or leaves data:
  * - Ports are matched by number and protocol, as in kustomize, and topology spread constraints by both of their keys.
  * - `$patch: delete` removes a mapping, as in kustomize, instead of emptying it.
  * - `$patch: replace` in an item with a key replaces that item, not the list.

@@ -2,7 +2,7 @@ import { equalJson, type FieldPath, fieldOf } from "../../object/index.ts";
 import { patchError } from "./patch-error.ts";
 import { type KeyedList, keyOfItem } from "./strategy.ts";
 
-/** An item of a patch's list, and its place in the patch. */
+/** A list item in a patch, and its path in the patch. */
 interface PatchItem {
   readonly item: unknown;
   readonly at: FieldPath;
@@ -22,7 +22,7 @@ export function matchingItems(items: readonly unknown[], { item, at }: PatchItem
   );
 }
 
-/** The one item that the patch's item changes, if there is any. */
+/** The single item that the patch's item changes; undefined if none matches. Throws if the match is ambiguous. */
 export function matchingItem(items: readonly unknown[], wanted: PatchItem, list: KeyedList): unknown {
   const matches = matchingItems(items, wanted, list);
   if (matches.length < 2) return matches[0];
@@ -33,8 +33,8 @@ export function matchingItem(items: readonly unknown[], wanted: PatchItem, list:
 }
 
 /**
- * Orders a merged list as the API server does. The `named` items keep the order of the patch. Another item precedes one
- * of them only if it did so in `original`, so new items come as early as possible.
+ * Orders a merged list as the API server does. The items that the patch lists (`named`) keep the patch's order. Any other
+ * item comes before a named item only if it did so in `original`, so new items come as early as possible.
  */
 export function inPatchOrder(
   merged: readonly unknown[],

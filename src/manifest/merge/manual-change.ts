@@ -15,13 +15,14 @@ import { normalise } from "../normalise.ts";
 import { createPatch } from "./create-patch.ts";
 
 /**
- * The field managers of interactive tools. `kubectl create` installs, and `kubectl rollout restart` changes no setting.
+ * The field managers of interactive tools. Excludes `kubectl create`, which installs objects, and `kubectl rollout
+ * restart`, which changes no setting.
  */
 const INTERACTIVE = /^(?:kubectl(?!-create$|-rollout$)|k9s$|oc$)/;
 
 /** The field managers that {@link manualPatch} distinguishes. */
 export interface Editors {
-  /** The one that applied the manifest. */
+  /** The field manager that applied the manifest. */
   readonly manager: string;
   /** Field managers whose added fields count as manual changes, like those of kubectl. */
   readonly editors: readonly string[];
@@ -120,13 +121,17 @@ function editedList(field: Field, items: readonly unknown[], shape: FieldSet): r
     const step = stepsById.get(idOf(live)) ?? "";
     const edited = editedValue(below(field, { declared, live }, (fields) => subtree(fields, step)));
     if (!isJsonObject(edited)) return [];
-    // The key of an item that a controller added belongs to that controller.
+    // Add the key fields to an item that the manifest lacks. If a controller added the item, the controller owns them, so
+    // `edited` omits them.
     const key = declared === undefined ? keys.map((name) => [name, fieldOf(live, name)]) : [];
     return [{ ...Object.fromEntries(key), ...edited }];
   });
 }
 
-/** A key that the manifest omits has a default: TCP for a port, and an unknown one in a custom resource. */
+/**
+ * Whether a declared and a live list item agree in one key field. If the manifest omits the field, any live value except
+ * UDP and SCTP matches: a port's protocol defaults to TCP, and a custom resource's defaults are unknown.
+ */
 function hasSameKey(declared: unknown, live: unknown, key: string): boolean {
   const [written, actual] = [fieldOf(declared, key), fieldOf(live, key)];
   return written === undefined ? actual !== "UDP" && actual !== "SCTP" : equalJson(written, actual);

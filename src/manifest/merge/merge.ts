@@ -23,9 +23,9 @@ import {
 
 /** A field that a patch sets or removes. A list or mapping that is replaced counts as one field. */
 export interface PatchedField {
-  /** In the object. List items are named by key, as in managedFields. */
+  /** The field's path in the object. List items are identified by key, as in managedFields. */
   readonly path: FieldPath;
-  /** In the patch, for `DocumentLines.ofPath`. */
+  /** The field's path in the patch, for `DocumentLines.ofPath`. */
   readonly at: readonly (string | number)[];
   /** Undefined if the field is removed. */
   readonly value: unknown;
@@ -39,10 +39,10 @@ interface Place extends Omit<PatchedField, "value"> {
 }
 
 /**
- * Applies a strategic merge patch to an object of a built-in kind, and a JSON merge patch (RFC 7396) to any other. As in
- * kustomize, a mapping of either may have `$patch: delete` or `replace`.
+ * Applies a strategic merge patch to an object of a built-in kind, and a JSON merge patch (RFC 7396) to any other object.
+ * As in kustomize, a mapping may have `$patch: delete` or `$patch: replace` in both types of patch.
  *
- * Throws `InvalidManifest`, with the place in the patch as `causes[0].field`.
+ * Throws `InvalidManifest`, with the path in the patch as `causes[0].field`.
  */
 export function strategicMerge(target: JsonObject, patch: JsonObject): JsonObject {
   return mergeObject(target, patch, rootOf(typeOfObject(target)));
@@ -95,14 +95,17 @@ function mergeObject(target: JsonObject, patch: JsonObject, place: Place): JsonO
   throw patchError([PATCH], "cannot delete the whole object: use the annotation keelson.dev/override: disabled");
 }
 
-/** Handles a patch that removes a key of `stringData`: the file has it there, but the loaded Secret has it in `data`. */
+/**
+ * Removes from `data` the keys that the patch sets to null in `stringData`. Loading a Secret moves `stringData` into
+ * `data`, so the patch would otherwise miss them.
+ */
 function withoutRemovedData(secret: JsonObject, patch: JsonObject): JsonObject {
   if (!isJsonObject(secret.data)) return secret;
   const kept = Object.entries(secret.data).filter(([key]) => fieldOf(patch.stringData, key) !== null);
   return { ...secret, data: Object.fromEntries(kept) };
 }
 
-/** Undefined removes the field. */
+/** Returns the merged value, or undefined if the patch removes the field. */
 function mergeValue(present: unknown, patch: unknown, place: Place): unknown {
   const directive = directiveOf(patch, place.at);
   if (patch === null || directive === "delete") return record(place, undefined);

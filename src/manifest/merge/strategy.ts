@@ -13,7 +13,7 @@ export interface ListKey {
   readonly fallback: string | undefined;
 }
 
-/** How a patch changes a field. `type` is that of the mapping or of the list's items. */
+/** How a patch changes a field. `type` is the schema type of the mapping, or of the list's items. */
 export type Strategy =
   /** Mappings merge, and everything else is replaced. */
   | { readonly kind: "default"; readonly type: string }

@@ -7,19 +7,23 @@ import { MAX_DEPTH } from "./scanner.ts";
 import { MAX_TOKENS } from "./tokens.ts";
 import { YamlError } from "./yaml-fault.ts";
 
-/** Matches neither `<<` nor `__proto__`. */
+/** A simple mapping key. Excludes `<<` and `__proto__`, which are left to the general parser. */
 const KEY = /(?:[A-Za-z$][\w./-]{0,255}|"[A-Za-z\d][\w./-]{0,255}")(?=:[ \n])/y;
 const PLAIN_START = /[\w$()+./<=\\^~]|-[!-~]/y;
 const EMPTY_COLLECTION = /\{\}|\[\]/y;
 const LINE_END = / *\n| +#/y;
 
-/** A key with its value is at most six tokens. Documents near a limit are left to the general parser, which enforces it. */
+/**
+ * Documents near the token or depth limit are left to the general parser, which enforces both. A key with its value is at
+ * most six tokens.
+ */
 const MAX_VALUES = MAX_TOKENS / 8;
 const MAX_COLUMN = MAX_DEPTH / 4;
 
 /**
- * A shortcut for the YAML that generators write: block mappings with simple keys, block sequences and scalars. It builds the
- * value in one pass, without tokens. The result is that of `composeDocument`, or undefined for any other syntax and any error.
+ * A fast path for the YAML that generators write: block mappings with simple keys, block sequences and scalars. It builds
+ * the value in one pass, without tokens. Returns the same result as `composeDocument`, or undefined for any other syntax
+ * and any error.
  */
 export function readBlockStyle(text: string): Composed | undefined {
   try {

@@ -4,16 +4,16 @@ import { YamlError } from "./yaml-fault.ts";
 /** The maximum characters that one document's aliases may expand to. Equal to the file size limit. */
 const MAX_EXPANDED = 20 * 1024 * 1024;
 
-/** The cost of one more use of a node. */
+/** The cost of expanding one alias to a node. */
 export interface Cost {
-  /** Nodes in it, aliases resolved. */
+  /** The number of nodes that it contains, with aliases expanded. */
   readonly nodes: number;
   readonly characters: number;
   /** Levels of nesting below it. */
   readonly height: number;
 }
 
-/** A place to measure a node's cost from. */
+/** The budget's counters at the start of a node, saved to measure the node's cost. */
 export interface Mark {
   readonly nodes: number;
   readonly characters: number;

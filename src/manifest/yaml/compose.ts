@@ -43,7 +43,7 @@ interface Anchor {
   readonly cost: Cost;
 }
 
-/** An anchor is known from its `&` on, but cannot be used before its node is complete. */
+/** An anchor is `open` from its `&` until its node is complete. No alias may refer to it during that time. */
 type AnchorState = Anchor | "open";
 
 class Composer {
@@ -146,7 +146,7 @@ class Composer {
     const kind = this.#peek();
     if (kind === TOKEN.plain || kind === TOKEN.quoted) return this.#scalar(tag);
     if (this.#isCollectionStart(isBlock, mayBeIndentless)) return this.#content(isBlock, mayBeIndentless, false);
-    // Properties alone are an empty scalar.
+    // An anchor or tag without content is an empty scalar.
     return this.#resolved(tag === undefined ? resolvePlain("") : this.#tagged(tag, "", start));
   }
 
@@ -353,14 +353,17 @@ class Composer {
     this.#mark(mapping.value, key, index);
   }
 
-  /** Infinities and NaN are fine as keys, which become text, and impossible as values; `-0` loses its sign in JSON. */
+  /**
+   * Rejects infinities and NaN as values; as keys they are allowed, because keys become strings. Converts `-0` to `0`, as
+   * JSON does.
+   */
   #finite(value: unknown, index: number): unknown {
     if (value === 0) return 0;
     if (typeof value !== "number" || Number.isFinite(value)) return value;
     throw this.#fault("a number cannot be represented in JSON: quote it", index);
   }
 
-  /** `<<`: in this dialect a merge overrides the keys before it; of several sources the first wins. */
+  /** Applies a `<<` merge. As in kubectl, it overrides the keys before it. If it lists several mappings, the first wins. */
   #merge(mapping: MappingBuilder, { value, index, isAlias }: Pair): void {
     const sources = Array.isArray(value) && isAlias !== true ? value.toReversed() : [value];
     for (const source of sources) {

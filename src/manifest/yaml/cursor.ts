@@ -32,7 +32,10 @@ export function isBreakOrEnd(code: number): boolean {
   return code === END || isBreak(code);
 }
 
-/** Blank, break or end: what separates tokens. The first comparison decides for nearly every character. */
+/**
+ * Whether the character separates tokens: a blank, a line break or the end. The first check quickly rules out most
+ * characters.
+ */
 export function isSeparator(code: number): boolean {
   return (code <= SPACE || code >= 0x85) && (isBlank(code) || isBreakOrEnd(code));
 }
@@ -100,9 +103,9 @@ export class Cursor {
   }
 
   /**
-   * The end of a sticky pattern's match at the cursor; the cursor's position if there is none. A regular expression is
-   * compiled to machine code immediately, while a loop is interpreted for most of a short command. That matters because
-   * half of a large CRD is indentation.
+   * The end of a sticky pattern's match at the cursor; the cursor's position if it does not match. This is faster than a
+   * loop: V8 compiles a regular expression immediately, but interprets a loop for most of a short CLI run. That matters
+   * because half of a large CRD is indentation.
    */
   endOf(pattern: RegExp): number {
     pattern.lastIndex = this.pos;

@@ -40,7 +40,10 @@ function withLineFeeds(text: string): string {
   return text.includes("\r\n") ? text.replaceAll("\r\n", "\n") : text;
 }
 
-/** Splits the bytes as Latin-1, which has one character per byte and the same `---` and line feeds as UTF-8. */
+/**
+ * Decodes each document separately. To find the `---` lines, it reads the bytes as Latin-1, which has one character per
+ * byte and encodes `---` and line feeds like UTF-8.
+ */
 function decodeApart(bytes: Uint8Array): readonly (TextPart | InvalidDocument)[] {
   const raw = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("latin1");
   const parts: (TextPart | InvalidDocument)[] = [];

@@ -21,7 +21,7 @@ const STRICTER = new Map([
   ["doc-end", "content behind ..."],
 ]);
 
-/** Lists flattened, and big integers as the JSON of the golden file has them. */
+/** Converts big integers to numbers, for comparison with the JSON of the golden file. */
 function comparable(value: unknown): unknown {
   if (typeof value === "bigint") return Number(value);
   if (Array.isArray(value)) return value.map(comparable);

@@ -27,7 +27,7 @@ const INTEGER = /^[-+]?(?:0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO][0-7]+|0[0-7]*|[1-9]
 const FLOAT = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
 /** Go uses a different parser for numbers with a leading dot, which allows `_` only between digits. */
 const DOT_FLOAT = /^\.[0-9](?:_?[0-9])*(?:[eE][-+]?[0-9](?:_?[0-9])*)?$/;
-/** A quirk of Go's library: what follows `0b` is read as a signed number once more. */
+/** A quirk of Go's library: it accepts a sign after the `0b` prefix. */
 const SIGN_BEHIND_PREFIX = /^0b[-+][01]+$/;
 
 /** What a plain scalar without a tag means: YAML 1.1 as Go's library reads it, without its base-60 numbers and dates. */
@@ -53,7 +53,7 @@ function resolveNumber(text: string): Resolved | undefined {
   return SIGN_BEHIND_PREFIX.test(digits) ? { value: Number.parseInt(digits.slice(2), 2), isFloat: false } : undefined;
 }
 
-/** Beyond the range of a float64 Go gives up and keeps the text. */
+/** As in Go, a number beyond the range of a float64 stays a string. */
 function finiteOrText(value: number, text: string): Resolved {
   return Number.isFinite(value) ? { value, isFloat: true } : { value: text, isFloat: false };
 }
@@ -146,7 +146,7 @@ export function keyText({ value, isFloat }: Resolved): string | undefined {
   return isFloat ? floatKeyText(value) : String(value);
 }
 
-/** Go prints float keys with the shortest digits that survive float32, and an exponent from 1e+06 on. */
+/** Formats a float key like Go: with the fewest digits that round-trip as a float32, and with an exponent from 1e+06 on. */
 function floatKeyText(value: number): string {
   if (Number.isNaN(value)) return ".nan";
   const single = Math.fround(value);

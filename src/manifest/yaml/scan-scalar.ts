@@ -192,7 +192,7 @@ function takeQuotedBlanks(cursor: Cursor, isBehindEscapedBreak: boolean): string
   return first === "" ? more : fold(first, more);
 }
 
-/** Single-character escapes of double-quoted scalars. `\/` is not among them: that one is JSON's. */
+/** Single-character escapes of double-quoted scalars. Excludes `\/`, which only JSON allows. */
 const ESCAPES: ReadonlyMap<string, string> = new Map([
   ["0", "\0"],
   ["a", "\x07"],

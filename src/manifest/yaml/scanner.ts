@@ -88,7 +88,10 @@ export class Scanner {
     return true;
   }
 
-  /** A shortcut for `word:` in a block, which starts most lines: the same tokens, without inserting any afterwards. */
+  /**
+   * A fast path for `word:` in a block, which starts most lines. It emits the same tokens as the general path, but needs no
+   * later insertion.
+   */
   #scanWordKey(): boolean {
     if (!this.#isKeyAllowed || this.#flowDepth > 0) return false;
     const cursor = this.#cursor;
