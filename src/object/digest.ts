@@ -14,6 +14,7 @@ export function digestOfJson(text: string): Digest {
 
 /** The SHA-256 of a text or bytes, in hexadecimal digits. */
 export function sha256(content: string | Uint8Array): string {
-  // Node.js has had `hash` since 20.12. It needs no native object, which costs more than hashing a short text.
+  // Prefer `crypto.hash` (Node.js 20.12 and later). `createHash` allocates a native object, which costs more than hashing a
+  // short text.
   return crypto.hash?.("sha256", content) ?? crypto.createHash("sha256").update(content).digest("hex");
 }

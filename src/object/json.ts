@@ -57,7 +57,8 @@ function sortedObject(object: JsonObject): unknown {
   let previous = "";
   let isSorted = true;
   for (const key in object) {
-    // An object lists integer keys first whatever the order of insertion, and `__proto__` cannot be assigned.
+    // These keys cannot be sorted in a copy: JavaScript always lists integer keys first, and `__proto__` cannot be
+    // assigned.
     if ((key >= "0" && key < ":") || key === "__proto__") return UNSORTABLE;
     const child = withSortedKeys(object[key]);
     if (child === UNSORTABLE) return UNSORTABLE;

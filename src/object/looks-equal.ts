@@ -27,7 +27,10 @@ export function looksEqual(desired: unknown, live: unknown): boolean {
   return isSameQuantity(desired, live);
 }
 
-/** `protocol` is the one list key that manifests leave to its default, TCP. */
+/**
+ * Whether the manifest omits `protocol`, which means TCP, while the live item has another protocol. No other list key is
+ * left to its default.
+ */
 function isProtocolChanged(desired: JsonObject, live: JsonObject): boolean {
   return fieldOf(desired, "protocol") === undefined && ["UDP", "SCTP"].includes(String(fieldOf(live, "protocol")));
 }

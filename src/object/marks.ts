@@ -22,7 +22,7 @@ import {
 /** Helm's equivalent of `keelson.dev/prune: disabled`, with the value `keep`. */
 const RESOURCE_POLICY = "helm.sh/resource-policy";
 
-/** Annotations that users write, each with its only valid value; undefined: any text. */
+/** Annotations that users write, each with its only valid value, or undefined if any text is valid. */
 const USER_ANNOTATIONS: ReadonlyMap<string, string | undefined> = new Map([
   [PRUNE_ANNOTATION, "disabled"],
   [RECREATE_ANNOTATION, "allowed"],
@@ -43,7 +43,7 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   SET_LABEL,
 ]);
 
-/** A quick filter for most keys, because this check runs for every object that is read. */
+/** Quickly rules out most keys, because the typo check runs for every object that is read. */
 const MAY_BE_MEANT = /^\s*(?:ke+l+s|helm)/i;
 
 /** A label or annotation that seems meant for Keelson, but is not valid. */

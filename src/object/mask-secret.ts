@@ -19,17 +19,17 @@ export function isSecret({ apiVersion, kind }: Pick<KubeObject, "apiVersion" | "
 
 /**
  * Replaces all values of a Secret with `***`, except its metadata and key names. This covers every field, because a
- * misspelled `stringdata` or a misplaced `data` is just as confidential. In any kind, masks the fields listed as
- * masked.
+ * misspelled `stringdata` or a misplaced `data` is just as confidential. For objects of any kind, it also masks the fields
+ * that the `keelson.dev/masked` annotation lists.
  */
 export function maskSecret(object: KubeObject): KubeObject {
   return maskSecretPair(object, object).after ?? object;
 }
 
 /**
- * Masks both sides of a comparison. A value becomes `***`, or `*** (changed)` in `after` if the sides differ. This
- * includes kubectl's last-applied annotation, which repeats the values, and, in any kind, the fields that either side
- * lists as masked.
+ * Masks both sides of a comparison. A value becomes `***`, or `*** (changed)` in `after` if the sides differ. This includes
+ * kubectl's last-applied annotation, which repeats the values. For objects of any kind, it also masks the fields that the
+ * `keelson.dev/masked` annotation of either side lists.
  */
 export function maskSecretPair(
   before: KubeObject | undefined,

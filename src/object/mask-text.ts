@@ -33,7 +33,7 @@ export function maskedValuesOf(object: KubeObject): readonly string[] {
   });
 }
 
-/** A message with `***` for these values in any of their {@link formsOf}, and for parts of them. */
+/** Replaces these values in a message with `***`. Also masks their encoded forms ({@link formsOf}) and partial matches. */
 export function maskText(message: string, values: readonly unknown[]): string {
   if (values.length === 0) return message;
   const forms = [...new Set(values.map(String).flatMap(formsOf))];
@@ -45,7 +45,7 @@ export function maskText(message: string, values: readonly unknown[]): string {
     for (let from = 0; from + MIN_RUN <= form.length; from += 1)
       for (const at of runs.get(form.slice(from, from + MIN_RUN)) ?? []) hide(at, MIN_RUN);
   }
-  // A shorter part is masked too unless it is a plain word. An example is the password in a URL.
+  // Also mask matches shorter than MIN_RUN, such as the password from a URL, unless they consist only of letters.
   for (const pattern of [/[^\s"']{4,}/g, /[\p{L}\p{N}]{6,}/gu])
     for (const { 0: word, index = 0 } of message.matchAll(pattern))
       if (/[^a-z]/i.test(word) && forms.some((form) => form.includes(word))) hide(index, word.length);
@@ -55,7 +55,7 @@ export function maskText(message: string, values: readonly unknown[]): string {
   });
 }
 
-/** Where each text of {@link MIN_RUN} characters starts. */
+/** Maps each substring of {@link MIN_RUN} characters to the offsets at which it occurs. */
 function runsOf(message: string): ReadonlyMap<string, readonly number[]> {
   const runs = new Map<string, number[]>();
   for (let at = 0; at + MIN_RUN <= message.length; at += 1) {

@@ -1,5 +1,5 @@
-// An object names its confidential fields in an annotation. The annotation is stored and applied with the object, so every
-// reader can mask them: also one without the decryption key, and also for a value that has been replaced since.
+// An object lists its confidential fields in an annotation. The annotation is stored and applied with the object, so every
+// reader can mask those fields, even without the decryption key, and even after a value has been replaced.
 
 import { isJsonObject } from "./json.ts";
 import { equalJson, fieldOf } from "./json-value.ts";
@@ -39,7 +39,7 @@ export function leavesOf(value: unknown, keys: readonly string[] = []): readonly
   return value === null || value === undefined ? [] : [{ keys, value }];
 }
 
-/** The object with an annotation that lists these leaves. If they are too many, it lists their parents. */
+/** Adds an annotation that lists the paths of these leaves. If the list is too long, it lists their parents instead. */
 export function withMaskedLeaves(
   object: JsonObject,
   leaves: readonly Leaf[],

@@ -4,7 +4,10 @@ import type { KubeObject } from "./types.ts";
 /** The fields that identify an object. */
 export type ObjectHead = Pick<KubeObject, "apiVersion" | "kind" | "metadata">;
 
-/** Reads them from the JSON text of an object. They usually come before `spec`, which is then not parsed: a CRD's can have a megabyte. */
+/**
+ * Parses apiVersion, kind and metadata from an object's JSON text. They usually come before `spec`, which is then skipped:
+ * a CRD's spec can be a megabyte in size.
+ */
 export function parseObjectHead(text: string): ObjectHead {
   const end = text.indexOf(',"spec":');
   const head = end < 0 ? undefined : tryParse(`${text.slice(0, end)}}`);

@@ -2,7 +2,7 @@ import type { JsonPatch } from "./json-patch.ts";
 import { replaceParentPatches } from "./replace-parent.ts";
 import type { KubeObject } from "./types.ts";
 
-/** Enough to widen from a list item in a container up to the Pod template. */
+/** Enough attempts to widen the patch level by level, from a list item in a container up to the Pod template. */
 const MOST_PATCHES = 6;
 
 type Causes = readonly { readonly field?: string }[];
@@ -59,7 +59,7 @@ function pathsOf(patch: JsonPatch): string {
     .join(", ");
 }
 
-/** An index in a cause's path refers to the server's merged list, which the client never sees. */
+/** Removes the list indices from a cause's path. They refer to the server's merged list, which the client never sees. */
 function withoutIndices({ field = "" }: { readonly field?: string }): string {
   return field.replaceAll(/\[\d+\]/g, "[]");
 }

@@ -1,4 +1,4 @@
-// The syntax of the annotation keelson.dev/ready-when, which is that of `kubectl wait --for`.
+// Parses the annotation keelson.dev/ready-when. It has the same syntax as `kubectl wait --for`.
 
 import { isJsonObject } from "./json.ts";
 import { fieldOf } from "./json-value.ts";
@@ -91,7 +91,7 @@ function parseStep(text: string): { readonly length: number; readonly select: Se
   return { length: filter.length, select: (value) => itemsOf(value).filter(matches) };
 }
 
-/** Values of different types never match: kubectl fails for them. */
+/** Values of different types never match. kubectl reports an error in that case. */
 function compare(left: unknown, operator: string, literal: string): boolean {
   const right = /^['"]/.test(literal)
     ? literal.slice(1, -1)

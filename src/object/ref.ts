@@ -10,7 +10,7 @@ export function parseApiVersion(apiVersion: string): { readonly group: string; r
 
 /** The group, version and kind of an object. */
 export function groupVersionKindOf(object: Pick<KubeObject, "apiVersion" | "kind">): GroupVersionKind {
-  // No spread: Node.js 20 takes a microsecond for one that is followed by a new field.
+  // Avoid spread syntax: in Node.js 20, a spread followed by a new field takes a microsecond.
   const { group, version } = parseApiVersion(object.apiVersion);
   return { group, version, kind: object.kind };
 }

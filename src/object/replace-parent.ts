@@ -87,7 +87,7 @@ function descendList(place: Place, rest: Steps): readonly Place[] {
   return places.length > 0 ? places : [place];
 }
 
-/** Whether the field that a cause names next can be in this item at all. */
+/** Whether the live or the desired item has the next field in the cause's path. */
 function hasField({ live, desired }: Place, step: string | number | undefined): boolean {
   if (typeof step !== "string") return true;
   return fieldOf(live, step) !== undefined || fieldOf(desired, step) !== undefined;

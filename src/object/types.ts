@@ -67,7 +67,7 @@ export interface ObjectRef extends GroupKind {
 /** An object's `metadata.uid`. */
 export type Uid = string & { readonly __brand?: "Uid" };
 
-/** An object's `metadata.resourceVersion`: a decimal number of one sequence per API group's storage. */
+/** An object's `metadata.resourceVersion`: a decimal number. Each API group's storage has its own sequence. */
 export type ResourceVersion = string & { readonly __brand?: "ResourceVersion" };
 
 /** Digest of canonical content: `v1:` and 32 hexadecimal digits. */

@@ -5,13 +5,16 @@ import type { GroupKind } from "./types.ts";
 export const MODE_LABEL = "addonmanager.kubernetes.io/mode";
 /** kube-addon-manager's older, deprecated label. Only the value `true` has an effect. */
 export const CLUSTER_SERVICE_LABEL = "kubernetes.io/cluster-service";
-/** Annotation: `v1:<digest>` of the desired object that was applied, and `@<place>` of the object itself. */
+/**
+ * Annotation: `v1:<digest>@<hash>`. The digest identifies the desired object that was applied. The hash covers the object's
+ * namespace and name, to detect copies.
+ */
 export const APPLIED_ANNOTATION = "keelson.dev/applied";
 /** Annotation: `true` on an object that existed before an add-on declared it. */
 export const ADOPTED_ANNOTATION = "keelson.dev/adopted";
 /** Annotation: `disabled` keeps an object from being pruned. */
 export const PRUNE_ANNOTATION = "keelson.dev/prune";
-/** Annotation in a manifest: `allowed` lets an immutable change delete and create the object. */
+/** Annotation in a manifest: `allowed` lets Keelson delete and recreate the object if an immutable field changes. */
 export const RECREATE_ANNOTATION = "keelson.dev/recreate";
 /** Annotation in a manifest: comma-separated paths of fields that are left to other managers. */
 export const IGNORE_FIELDS_ANNOTATION = "keelson.dev/ignore-fields";
@@ -49,9 +52,12 @@ export function holdsData(kind: GroupKind): boolean {
   return DATA_KINDS.has(groupKindKey(kind));
 }
 
-/** On a hook's object: the attempt that created it. A chart may declare the same object as an ordinary one too. */
+/**
+ * Annotation on an object that a Helm hook created: identifies the hook attempt. A chart may also declare the same object
+ * outside a hook.
+ */
 export const HOOK_ATTEMPT_ANNOTATION = "keelson.dev/hook-attempt";
-/** On stored state and SR-IOV operands: the set that wrote them. */
+/** Label on stored state and SR-IOV operands: the add-on set that wrote them. */
 export const SET_LABEL = "keelson.dev/set";
 /** The field manager of the objects that hooks create. */
 export const HOOK_MANAGER = "keelson-hook";

@@ -1,7 +1,7 @@
 import { equalJson, fieldOf } from "../json-value.ts";
 import { type KeyedItem, keyText } from "./fields.ts";
 
-/** A keyed list's key names and the items of it that a field set names. */
+/** The names of a keyed list's key fields, and the list items that a field set contains. */
 export interface KeyedList {
   readonly names: readonly string[];
   readonly items: readonly KeyedItem[];

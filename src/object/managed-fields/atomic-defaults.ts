@@ -6,8 +6,8 @@ import type { KubeObject } from "../types.ts";
 /**
  * Defaults that the API server adds inside atomic values of built-in kinds: `subjects[].apiGroup` (RBAC),
  * `fieldRef.apiVersion`, `resourceFieldRef.divisor`, `ports[].protocol` (NetworkPolicy),
- * `serviceAccountToken.expirationSeconds` (projected volumes). We own an atomic value as a whole, so such a default
- * looks like a field of ours that the manifest lacks. Any other extra field or value is a real difference.
+ * `serviceAccountToken.expirationSeconds` (projected volumes). We own an atomic value as a whole, so these defaults look
+ * like fields that we own but the manifest lacks. Any other extra field or value is a real difference.
  */
 const DEFAULTS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ["apiGroup", "rbac.authorization.k8s.io"],
@@ -17,7 +17,7 @@ const DEFAULTS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ["expirationSeconds", 3600],
 ]);
 
-/** The same for the rules of webhooks, and the match criteria of admission policies and their bindings. */
+/** Defaults inside the atomic rules of webhooks, and the match criteria of admission policies and their bindings. */
 const ADMISSION_DEFAULTS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ["scope", "*"],
   ["matchPolicy", "Equivalent"],

@@ -13,14 +13,14 @@ export type EmptyLeaves =
       readonly kind: "empty";
       /** Whether the server stores the empty value. Built-in types drop most, and their absence is then not drift. */
       readonly isStored: boolean;
-      /** Whether the value was empty after our apply: schema defaults may have filled it at once. */
+      /** Whether the value was still empty right after our apply. The server may have added schema defaults to it. */
       readonly wasEmpty: boolean;
     }
   | { readonly kind: "object"; readonly fields: ReadonlyMap<string, EmptyLeaves> }
   | { readonly kind: "list"; readonly items: readonly EmptyLeavesOfItem[] };
 
 interface EmptyLeavesOfItem {
-  /** The item's scalar fields: its keys are among them. */
+  /** The item's scalar fields, which include its key fields. */
   readonly scalars: JsonObject;
   readonly leaves: EmptyLeaves;
 }

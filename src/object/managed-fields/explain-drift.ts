@@ -113,7 +113,10 @@ function childPlace({ desired, live, fields, ours, path }: Place<object>, name: 
   };
 }
 
-/** A leaf that we own is atomic, unless a manager owns something below it. Then we only own an empty map or list. */
+/**
+ * Returns `all` if we own an atomic value here. A leaf in our entry is atomic, unless some manager owns a field below it;
+ * in that case we only own an empty map or list.
+ */
 function oursAt(ours: FieldSet | undefined, fields: FieldSet | undefined): Place["ours"] {
   return ours !== undefined && isLeaf(ours) && (fields === undefined || isLeaf(fields)) ? "all" : ours;
 }
@@ -217,7 +220,10 @@ function compare(search: Search, { desired, live, fields, ours, path }: Place): 
   else if (!isAlike) push(search.doubtful, drift);
 }
 
-/** The API server drops a null or an empty keyed list, and fills a null or an empty map of ours with defaults. */
+/**
+ * Whether the API server itself causes the difference: it drops a null or an empty keyed list, and adds defaults to a null
+ * or an empty map that we own.
+ */
 function isServerForm(desired: unknown, live: unknown, isOurs: boolean): boolean {
   if (desired === null) return isOurs || live === undefined;
   return isEmptyContainer(desired) && (Array.isArray(desired) ? live === undefined : isOurs);

@@ -86,7 +86,10 @@ function visitItems(walk: Walk, place: Place<readonly unknown[]>): void {
   }
 }
 
-/** Names list items as managedFields do, or else by their likely keys. Undefined treats the list as one value. */
+/**
+ * Returns a function that gives each list item its path step: as in managedFields, or else by its likely keys. Returns
+ * undefined if the list is treated as one value.
+ */
 function stepsInto(
   list: readonly unknown[],
   shape: FieldSet | undefined,

@@ -4,9 +4,9 @@ import { fieldOf } from "../json-value.ts";
 import type { JsonObject, KubeObject } from "../types.ts";
 
 /**
- * `fieldsV1` of an entry, or a subtree of it: `f:name` is a field, `k:{…}` a list item by its keys, `v:…` the member of
- * a set, `i:n` an index, `.` the node itself. A node without any of them is a leaf: the node itself and, where it is
- * atomic, all below it.
+ * `fieldsV1` of a managedFields entry, or a subtree of it. Its keys are called steps: `f:name` is a field, `k:{…}` a list
+ * item by its keys, `v:…` the member of a set, `i:n` an index, and `.` the node itself. A node without children is a leaf:
+ * it means that the field is owned, with all its content if the field is atomic.
  */
 export type FieldSet = JsonObject;
 
@@ -54,7 +54,10 @@ export type ListFields =
 /** The result for a node that is not a list. */
 export const NO_LIST: ListFields = { kind: "none" };
 
-/** Reads the list items of a node. The schema makes all items of a list keyed, set members or (never seen) indexed. */
+/**
+ * Reads the list items of a node. All items of one list have the same form: keyed, set members, or indexed (not seen in
+ * practice).
+ */
 export function listFieldsOf(fields: FieldSet): ListFields {
   // Hot path: most nodes are not lists.
   switch (sortOfSteps(fields)) {

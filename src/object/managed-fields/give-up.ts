@@ -45,7 +45,8 @@ export function giveUpPatch(live: KubeObject, manager: string, of: GivingUp): Js
 
 /** `desired` plus the live values of the given-up fields, so that a dry run shows what the real apply will change. */
 export function withGivenUp(live: KubeObject, manager: string, of: GivingUp): KubeObject {
-  // Skips fields inside lists, whose items would have to be matched again. The dry run's result is shown for them.
+  // Skip fields inside lists, whose items would have to be matched again. Those fields show the unadjusted result of the
+  // dry run.
   const fields = givenUpFields(live, manager, of).filter(({ path }) => path.every((step) => typeof step === "string"));
   return fields.reduce<KubeObject>(
     (tree, { path, live: value }) => withValue(tree, path, value) as KubeObject,

@@ -43,7 +43,7 @@ function leaks(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): re
   return leaked.toSorted(compareBackwards);
 }
 
-/** Orders pointers, with list indices descending. */
+/** Sorts by pointer, with list indices in descending order. */
 function compareBackwards(a: OwnedExtra, b: OwnedExtra): number {
   for (const [at, step] of a.pointer.entries()) {
     const other = b.pointer[at];

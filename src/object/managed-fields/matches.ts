@@ -45,8 +45,8 @@ function matches(place: Place<unknown>, level: Level): boolean {
 }
 
 /**
- * A map or list that we apply empty may contain other managers' fields. Unowned content is a mismatch: it may be
- * atomic.
+ * Compares a map or list that we apply empty. It may contain fields that other managers own. Content without an owner is a
+ * mismatch, because the value may be atomic.
  */
 function matchesEmpty({ live, desired, shape }: Place<unknown>): boolean {
   if (equalJson(live, desired)) return true;

@@ -89,8 +89,8 @@ function absorb(
 }
 
 /**
- * Drops the Update entry that our JSON patch repair leaves, because it would preserve fields that a later apply
- * removes. Only correct while our Apply entry owns the same fields. Undefined if there is no such entry.
+ * Drops the Update entry that our repair by JSON patch leaves behind. That entry would keep fields in the object that a
+ * later apply should remove. Only correct while our Apply entry owns the same fields. Undefined if we have no Update entry.
  */
 export function dropUpdateEntry(live: KubeObject, manager: string): ManagersMigration | undefined {
   const entries = live.metadata.managedFields ?? [];

@@ -36,8 +36,9 @@ const BY_KIND: Readonly<Record<string, JsonObject>> = {
 };
 
 /**
- * Zero values that manifests often spell out and the API server omits, in the shape of the object without its lists.
- * Only fields that are not pointers in Go belong here: an absent `automountServiceAccountToken` does not mean `false`.
+ * Zero values that manifests often spell out and the API server omits. The result is nested like the object, but without
+ * list levels. Only fields that are not pointers in Go belong here: an absent `automountServiceAccountToken` does not mean
+ * `false`.
  */
 export function omittedZerosOf({ apiVersion, kind }: KubeObject): unknown {
   return fieldOf(BY_KIND, `${apiVersion} ${kind}`);

@@ -5,7 +5,7 @@ import type { KubeObject } from "../types.ts";
 import { assignItems, type KeyedList } from "./assign-items.ts";
 import { type FieldSet, isLeaf, keyText, listFieldsOf, type SetItem, subtree } from "./fields.ts";
 
-/** A live field that a field set owns but the desired object lacks. For a whole subtree, only its root. */
+/** A live field that a field set owns but the desired object lacks. If a whole subtree is extra, only its root is listed. */
 export interface OwnedExtra {
   readonly path: FieldPath;
   readonly live: unknown;

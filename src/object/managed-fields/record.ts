@@ -15,10 +15,10 @@ export interface OwnedRecord {
 }
 
 /**
- * Computes the record of `live` for our Apply entry. Each hash has 22 characters; both are "" if the entry is missing,
- * which never equals a baseline. If a record equals that of our last apply's response, an apply would change nothing,
- * provided {@link trackingReliable}. Fuzzing on a real API server showed that the set hash alone misses reordering and
- * applies under our own manager name. Both records need the same `emptyLeaves` ({@link emptyLeavesOf}).
+ * Hashes the fields of `live` that our Apply entry owns. Each hash has 22 characters; both are "" if the entry is missing,
+ * which never equals a baseline. If the result equals the record of our last apply's response, and {@link trackingReliable}
+ * is true, an apply would change nothing. Both records must use the same `emptyLeaves` ({@link emptyLeavesOf}). Fuzzing on
+ * a real API server showed that `setHash` alone misses reordered items and applies by others under our manager name.
  */
 export function ownedRecord(
   live: KubeObject,

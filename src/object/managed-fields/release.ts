@@ -9,16 +9,19 @@ export interface ReleaseOptions {
   readonly manager: string;
   /** The labels that select an object for pruning. They are removed regardless of their owner. */
   readonly classLabels: readonly string[];
-  /** Another set also manages the object, so the labels and annotations that it co-owns stay. Default false. */
+  /**
+   * Set if another Keelson set also manages the object. The labels and annotations that it co-owns then stay. Default
+   * false.
+   */
   readonly isShared?: boolean;
-  /** The object is handed over as it is: the labels and annotations that its manifest declared stay. Default false. */
+  /** Keep the labels and annotations that the manifest declared, to hand the object over unchanged. Default false. */
   readonly keepsDeclared?: boolean;
 }
 
 /**
- * Orphans an object with one JSON patch, guarded by resourceVersion. It removes the class labels, Keelson's annotations and
- * managedFields entries and, unless `keepsDeclared`, the labels and annotations that no other manager owns. All other values stay.
- * Undefined if there is nothing to remove.
+ * Orphans an object with one JSON patch, guarded by resourceVersion. It removes `classLabels`, Keelson's annotations and
+ * our managedFields entries. Unless `keepsDeclared` is set, it also removes the labels and annotations that only we own.
+ * All other values stay. Undefined if there is nothing to remove.
  */
 export function releasePatch(
   live: KubeObject,
@@ -51,7 +54,9 @@ interface Owners {
 interface Removal {
   readonly map: "labels" | "annotations";
   readonly owners: Owners;
-  /** Whether Keelson added this name itself. It is removed regardless of its owner, unless the object is shared. */
+  /**
+   * Whether this label or annotation is a Keelson marker. Markers are removed regardless of their owner, unless `isShared`.
+   */
   readonly isMark: (name: string) => boolean;
   readonly isShared: boolean;
   readonly keepsDeclared: boolean;

@@ -16,7 +16,7 @@ const ATOMIC: ReadonlySet<string> = new Set(["spec.selector", "spec.template.spe
 
 const IDENTITY: ReadonlySet<string> = new Set(["apiVersion", "kind", "metadata.name", "metadata.namespace"]);
 
-/** The set that an apply of `object` makes its manager own, as the API server computes it for these kinds. */
+/** The field set that a manager owns after applying `object`, as the API server computes it for a Deployment or Service. */
 export function appliedSet(object: KubeObject): FieldSet {
   return setOf(object, "");
 }

@@ -9,7 +9,8 @@ import { type ManagersMigration, migration } from "./migrate.ts";
 export interface SoleOwnerOptions extends KeeperOptions {
   readonly takesFrom: (manager: string) => boolean;
   /**
-   * Whether a server-side applier may still be running. If so, it stays co-owner of `classLabels`, which holds a prune.
+   * Whether another manager that uses server-side apply may still be running. If so, it stays co-owner of `classLabels`,
+   * which blocks pruning of the object.
    */
   readonly mayBeActive: (manager: string) => boolean;
 }
@@ -36,9 +37,9 @@ export function becomeSoleOwner(live: KubeObject, options: SoleOwnerOptions): Ma
 }
 
 /**
- * An Update entry also owns the server's defaults in the list items that it created (`created-item`), such as a probe's
- * `timeoutSeconds`. Remove that ownership too. Otherwise those defaults would remain after the manifest drops the
- * probe.
+ * Returns `theirs` without the fields in `ours`. An Update entry also owns the server's defaults in the list items that it
+ * created (`created-item`), such as a probe's `timeoutSeconds`. Those are removed from the entry too, or they would remain
+ * in the object after the manifest drops the probe.
  */
 function unshared(theirs: FieldSet, ours: FieldSet, within: "apply" | "update" | "created-item"): FieldSet {
   const rest: Record<string, FieldSet> = {};

@@ -14,8 +14,8 @@ import {
 } from "./fields.ts";
 
 /**
- * Counts our empty leaves that were empty after our apply and now have content that no other manager owns. Another
- * manager would own what it added, so the value must be atomic and was written under our manager name.
+ * Counts the values that were empty after our apply and now have content that no other manager owns. Another manager would
+ * own whatever it added, so each of these values must be atomic, and must have been written under our manager name.
  */
 export function countStrayContent(live: KubeObject, ours: ManagedFieldsEntry, leaves: EmptyLeaves): number {
   // Usually they are all still empty, and the owners need not be computed.
