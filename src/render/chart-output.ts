@@ -10,7 +10,7 @@ import type { Workspace } from "./workspace.ts";
 
 const CRD_FILE = /^(?:charts\/[^/]+\/)*crds\/.*\.(?:ya?ml|json)$/i;
 
-/** Parses text that Helm has rendered. A hook that will not run need not be a usable object. */
+/** Parses text that Helm has rendered. An invalid hook is skipped if Keelson would not run it. */
 export function parseHelmOutput(
   text: string,
   file: string,
@@ -43,7 +43,10 @@ export class ChartOutput {
     this.#options = { descriptor, interner: new Interner() };
   }
 
-  /** The objects in `crds/` of a chart and all its subcharts. An error counts only if its file is in the output. */
+  /**
+   * The objects in `crds/` of a chart and all its subcharts. Parse errors are ignored here; they fail the render only if
+   * the file is also in Helm's output.
+   */
   async parseCrds(files: ReadonlyMap<string, Uint8Array>): Promise<readonly ManifestObject[]> {
     const objects = new Map<string, readonly ManifestObject[]>();
     for (const [path, content] of [...files].filter(([each]) => CRD_FILE.test(each))) {
@@ -62,7 +65,7 @@ export class ChartOutput {
   async read(): Promise<readonly ManifestObject[]> {
     const objects: (readonly ManifestObject[])[] = [];
     let bytes = 0;
-    // Asynchronous calls for hundreds of small files cost more CPU than parsing them.
+    // Read synchronously: asynchronous calls for hundreds of small files cost more CPU than parsing the files.
     for (const path of readdirSync(this.#folder, { recursive: true, encoding: "utf8" }).sort()) {
       const entry = statSync(join(this.#folder, path));
       if (!entry.isFile()) continue;

@@ -2,14 +2,17 @@ import { type JsonObject, stringifyJson } from "../object/index.ts";
 
 /** Chart files that are never executed as templates. */
 const NOT_TEMPLATES = /^(?:charts\/[^/]+\/)*(?:crds\/|Chart\.yaml$|values\.schema\.json$)|\.md$|NOTES\.txt$/;
-/** A use of the served APIs: the literal argument of `Has`, or `Has` with another argument, or any other use. */
+/**
+ * Matches any use of `.Capabilities.APIVersions`. Group 1 captures a call of `Has`, and group 2 its argument if it is a
+ * literal.
+ */
 const API_USE = /\bAPIVersions(\.Has\b(?:\s+"([^"]*)")?)?/g;
 /** A `lookup` that may find a CRD or an APIService. */
 const API_LOOKUP = /\{\{[^}]*\blookup\s+(?:"api(?:extensions|registration)\.|[$.(])/;
 
 /**
- * Finds out from a chart's text whether it may read the cluster or the release. If in doubt, it returns true. Values
- * and other files are searched too, because `tpl` can execute them.
+ * Searches a chart's text to find out whether it may read the cluster or the Helm release. If in doubt, it assumes so.
+ * Values and other files are searched too, because `tpl` can execute them.
  */
 export class ChartText {
   readonly #texts: readonly Buffer[];

@@ -8,7 +8,7 @@ const MIB = 1024 * 1024;
 const MEMORY_POLL_MS = 20;
 const MAX_STDERR = MIB;
 
-/** When a child process is killed. */
+/** A child process is killed if it exceeds any of these limits. */
 export interface Limits {
   readonly timeMs: number;
   /** Enforced on Linux only. */
@@ -53,7 +53,7 @@ export function runProgram(
     const kill = (error: Error): void => {
       failure ??= error;
       child.kill("SIGKILL");
-      // The children of a wrapper script would keep the pipes open.
+      // Close the pipes, because the children of a wrapper script would keep them open.
       child.stdout.destroy();
       child.stderr.destroy();
     };
@@ -116,7 +116,7 @@ function residentBytes(pid: number | undefined): number {
   try {
     return Number(/^VmRSS:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) * 1024;
   } catch {
-    // It has ended, or this is not Linux.
+    // The process has exited, or this is not Linux.
     return 0;
   }
 }

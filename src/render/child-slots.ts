@@ -1,11 +1,11 @@
 import { type Clock, Limiter } from "../async/index.ts";
 
-/** A render takes up to two seconds of CPU time. One that takes longer may hang. */
+/** A normal render takes up to two seconds of CPU time. A render that runs longer than this may be hanging. */
 const SLOW_MS = 3_000;
 
 /**
- * Runs one child process at a time. A second one may start if the first is slow, so that a hanging chart delays no
- * other.
+ * Runs one child process at a time. A second may start if the first is slow, so that a hanging chart does not block other
+ * charts.
  */
 export class ChildSlots {
   readonly #clock: Clock;

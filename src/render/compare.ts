@@ -13,8 +13,8 @@ import {
 } from "../object/index.ts";
 
 /**
- * Lists the differences between two renders of a package, without values: `Secret db: data.password`,
- * `Service web: added`. Fields that differ between two renders of the same input are generated.
+ * Lists the differences between two renders of a package, without values: `Secret db: data.password`, `Service web: added`.
+ * If both renders had the same input, the differing fields are those that the chart generates.
  */
 export function differences(before: readonly ManifestObject[], after: readonly ManifestObject[]): readonly string[] {
   const [earlier, later] = [byIdentity(before), byIdentity(after)];
@@ -39,7 +39,8 @@ export function withGenerated(
 }
 
 /**
- * The changes that an automatic render may make without replacing generated values: new `apiVersion`s and new objects.
+ * Takes from `rendered` only the changes that are safe for an automatic render because they replace no generated value: new
+ * `apiVersion`s and new objects.
  */
 export function withAdditions(
   objects: readonly ManifestObject[],
@@ -60,7 +61,7 @@ function withApiVersion(object: ManifestObject, apiVersion = object.apiVersion):
   return changed === undefined ? object : inPackage({ ...changed, warnings: [] }, ref);
 }
 
-/** A tree with null for every value that the other tree does not share. */
+/** A copy of `value` with null for every scalar that differs in `other`. */
 function common(value: unknown, other: unknown): unknown {
   if (Array.isArray(value)) return value.map((item, at) => common(item, Array.isArray(other) ? other[at] : undefined));
   if (!isJsonObject(value)) return value === other ? value : null;

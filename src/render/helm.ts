@@ -23,7 +23,7 @@ import type { Workspace } from "./workspace.ts";
 
 /** The cluster that a chart is rendered for. */
 export interface ChartContext {
-  /** Without one, `lookup` finds nothing and `.Capabilities` has Helm's defaults. */
+  /** Without a client, `lookup` finds nothing and `.Capabilities` has Helm's defaults. */
   readonly client?: Pick<KubeClient, "raw"> | undefined;
   readonly isUpgrade?: boolean;
   /** The objects of an earlier render of the package. They only save work: an unchanged CRD is not parsed again. */
@@ -43,19 +43,19 @@ export interface RenderedChart {
   /** Hooks and the contents of `crds/` included. */
   readonly objects: readonly ManifestObject[];
   readonly chart: ChartVersion;
-  /** The origins of its zero-length files. */
+  /** The paths of the chart's empty files, in the form that object origins use. */
   readonly blank: readonly string[];
   readonly traits: ChartTraits;
 }
 
-/** The dependencies of a chart's render other than its input. */
+/** What a chart's render depends on besides its files and values. */
 export interface ChartTraits {
-  /** It may render differently for another version or other APIs. */
+  /** The chart may render differently if the cluster's version or served APIs change. */
   readonly readsCluster: boolean;
   /** This render has called `lookup`. */
   readonly looksUp: boolean;
   readonly usesRevision: boolean;
-  /** The APIs from its `crds/` that Helm was shown before the cluster served them. */
+  /** The APIs from the chart's `crds/` that Helm saw as served, although the cluster did not serve them yet. */
   readonly promised: readonly CustomApi[];
 }
 
@@ -66,7 +66,7 @@ export interface LoadedChart {
    * The chart folder's path in object origins. For an archive this is the chart's name, which upgrades do not change.
    */
   readonly base: string;
-  /** By their path in the chart. */
+  /** The chart's files, keyed by their path in the chart. */
   readonly files: ReadonlyMap<string, Uint8Array>;
   /** Undefined for a folder. */
   readonly archive?: Uint8Array;
@@ -103,7 +103,7 @@ export async function renderChart(
     output.clear();
     if (client === undefined) await workspace.run("helm", args);
     else {
-      // The API server validates each object when it is applied.
+      // Skip Helm's OpenAPI validation: the API server validates each object when it is applied.
       const flags = ["--dry-run=server", "--disable-openapi-validation", "--qps=200"];
       const onLookup = (): void => {
         looksUp = true;
@@ -118,7 +118,8 @@ export async function renderChart(
   const seesCrds = client !== undefined && readsCluster && found.descriptor.spec.crds !== "Skip";
   let crds = new PromisedCrds(seesCrds ? await output.parseCrds(files) : []);
   let objects = await run(crds);
-  // Only Helm's output tells which subcharts are disabled.
+  // Render again if Helm saw the CRDs of a disabled subchart and the chart may depend on them. Only Helm's output shows
+  // which subcharts are disabled.
   const own = crds.shown.size === 0 ? [] : objects.filter(isFromCrds);
   const applied = customApisOf(own);
   const isApplied = (api: CustomApi): boolean => applied.some((each) => equalJson(each, api));
@@ -161,7 +162,7 @@ async function placeInput(
   const { name, namespace } = descriptor.metadata;
   if (archive === undefined) for (const [path, content] of files) await workspace.write(`chart/${path}`, content);
   workspace.secrets.addValues(values);
-  // Helm reads the JSON as YAML, which rejects or folds these characters.
+  // Escape these characters: Helm reads the JSON as YAML, which rejects or folds them.
   const json = stringifyJson(values).replace(
     /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,

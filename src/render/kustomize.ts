@@ -11,7 +11,7 @@ export async function buildKustomization(
   workspace: Workspace,
 ): Promise<readonly ManifestObject[]> {
   const file = kustomizationIn(tree, kustomize) ?? kustomize;
-  // kustomize follows paths out of the package, so this rejects them first.
+  // Reject paths that leave the package, because kustomize would follow them.
   kustomizationFiles(tree, file);
   await workspace.copy(tree);
   try {
@@ -25,7 +25,7 @@ export async function buildKustomization(
   }
 }
 
-/** kustomize's errors quote whole objects and generators. */
+/** Collects the package's Secret values for masking, because kustomize's errors quote whole objects and generators. */
 function collectSecrets(tree: PackageFiles, secrets: SecretValues): void {
   for (const [path, file] of tree) {
     const documents = documentsOf(file.read());

@@ -13,7 +13,7 @@ import {
 } from "../object/index.ts";
 import { isFromCrds } from "../source/index.ts";
 
-/** The evidence from which a render's secret fields are found. */
+/** The data that is used to find a render's secret fields. */
 export interface MaskingEvidence {
   /** The secret inputs. */
   readonly values: readonly string[];
@@ -34,7 +34,7 @@ export function withMaskedFields(
 ): readonly ManifestObject[] {
   const reveals = searchFor(values);
   const twinOf = pairsOf(objects, twins ?? []);
-  // Names are never masked, so a reference to a name with a hash suffix need not be.
+  // A name with a hash suffix differs between the two renders. Names are never masked, so do not mask references to them.
   const renamed = new Map([...twinOf].map(([{ name }, twin]) => [twin.name, name]));
   return objects.map((manifest) => {
     const [object, twin] = [manifest, twinOf.get(manifest)].map((each) => each && parseJson(each.initial ?? each.body));
@@ -61,7 +61,10 @@ export function withoutDifferingWords(message: string, twin: string): string {
   return message.replace(/\S+/g, (word) => (isHarmless(word) ? word : "***"));
 }
 
-/** A value of fewer than four characters is found only if it is a whole field. */
+/**
+ * Returns a test for whether a text contains any of the values. A value of fewer than four characters must match the whole
+ * text.
+ */
 function searchFor(values: readonly string[]): (text: string) => boolean {
   const whole = new Set(values.flatMap((value) => [value, Buffer.from(value).toString("base64")]));
   const parts = [...new Set(values.flatMap(formsOf))];

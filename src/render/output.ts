@@ -58,7 +58,7 @@ export function isRunEvent(event: string): boolean {
   return /^(?:pre|post)-(?:install|upgrade|delete)$/.test(event);
 }
 
-/** The documents of a text that parse. The program that reads the text reports the others. */
+/** The values of the documents that parse. Syntax errors are left for Helm or kustomize to report. */
 export function documentsOf(source: string | Uint8Array): readonly unknown[] {
   return [...readDocuments(source)].flatMap((document) => (document.kind === "value" ? [document.value] : []));
 }

@@ -14,7 +14,7 @@ function document(name: string, { kind = "CustomResourceDefinition", metadata = 
 
 const parse = (text: string): Promise<readonly ManifestObject[]> => parseOutput(text, "file", { isHelm: true });
 
-/** Checks that the result is that of the parser. @returns it as a render, and the names of the objects that were parsed. */
+/** Reads through the cache, and checks that the result equals a direct parse. Also returns the names of the cache misses. */
 async function read(text: string, previous: readonly ManifestObject[] = []) {
   const parsed: string[] = [];
   const objects = await new ParsedCrds(previous).read(text, "file", async (part) => {

@@ -8,7 +8,7 @@ const HEADER = /^---\n(?:# Source: .*\n)?/;
 
 type Parse = (text: string) => Promise<readonly ManifestObject[]>;
 
-/** The CRDs whose text has been parsed before. They are most of a large chart, and rarely change with its values. */
+/** A cache of parsed CRDs. CRDs make up most of a large chart, and rarely change with its values. */
 export class ParsedCrds {
   /** By the digest of their text. */
   readonly #known: Map<string, ManifestObject> = new Map();
@@ -41,7 +41,7 @@ export class ParsedCrds {
     if (known !== undefined) return [known];
     const objects = await parse(document);
     const [only] = objects;
-    // With several documents in it, a descriptor's `hooks` could decide whether the text is valid.
+    // Cache only a text with a single document. Otherwise its validity could depend on the descriptor's `hooks` setting.
     const isSingle = objects.length === 1 && !document.includes("\n---");
     if (!isSingle || only?.kind !== "CustomResourceDefinition" || only.hooks !== undefined) return objects;
     const crd = { ...only, parsedFrom: { text, digest: only.digest } };
@@ -50,7 +50,10 @@ export class ParsedCrds {
   }
 }
 
-/** An object of a render as it was parsed. Undefined if it has been changed since, other than by adding its package. */
+/**
+ * Restores a rendered object to its state right after parsing. Undefined if it has changed since then, other than by being
+ * added to its package.
+ */
 function asParsed({ package: ref, ...object }: ManifestObject): ManifestObject | undefined {
   if (ref === undefined || object.parsedFrom === undefined) return undefined;
   const parsed = { ...object, digest: object.parsedFrom.digest };

@@ -34,7 +34,7 @@ export async function applyPatches(
   const patches = (spec.patches ?? []).flatMap((patch, entry) => targeted(patch, entry, tree));
   if (patches.length + images.length === 0) return { objects, warnings: [] };
   await workspace.write("patched/kustomization.yaml", kustomizationOf(patches, images, workspace));
-  // CRDs are most of a large package, and have no images.
+  // CRDs bypass kustomize unless a patch may target them: they are most of a large package, and have no images.
   const isBypassed = ({ kind }: ManifestObject): boolean =>
     kind === "CustomResourceDefinition" &&
     patches.every(({ target }) => /^\w+$/.test(String(target.kind ?? "")) && target.kind !== kind);
@@ -56,7 +56,7 @@ export async function applyPatches(
       patched.push(...(await parseOutput(stringifyJson(restored), origin.file)).map((each) => ({ ...each, origin })));
     }
   }
-  // A deleted object leaves no trace field that would show the match.
+  // A delete patch removes the trace field with its object, so assume that it matched if any object is gone.
   const mayHaveDeleted = ({ content }: TargetedPatch): boolean =>
     fieldOf(content, "$patch") === "delete" && patched.length < objects.length;
   const unused = patches.filter((patch, at) => !matched.has(`patch${at}`) && !mayHaveDeleted(patch));
@@ -69,7 +69,10 @@ export async function applyPatches(
   };
 }
 
-/** `objects` are those before and after the change. A name that is a regular expression is not checked. */
+/**
+ * Warns about `images` entries that match no image. `objects` has the objects from before and after patching. A name that
+ * is a regular expression is not checked.
+ */
 function unusedImages(images: readonly JsonObject[], objects: readonly ManifestObject[]): readonly string[] {
   const isUsed = (name: unknown): boolean =>
     objects.some(({ initial, body }) =>
@@ -107,7 +110,7 @@ function targeted(
   });
 }
 
-/** The fields of a target are regular expressions. */
+/** Escapes a text for use in a patch target, whose fields are regular expressions. */
 function literal(text: unknown): string | undefined {
   return typeof text === "string" ? text.replace(/[\\.+*?()|[\]{}^$]/g, "\\$&") : undefined;
 }
@@ -128,7 +131,10 @@ function kustomizationOf(
   return JSON.stringify({ resources: ["objects.yaml"], patches: entries, images, sortOptions: { order: "fifo" } });
 }
 
-/** kustomize rejects two objects of one name, but a hook may share its name with another hook or object. */
+/**
+ * Splits objects into batches without duplicates. kustomize rejects two objects with the same kind and name, but a hook may
+ * share them with another hook or object.
+ */
 function batchesOf(objects: readonly ManifestObject[]): readonly (readonly ManifestObject[])[] {
   const counts = new Map<string, number>();
   const batches: ManifestObject[][] = [];

@@ -32,8 +32,9 @@ export function customApisOf(objects: readonly ManifestObject[]): readonly Custo
 }
 
 /**
- * Shows Helm the cluster as it will be once a chart's `crds/` exist. Helm creates them before it renders, so that `lookup`
- * and `.Capabilities` see them. Keelson applies nothing before the render is stored, and a plan writes nothing at all.
+ * Shows Helm the cluster as it will be once the CRDs in a chart's `crds/` exist. `helm install` creates them before it
+ * renders, so that `lookup` and `.Capabilities` see them. Keelson has to simulate that: it applies nothing before the
+ * render is stored, and a plan writes nothing at all.
  */
 export class PromisedCrds {
   /** The APIs that Helm was shown although the cluster lacks them. */

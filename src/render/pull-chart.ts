@@ -31,7 +31,7 @@ export function pullChart(
 /** The user's chart repositories: their URLs by name. */
 export function helmRepositories(settings: RenderSettings, signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
   return withWorkspace(settings, signal, async (workspace) => {
-    // Some versions of Helm fail if there are none.
+    // Some versions of Helm fail if no repository is configured.
     const text = await usersHelm(workspace)(["repo", "list", "--output=json"]).catch((error: unknown) => {
       if (isKeelsonError(error, "InvalidTemplate")) return "[]";
       throw error;
@@ -41,7 +41,7 @@ export function helmRepositories(settings: RenderSettings, signal: AbortSignal):
   });
 }
 
-/** Downloads the index of one of those repositories again. */
+/** Downloads the index of one of the user's chart repositories again. */
 export async function updateRepository(name: string, settings: RenderSettings, signal: AbortSignal): Promise<void> {
   await withWorkspace(settings, signal, (workspace) => usersHelm(workspace)(["repo", "update", "--", name]));
 }

@@ -53,7 +53,7 @@ export interface Rendered extends Partial<RenderedChart> {
 
 /** For the second render, which finds the secret fields. */
 interface MaskingContext extends ChartContext {
-  /** Run no program, and only search for the values. */
+  /** Skip the second render, and only search the objects for the secret values. */
   readonly isSearchOnly?: boolean;
   readonly signal: AbortSignal;
 }
@@ -64,7 +64,7 @@ type TreePackage = ValidPackage & { readonly tree: PackageFiles };
 /** Renders the packages that need Helm or kustomize. */
 export class Renderer {
   readonly #settings: RenderSettings;
-  /** One package's output is parsed while the program runs for the next. */
+  /** Allows two renders at once, so that one package's output is parsed while Helm or kustomize runs for the next. */
   readonly #turns: Limiter = new Limiter(2);
   readonly #children: ChildSlots = new ChildSlots(systemClock);
   #hasHelm4 = false;
@@ -204,7 +204,7 @@ async function finish(built: readonly ManifestObject[], found: TreePackage, work
   };
 }
 
-/** Keelson does not decrypt the files in a chart archive. */
+/** Rejects an object that still contains ciphertext. Keelson does not decrypt the files in a chart archive. */
 function requirePlaintext({ initial, body, origin }: ManifestObject): void {
   const text = initial ?? body;
   const why = text.includes("ENC[") || mayHaveEncodedCiphertext(text) ? describeCiphertext(parseJson(text)) : undefined;
@@ -227,15 +227,15 @@ function loadManifests({ folder, tree }: TreePackage, path: string): readonly Ma
   return objects;
 }
 
-/** Helm knows only the merged values, so its error does not say which file to correct. */
+/** Adds the source of each value to a template error. Helm sees only the merged values, so it cannot say which file to fix. */
 function withSources(error: KeelsonError, unmasked: string, found: ValidPackage): KeelsonError {
   const sources = error.code === "InvalidTemplate" ? describeValueSources(found, unmasked) : "";
   return sources === "" ? error : new KeelsonError(error.code, `${error.message} (${sources})`);
 }
 
 /**
- * The new error has no `cause`, which would contain the values. The random folder name is removed, so that retries give
- * the same message.
+ * Copies an error with the secret values masked. The copy has no `cause`, which would contain the values. The random folder
+ * name is removed, so that retries give the same message.
  */
 function maskedError(error: unknown, { root, secrets }: Workspace, values: readonly string[]): KeelsonError {
   const text = secrets

@@ -13,8 +13,9 @@ const BY_KIND: ReadonlyMap<unknown, readonly string[]> = new Map([
 ]);
 
 /**
- * A template's `key: {{ "" }}` is `null`. Helm sends that, and the API server stores "" if the field is a map of strings.
- * Only the schema knows such fields of a custom resource, so outside its metadata `null` stays.
+ * Replaces `null` with "" in string maps. A template's `key: {{ "" }}` renders as `null`. Helm sends that, and the API
+ * server stores "". In a custom resource only `metadata` is changed, because finding its other string maps requires the
+ * schema.
  */
 export function withEmptyStrings(object: unknown): unknown {
   if (!isJsonObject(object)) return object;

@@ -18,7 +18,10 @@ export interface RenderSettings {
   readonly registryConfig?: string | undefined;
   /** CA certificates of OCI registries, in addition to the system's. */
   readonly registryCa?: string | undefined;
-  /** OCI charts are kept in the first of these that is writable. Without one they are pulled for each render. */
+  /**
+   * OCI charts are cached in the first of these folders that is writable. If there is none, they are pulled for each
+   * render.
+   */
   readonly stateDirs?: readonly string[];
   readonly environment: Environment;
   readonly limits?: Partial<Limits>;
@@ -51,7 +54,7 @@ export class Workspace {
     this.signal = signal;
   }
 
-  /** Writes a file and returns its path as an argument that is neither a flag nor a chart in a repository. */
+  /** Writes a file and returns its path. The `./` prefix keeps Helm from reading it as a flag or as `REPOSITORY/CHART`. */
   async write(path: string, content: string | Uint8Array): Promise<string> {
     await mkdir(dirname(join(this.root, path)), { recursive: true });
     await writeFile(join(this.root, path), content, { mode: 0o600 });
