@@ -104,7 +104,7 @@ describe("a registry that fails", () => {
     const registry = await TestRegistry.start();
     const layer = gzipSync(tarOf([GOOD]));
     registry.pushLayer(layer);
-    // The gzip header's time is not covered by its checksum.
+    // Alter the timestamp in the gzip header, which the gzip checksum does not cover.
     registry.intercept = onBlob((_, response) => response.end(Buffer.from(layer).fill(1, 4, 5)));
 
     expect((await registry.source().load(signal)).state).toMatchObject({ message: expect.stringContaining("altered") });

@@ -16,7 +16,7 @@ export interface ArtifactSourceOptions extends PullerOptions {
   readonly files: Omit<DirectorySourceOptions, "root">;
 }
 
-/** How long a start, a new leader or a prune waits for the registry. The check continues afterwards. */
+/** How long startup, a new leader or a prune waits for the registry. After that, the check continues in the background. */
 const PULL_WAIT_MS = 10_000;
 const MAX_RETRY_AFTER_MS = 15 * 60_000;
 

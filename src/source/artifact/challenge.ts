@@ -5,7 +5,7 @@ export type Challenge =
 
 const PART = /([^\s,="]+)(?:\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,]*)))?/g;
 
-/** Bearer if the header offers it, because that also works without credentials. Undefined if it offers neither scheme. */
+/** Prefers Bearer to Basic, because Bearer also works without credentials. Undefined if the header offers neither. */
 export function parseChallenge(header = ""): Challenge | undefined {
   const schemes = new Map<string, Map<string, string>>();
   let parameters = new Map<string, string>();

@@ -34,12 +34,15 @@ export function runCredentialHelper(
       else if (error.code === null) resolve({ failure: `${program} was killed, or took over ${timeoutMs / 1000} s` });
       else resolve({ failure: `${program} failed (${error.code})${explanation(stdout, stderr)}` });
     });
-    // A helper need not read its input.
+    // Ignore write errors: a helper may exit without reading its input.
     child.stdin?.on("error", () => {}).end(server);
   });
 }
 
-/** The protocol puts errors on stdout. JSON there may contain the secret. */
+/**
+ * A failed helper's error text. Helpers print errors to stdout, but stdout is omitted if it has JSON, which may contain the
+ * secret.
+ */
 function explanation(stdout: string, stderr: string): string {
   const text = `${stdout.includes("{") ? "" : stdout} ${stderr}`.replace(/[\s\p{Cc}]+/gu, " ").trim();
   return text && `: ${text.slice(0, 300)}`;

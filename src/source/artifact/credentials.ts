@@ -27,7 +27,7 @@ export interface CredentialSource extends Pick<HelperCall, "environment" | "time
 export interface FoundCredentials {
   /** In the order in which they are tried; never empty. */
   readonly candidates: readonly Credentials[];
-  /** Why a credential helper gave none. */
+  /** Why the credential helper returned no credentials. */
   readonly helperFailure?: string | undefined;
 }
 
@@ -62,7 +62,7 @@ export async function loadCredentials(source: CredentialSource, signal: AbortSig
   return { candidates, helperFailure };
 }
 
-/** Asks for the repository and then for its host, as crane does. */
+/** Asks the credential helper for the repository's credentials and then for the host's, as crane does. */
 async function askHelpers(
   { credhelpers, credsstore }: DockerConfig,
   source: CredentialSource,
@@ -126,7 +126,7 @@ interface Scope {
   readonly path: string;
 }
 
-/** Keys may be URLs, and Docker Hub has three names. */
+/** Normalises a key of a Docker config. Keys may be URLs, and Docker Hub has three host names. */
 function scopeOf(key: string): Scope {
   const [host = "", ...path] = key
     .toLowerCase()

@@ -23,10 +23,13 @@ type Node = Member & {
 export const TREE_ROOT = "/artifact";
 
 const MAX_PATH = 1024;
-/** As in Linux. */
+/** The maximum number of symlinks to follow in one path, as in Linux. */
 const MAX_LINKS = 40;
 
-/** The files of an artifact by name. The names never reach the machine's file system, so none can address a file there. */
+/**
+ * The files of an artifact by path. These paths are never passed to the host's file system, so they cannot refer to host
+ * files.
+ */
 export class FileTree {
   readonly #root: Node = { kind: "directory", path: TREE_ROOT, parent: undefined, children: new Map() };
   readonly #links: Node[] = [];
@@ -54,7 +57,7 @@ export class FileTree {
     }
   }
 
-  /** @throws KeelsonError InvalidArtifact if a link leaves the folder. A broken link is a problem of its own file. */
+  /** @throws KeelsonError InvalidArtifact if a link leaves the folder. A broken link fails only that file. */
   requireLinksInside(): void {
     for (const { path } of this.#links) {
       const name = path.slice(TREE_ROOT.length + 1);

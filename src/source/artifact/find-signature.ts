@@ -51,7 +51,7 @@ export async function findSignature(
     const isLikely = ({ artifactType = "" }: OciDescriptor): boolean => LIKELY.test(artifactType);
     yield* referrers.filter(isLikely).map((each) => each.digest);
     yield `${tag}.sig`;
-    // cosign opens every referrer, whatever type the index gives.
+    // Try the remaining referrers too, as cosign does, whatever type the index lists for them.
     yield* referrers.filter((each) => !isLikely(each)).map((each) => each.digest);
   }
   const verdicts = new Set<Verdict>();

@@ -1,6 +1,9 @@
 import * as v from "valibot";
 
-/** An object as Go reads it into a struct: names in any case, and null for an absent field. Write `entries` in lower case. */
+/**
+ * A schema that reads an object like Go reads a struct: field names match in any case, and null counts as absent. Write the
+ * keys of `entries` in lower case.
+ */
 export function goStruct<E extends v.ObjectEntries>(
   entries: E,
 ): v.GenericSchema<unknown, v.InferOutput<v.ObjectSchema<E, undefined>>> {

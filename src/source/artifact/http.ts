@@ -14,7 +14,10 @@ export interface HttpRequest {
   readonly body?: string;
 }
 
-/** The connections of one check. They stay open until {@link close}, so a pull costs one handshake per host. */
+/**
+ * The connections for one check of the registry. They stay open until {@link close}, so a pull costs one handshake per
+ * host.
+ */
 export class Connections {
   readonly #dial: Dial;
   readonly #idleMs: number;

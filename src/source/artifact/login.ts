@@ -103,7 +103,7 @@ export class Login {
     for (let isLast = false; ; isLast = true) {
       const grant = await this.#grantFor(credentials, signal);
       if (grant instanceof Error) return grant;
-      // Each failed login may count towards a lock-out.
+      // Do not resend a password that was just rejected: each failed login may count towards an account lockout.
       if (refusal && this.#challenge?.kind === "basic" && grant.header === this.#grant.header) return refusal;
       const reply = await this.#sendWith(grant, request, signal);
       if (!isRefusal(reply)) this.#grant = grant;
@@ -125,7 +125,10 @@ export class Login {
     return state() !== before;
   }
 
-  /** Some registries send their challenge only for `/v2/`. Without any, crane uses Basic. */
+  /**
+   * Requests `/v2/`, the only path for which some registries send a challenge. Like crane, falls back to Basic if there is
+   * none.
+   */
   async #ping(signal: AbortSignal): Promise<Challenge | undefined> {
     const transport = this.#transport;
     const send = (url: URL): Promise<Reply> => transport.send({ method: "GET", url, headers: {} }, signal);
@@ -170,7 +173,7 @@ export class Login {
   }
 }
 
-/** ECR responds with 403 to a password that has expired. */
+/** Whether the credentials were rejected. Includes 403, which ECR returns for an expired password. */
 function isRefusal({ status }: Reply): boolean {
   return status === 401 || status === 403;
 }

@@ -3,7 +3,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import type { Artifact } from "../../manifest/index.ts";
 import { isArtifactDigest } from "./reference.ts";
 
-/** The limits of an artifact: its layers as they are downloaded, its content, and its files, folders and links. */
+/** An artifact's maximum download size, unpacked size, and number of files, folders and links. */
 export const LIMITS: { readonly downloadMiB: number; readonly unpackedMiB: number; readonly entries: number } = {
   downloadMiB: 64,
   unpackedMiB: 128,
@@ -82,7 +82,7 @@ export function describeArtifact(
     throw invalid(`it is larger than ${LIMITS.downloadMiB} MiB: remove unused files, or split it into sets`);
   if (layers.length > LIMITS.entries) throw tooManyEntries();
   const [revision, source] = ["revision", "source"].map((name) =>
-    // A Git URL from a CI job may contain its token.
+    // Strip credentials: a Git URL from a CI job may contain the job's token.
     annotations[`org.opencontainers.image.${name}`]?.replace(/(?<=:\/\/)[^/]*@/, "").slice(0, MAX_ANNOTATION),
   );
   return {

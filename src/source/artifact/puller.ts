@@ -148,7 +148,7 @@ function isTrusted(signature: Signature | undefined, digest: string, keys: reado
   return keys.length === 0 || (signature !== undefined && judge(signature, digest, keys) === "valid");
 }
 
-/** Errors of sockets and TLS. */
+/** Converts a socket or TLS error to `RegistryUnavailable`. Errors that are already classified pass through. */
 function classify(error: unknown): KeelsonError {
   if (isKeelsonError(error, "RegistryUnavailable", "InvalidArtifact", "InvalidSignature", "Unreadable")) return error;
   const code = String(fieldOf(error, "code"));

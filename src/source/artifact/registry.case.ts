@@ -1,5 +1,5 @@
-// A registry in the test's process, for faults that a real one does not produce on demand. It serves one repository over
-// plain HTTP, and has neither uploads nor the referrers API. test/integration/delivery-oci.test.ts uses real registries.
+// An in-process registry, for failures that a real registry does not produce on demand. It serves one repository over plain
+// HTTP, and has neither uploads nor the referrers API. test/integration/delivery-oci.test.ts uses real registries.
 
 import { createHash, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -33,7 +33,7 @@ export function tarOf(entries: readonly Packed[]): Buffer {
   return Buffer.concat([...blocks, Buffer.alloc(1024)]);
 }
 
-/** Responds to a request in the registry's place if it returns true. */
+/** A hook that may handle a request instead of the registry. It returns true if it did. */
 export type Interceptor = (request: IncomingMessage, response: ServerResponse) => unknown;
 
 export class TestRegistry {

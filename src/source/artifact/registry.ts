@@ -28,7 +28,10 @@ export interface Resolved {
 }
 
 const MAX_PAGES = 10;
-/** How long to use GET after a HEAD gave no usable result. A GET may count as a pull, so HEAD is retried afterwards. */
+/**
+ * How long to use GET after a HEAD gave no usable result. HEAD is then tried again, because each GET may count towards a
+ * pull limit.
+ */
 const WITHOUT_HEAD_MS = 60 * 60_000;
 const INDEX = "application/vnd.oci.image.index.v1+json";
 const MANIFESTS = [
@@ -63,7 +66,10 @@ export class Registry {
     this.#login = new Login(this.#options, this.#transport);
   }
 
-  /** The digest of a tag or digest, and its manifest if it is new. A known tag costs one request, and a known digest none. */
+  /**
+   * Resolves a tag or digest to a digest, and fetches the manifest unless `isKnown` accepts that digest. An unchanged tag
+   * costs one request, and a known digest needs no request.
+   */
   async resolve(version: string, isKnown: (digest: string) => boolean, signal: AbortSignal): Promise<Resolved> {
     const { clock } = this.#options;
     const isTag = !isArtifactDigest(version);
@@ -81,7 +87,8 @@ export class Registry {
       const what = `${isTag ? "tag " : ""}${version} (${this.#login.describe(reply)})`;
       throw unavailable(`the registry has no ${what}: push it, or correct the reference`);
     }
-    // A 401 or 403 may only mean that the credentials were renewed between the two requests.
+    // Stop using HEAD for a while, except after a transient error, 401 or 403. The last two may only mean that the
+    // credentials were renewed between the HEAD and the GET.
     if (head !== undefined && !isTransient(head) && head.status !== 401 && head.status !== 403)
       this.#headFrom = clock.monotonic() + WITHOUT_HEAD_MS;
     const digest = digestOfContent(manifest);
@@ -109,7 +116,7 @@ export class Registry {
       let received = 0;
       for await (const chunk of body) {
         if (received + chunk.length > size) throw altered(digest);
-        // A retry starts at the first byte again.
+        // A retry starts at the first byte again, so skip the bytes that are already written.
         write(chunk.subarray(Math.min(chunk.length, written - received)));
         received += chunk.length;
         written = Math.max(written, received);
@@ -126,7 +133,7 @@ export class Registry {
     let request = this.#requestFor("referrers", digest);
     for (let page = 0; page < MAX_PAGES; page += 1) {
       const reply = await this.#send(request, signal);
-      // Registries without the API respond with one of these, or with a web page.
+      // Registries without the referrers API respond with one of these status codes, or with a web page.
       const isServed = ![400, 405, 406, 501].includes(reply.status);
       const index = isServed ? parseManifest(this.#documentIn(reply, "the list of signatures")) : undefined;
       if (index?.manifests === undefined) return page === 0 ? undefined : found;

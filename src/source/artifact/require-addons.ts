@@ -16,7 +16,7 @@ export function requireAddons(fileSystem: FileSystem): void {
   const bytesOf = (file: ScannedFile): Uint8Array =>
     file.kind === "file" ? fileSystem.read(file.readPath, MAX_FILE_BYTES).bytes : new Uint8Array();
   const top = files.get(DESCRIPTOR_FILE);
-  // A plain manifest may have that name too.
+  // A plain manifest may also be named keelson.yaml, so check the content.
   if (top !== undefined && !loadText(bytesOf(top), top.path).objects.some(isOrdinary))
     throw invalid(`it has a ${DESCRIPTOR_FILE} at its top, so it is one package: push the directory of all add-ons`);
   if ([...files.keys()].some(isDescriptorPath)) return;

@@ -67,7 +67,7 @@ export class ScratchFile {
     this.#descriptor = undefined;
   }
 
-  /** The number of a closed descriptor may belong to another file by now. */
+  /** Throws after close, because the file descriptor's number may have been reused for another file. */
   get #open(): number {
     if (this.#descriptor === undefined) throw new FileError("ESTALE", "another artifact has replaced it");
     return this.#descriptor;

@@ -20,7 +20,10 @@ export type Verdict = "valid" | "other key" | "other artifact" | "attestation";
 const IN_TOTO = "application/vnd.in-toto+json";
 const SIGNED = "https://sigstore.dev/cosign/sign/v1";
 const PUBLIC_KEY = /-----BEGIN (?:RSA )?PUBLIC KEY-----[^-]*-----END (?:RSA )?PUBLIC KEY-----/g;
-/** A signature does not name its hash: it depends on the key, its KMS and cosign's version. */
+/**
+ * A signature does not name its hash algorithm, so all are tried. The algorithm depends on the key, its KMS and cosign's
+ * version.
+ */
 const HASHES = ["sha256", "sha384", "sha512"];
 /** Some key services return an ECDSA signature as two plain numbers, which cosign accepts too. */
 const ENCODINGS = ["der", "ieee-p1363"] as const;

@@ -22,7 +22,7 @@ export interface TokenReply {
 /** The token specification's default, and its minimum. */
 const LIFETIME_SECONDS = 60;
 
-/** Asks for a bearer token. The credentials go only to the realm's own origin, whatever it redirects to. */
+/** Requests a bearer token. Credentials are sent only to the realm's origin, never to another origin after a redirect. */
 export async function requestToken(
   { realm, service, scopes, credentials: { basic, identityToken } }: TokenRequest,
   transport: Transport,

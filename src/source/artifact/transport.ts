@@ -7,18 +7,21 @@ import { bodyOf, Connections, type Dial, type HttpRequest, unavailable } from ".
 export interface TransportOptions {
   readonly dial: Dial;
   readonly clock: Clock;
-  /** Use HTTP without TLS. A registry on loopback needs no such permission. */
+  /** Use HTTP without TLS. A registry on loopback may use plain HTTP even without this option. */
   readonly isPlainHttp?: boolean | undefined;
   /** How long the registry may send nothing; default 15,000. */
   readonly idleMs?: number | undefined;
   /** The pause before the first retry; default 250. */
   readonly retryMs?: number | undefined;
-  /** The longest `Retry-After` that a request waits for; default 5,000. After a longer one the request fails. */
+  /** The longest `Retry-After` to wait for; default 5,000. If the server asks for a longer wait, the request fails. */
   readonly maxWaitMs?: number | undefined;
 }
 
 export interface Request extends HttpRequest {
-  /** Takes the body of a 200 instead of {@link Reply.body}. It is called again if the connection breaks. */
+  /**
+   * Receives the body of a 200 response, instead of {@link Reply.body}. It is called again if a broken connection causes a
+   * retry.
+   */
   readonly stream?: ((body: IncomingMessage) => Promise<void>) | undefined;
 }
 
@@ -32,16 +35,18 @@ export interface Reply {
   readonly retryAfterMs: number | undefined;
 }
 
-/** The size limit of a manifest, which is that of the OCI distribution specification, and of any other document. */
+/**
+ * Maximum size of a manifest or any other document. Equal to the manifest size limit in the OCI distribution specification.
+ */
 export const MAX_DOCUMENT_BYTES: number = 4 << 20;
 const MAX_REDIRECTS = 10;
-/** One more than go-containerregistry. A HEAD needs fewer, because a GET follows it. */
+/** One more attempt than go-containerregistry makes. HEAD needs fewer, because a failed HEAD falls back to GET. */
 const ATTEMPTS = { GET: 4, POST: 4, HEAD: 2 } as const;
 /** The same as in go-containerregistry: 499 is from nginx, and 522 from Cloudflare. */
 const TRANSIENT_STATUS = [408, 429, 499, 500, 502, 503, 504, 522];
 const TRANSIENT_CODES = ["ECONNRESET", "ECONNABORTED", "EPIPE", "ETIMEDOUT", "EAI_AGAIN"];
 
-/** Sends the requests of one registry, also those to its token service and storage: chooses TLS, and retries. */
+/** Sends the requests to one registry, its token service and its storage. Decides whether to use TLS, and retries failures. */
 export class Transport {
   readonly #options: TransportOptions;
   readonly #connections: Connections;
@@ -104,7 +109,10 @@ export class Transport {
     }
   }
 
-  /** A registry behind a TLS-terminating load balancer refers to itself with `http:`. */
+  /**
+   * Rejects a URL without TLS, unless plain HTTP is allowed. A URL of the registry itself first gets the registry's scheme,
+   * because a registry behind a TLS-terminating load balancer refers to itself with `http:`.
+   */
   #checked(asked: URL): URL {
     const url = this.isRegistry(asked) ? new URL(this.#registry.origin + asked.pathname + asked.search) : asked;
     const mayBePlain = this.#options.isPlainHttp === true || (isLoopback(this.#registry) && isLoopback(url));

@@ -81,7 +81,7 @@ class Unpacker {
       await write(chunks);
       return this.tree.add(layer.path, { kind: "file", content: contentIn(output, start, layer.size) });
     }
-    // The pipeline reports an error of its last step as an abort of the stream before it.
+    // Save the error of the last step, because `pipeline` reports it only as an abort of the preceding stream.
     let failure: unknown;
     const last = (content: AsyncIterable<Buffer>): Promise<void> =>
       write(content).catch((error: unknown) => {

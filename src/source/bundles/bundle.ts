@@ -22,25 +22,25 @@ export interface BundledFile {
   read(): Uint8Array;
 }
 
-/** The size limit of one file, which is that of a whole package. */
+/** Maximum size of one bundled file. Equal to the size limit for a whole package. */
 export const MAX_BUNDLED_BYTES: number = 50 * 1024 * 1024;
 
 const HEADER = /^keelson-bundle 1 [0-9a-f]{64} ([1-9]\d?)\n/;
 const REMEDY = "apply the whole output of keelson configmaps again";
 
-/** The file name of a part, counted from 0. */
+/** The file name of a part. `index` starts at 0, and the number in the name at 1. */
 export function partName(index: number): string {
   return `keelson-bundle.${index + 1}`;
 }
 
-/** Whether a file name is that of a part. */
+/** Whether a file with this name is a part of a bundle. */
 export function isPartName(name: string): boolean {
   return /^keelson-bundle\.\d+$/.test(name);
 }
 
 /**
- * Packs files into at least `count` parts of about `partBytes`. Spare parts have only the header, so that any one of them
- * shows a reader that the others are missing.
+ * Packs files into at least `count` parts of about `partBytes`. Unused parts still have the header, so a reader that finds
+ * only an unused part can detect that the others are missing.
  */
 export function packBundle(files: readonly DirectoryFile[], count: number, partBytes: number): readonly Buffer[] {
   const packed = files.map(({ bytes }) => deflateRawSync(bytes));

@@ -39,7 +39,8 @@ export function readDirectory(root: string): DirectoryContent {
     if (bytes.length > MAX_BUNDLED_BYTES) throw new FileError("EFBIG", `${root}/${path} is larger than 50 MiB`);
     return { path, bytes };
   });
-  // A bundle has no empty folders, and an environment without overrides must not look lost.
+  // A bundle cannot contain empty folders. Add a README to each environment without overrides, so that it does not appear
+  // deleted.
   const markers = (scan.environments ?? [])
     .map((name) => `${ENVIRONMENTS_FOLDER}/${name}/`)
     .filter((folder) => !manifests.some((path) => path.startsWith(folder)))

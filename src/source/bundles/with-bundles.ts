@@ -20,8 +20,8 @@ interface Unpacked {
 }
 
 /**
- * A file system in which a directory shows the files and folders of its bundle instead of the bundle's parts, from the time
- * that it is listed. A directory with an incomplete bundle cannot be listed, so none of its files counts as removed.
+ * Wraps a file system so that a directory with bundle parts shows the bundled files and folders instead. The bundle is
+ * unpacked when the directory is listed. Listing fails if the bundle is incomplete, so none of its files counts as removed.
  */
 export function withBundles(inner: FileSystem): FileSystem {
   const bundles = new Map<string, Unpacked>();
@@ -53,7 +53,8 @@ export function withBundles(inner: FileSystem): FileSystem {
         ? inner.read(path, limit)
         : { bytes: file.read().subarray(0, limit + 1), identity: file.digest };
     },
-    // A folder of a bundle changes only with the parts, whose directory is watched.
+    // A folder inside a bundle needs no watch: it changes only with the bundle's parts, and their directory is already
+    // watched.
     watch: (directory, callbacks) =>
       memberAt(directory) === undefined ? inner.watch(directory, callbacks) : { close() {} },
   };
@@ -68,7 +69,7 @@ function unpack(
   }: { readonly directory: string; readonly entries: readonly DirectoryEntry[]; readonly known: Unpacked | undefined },
 ): Unpacked {
   try {
-    // The kubelet swaps `..data` before it adds the links to new keys.
+    // In a ConfigMap volume, read from `..data`: the kubelet swaps it before it adds the symlinks for new keys.
     const isVolume = entries.some(({ name }) => name === "..data");
     const from = isVolume ? inner.realPath(`${directory}/..data`) : directory;
     const names = (isVolume ? inner.list(from) : entries).map(({ name }) => name).filter(isPartName);

@@ -4,7 +4,7 @@ import type { LoadedFile } from "./load-file.ts";
 import { isTree } from "./package-tree.ts";
 
 /**
- * The digest does not depend on the directory's role, or on whether its encrypted files can be decrypted.
+ * The digest does not depend on the `DirectoryRole`, or on whether its encrypted files can be decrypted.
  *
  * @param files in any order
  */

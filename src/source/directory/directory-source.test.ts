@@ -88,7 +88,7 @@ describe("DirectorySource.watch", () => {
     await test.scanNow();
     const wroteAt = test.clock.monotonic();
 
-    // So a prune that waits for two seconds without changes does not delete b now.
+    // The second write resets the time, so a prune that waits for two seconds without changes does not delete b yet.
     expect(test.last?.reduced.get("bundle.yaml")).toBeGreaterThan(wroteAt - 25);
     fixture.put("bundle.yaml", whole);
     await test.scanNow();

@@ -24,9 +24,12 @@ export interface DirectorySourceOptions {
   readonly clock?: Clock;
   /** How long a file must stay unchanged before its new content takes effect; default 250. */
   readonly settleMs?: number;
-  /** The same for a file that shrank or disappeared, if longer: its writer may only have paused. */
+  /**
+   * The settle time for a file that shrank or disappeared, since its writer may only have paused. At least `settleMs`
+   * applies.
+   */
   readonly shrinkSettleMs?: number;
-  /** The same for the files of an environment. */
+  /** Like `shrinkSettleMs`, for the files of an environment. */
   readonly environmentShrinkMs?: number;
   /** Default: `addons`. */
   readonly role?: DirectoryRole;
@@ -52,7 +55,8 @@ export interface DirectorySourceOptions {
 const COALESCE_MS = 10;
 const MAX_COALESCE_MS = 60;
 /**
- * After a file shrinks or disappears, scan this often for this long, so that a lost notification cannot cause a prune.
+ * After a file shrinks or disappears, poll at a short interval for a while, so that a lost notification cannot cause a
+ * prune.
  */
 const AFTER_REDUCTION_MS = 5_000;
 const AFTER_REDUCTION_POLL_MS = 200;
@@ -71,7 +75,7 @@ export class DirectorySource implements Source {
   readonly #sops: SopsOptions | undefined;
   readonly #newLedger: () => FileLedger;
   #ledger: FileLedger;
-  /** Three lists of environments: those in the ledger, those that the next pass reads, and those that exist. */
+  /** The environments whose files are in the ledger (`#selected`), that the next pass reads (`#wanted`), and that exist. */
   #selected: readonly string[] = [];
   #wanted: readonly string[] = [];
   #available: readonly string[] | undefined;
@@ -254,8 +258,8 @@ export class DirectorySource implements Source {
   }
 
   /**
-   * Reuses the last scan if nothing has happened since, except that written files have settled. Each is verified when
-   * it is read.
+   * Reuses the last scan if there has been no event since, and only written files are waiting to settle. Each file is
+   * checked against the scan when it is read.
    */
   #stillScanned(): { readonly scan: ScanResult; readonly now: number } | undefined {
     if (this.#scanned?.news !== this.#news || !this.#ledger.isMerelyWritten) return undefined;
@@ -267,7 +271,7 @@ export class DirectorySource implements Source {
     const notifiedAt = this.#notifiedAt;
     this.#notifiedAt = undefined;
     if (this.#selected !== this.#wanted) {
-      // As after a restart: the files of the new environment have not just been written.
+      // Start a new ledger, as after a restart, so that the new environment's files do not count as just written.
       [this.#selected, this.#ledger, this.#shownRevision] = [this.#wanted, this.#newLedger(), -1];
     }
     const role = this.#selected.length > 0 ? "overridden" : this.#options.role;

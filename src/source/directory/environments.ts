@@ -28,7 +28,7 @@ function folderOf(whole: ManifestSnapshot, name: string): ManifestSnapshot {
 type FileLists = Pick<ManifestSnapshot, "problems" | "warnings" | "ignored" | "blank" | "mounts" | "unsettled"> &
   Required<Pick<ManifestSnapshot, "nested">>;
 
-/** The entries of a snapshot under new paths, without those that get none. */
+/** A snapshot's per-file entries with renamed paths. Drops an entry if `rename` returns undefined. */
 function filesOf(snapshot: ManifestSnapshot, rename: (path: string) => string | undefined): FileLists {
   const entries = <T extends { readonly file: string }>(list: readonly T[]): readonly T[] =>
     list.flatMap((entry) => {

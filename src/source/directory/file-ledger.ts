@@ -3,7 +3,7 @@ import { isEnvironmentPath } from "./file-rules.ts";
 import type { LoadedFile } from "./load-file.ts";
 import type { ScannedFile, ScanResult } from "./scan.ts";
 
-/** How long a reduced file is remembered, in milliseconds. */
+/** How long a file that shrank, disappeared or lost an object stays in `reduced`, in milliseconds. */
 const REMEMBER_REDUCED_MS = 600_000;
 /** How long a removed file keeps its objects while another file is being written, in milliseconds. */
 const VANISH_PATIENCE_MS = 10_000;
@@ -54,9 +54,9 @@ interface Entry extends TrackedFile {
  */
 export class FileLedger {
   readonly #settleMs: number;
-  /** For a file that shrank or disappeared, and for the root, which may still be empty when it reappears. */
+  /** The settle time for a file that shrank or disappeared, and for the root, which may still be empty when it reappears. */
   readonly #shrinkSettleMs: number;
-  /** The same for a file of an environment. */
+  /** The settle time for a file of an environment that shrank or disappeared. */
   readonly #environmentShrinkMs: number;
   readonly #entries: Map<string, Entry> = new Map();
   readonly #reduced: Map<string, number> = new Map();

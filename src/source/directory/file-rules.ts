@@ -15,7 +15,7 @@ const EDITOR_FILES: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * A volume does not show which ConfigMaps it was built from, so each has an empty marker key
+ * A volume does not show which ConfigMaps it was built from, so each ConfigMap has an empty marker key
  * `NAMESPACE.NAME.keelson-configmaps`.
  */
 const ORIGIN_KEY = /^([^.]+)\.(.+)\.keelson-configmaps$/;
@@ -41,7 +41,7 @@ export function ruleFor(name: string): NameRule {
   return { kind: "manifest", warning: ending === ending.toLowerCase() ? undefined : warning };
 }
 
-/** The marker key that records a ConfigMap's name in its volume. It also stands for `NAME-2` to `NAME-8`. */
+/** The marker key that records a ConfigMap's name in its volume. The same key covers the ConfigMaps `NAME-2` to `NAME-8`. */
 export function originKey(namespace: string, name: string): string {
   return `${namespace}.${name}.keelson-configmaps`;
 }
@@ -74,7 +74,7 @@ export function isLeftByEditor(name: string): boolean {
  * What a directory is read for.
  *
  * - `addons`: its manifests and packages.
- * - `overridden`: the same, but an override may add patches to any package, so the files of each are tracked for kustomize.
+ * - `overridden`: like `addons`, but all package files are tracked for kustomize, because an override may add patches.
  * - `overrides`: the bytes of its files.
  */
 export type DirectoryRole = "addons" | "overridden" | "overrides";
@@ -82,7 +82,7 @@ export type DirectoryRole = "addons" | "overridden" | "overrides";
 /** The top-level folder that has a folder of overrides for each environment. It is not an add-on. */
 export const ENVIRONMENTS_FOLDER = "_environments";
 
-/** Whether a path, relative to the root, is below that folder. */
+/** Whether a path, relative to the root, is inside {@link ENVIRONMENTS_FOLDER}. */
 export function isEnvironmentPath(path: string): boolean {
   return path.startsWith("_environments/");
 }

@@ -165,7 +165,7 @@ describe("loadDirectoryOnce", () => {
     const refuse = (path: string): never => {
       throw new FileError("EACCES", `permission denied: ${path}`);
     };
-    // Tests may run as root, who may read everything.
+    // Simulate the permission errors, because tests may run as root, which can read everything.
     const fileSystem: FileSystem = {
       ...nodeFileSystem,
       list: (path) => (path.endsWith("locked") ? refuse(path) : nodeFileSystem.list(path)),

@@ -15,11 +15,11 @@ const UNPARSED = { kind: "unparsed", value: { objects: [], problems: [], isKusto
 
 /** A file's content as published in snapshots. */
 export interface LoadedFile extends SourceFile {
-  /** Of the file that was read. */
+  /** The file's `FileStat.identity` when it was read. */
   readonly identity: string;
   /** In bytes; 0 if nothing could be read. */
   readonly size: number;
-  /** If it has ciphertext: a digest that does not depend on its decryption. */
+  /** Set if the file has ciphertext: a digest that is the same whether or not decryption succeeds. */
   readonly storedDigest?: string;
 
   readonly warnings: readonly FileWarning[];

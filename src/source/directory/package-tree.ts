@@ -22,14 +22,14 @@ export interface PackageFile {
   readonly digest: string;
   /** @throws FileError if the file is gone or has changed since the snapshot */
   read(): Uint8Array;
-  /** The result of a pure function of the content. The file is read once for each function. @throws as {@link read} */
+  /** Returns `compute(content)`, cached per function, so `compute` must be pure. @throws as {@link read} */
   derive<T>(compute: (bytes: Uint8Array) => T): T;
 }
 
 /** The files of a package, by their path in its folder. */
 export type PackageFiles = ReadonlyMap<string, PackageFile>;
 
-/** A tree as snapshots show it, under its folder's path with a trailing slash. */
+/** A package's files as one snapshot entry. Its key is the folder's path with a trailing slash. */
 interface LoadedTree extends SourceFile {
   readonly members: PackageFiles;
   /** Whether the package is rendered. If not, its manifests are also listed as separate entries. */

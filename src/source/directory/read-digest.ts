@@ -24,9 +24,9 @@ export async function digestOfDirectory(root: string, scope: ScanScope, signal: 
 }
 
 /**
- * The same for a volume with these keys of ConfigMaps.
+ * Like {@link digestOfDirectory}, for a volume built from these ConfigMap keys.
  *
- * @throws FileError if they have an incomplete bundle
+ * @throws FileError if the keys contain an incomplete bundle
  */
 export async function digestOfVolume(
   keys: ReadonlyMap<string, Uint8Array>,

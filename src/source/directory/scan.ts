@@ -63,9 +63,9 @@ export interface ScanResult {
 }
 
 /**
- * Lists and stats everything under `root`, reading only descriptors. Follows symlinks. Each real path is listed once:
- * under its own name if it is inside the root, otherwise under the first symlink by name. The `..data` of a ConfigMap
- * or Secret volume is resolved once, so that all files come from the same version.
+ * Lists and stats everything under `root`. The only files that it reads are package descriptors. Follows symlinks. Each
+ * real path is listed once: under its own name if it is inside the root, otherwise under the first symlink by name. The
+ * `..data` of a ConfigMap or Secret volume is resolved once, so that all files come from the same version.
  */
 export function scanDirectory(fileSystem: FileSystem, root: string, scope: ScanScope = {}): ScanResult {
   return new Scan(fileSystem, root, scope).run();
@@ -75,7 +75,7 @@ export function scanDirectory(fileSystem: FileSystem, root: string, scope: ScanS
 export interface ScanScope {
   /** Default: `addons`. */
   readonly role?: DirectoryRole;
-  /** The folders of `_environments` that it enters. Default: none. */
+  /** The folders of `_environments` to scan. Default: none. */
   readonly environments?: readonly string[] | "all";
 }
 
@@ -223,7 +223,8 @@ class Scan {
   }
 
   /**
-   * The files of a chart or kustomization are not manifests: they become one entry, and only the descriptor remains.
+   * The entries of a directory to scan individually. A chart's or kustomization's files are not manifests: they are
+   * recorded together as one tree, and only the descriptor is returned.
    */
   #outsideTree({ real, path }: Place, entries: readonly DirectoryEntry[]): readonly DirectoryEntry[] {
     const descriptor = path === "" ? undefined : entries.find(({ name }) => name === DESCRIPTOR_FILE);

@@ -12,7 +12,7 @@ function newRunner(): Runner {
   return { script: new Script("work()"), context };
 }
 
-/** The error comes from the script's own context, so `instanceof Error` is false. */
+/** Checks only `code`: the error is created in the script's VM context, so `instanceof Error` is false. */
 function isTimeout(error: unknown): boolean {
   return (
     typeof error === "object" && error !== null && "code" in error && error.code === "ERR_SCRIPT_EXECUTION_TIMEOUT"
@@ -22,14 +22,17 @@ function isTimeout(error: unknown): boolean {
 /** The work's result, or `ended` if it exceeded the limit. */
 export type Limited<T> = { readonly kind: "done"; readonly value: T } | { readonly kind: "ended" };
 
-/** Wall time of the first attempt, as a multiple of the limit: on an idle machine, one attempt decides. */
+/**
+ * The wall-clock timeout of the first attempt, as a multiple of the CPU limit. On an idle machine, no second attempt is
+ * needed.
+ */
 const FIRST_ATTEMPT = 1.25;
-/** The most that the wall time grows between attempts, which bounds the CPU time if the machine becomes idle. */
+/** The maximum factor by which the timeout grows between attempts. It bounds the CPU time if the machine becomes idle. */
 const MAX_GROWTH = 4;
 
 /**
- * Aborts work that uses too much CPU time, even inside a regular expression, where no deadline check can run. V8 can
- * interrupt only after a wall time, so work that got too little CPU starts over with more time. The work must be
+ * Aborts work that uses too much CPU time, even inside a regular expression, where no deadline check can run. V8 supports
+ * only wall-clock timeouts, so work that times out below its CPU limit is restarted with a longer timeout. The work must be
  * synchronous and repeatable.
  */
 export class TimeLimit {

@@ -19,7 +19,7 @@ interface Watcher {
 const EXHAUSTED = new Set(["ENOSPC", "EMFILE", "ENFILE", "ENOMEM", "ENOSYS"]);
 
 /**
- * One watcher for each directory of a scan. A directory that was replaced gets a new one. If the system runs out of
+ * One watcher for each directory of a scan. A directory that was replaced gets a new watcher. If the system runs out of
  * notifications, all watchers are closed permanently and {@link isWatching} becomes false.
  */
 export class WatcherSet {
@@ -37,7 +37,9 @@ export class WatcherSet {
     return !this.#isExhausted;
   }
 
-  /** Updates the watchers to match a scan. Returns true if one was added, because it missed any earlier changes. */
+  /**
+   * Updates the watchers to match a scan. Returns true if it added a watcher, which may have missed changes since the scan.
+   */
   sync(targets: ReadonlyMap<string, WatchTarget>): boolean {
     if (this.#isExhausted) return false;
     for (const [directory, { inode }] of this.#watchers) {
@@ -74,7 +76,8 @@ export class WatcherSet {
 
   #onEvent(directory: string, name: string | undefined): void {
     const names = this.#watchers.get(directory)?.names;
-    // inotify reports the deletion of the directory under its own name, and ends the watch. A new directory can get the same inode.
+    // inotify reports a directory's deletion under the directory's own name, and ends the watch. Drop the watcher now: a
+    // new directory can get the same inode, so `sync` would not notice the replacement.
     const mayBeDeleted = name === basename(directory);
     if (mayBeDeleted) this.#drop(directory);
     if (mayBeDeleted || names === undefined || name === undefined || names.has(name)) this.#callbacks.onChange();

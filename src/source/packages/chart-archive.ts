@@ -32,7 +32,7 @@ export function readChartArchive(archive: Uint8Array, name: string): ReadonlyMap
     const path = longName ?? [field(257, 6) === "ustar" && field(345, 155), field(0, 100)].filter(Boolean).join("/");
     at += BLOCK + Math.ceil(size / BLOCK) * BLOCK;
     longName = longNameIn(type, content);
-    // Folders, and headers that describe other entries.
+    // Skip folders, and headers that describe other entries.
     if ("5xgLK".includes(type)) continue;
     const steps = path.split(/[/\\]/);
     if (type !== "0" || steps[0] === "" || steps.includes(".."))

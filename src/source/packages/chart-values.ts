@@ -12,9 +12,9 @@ export interface ValuesLayer {
   readonly source: string;
   readonly values: unknown;
   readonly lineOf?: (keys: readonly string[]) => number;
-  /** It is a Secret or an encrypted file. */
+  /** Set if the layer comes from a Secret or an encrypted file. */
   readonly isConfidential?: boolean;
-  /** It is a `targetPath`, which is applied last and may change one item of another layer's list. */
+  /** Set for a `targetPath` value, which is applied last and may change one item of another layer's list. */
   readonly isLast?: boolean;
 }
 
@@ -43,7 +43,7 @@ export function chartValues({
   return clusterTargets.reduce(withTarget, merged);
 }
 
-/** A descriptor with the chart values among the fields that overrides have set to `null`. */
+/** Sets the descriptor's `unsetValues` to the fields under `spec.values` that overrides have set to `null`. */
 export function withUnsetValues(descriptor: Descriptor, nulls: readonly { readonly path: FieldPath }[]): Descriptor {
   const unset = nulls
     .filter(({ path: [section, field] }) => section === "spec" && field === "values")

@@ -13,7 +13,7 @@ export interface ChartVersion {
   readonly appVersion?: string;
 }
 
-/** Reads a Chart.yaml. Its name and version become parts of paths. */
+/** Reads a Chart.yaml. The name and version are validated, because they are used in file paths. */
 export function chartVersionOf(chartYaml: Uint8Array | undefined): ChartVersion {
   const [metadata] = [...readDocuments(chartYaml ?? "")].flatMap((each) => (each.kind === "value" ? [each.value] : []));
   const [name = "", version = "", appVersion] = ["name", "version", "appVersion"].map((key) =>
@@ -24,7 +24,10 @@ export function chartVersionOf(chartYaml: Uint8Array | undefined): ChartVersion 
   return { name, version, ...(appVersion && { appVersion }) };
 }
 
-/** The chart in a package's files, without a render. Undefined if it has none, or the render would report an error about it. */
+/**
+ * The name and version of a package's chart, read without rendering. Undefined if the package's files contain no chart, or
+ * an invalid chart, which the render reports.
+ */
 export function chartOfPackage(found: FoundPackage): ChartVersion | undefined {
   if (found.kind !== "valid" || found.descriptor.spec.chart === undefined) return undefined;
   const path = posix.join(found.descriptor.spec.chart, ".");

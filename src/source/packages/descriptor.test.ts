@@ -62,7 +62,7 @@ describe("parseDescriptor", () => {
     expect(parseDescriptor(text).kind).toBe(kind);
   });
 
-  // Helm has a JSON Schema validator, for a chart's values.
+  // Uses Helm as the JSON Schema validator, by passing the descriptors as a chart's values.
   it.skipIf(LACKS_PROGRAMS)("agrees with the schema for editors", () => {
     const { $schema, ...addon } = JSON.parse(
       readFileSync(new URL("../../../deploy/schemas/addon.json", import.meta.url), "utf8"),

@@ -43,7 +43,7 @@ export interface Descriptor {
   readonly unsetValues?: JsonObject;
   /** The values files of `spec.valuesFrom`, once they are read. */
   readonly clusterValues?: JsonObject;
-  /** The values of its entries with a `targetPath`. */
+  /** The values of the `spec.valuesFrom` entries that have a `targetPath`. */
   readonly clusterTargets?: readonly Target[];
 }
 
@@ -69,7 +69,7 @@ export type ParsedDescriptor =
     }
   /** `name` is the package's name, if it could be read. */
   | { readonly kind: "invalid"; readonly errors: readonly DescriptorError[]; readonly name: string | undefined }
-  /** It is empty, or a plain manifest that happens to have this file name. */
+  /** The file is empty, or is a plain manifest that happens to be named keelson.yaml. */
   | { readonly kind: "other" };
 
 /** An error at one line of a descriptor. */
@@ -206,7 +206,7 @@ const SCHEMA = mapping({
   spec: SPEC,
 });
 
-/** Every scan and every snapshot reads all descriptors. */
+/** Parsed descriptors are cached, because every scan and every snapshot reads all of them. */
 const MAX_CACHED_CHARACTERS = 128 * 1024;
 const parseText = memoizeByText(parse, MAX_CACHED_CHARACTERS);
 const parseLatin1 = memoizeByText((text) => parse(Buffer.from(text, "latin1")), MAX_CACHED_CHARACTERS);
@@ -238,7 +238,10 @@ function parse(source: string | Uint8Array): ParsedDescriptor {
   return { kind: "invalid", errors, name: v.is(NAME, name) ? name : undefined };
 }
 
-/** Whether a document is meant as a descriptor. No API server serves this group, so any kind or version in it is. */
+/**
+ * Whether a document is meant as a descriptor. No API server serves the group keelson.dev, so any kind or version in it
+ * counts.
+ */
 function isMeant(document: Document): boolean {
   if (document.kind === "fault") return GROUP_IN_TEXT.test(document.text);
   return String(fieldOf(document.value, "apiVersion")).split("/")[0] === "keelson.dev";

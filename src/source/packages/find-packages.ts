@@ -48,7 +48,7 @@ export interface InvalidPackage {
   readonly problems: readonly Problem[];
 }
 
-/** Changes a valid descriptor, whose file has these bytes, or rejects the change. */
+/** Takes a valid descriptor and its file's bytes. Returns the edited descriptor, or the problems that prevent the edit. */
 export type DescriptorEditor = (
   descriptor: Descriptor,
   bytes: Uint8Array,
@@ -114,9 +114,10 @@ function packageIn(
   }
   const descriptor = edit(parsed.descriptor, file.bytes);
   if ("problems" in descriptor) return invalid(folder, parsed.descriptor.metadata.name, descriptor.problems);
-  // If the descriptor on disk needs a program, the scan has not parsed the manifests.
+  // Check the unedited descriptor too: if it needs Helm or kustomize, the scan has not parsed the package's manifests.
   const isTreeNeeded = [parsed.descriptor, descriptor].some(needsPrograms) && descriptor.spec.mode !== "Unmanaged";
-  // The scan reads all files of such a package only if there is an overrides directory.
+  // If only an override makes the package need kustomize, its files may be missing: the scan collects them only if there is
+  // an overrides directory.
   if (
     isTreeNeeded &&
     !needsPrograms(parsed.descriptor) &&
@@ -165,7 +166,7 @@ function packageOfManifests(
   return { kind: "valid", name, folder, ...digestsOfManifests(descriptor, [...files]), descriptor, files: [...files] };
 }
 
-/** By the files of a package, so that an edit of one package does not compute the digests of all others again. */
+/** Caches digests by a package's file tree, so that editing one package does not recompute the digests of all others. */
 const lastDigests = new WeakMap<SourceFile, { readonly descriptor: Descriptor; readonly digests: InputDigests }>();
 
 function packageOfTree(
@@ -237,7 +238,10 @@ function namedFile(
     : file;
 }
 
-/** Two files of a ConfigMap volume may have been read from two of its `..TIMESTAMP` folders. */
+/**
+ * Removes a ConfigMap volume's `..TIMESTAMP` folder from a path, because two files may have been read from different
+ * versions.
+ */
 function unversioned(realPath: string): string {
   return realPath.replaceAll(/\/\.\.[^/]+(?=\/)/g, "");
 }

@@ -25,7 +25,7 @@ export interface InputDigests {
   readonly legacyInput: Digest;
 }
 
-/** For release manifests that need no program. */
+/** The digests of a package of plain manifests, which needs neither Helm nor kustomize. */
 export function digestsOfManifests(descriptor: Descriptor, files: readonly SourceFile[]): InputDigests {
   const { metadata, spec } = descriptor;
   const legacyInput = digestOf([descriptor, files.map(({ digest }) => digest)]);
@@ -107,7 +107,7 @@ function chartOf({ chart = "", valuesFiles = [] }: Descriptor["spec"], tree: Pac
     .map(([file, { derive }]) => [file, derive(readerOf(file))]);
 }
 
-/** Packaging a chart again changes only timestamps. */
+/** Digests the files in a chart archive instead of its bytes, because repackaging the same chart changes the timestamps. */
 function digestOfArchive(bytes: Uint8Array): Digest {
   const files = withSubcharts(readChartArchive(bytes, "the chart"));
   return digestOf(Object.fromEntries([...files].map(([path, content]) => [path, digestOfText(content)])));

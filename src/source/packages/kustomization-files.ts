@@ -14,15 +14,15 @@ const PATH_FIELDS = [
   ...["patches", "patchesJson6902", "replacements", "openapi"].map((field) => `${field}.path`),
   ...["configMapGenerator", "secretGenerator"].flatMap((field) => [`${field}.files`, `${field}.envs`, `${field}.env`]),
 ];
-/** The same for the configuration of a built-in plugin. */
+/** The fields of a built-in plugin's configuration that name files. */
 const PLUGIN_PATH_FIELDS = ["path", "paths", "files", "envs", "env", "targetFilePath", "replacements.path"];
 
 /** How kustomize reads a file. A generator takes its files as they are. */
 export type Reading = "yaml" | "text";
 
 /**
- * The files that kustomize reads for a kustomization file. It has no offline mode and follows `../` out of the package, so
- * every path is checked before it runs.
+ * The files that kustomize reads for a kustomization file. Every path is checked in advance, because kustomize has no offline
+ * mode and follows `../` out of the package.
  *
  * @throws KeelsonError for a path that is remote, missing, empty or outside the package
  */
@@ -53,7 +53,7 @@ export function kustomizationFiles(tree: PackageFiles, root: string): ReadonlyMa
   };
   const read = ({ file, field, written }: Reference, path: string | undefined, isPlugin: boolean): void => {
     if (path !== undefined) add(path, field.includes("Generator") ? "text" : "yaml");
-    // A plugin's paths are relative to whichever kustomization uses it, so any file may be meant.
+    // A plugin's paths are relative to whichever kustomization uses it, so treat every file of the package as an input.
     if (isPlugin && namesFiles(file, path === undefined ? written : (tree.get(path)?.derive(copyOf) ?? "")))
       for (const each of tree.keys()) add(each, "text");
   };

@@ -19,13 +19,14 @@ const MASK = "***";
 const SENSITIVE_KEY =
   /pass(?:word|phrase|wd)?s?$|secrets?$|tokens?$|credentials?$|(?:api|access|secret|private|license|account|tls)[-_.]?key$|^auth$/i;
 const SENSITIVE_TEXT = /:\/\/[^/\s]*:[^/\s]*@|PRIVATE KEY-----/;
-/** A shorter value matches only a whole field. */
+/** A value shorter than this must match a whole field, not a substring. */
 const MIN_PART = 4;
 
 /**
  * Masks every value that was encrypted or came from a Secret, that a Secret of the render contains, or that looks like a credential.
  *
- * @param rendered the package's objects and hooks; undefined masks every text and number, because any may be meant for a Secret
+ * @param rendered the package's objects and hooks; if undefined, all strings and numbers are masked, because any of them may
+ *   end up in a Secret
  */
 export function shownValues(
   found: ValidPackage,
@@ -43,7 +44,7 @@ export function shownValues(
   const masked = (value: unknown, isSensitive: boolean): unknown => {
     if (Array.isArray(value)) return value.map((item) => masked(item, isSensitive));
     if (isJsonObject(value)) {
-      // As in a container's `env`.
+      // In a `name`/`value` pair, as in a container's `env`, the name decides whether the value is sensitive.
       const isNamed = (key: string): boolean => SENSITIVE_KEY.test(key === "value" ? String(value.name) : key);
       return Object.fromEntries(
         Object.entries(value).map(([key, part]) => [key, masked(part, isSensitive || isNamed(key))]),
@@ -64,7 +65,7 @@ export function shownValues(
   }));
 }
 
-/** A value may be given to the chart in base64 already. */
+/** A Secret's values, both encoded and decoded, because a chart value may already be in base64. */
 function textsOfSecret(manifest: ManifestObject): readonly string[] {
   const textsAt = (field: string): readonly string[] =>
     leavesOf(fieldOf(treeOf(manifest), field)).map(({ value }) => String(value));

@@ -12,7 +12,7 @@ export interface PackageContent {
   readonly problems: readonly Problem[];
   readonly warnings?: readonly string[] | undefined;
   readonly annotations?: DescriptorAnnotations | undefined;
-  /** Its zero-length templates. The prune of their former objects is held. */
+  /** The package's empty template files. Pruning of the objects that they used to render is held. */
   readonly blank?: readonly string[] | undefined;
 }
 
@@ -51,7 +51,10 @@ export function isFromCrds({ origin }: { readonly origin: { readonly file: strin
   return origin.file.includes("/crds/") && !origin.file.includes("/templates/");
 }
 
-/** A package's namespace is created if it is missing, and never deleted: that is what EnsureExists does. */
+/**
+ * Namespace objects for the package namespaces that no manifest declares. They use EnsureExists, so they are created if
+ * missing and never deleted.
+ */
 function missingNamespaces(
   packages: readonly PackageContent[],
   objects: readonly ManifestObject[],

@@ -6,7 +6,7 @@ import { allowsCiphertext, mayHaveEncodedCiphertext } from "./hidden-ciphertext.
 /** The formats of sops. */
 export type Format = "yaml" | "json" | "dotenv" | "ini" | "binary";
 
-/** Documents that were encrypted together, or one that is not encrypted. */
+/** A run of documents that were encrypted together, or a single unencrypted document. */
 export interface Part {
   /** Undefined if it is not encrypted. */
   readonly format: Format | undefined;
@@ -29,8 +29,8 @@ export function mayBeEncrypted(bytes: Uint8Array): boolean {
 }
 
 /**
- * The parts of an encrypted file; there are several if files were concatenated. `plain` if the file is not encrypted, and
- * `damaged` if it has encrypted values without the `sops` section, which is the end of the file.
+ * Splits an encrypted file into parts; there are several if files were concatenated. Returns `plain` if the file is not
+ * encrypted, and `damaged` if it has encrypted values but lacks the trailing `sops` section.
  */
 export function splitCiphertext(bytes: Uint8Array, path: string): readonly Part[] | "plain" | "damaged" {
   if (!mayBeEncrypted(bytes) || path.endsWith(".md")) return "plain";
@@ -73,7 +73,8 @@ function macOf(document: Document | undefined): unknown {
 function hasCiphertext(document: Document, path: string): boolean {
   if (allowsCiphertext(contentOf(document))) return false;
   if (/^[\w.-]+=ENC\[AES256_GCM,/m.test(document.text)) return true;
-  // A chart's template does not parse either, and may produce an object that another controller decrypts.
+  // If the document does not parse, search its text for the SOPS marker. Skip Helm templates: they may render an object
+  // that another controller decrypts.
   if (document.kind === "fault") return !path.includes("/templates/") && document.text.includes(MARK);
   return leavesOf(document.value).some(({ value }) => isCiphertext(value));
 }

@@ -5,7 +5,10 @@ import type { PackageWithValues } from "../values-from/with-cluster-values.ts";
 import { contentOf } from "./ciphertext.ts";
 import type { DecryptedFile } from "./load-decrypted.ts";
 
-/** The inputs of a package that no output may show: those of encrypted files, descriptors and overrides, and of Secrets. */
+/**
+ * A package's values that no output may show: those from Secrets, and those that were encrypted in a file, descriptor or
+ * override.
+ */
 export function confidentialValues({ tree, descriptor, confidential = [] }: PackageWithValues): readonly string[] {
   const files: readonly (PackageFile & Partial<DecryptedFile>)[] = [...(tree?.values() ?? [])];
   const inDescriptor = maskedLeaves(descriptor).flatMap(({ keys: [, field, part], value }) => {

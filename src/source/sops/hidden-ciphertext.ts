@@ -2,7 +2,10 @@ import { CIPHERTEXT_ANNOTATION, fieldOf, leavesOf } from "../../object/index.ts"
 
 /** Matches a whole encrypted value, but not a policy or manual that only mentions the prefix. */
 const VALUE = /ENC\[AES256_GCM,data:[^,\s]*,iv:[^,\s]+,tag:/;
-/** Two pieces of the prefix in base64, at each of the three alignments. A line break can split only one of the two. */
+/**
+ * Two pieces of the SOPS marker in base64, each at all three alignments. If a line break splits one piece, the other still
+ * matches.
+ */
 const ENCODED = ["ENC[AES256", "GCM,data:"].flatMap((text) =>
   [0, 1, 2].map((offset) => btoa("   ".slice(0, offset) + text).slice([0, 2, 3][offset], -4)),
 );
@@ -17,7 +20,7 @@ export function allowsCiphertext(object: unknown): boolean {
   return fieldOf(fieldOf(fieldOf(object, "metadata"), "annotations"), CIPHERTEXT_ANNOTATION) === "allowed";
 }
 
-/** Why an object must not be applied: a field has ciphertext, also inside a text or in base64. Undefined if none has. */
+/** An error message if any field of the object contains ciphertext, even as a substring or in base64; otherwise undefined. */
 export function describeCiphertext(object: unknown): string | undefined {
   if (allowsCiphertext(object)) return undefined;
   const items = fieldOf(object, "items");

@@ -20,7 +20,7 @@ export interface DecryptedFile extends PackageFile {
   readonly format: Format;
 }
 
-/** By the digest of the stored bytes. Kept with the loaded file, so that sops runs only for new content. */
+/** Decryption results by the digest of the stored bytes. Kept with the loaded file, so that sops runs only for new content. */
 type Outcomes = Map<string, Outcome>;
 
 const FIRST_RETRY_MS = 2_000;
@@ -107,7 +107,8 @@ async function outcomeOf(
 }
 
 /**
- * Finds ciphertext that sops would not decrypt. In a package's input, that is an error only if it reaches the render.
+ * Returns an error for ciphertext that sops would not decrypt. Input files of Helm and kustomize are exempt: their
+ * ciphertext is an error only if it reaches the rendered output.
  */
 function ciphertextIn(bytes: Uint8Array, use: Use): KeelsonError | undefined {
   if (use === "input" || !mayBeEncrypted(bytes)) return undefined;

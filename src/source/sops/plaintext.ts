@@ -127,7 +127,8 @@ function marked(documents: readonly Decrypted[], use: Use): Uint8Array {
     if (String(kind).endsWith("List") && Array.isArray(items))
       return { ...plain, items: items.map((item, at) => mark(item, [fieldOf(stored, "items")].flat()[at])) };
     const leaves = decryptedLeaves(plain, stored).filter(({ keys }) => !/^metadata\.labels\./.test(keys.join(".")));
-    // An override must not replace the list of its target, or that of another override.
+    // Give each override its own annotation key, so that it does not overwrite the masked fields of its target or another
+    // override.
     const suffix = use === "override" ? `-${contentDigest(leaves.map(({ keys }) => keys).join()).slice(0, 8)}` : "";
     return withMaskedLeaves(plain, leaves, MASKED_ANNOTATION + suffix);
   };

@@ -10,7 +10,10 @@ export interface SopsOptions {
   readonly program?: string | undefined;
   /** The environment from which sops gets its key variables. */
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** If given, a file without a key is read with placeholders for its encrypted values, and reported here. Only for checks. */
+  /**
+   * If set, a file whose decryption key is missing is read with placeholders for its encrypted values, and is passed to
+   * this callback. Use it only for validation.
+   */
   readonly onPlaceholders?: ((file: string) => void) | undefined;
 }
 
@@ -19,7 +22,7 @@ const INHERITED =
   /^(?:PATH|HOME|GNUPGHOME|MSI_ENDPOINT|(?:SOPS|XDG|GPG|VAULT|AWS|AZURE|IDENTITY|GOOGLE|GCE|CLOUDSDK|HUAWEICLOUD|SSL_CERT)_.*|(?:HTTPS?|NO)_PROXY)$/i;
 const WITHIN_MS = 30_000;
 const NO_KEY = 128;
-/** A value or the MAC does not match. */
+/** The exit codes of sops for a value or MAC that fails verification. */
 const TAMPERED: readonly unknown[] = [24, 25, 51, 52];
 
 /**
@@ -40,7 +43,7 @@ export function runSops(
       if (error === null) resolve(stdout);
       else reject(signal.aborted ? abortError(signal) : failureOf(program, error.code, stderr.toString()));
     });
-    // sops may end before it has read everything.
+    // Ignore write errors: sops may exit before it has read all input.
     child.stdin?.on("error", () => {}).end(text);
   });
 }
@@ -57,7 +60,7 @@ function failureOf(program: string, code: unknown, stderr: string): KeelsonError
   if (code === "ENOENT" || code === "EACCES")
     return noKey(`${program} cannot be run (${code}): install sops 3.10 or newer on PATH, or set KEELSON_SOPS`);
   if (code === null) return noKey(`sops was killed, or took over ${WITHIN_MS / 1000} s: check its key service`);
-  // For a wrong MAC, sops prints a hash of the plain text.
+  // Omit the output of sops for a tampered file: for a wrong MAC, it prints a hash of the plain text.
   const why = TAMPERED.includes(code) ? "it was changed after it was encrypted" : `sops failed (${code}): ${detail}`;
   return new KeelsonError(
     "Unreadable",

@@ -1,13 +1,13 @@
 import * as v from "valibot";
 import { parseTargetPath } from "./target-path.ts";
 
-/** An entry of `spec.valuesFrom`, with Flux's meanings. The object is in Keelson's own namespace. */
+/** An entry of `spec.valuesFrom`. The fields mean the same as in Flux. The referenced object is in Keelson's own namespace. */
 export interface ValuesReference {
   readonly kind: "ConfigMap" | "Secret";
   readonly name: string;
   /** Default: `values.yaml`. */
   readonly valuesKey?: string;
-  /** If given, the key holds the one value for this path instead of a values file. */
+  /** If set, `valuesKey` contains a single value for this path instead of a values file. */
   readonly targetPath?: string;
   readonly optional?: boolean;
 }

@@ -10,7 +10,7 @@ import { confidentialValues } from "../sops/confidential-values.ts";
 import { valueIn, withTarget } from "./target-path.ts";
 import { type OptionalValues, type ValuesObject, withClusterValues } from "./with-cluster-values.ts";
 
-/** A text stands for an object with only `values.yaml`. */
+/** A string is shorthand for an object whose only key is `values.yaml`. */
 type Cluster = Readonly<Record<string, string | ValuesObject>>;
 
 async function resolved(spec: object, cluster: Cluster, last?: OptionalValues) {

@@ -23,8 +23,8 @@ export interface PackageWithValues extends ValidPackage {
   /** The optional references whose objects no longer exist, and whose last values are used. */
   readonly kept?: readonly string[];
   /**
-   * The input digest that an earlier release computed, if it gave Helm other values. It applied each `targetPath` in
-   * list order instead of last.
+   * The input digest as earlier releases computed it. Set only if they passed different values to Helm: they applied each
+   * `targetPath` in list order instead of last.
    */
   readonly formerInput?: Digest;
 }
@@ -43,7 +43,8 @@ export function keptValuesOf(found: FoundPackage | PackageWithValues | undefined
 }
 
 /**
- * Adds the values of `valuesFrom` to a package and to its input digest. A reference that cannot be used makes it invalid. Pure.
+ * Adds the values of `valuesFrom` to a package and to its input digest. An unusable reference makes the package
+ * invalid. Pure.
  *
  * @param last the stored values of optional references whose objects were deleted
  */
@@ -108,12 +109,14 @@ function withAdditions(
   const former = { ...written, clusterValues: inOrder };
   if (clusterTargets.length === 0 || mergedInputOf(former, tree) === mergedInputOf(descriptor, tree))
     return { input: formerInput, descriptor };
-  // That form omits a target that a later values file overwrites.
+  // `inOrder` loses a `targetPath` value that a later values file overwrites. In that case, add the targets to the digest.
   const isCovered = equalJson(clusterTargets.reduce(withTarget, inOrder), inOrder);
   return { input: isCovered ? formerInput : digestOf([formerInput, clusterTargets]), descriptor, formerInput };
 }
 
-/** The text of a reference, or why it has none; undefined if it may be absent. */
+/**
+ * The text of a reference, or an error message. Undefined if an optional reference has neither a current nor a stored text.
+ */
 function readReference(
   { kind, name, valuesKey = "values.yaml", optional }: ValuesReference,
   object: ValuesObject,
@@ -139,7 +142,7 @@ function additionOf({ kind, valuesKey = "values.yaml", targetPath }: ValuesRefer
   let own: JsonObject = {};
   for (const document of documents) {
     const place = `${valuesKey}:${lineAt(document, document.start)}`;
-    // The parser's message may quote the text.
+    // For a Secret, omit the parser's message, which may quote the text.
     if (document.kind === "fault")
       return `has an error at ${place}: ${kind === "Secret" ? "it is not YAML" : document.message}`;
     if (!isJsonObject(document.value)) return `has no mapping at ${place}: write a values file, or set targetPath`;
