@@ -8,9 +8,9 @@ const old = desired({ name: "old" });
 const version = (addon: string, digest: string, key = packageKey(addon)): Version => ({ key, addon, digest });
 
 interface Commit {
-  /** The versions that are still unapplied after it. */
+  /** The versions that are still unapplied after this commit. */
   readonly unapplied: readonly Version[];
-  /** It removes an object of the package `a`. */
+  /** The commit removes an object of the package `a`. */
   readonly removes?: true;
 }
 

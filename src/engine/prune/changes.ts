@@ -42,7 +42,7 @@ export class Changes {
   /** By key: the changes that removed an object before a rollback restored it. They apply again after the rollback ends. */
   #restored: Map<string, readonly number[]> = new Map();
   #policies: RemovalPolicies | undefined;
-  /** The changes of the unapplied package versions that the current change has replaced. */
+  /** The change numbers of package versions that the current change replaced before they were applied. */
   #replaced: readonly number[] = [];
 
   constructor(inventory: Inventory) {
@@ -72,8 +72,9 @@ export class Changes {
   }
 
   /**
-   * Notes which packages have changed again before their earlier version was applied. An object that had moved into that
-   * version may have moved on, so whatever changes with such a package continues the earlier change.
+   * Records which packages have changed again before their earlier version was applied. An object that moved into the
+   * earlier version may now have moved to another add-on. So everything that changes together with such a package also
+   * counts as part of the earlier change.
    */
   takeInputs(policies: RemovalPolicies | undefined): void {
     this.#policies = policies;
@@ -83,7 +84,10 @@ export class Changes {
     this.#replaced = replaced.flatMap(([, { joined }]) => joined);
   }
 
-  /** The changes of an object that is removed now. A package drops objects only once its earlier changes are applied. */
+  /**
+   * The change numbers for an object that is removed now. They include its package's unapplied earlier changes, because a
+   * package drops objects only after those are applied.
+   */
   ofRemoval(ofPackage?: string, key = ""): readonly number[] {
     const earlier = this.#earlier.get(packageKey(ofPackage ?? ""))?.joined ?? [];
     return union([this.#current, ...earlier], this.#restored.get(key) ?? []);
@@ -95,8 +99,8 @@ export class Changes {
   }
 
   /**
-   * Switches to a new desired set; `advance` passes it to the inventory. `isRestored`: the object comes from a pinned
-   * revision.
+   * Switches to a new desired set. `advance` must pass the set to the inventory. `isRestored` returns whether an object
+   * comes from a pinned revision.
    */
   follow(removed: readonly string[], isRestored: (key: string) => boolean, advance: () => void): void {
     const restored = [...removed, ...this.restored]
@@ -118,8 +122,8 @@ export class Changes {
   }
 
   /**
-   * The changes that remain incomplete until this version is applied. A failed attempt to fix an add-on completes none
-   * of them.
+   * The numbers of the changes that remain incomplete until this version is applied. A failed attempt to fix an add-on does
+   * not complete the earlier changes.
    */
   joinedBy(version: Version): readonly number[] {
     const earlier = this.#earlierOf(version);
@@ -131,7 +135,7 @@ export class Changes {
     );
   }
 
-  /** The entry of a version from an earlier change, or of the package input that it was rendered from since. */
+  /** The entry that an earlier change stored for this version, or for the package input that the version was rendered from. */
   #earlierOf({ key, digest, addon = "" }: Version): Earlier | undefined {
     const [known, ofPackage] = [this.#earlier.get(key), this.#earlier.get(packageKey(addon))];
     if (known?.digest === digest) return known;

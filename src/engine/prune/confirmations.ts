@@ -43,8 +43,8 @@ export class Confirmations implements Confirmed {
   }
 
   /**
-   * Confirms objects by uid, and held changes by digest. Every other held object stays held. Without `shown`, as from an earlier
-   * release, an object's current findings count as shown. `judge` runs the rules.
+   * Confirms objects by uid, and held changes by digest. Every other held object stays held. An earlier release sends no
+   * findings, so if `shown` lacks an object, its current findings count as shown. `judge` runs the prune rules.
    */
   confirm(given: Iterable<string>, shown: ShownReasons, judge: () => ReadonlyMap<string, Removal>): void {
     const uids = new Set(given);

@@ -29,7 +29,7 @@ const NOT_COUNTED: ReadonlySet<string> = new Set([
 /** PersistentVolumeClaims contain data, so they always count, and are never deleted without a confirmation. */
 const ALWAYS_COUNTED = "PersistentVolumeClaim";
 
-/** The number of objects that one reason names. */
+/** Maximum number of objects that one message lists. */
 const NAMED = 5;
 
 /** Names the first few objects, and counts the rest. */
@@ -104,8 +104,8 @@ export async function foreignContents(
 }
 
 /**
- * Contents with finalizers. If their operator is deleted with the Namespace, nothing removes the finalizers, and the
- * Namespace stays terminating.
+ * The obstacle for a Namespace that contains custom resources with finalizers. If their operator is deleted with the
+ * Namespace, nothing removes the finalizers, and the Namespace stays terminating.
  */
 function unfinalized(found: readonly Found[], isBeingRemoved: (key: string) => boolean): Obstacle | undefined {
   const keys = found
@@ -143,7 +143,10 @@ function isNothing({ code }: KeelsonError): boolean {
   return code === "NotFound" || code === "NoMatch";
 }
 
-/** `listed` are the kinds that were listed completely. An owner of such a kind that was not found has been deleted. */
+/**
+ * Selects the objects that no Keelson set created. `listed` are the kinds that were listed completely: an owner of such a
+ * kind that is not in `found` has been deleted.
+ */
 function foreignAmong(found: readonly Found[], { identity }: Cluster, listed: ReadonlySet<string>): readonly Found[] {
   const byUid = new Map(found.map((each) => [each.object.metadata.uid, each]));
   const isOurs = ({ object }: Found, depth = 0): boolean => {
@@ -157,7 +160,7 @@ function foreignAmong(found: readonly Found[], { identity }: Cluster, listed: Re
     if (others.some(({ manager = "" }) => identity.isOtherSet?.(manager) === true)) return true;
     // The depth limit ends ownership cycles, which count as foreign.
     const owners = object.metadata.ownerReferences ?? [];
-    // The garbage collector is about to delete it: the ReplicaSet or Pod of a workload that was just pruned.
+    // If all owners are deleted, the garbage collector is about to delete the object, such as a pruned workload's Pod.
     const isDeleted = ({ apiVersion, kind, uid }: OwnerReference): boolean =>
       !byUid.has(uid) && listed.has(groupKindKey({ group: parseApiVersion(apiVersion).group, kind }));
     if (owners.length > 0 && owners.every(isDeleted)) return true;

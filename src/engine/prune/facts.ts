@@ -13,8 +13,8 @@ import type { RemovalEvidence } from "./removal-source.ts";
 import type { Unapplied } from "./unapplied.ts";
 
 /**
- * Returns until when (wall clock, milliseconds) writes to an object are paused; undefined if it is not paused. `file`
- * is the file that declares it or last did, and `digest` is its manifest's digest, if it has one.
+ * Returns when an object's pause ends (wall clock, milliseconds); undefined if it is not paused. `file` is the last file
+ * that declared the object, and `digest` is the digest of its manifest, if it has one.
  */
 export type PausedUntil = (
   ref: ObjectRef,
@@ -30,7 +30,7 @@ export type PruneLimit =
 /** The dependencies between add-ons, removed ones included. */
 export interface RemovalOrder {
   readonly isEmpty: boolean;
-  /** The add-on of an object; may be undefined if that add-on neither has nor is a dependency. */
+  /** The add-on of an object. May be undefined if that add-on is not part of any dependency. */
   addonOf(live: LiveRecord): string | undefined;
   /** For a removed add-on: an add-on in the source that still depends on it. */
   neededBy(addon: string): string | undefined;
@@ -95,7 +95,7 @@ export interface Removed {
   readonly file: string | undefined;
   readonly addon: string | undefined;
   readonly policy: RemovalPolicy;
-  /** The backend or container whose deletion also deletes this object, whatever its kind. */
+  /** The webhook backend, Namespace or CRD with which this object is deleted, even if its own kind is not pruned. */
   readonly takenBy?: { readonly ref: ObjectRef; readonly isDue: boolean } | undefined;
 }
 

@@ -19,7 +19,7 @@ export interface Finding {
   readonly remedy?: string | undefined;
   /** Confirming can destroy data beyond the object. */
   readonly isWarning?: boolean | undefined;
-  /** The key of the object that causes it. The finding ends if that one is deleted too. */
+  /** The key of the object that causes the finding. The finding ends if that object is deleted too. */
   readonly about?: string | undefined;
   /** Distinguishes findings of the same rule: for example, the other tool, or the workload that needs the object. */
   readonly subject?: string | undefined;
@@ -27,18 +27,18 @@ export interface Finding {
   readonly isStuck?: boolean | undefined;
   /** No confirmation overrides it. */
   readonly isFirm?: boolean | undefined;
-  /** A confirmation covers only this exact message, because it counts the objects that would be deleted too. */
+  /** A confirmation covers only this exact message, because the message counts the objects that would be deleted too. */
   readonly isExact?: boolean | undefined;
   /** See `Kept.isLeftOver`. */
   readonly isLeftOver?: boolean | undefined;
-  /** The object counts as data although its kind does not: it is confirmed with its add-on's volumes. */
+  /** The object is treated as data, although its kind is not a data kind. It is confirmed with its add-on's volumes. */
   readonly isData?: boolean | undefined;
   /**
    * Set if the object may not really have been removed from the source. It is `first` until the object has been missing
    * from a source without errors, and `late` afterwards.
    */
   readonly doubt?: "first" | "late" | undefined;
-  /** Monotonic milliseconds at which the rule has to run again, because no event reports its end. */
+  /** When to run the rule again, in monotonic milliseconds, because no event reports that the finding has ended. */
   readonly untilMs?: number | undefined;
   /** See `Waiting.after`. */
   readonly after?: string | undefined;
@@ -71,15 +71,15 @@ export function isOverridable({ effect, isFirm }: Finding): boolean {
 }
 
 /**
- * The id that a confirmation must list to override a finding. A wait that ends by itself has no id, so it cannot be
- * skipped. `prune-limit` and `not-confirmed` have none either, because any confirmation satisfies them.
+ * The id that a confirmation must list to override a finding. A wait that ends without user action has no id, so it cannot
+ * be skipped. `prune-limit` and `not-confirmed` have no id, because any confirmation satisfies them.
  */
 export function reasonIdOf(finding: Finding): string | undefined {
   const isReason = isOverridable(finding) && isHolding(finding);
   return isReason && finding.rule !== "prune-limit" && finding.rule !== "not-confirmed" ? idOf(finding) : undefined;
 }
 
-/** Whether a finding keeps an object for longer than a wait that ends by itself. */
+/** Whether a finding keeps an object indefinitely. False only for a wait that ends without user action. */
 export function isHolding({ effect, isStuck }: Found): boolean {
   return effect !== "wait" || isStuck === true;
 }
@@ -102,7 +102,7 @@ export function outcomeOf(findings: readonly Finding[], isConfirmed: (finding: F
 function primaryOf(open: readonly Finding[]): Finding | undefined {
   const [first] = open;
   if (first === undefined || first.doubt === "first") return first;
-  // A wait must not promise a deletion that another finding rules out.
+  // Prefer a finding that is not a wait: reporting a wait would promise a deletion that the other finding prevents.
   const yields = first.doubt === "late" || !isHolding(first);
   const primary =
     (yields ? open.find(({ effect, doubt }) => effect !== "wait" && doubt === undefined) : first) ?? first;

@@ -6,7 +6,7 @@ const a = desired({ name: "a" }, { origin: { file: "a.yaml", line: 1 } });
 const b = desired({ name: "b" }, { origin: { file: "b.yaml", line: 1 } });
 const KEY = a.key;
 
-/** A tracker after a restart, with these objects in the cluster. */
+/** The inventory after a restart, with the objects `live` in the cluster. */
 function restarted(tracker: Inventory, ...live: readonly string[]): Inventory {
   return new Inventory().open(JSON.parse(JSON.stringify(tracker.state(live, true))));
 }

@@ -11,14 +11,14 @@ export interface InventoryEntry {
   readonly addon?: string | undefined;
   /** The sequence number of the last desired set that contained the object. Undefined if that is not known. */
   readonly set?: number | undefined;
-  /** Monotonic milliseconds of the snapshot that first lacked it. */
+  /** The monotonic time, in milliseconds, of the first snapshot without the object. */
   readonly sinceMs: number;
   /**
    * The number of the change that removed it, followed by the earlier changes that its package had not applied by then.
    * Empty for the current change.
    */
   readonly changes: readonly number[];
-  /** Problems that already existed, with the same bytes, when it was last in a snapshot. They cannot be hiding it. */
+  /** Source problems that already existed, unchanged, when the object was last declared. They cannot be hiding it. */
   readonly knownBroken: ReadonlySet<string>;
   /** The source was missing or declared nothing at some time since it was last in a snapshot. */
   readonly sinceEmpty: boolean;
@@ -30,11 +30,14 @@ export interface InventoryEntry {
   readonly needsConfirmation?: boolean;
 }
 
-/** The part of the {@link Inventory} that the engine stores. The source stores files and sets, and `Changes` the changes. JSON. */
+/**
+ * The part of the {@link Inventory} that the engine stores, as JSON. The source stores the fields `files` and `set`, and
+ * `Changes` stores the field `changes`.
+ */
 export interface MissingState {
   /** Problem keys of the last snapshot. */
   readonly broken: readonly string[];
-  /** For objects that are not listed: the directory was empty, and the cluster was not scanned yet. */
+  /** The directory was empty before the cluster was scanned. Applies to objects that are not in `missing`. */
   readonly wasEmpty: boolean;
   readonly missing: readonly {
     readonly key: string;
@@ -58,8 +61,8 @@ export interface InventoryOptions {
 export type Origin = Pick<InventoryEntry, "files" | "set">;
 
 /**
- * A placeholder reference for a package's record and hook objects. They are deleted on the same evidence as its other
- * objects.
+ * A placeholder reference that stands for a package's record and hook objects. They are deleted under the same conditions
+ * as the package's other objects.
  */
 export function packageRef(name: string): ObjectRef {
   return { group: "keelson.dev", kind: "Addon", namespace: "", name };
@@ -75,7 +78,7 @@ const NO_PROBLEMS: ReadonlySet<string> = new Set();
  */
 export class Inventory {
   readonly #entries: Map<string, Partial<InventoryEntry>> = new Map();
-  /** Stored uids that need a confirmation, until their objects are seen and have an entry. */
+  /** Stored uids that need a confirmation. Each stays here until its object is seen and gets an entry. */
   readonly #unseen: Set<string> = new Set();
   #broken: ReadonlySet<string> = NO_PROBLEMS;
   /** The problems from before this process started. They apply to objects that have no entry. */
@@ -220,7 +223,10 @@ export class Inventory {
       this.#update(key, { changes: changes.get(key) ?? [] });
   }
 
-  /** Replaces the source's set numbers, because they cannot be compared with those of another process. */
+  /**
+   * Replaces the stored origins. Existing `set` numbers are cleared, because numbers from different processes cannot be
+   * compared.
+   */
   setOrigins(origins: ReadonlyMap<string, Origin>): void {
     for (const key of this.#entries.keys()) this.#update(key, { set: undefined });
     for (const [key, origin] of origins) this.#update(key, origin);

@@ -51,7 +51,7 @@ export class PruneMemory {
     this.#changeBegan = source?.changeBegan;
     changes.takeInputs(desired.policies);
     this.#suspended = desired.policies?.isSuspended === true ? this.#unapplied() : [];
-    // If there is a source, it tracks which objects its errors may hide, more precisely and in less space.
+    // Omit the source's errors if there is a `source`: it tracks the objects they may hide more precisely and compactly.
     const declared = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
     changes.follow(
       removed,
@@ -127,7 +127,10 @@ function isFromRevision({ objects, policies }: DesiredSet, key: string): boolean
   return policies.isSuspended === true || isReviewed === true || keepsData === true;
 }
 
-/** The previous release does not read `needsConfirmation`, and would delete an object that nothing else holds. */
+/**
+ * The uid to store in `passedOver`, if any. The previous Keelson release does not read `needsConfirmation`, and would
+ * delete an object that nothing else holds.
+ */
 function passedOverUid(removal: Removal): readonly string[] {
   if (removal.kind !== "kept") return [];
   return removal.findings?.some(({ rule }) => rule === "not-confirmed") ? [removal.live.uid] : [];

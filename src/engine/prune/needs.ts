@@ -23,7 +23,7 @@ export type Need =
 export interface SetObject {
   readonly live: Pick<LiveRecord, "key" | "ref"> & Partial<Pick<LiveRecord, "readiness">>;
   readonly isDesired: boolean;
-  /** Its manifest, if the live object equals it or is about to: then no request is needed. */
+  /** The manifest, if the live object matches it or is about to. The object then need not be read from the cluster. */
   readonly body: string | undefined;
 }
 
@@ -65,7 +65,7 @@ export async function findNeeds(
   return (await Promise.all(found)).flat();
 }
 
-/** One round of reading: no object is fetched twice. */
+/** Reads the cluster for one dependency check, and fetches each object at most once. */
 class Reader {
   readonly #cluster: Cluster;
   readonly #objects: readonly SetObject[];
@@ -122,7 +122,7 @@ class Reader {
     const served = isCrd ? await this.#cluster.client.discovery.all(this.#signal) : [];
     const kind = isCrd ? served.find(({ resource, group }) => `${resource}.${group}` === ref.name) : ref;
     if (kind === undefined) return [];
-    // Under least privilege the set may not list a kind that only users create.
+    // Treat `Forbidden` as an empty list: with least privilege, Keelson cannot list kinds that only users create.
     const listed = await this.#list(kind, { namespace: ref.namespace, metadataOnly: true }).catch((error: unknown) => {
       if (isKeelsonError(error, "Forbidden")) return new Map<string, KubeObject>();
       throw error;

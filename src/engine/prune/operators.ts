@@ -8,8 +8,9 @@ import { isWorkload } from "./needs.ts";
 export type MayOperate = (object: Removed, resource: Removed) => boolean;
 
 /**
- * The operator of a custom resource is looked for in its own add-on and in the add-on of its CRD. Plain files can also
- * split the three, so if neither add-on loses a workload, any plain add-on that does may be the operator.
+ * Guesses which add-ons run a custom resource's operator: the resource's own add-on and the add-on of its CRD. With plain
+ * files, the operator may be in a third add-on. So if neither of the two has a removed workload, any plain add-on with a
+ * removed workload may run the operator.
  */
 export function operatorsAmong(objects: readonly Removed[]): MayOperate {
   const withWorkload = new Set<string | undefined>();

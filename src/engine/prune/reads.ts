@@ -36,15 +36,15 @@ export interface ReadsPorts {
 }
 
 /**
- * How long one read of the needs is reused. It is also the polling interval of a hold, because no watch reports users'
- * resources.
+ * How long the dependencies between objects (`Need`) are cached. This is also how often a held object is checked again,
+ * because no watch reports users' resources.
  */
 const NEEDS_MS = 20_000;
 /** An obstacle is checked again after this many milliseconds; a temporary one sooner. */
 const OBSTACLE_MS = 10 * 60_000;
 const PASSING_MS = 10_000;
 
-/** The requests for a real cluster. A set without a source has no changes, and so no needs. */
+/** The requests for a real cluster. Dependencies between objects are read only if the set has a source. */
 export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: boolean): Requests {
   const isAsDeclared = (key: string): boolean => {
     const { desired, decision } = objects.get(key) ?? {};
@@ -92,7 +92,7 @@ export class ClusterReads {
     this.#ports = ports;
   }
 
-  /** The cached results. Expired needs still hold objects until the next read replaces them. */
+  /** The cached results. Expired dependencies still hold objects until the next read replaces them. */
   get facts(): Required<Pick<PruneFacts, "obstacles" | "needs" | "needsUntil">> {
     const now = this.#ports.clock.monotonic();
     for (const [uid, { untilMs }] of this.#obstacles) if (untilMs <= now) this.#obstacles.delete(uid);
@@ -100,15 +100,15 @@ export class ClusterReads {
   }
 
   /**
-   * Expires the cached needs, after a new desired set or an executed step. Only a new set requires reading them again
-   * for held objects.
+   * Expires the cached dependencies, after a new desired set or an executed step. For held objects, they are read again
+   * only after a new set.
    */
   invalidate(by: "set" | "step"): void {
     this.#until = Number.NEGATIVE_INFINITY;
     if (by === "set") this.#covered = new Set();
   }
 
-  /** Whether the needs of an object were read for the current set. */
+  /** Whether the dependencies on an object were read for the current desired set. */
   covers(key: string): boolean {
     return this.#covered.has(key);
   }
@@ -146,7 +146,7 @@ export class ClusterReads {
     return this.#ports.clock.monotonic() < this.#until && this.#covered.has(key) ? this.#reading : this.#renew(signal);
   }
 
-  /** Resolves to the keys of the objects whose needs were read. */
+  /** Reads the dependencies again. Resolves to the keys of the objects that the read covered. */
   #renew(signal: AbortSignal): Promise<ReadonlySet<string>> {
     const { due, held } = this.#ports.subjects();
     this.#covered = new Set([...due, ...held].map(({ key }) => key));
@@ -155,7 +155,7 @@ export class ClusterReads {
       try {
         return await this.#read([...due, ...held], signal);
       } catch (error) {
-        // A failure to explain a hold must not delay other deletions.
+        // Retry without the held objects: a failure to explain a hold must not delay other deletions.
         if (held.length === 0 || !isKeelsonError(error) || error.code === "Aborted") throw error;
         return await this.#read(due, signal);
       }

@@ -43,7 +43,7 @@ export class Recall {
     return of === undefined || (source?.doubtOf(ref, LASTING) ?? source?.protectedBy(ref)) !== undefined;
   };
 
-  /** The term has ended, and the next one asks again. */
+  /** Resets the state when the leadership term ends, so that the next term asks the source again. */
   readonly #restart = (error: unknown): never => {
     this.#asked.clear();
     [this.#checked, this.#answered] = [undefined, Promise.resolve()];

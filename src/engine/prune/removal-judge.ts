@@ -34,7 +34,7 @@ const CHECK_MS = 50;
 /** A cached judgement expires after this many milliseconds, because the source's evidence may have changed. */
 const SOURCE_MS = 1_000;
 
-/** Steps that end within this many milliseconds cause one new judgement. */
+/** Steps that finish within this many milliseconds share one new run of the prune rules. */
 const TOGETHER_MS = 100;
 
 /** The rules whose hold may end when another object's step finishes. */
@@ -147,7 +147,7 @@ export class RemovalJudge {
     return this.#reads.beforeConfirming(key, signal);
   }
 
-  /** A held object for which {@link explainHold} is due. One call reads for all of them. */
+  /** The key of a held object that still needs {@link explainHold}. One call covers all held objects. */
   get unexplained(): string | undefined {
     const isDue = (each: Removal): each is Kept => isConfirmable(each) && !this.#reads.covers(each.live.key);
     return [...this.#current().values()].find(isDue)?.live.key;
@@ -236,7 +236,7 @@ export class RemovalJudge {
     return this.#memory.state({ isComplete, isUnavailable }, [...this.#current().values()]);
   }
 
-  /** While the source is changing, even objects that are never pruned wait. */
+  /** Whether the source is still changing. Until it settles, even objects that are never pruned are reported as waiting. */
   #isSettling({ ref }: LiveRecord): boolean {
     const { source, clock, objects } = this.#ports;
     return !objects.desired.isHeld && source !== undefined && source.settlesAt(ref) > clock.monotonic();
@@ -259,7 +259,7 @@ export class RemovalJudge {
   }
 }
 
-/** Whether an object is held because another one needs it. The hold ends only after the needs are read again. */
+/** Whether an object is held because another object needs it. The hold ends only after the dependencies are read again. */
 export function isNeeded(removal: Removal | undefined): removal is Kept & { readonly untilMs: number } {
   return removal?.kind === "kept" && NEED_RULE_NAMES.has(removal.filter);
 }

@@ -6,7 +6,7 @@ import type { ObjectRef } from "../../object/index.ts";
  * I/O or iterate over the source.
  */
 export interface RemovalEvidence {
-  /** Describes an unresolved document that names the object or may do so, with the remedy. */
+  /** If an unresolved document in the source may declare the object, describes that document and how to fix it. */
   protectedBy(ref: ObjectRef): string | undefined;
   /**
    * Why the object may not really have been removed (the source is missing, a file is empty, or another source took
@@ -34,7 +34,7 @@ export interface RemovalSource extends RemovalEvidence {
   recall?(keys: readonly string[], signal: AbortSignal): Promise<void>;
 }
 
-/** A doubt that outlasts its cause: it holds objects until a user confirms their deletion. */
+/** A reason to doubt a removal that remains after its cause is gone. It holds objects until a user confirms their deletion. */
 export type LastingDoubt = "was empty" | "other source";
 
 /** All lasting doubts. */

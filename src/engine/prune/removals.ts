@@ -196,7 +196,7 @@ function removalOf({ live, addon, entry }: Removed, batch: Batch, now: number): 
 function keptOf(live: LiveRecord, primary: Finding, findings: readonly Finding[], batch: Batch): Kept {
   const isConfirmable = isOffered(primary, batch);
   const isForeign = isConfirmable && !live.hasApplyEntry;
-  // `reason` describes the confirmation of the whole list, which also deletes the other held objects.
+  // Omit findings about other held objects from `reason`: confirming the whole list deletes those objects too.
   const isWarned = (each: Finding): boolean =>
     isHolding(each) &&
     each.doubt === undefined &&
@@ -220,7 +220,10 @@ function keptOf(live: LiveRecord, primary: Finding, findings: readonly Finding[]
   };
 }
 
-/** Whether an object is listed for a confirmation. A Namespace or CRD that only waits for its contents is listed if they are. */
+/**
+ * Whether an object is listed for confirmation. A Namespace or CRD that only waits for its contents is listed if the
+ * contents are listed.
+ */
 function isOffered(primary: Finding | undefined, batch: Batch): boolean {
   if (primary === undefined || !isHolding(primary) || (primary.effect !== "confirm" && primary.effect !== "wait"))
     return false;

@@ -67,13 +67,13 @@ export class Rollouts {
         for await (const { objects } of this.#ports.client.list(resource, { namespace, signal }))
           yield* objects.filter((workload) => !this.#isRolledOut(workload, resource));
       } catch (error) {
-        // Without permission to list a kind, the set cannot have created any, so none of its rollouts is missed.
+        // Ignore `Forbidden`: a set that cannot list a kind cannot have created workloads of it, so no rollout is missed.
         if (!isKeelsonError(error, "Forbidden")) throw error;
       }
     }
   }
 
-  /** A workload that is not in sync yet still has its rollout ahead. */
+  /** Whether a workload's rollout is complete. If the workload is not in sync yet, its rollout has not started. */
   #isRolledOut(workload: KubeObject, { group, kind }: ApiResource): boolean {
     const { namespace = "", name = "" } = workload.metadata;
     const isAsDeclared = this.#ports.isAsDeclared(refKey({ group, kind, namespace, name }));
@@ -84,7 +84,7 @@ export class Rollouts {
 /** `ConfigMap/NAME` or `Secret/NAME`, with the rollout that needs it. */
 type Mentions = ReadonlyMap<string, string>;
 
-/** Ignores matchExpressions, which could only narrow the result. */
+/** A workload's Pod selector. Ignores matchExpressions, which could only narrow the result. */
 function selectorOf(workload: KubeObject): string {
   return selectorText({ matchLabels: fieldOf(fieldOf(workload.spec, "selector"), "matchLabels") });
 }

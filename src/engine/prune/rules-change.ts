@@ -11,7 +11,7 @@ import type { Unapplied } from "./unapplied.ts";
 /** How soon a removal is judged again: `SOON_MS` for an apply in progress, `LATER_MS` for one that can take long. */
 const SOON_MS = 100;
 const LATER_MS = 1_000;
-/** A dependency may need this very prune to become ready, so a user can confirm it after this time. */
+/** A dependency may become ready only after this prune. To break that deadlock, a user can confirm it after this time. */
 const DEADLOCK_MS = 5 * 60_000;
 
 export const CHANGE_RULES: readonly ObjectRule[] = [
@@ -80,7 +80,10 @@ export function awaiting(
   return { effect: "wait", message, until, ...(isStuck ? { isStuck } : { untilMs: now + LATER_MS, after: addon }) };
 }
 
-/** A new object anywhere, or an update in the same package or file. If the file is not known, it may have been any. */
+/**
+ * Whether an unapplied object may replace a removed one. A new object may do so from any add-on, and an updated object only
+ * from the same package or file. If the removed object's file is unknown, any file matches.
+ */
 function mayReplace(unapplied: Unapplied, object: Removed): boolean {
   const { live, file } = object;
   if (needsAddress(unapplied, live)) return false;
@@ -90,8 +93,8 @@ function mayReplace(unapplied: Unapplied, object: Removed): boolean {
 }
 
 /**
- * An object that a package upgrade drops can be replaced in another add-on only by one of the same kind, or a workload
- * by a workload.
+ * Whether a new object in another add-on cannot replace an object that a package upgrade drops. A replacement must have the
+ * same kind, unless both objects are workloads.
  */
 function isUnrelated({ key, file, package: of }: Unapplied, { live, policy }: Removed): boolean {
   if (file === undefined || live.package === undefined || live.package === of || policy.isPresent !== true)
@@ -100,7 +103,7 @@ function isUnrelated({ key, file, package: of }: Unapplied, { live, policy }: Re
   return ref.kind !== live.ref.kind && !(isWorkload(ref) && isWorkload(live.ref));
 }
 
-/** A successor that needs the address of this Service can only be applied after the prune. */
+/** Whether the unapplied Service needs this Service's cluster IP or node port, and so must wait for the prune. */
 function needsAddress({ takenAddress }: Unapplied, { addresses = [] }: LiveRecord): boolean {
   return takenAddress !== undefined && addresses.includes(takenAddress);
 }

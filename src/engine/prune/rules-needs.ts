@@ -80,7 +80,10 @@ function needed(found: Omit<Found, "effect">, { now, needsUntil = now }: PruneFa
   return { effect: "wait", isStuck: true, untilMs: Math.max(needsUntil, now + RECHECK_MS), ...found };
 }
 
-/** The removed backends of a webhook configuration or APIService. A Service that keeps one of its workloads still works. */
+/**
+ * The removed backends of a webhook configuration or APIService. Workloads count only if all are removed, because one
+ * remaining workload keeps the Service working.
+ */
 export function backendsOf(need: Need, batch: Batch, goes: (key: string) => boolean): readonly Removed[] {
   if (need.kind !== "backend") return [];
   const keys = [...(goes(need.service) ? [need.service] : []), ...(need.workloads.every(goes) ? need.workloads : [])];
@@ -118,7 +121,7 @@ function* backends(batch: Batch, facts: PruneFacts): Findings {
 
 function* configuration(batch: Batch, facts: PruneFacts): Findings {
   const staying = (facts.needs ?? []).filter(({ by }) => !batch.isDeleting(by));
-  // Check workloads that are not being removed first, because no confirmation of other objects ends their finding.
+  // Check the workloads that stay first, because confirming other objects cannot end a finding that they cause.
   const isRemoved = ({ by }: Need): number => Number(batch.mayGo(by));
   for (const need of staying.sort((a, b) => isRemoved(a) - isRemoved(b))) {
     if (need.kind !== "template") continue;
@@ -156,7 +159,7 @@ function isTogether(a: Removed, b: Removed, { changeOf }: PruneFacts): boolean {
   );
 }
 
-/** Holds a removed add-on while one that depends on it stays. */
+/** Holds a removed add-on as long as another add-on that depends on it remains. */
 function* dependencies(batch: Batch, { order, desired }: PruneFacts): Findings {
   if (order === undefined || order.isEmpty || desired.isHeld) return;
   const held = new Map<string, string>();

@@ -11,7 +11,7 @@ import { callersOf, INTERVAL_MS } from "./rules-needs.ts";
 
 type Findings = Iterable<readonly [string, Found]>;
 
-/** The rule for which confirmed objects wait until the pre-delete hooks of their package have run. */
+/** The name of the rule that makes confirmed objects wait until their package's pre-delete hooks have run. */
 export const HOOKS_FIRST = "hooks-first";
 
 const WEBHOOK_MS = 200;
@@ -66,7 +66,7 @@ function* dependentsFirst(batch: Batch, facts: PruneFacts): Findings {
   if (order === undefined || order.isEmpty || desired.isHeld || isExecuting !== true) return;
   const objects = toRemove(batch).map(({ live }) => live);
   const awaited = [...new Set([...objects, ...leaving].flatMap((live) => order.addonOf(live) ?? []))];
-  // A webhook is deleted before its backend, even if that is in a dependent add-on. Otherwise each would wait for the
+  // Delete a webhook before its backend, even if the backend is in a dependent add-on. Otherwise each would wait for the
   // other.
   const early = new Set<string>();
   for (const [key, backends] of callersOf(batch, facts)) {
@@ -120,10 +120,10 @@ function* webhooksFirst(batch: Batch, facts: PruneFacts): Findings {
   if (facts.isExecuting !== true) return;
   for (const [key, backends] of callersOf(batch, facts)) {
     const caller = batch.get(key);
-    // If a webhook or APIService cannot be deleted, the rule `backend` holds its backend instead, which a user can override.
+    // If a webhook or APIService cannot be deleted, leave its backend to the rule `backend`, which a user can override.
     if (caller === undefined || !batch.isDeleting(key) || facts.errorOf?.(key) !== undefined) continue;
     const { message = "", until, untilMs = facts.now + WEBHOOK_MS } = batch.outcomeOf(key)?.primary ?? {};
-    // Avoid a deadlock: the delete hooks of the webhook's package wait for the add-ons that depend on it.
+    // Skip backends in dependent add-ons: the delete hooks of the webhook's package wait for those, which would deadlock.
     for (const { live } of backends)
       if (
         batch.isBeingRemoved(live.key) &&
@@ -139,7 +139,10 @@ export function isWithin(container: LiveRecord, { ref }: LiveRecord, only?: "CRD
   return definedGroup(container) === ref.group;
 }
 
-/** Deletes a Namespace or CRD after its contents. Leftovers inside hold it only if the confirmation did not list them. */
+/**
+ * Deletes a Namespace or CRD after its contents. A leftover inside it blocks the deletion only if a user confirmed the
+ * Namespace or CRD but not the leftover.
+ */
 function* contentsFirst(batch: Batch, { now }: PruneFacts): Findings {
   const containers = batch.objects.filter(({ live }) => isContainer(live.ref));
   if (containers.length === 0) return;

@@ -8,7 +8,7 @@ import type { Found } from "./finding.ts";
 
 const IGNORE: Found = { effect: "ignore", message: "" };
 
-/** A finding that changes neither the phase nor an exit code. */
+/** The finding for a leftover: its deletion needs a confirmation, but it affects neither the phase nor an exit code. */
 export function leftOver(message: string): Found {
   return { effect: "confirm", message, isLeftOver: true };
 }
@@ -23,7 +23,7 @@ export const FOREIGN_RULES: readonly ObjectRule[] = [
   { name: "same-object", find: ({ live }, { isDesiredUid }) => (isDesiredUid(live.uid) ? IGNORE : undefined) },
   { name: "terminating", find: ({ live }) => (live.terminating === undefined ? undefined : IGNORE) },
   {
-    // Every set also watches the objects of other sets, and its own files cannot show whether those were removed.
+    // Ignore objects of other sets: the watches see them too, but this set's files cannot show if they were removed.
     name: "never-ours",
     find: ({ live: { hasApplyEntry, hasLastApplied, isRestored, keeper, hasController } }, { legacyPrune }) => {
       // Controllers copy labels and annotations to what they create, such as ControllerRevisions.
@@ -172,7 +172,7 @@ export const OWNERSHIP_RULES: readonly Rule[] = [
     },
   },
   {
-    // Orphaning it silently would leave half an add-on running.
+    // Ask for a confirmation: silently orphaning an adopted object would leave half an add-on running.
     name: "adopted",
     doc: [
       "It existed before its package adopted it. If the package was removed, this applies to all of its objects.",
@@ -219,7 +219,10 @@ function* besideAdopted(batch: Batch): Iterable<readonly [string, Found]> {
   }
 }
 
-/** A changed default namespace must not move an add-on unnoticed: its volumes would stay behind. */
+/**
+ * Holds the old objects of an add-on that moves to another namespace, for example because the default namespace changed.
+ * The move must not go unnoticed, because the add-on's volumes would stay behind.
+ */
 function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string, Found]> {
   const successorOf = successorsIn(facts);
   if (successorOf === undefined) return;
@@ -230,7 +233,7 @@ function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string,
     if (of !== undefined && live.package !== undefined) moves.set(of.name, { of, from: live.ref.namespace });
   }
   for (const live of objects) {
-    // A moved package may put its namespace into object names. Those objects have no successor of the same name.
+    // Hold all objects of a moved package: names that contain the namespace have no successor of the same name.
     const move = moves.get(live.package ?? "");
     const of = move?.of ?? successorOf(live);
     if (of === undefined) continue;
@@ -242,7 +245,10 @@ function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string,
   }
 }
 
-/** Finds the package that declares an object of the same kind and name in the package's namespace. Undefined if none can. */
+/**
+ * Returns a function that finds the package that declares an object of the same kind and name in the package's own
+ * namespace. Returns undefined if no package has objects in its own namespace.
+ */
 function successorsIn({ desired }: PruneFacts): ((live: LiveRecord) => PackageRef | undefined) | undefined {
   const found = new Map<string, PackageRef>();
   for (const { ref, manifest } of desired.objects.values()) {

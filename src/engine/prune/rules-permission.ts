@@ -55,7 +55,10 @@ export const PERMISSION_RULES: readonly Rule[] = [
   },
 ];
 
-/** Waiting objects count too: each file has its own settle time, and a large prune must not slip through one object at a time. */
+/**
+ * Holds a prune that exceeds the limit. Waiting objects count too: each file has its own settle time, and a large prune
+ * must not slip through one object at a time.
+ */
 function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterable<readonly [string, Found]> {
   if (pruneLimit === undefined) return;
   // Also count objects that are held because another one needs them: that hold may end at any moment.

@@ -24,8 +24,8 @@ function isReviewed({ policy, live }: Removed, { desired }: PruneFacts): boolean
 }
 
 /**
- * Wraps a rule that doubts a removal. It also holds an object that already counted as removed, because a user may be
- * restoring its file.
+ * Wraps a rule that checks whether an object was really removed. The rule also holds an object that already counted as
+ * removed, because a user may be restoring its file.
  */
 function doubt(find: ObjectRule["find"]): ObjectRule["find"] {
   return (object, facts) => {
@@ -125,7 +125,7 @@ function lastingDoubt({ live, entry }: Removed, { source, desired }: PruneFacts)
   const message = source?.lastingDoubtOf?.(live.ref, ignored) ?? source?.doubtOf(live.ref, ignored);
   if (message === undefined || message === source?.doubtOf(live.ref, LASTING)) return undefined;
   const found: Found = { effect: "confirm", message, remedy: CHECK_FIRST };
-  // It was removed before the directory became empty or was replaced.
+  // A leftover was already removed before the directory became empty or was replaced, so the doubt is `late`.
   return entry.isLeftOver && !desired.isEmpty ? { ...found, doubt: "late" } : found;
 }
 
@@ -138,7 +138,10 @@ function untilSettled(
   return untilMs > now ? { effect: "wait", message: "", isFirm: true, untilMs } : undefined;
 }
 
-/** Holds an object that may belong to an add-on whose objects are unknown: its own, or one that it has just moved into. */
+/**
+ * Holds an object that may belong to an add-on whose objects are not known yet. That can be the object's own add-on, or an
+ * add-on that it may have just moved into.
+ */
 function ofUnknownAddon(object: Removed, facts: PruneFacts): Found | undefined {
   const coming = unappliedFor(object, facts).find(({ file, isNew }) => file === undefined && isNew);
   if (coming !== undefined && coming.state !== "failed") return awaiting(coming, object, facts);

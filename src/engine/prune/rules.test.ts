@@ -21,7 +21,7 @@ function judgePrune(record: LiveRecord, context: PruneContext) {
   return { filter: first?.name, verdict: { kind: removal?.kind === "step" ? "release" : "ignore" } };
 }
 
-/** A tracker that saw ConfigMap a disappear while `broken` could not be read, or while the directory was empty. */
+/** An inventory that saw ConfigMap `a` disappear while `broken` could not be read, or while the directory was empty. */
 function leftBeside(broken: readonly string[], isEmpty = false): Inventory {
   const tracker = new Inventory();
   tracker.advance(desiredSet([desired({ name: "a" }), other]), 0);
@@ -30,7 +30,7 @@ function leftBeside(broken: readonly string[], isEmpty = false): Inventory {
   return tracker;
 }
 
-/** A source with only this evidence. */
+/** A RemovalEvidence stub that blocks no prune, with `changes` applied. */
 function evidenceWith(changes: Partial<RemovalEvidence>): RemovalEvidence {
   return { protectedBy: () => undefined, doubtOf: () => undefined, settlesAt: () => 0, ...changes };
 }

@@ -6,7 +6,10 @@ import { FOREIGN_RULES, OWNERSHIP_RULES } from "./rules-ownership.ts";
 import { PERMISSION_RULES } from "./rules-permission.ts";
 import { SOURCE_RULES } from "./rules-source.ts";
 
-/** The prune rules by the question that they answer. The tables of docs/reference/prune.md are generated from it. */
+/**
+ * The prune rules, grouped by the question that they answer. The tables in docs/reference/prune.md are generated from these
+ * groups.
+ */
 export const QUESTIONS: Readonly<Record<string, readonly Rule[]>> = {
   foreign: FOREIGN_RULES,
   removed: SOURCE_RULES,

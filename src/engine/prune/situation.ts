@@ -72,7 +72,10 @@ export function leavingIn({ open }: Objects): readonly LiveRecord[] {
   return [...open].flatMap(({ desired, live }) => (desired === undefined && live ? [live] : []));
 }
 
-/** The objects and packages that are not applied yet. Empty for a set without a source, which is computed as a whole. */
+/**
+ * The objects and packages that are not applied yet. Empty for a set without a source, whose objects are always computed
+ * all at once.
+ */
 export function unappliedIn(situation: Situation): readonly Unapplied[] {
   const { objects, source, changes } = situation;
   if (source === undefined) return [];
@@ -91,7 +94,7 @@ function policiesOf({ objects, prune }: Situation): RemovalPolicies {
   return objects.desired.policies ?? policiesFrom(objects.desired, prune);
 }
 
-/** Computed once for each add-on and change. A plan assumes that its applies succeed. */
+/** Implements `PruneFacts.unappliedWith`, cached for each add-on and change. A plan assumes that its applies succeed. */
 function unappliedWith(situation: Situation, isExecuting: boolean): (object: Removed) => readonly Unapplied[] {
   const all = unappliedIn(situation).filter(
     ({ state, file }) => isExecuting || state === "failed" || file === undefined,

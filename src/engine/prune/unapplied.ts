@@ -8,7 +8,7 @@ import type { Decision } from "../step.ts";
 import { type Changes, packageKey, type Version } from "./changes.ts";
 import { LASTING, type RemovalEvidence } from "./removal-source.ts";
 
-/** An object or package of the source that is not applied yet. Removals that came with it wait for it. */
+/** An object or package of the source that is not applied yet. Removals from the same change wait for it. */
 export interface Unapplied extends Version {
   /** It has no live predecessor, so it may replace anything. */
   readonly isNew: boolean;
@@ -18,12 +18,13 @@ export interface Unapplied extends Version {
   readonly file: string | undefined;
   readonly package: string | undefined;
   /**
-   * `soon`: in a moment. `waiting`: without intervention, but it can take long. `failed`: not until an error is fixed.
+   * When it will be applied. `soon`: in a moment. `waiting`: without user action, but it can take long. `failed`: not until
+   * an error is fixed.
    */
   readonly state: "soon" | "waiting" | "failed";
-  /** A clause that names it and its error. */
+  /** A clause for messages that names the object or package and its error. */
   readonly reason: string;
-  /** It is a Service that was rejected because another one has this cluster IP or node port. */
+  /** For a rejected Service: the cluster IP or node port that another Service already has. */
   readonly takenAddress?: string | undefined;
 }
 
@@ -58,9 +59,9 @@ export function unappliedOf(
 }
 
 /**
- * Selects the versions that an object's removal must wait for. Another add-on counts only if it was part of the same
- * change. The object's own add-on also counts if it changed later, and so does any add-on if one of the two is not
- * known.
+ * Selects the versions that an object's removal must wait for. A version of another add-on counts only if it is part of the
+ * same change. A version of the object's own add-on also counts if it came later. If the add-on of the object or of the
+ * version is unknown, both are assumed to be the same.
  */
 export function sameChangeAs(
   { key, addon }: Pick<Version, "key" | "addon">,
@@ -91,7 +92,7 @@ function progressOf(
   return ["soon", "is being applied"];
 }
 
-/** An object that was never applied still belongs to its change, even if its file is now empty or unreadable. */
+/** The unapplied objects whose file is now empty or unreadable. They still belong to their change. */
 function hiddenOf({ objects, delayed }: DesiredSet, changes: Changes, source: RemovalEvidence): Unapplied[] {
   return [...changes.earlier].flatMap(([key, { digest, addon: known }]): Unapplied[] => {
     if (key.startsWith(packageKey("")) || objects.has(key) || delayed?.has(key)) return [];
