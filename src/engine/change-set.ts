@@ -14,7 +14,7 @@ export interface Change {
   readonly ref: ObjectRef;
   readonly step: Step;
   readonly outcome: Outcome;
-  /** Why, in words. */
+  /** A human-readable reason for the step. */
   readonly reason: string;
   /** The changed fields, if known; empty for creates and deletes. */
   readonly fields: readonly ChangedField[];

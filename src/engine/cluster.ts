@@ -11,7 +11,7 @@ export interface Cluster {
   readonly client: KubeClient;
   readonly identity: SetIdentity;
   readonly clock: Clock;
-  /** The engine sets it from its option of this name. */
+  /** Copied from `EngineOptions.maxRetryMs`. */
   readonly maxRetryMs?: number | undefined;
   /** Receives the heartbeats of the engine's loops. */
   readonly watchdog?: Watchdog | undefined;
@@ -20,7 +20,7 @@ export interface Cluster {
    * it matched `desired`. This avoids comparing thousands of objects twice. Default: never.
    */
   readonly seen?: (desired: DesiredObject, state: KubeObject["metadata"]) => LiveRecord | undefined;
-  /** Applied to texts of an object's status. */
+  /** Masks Secret values in messages taken from an object's status. */
   readonly maskSecrets?: (text: string) => string;
 }
 
@@ -34,7 +34,7 @@ export async function recordOf(cluster: Cluster, object: KubeObject, desired?: D
   const seen = desired === undefined ? undefined : cluster.seen?.(desired, object.metadata);
   if (seen !== undefined) return seen;
   const ref = desired?.ref;
-  // Skip discovery for a CRD: each write of one invalidates it, and the kind CustomResourceDefinition has only one version.
+  // Skip discovery for a CRD: every CRD write invalidates the discovery cache, and CRDs are only served as `v1`.
   const isCrd = object.apiVersion === "apiextensions.k8s.io/v1";
   const servedVersions = isCrd ? ["v1"] : ((ref && (await client.discovery.versions(ref))) ?? []);
   return observe(object, { identity, desired, baseline: undefined, servedVersions, isSelected: true, maskSecrets });

@@ -44,11 +44,11 @@ function decideUndesired({ live, isKnown }: ObjectFacts): Decision {
   if (live?.package !== undefined && live.terminating === undefined)
     return isKnown ? { kind: "candidate", live } : UNKNOWN;
   if (live === undefined || live.classLabels.length === 0) return IGNORED;
-  // Labels alone do not prove ownership: each Service's Endpoints copy its labels, and must not become candidates.
-  // Controllers copy annotations too: a DaemonSet's ControllerRevisions have its last-applied annotation.
+  // Labels alone do not prove ownership: an Endpoints object copies its Service's labels, and must not be pruned.
+  // Controllers copy annotations too: a ControllerRevision has the last-applied annotation of its DaemonSet.
   if (!live.hasApplyEntry && (!(live.hasLastApplied || live.isRestored) || live.hasController)) return IGNORED;
   if (live.terminating === undefined) return isKnown ? { kind: "candidate", live } : UNKNOWN;
-  // An object of ours that is stuck on finalizers is reported until it is gone.
+  // Report a removed object that this set owns for as long as finalizers block its deletion.
   return live.isProven && live.terminating.length > 0
     ? { kind: "blocked", detail: `it was removed from the set, and ${deletingDetail(live.terminating)}` }
     : IGNORED;
@@ -92,7 +92,7 @@ function decideAbsence(desired: DesiredObject, { wasThere }: ObjectFacts): Decis
 
 function decideReconcile(desired: DesiredObject, live: LiveRecord, facts: ObjectFacts): Decision {
   const { key } = desired;
-  // Another leader has applied this manifest since, so our baseline, from an earlier manifest, no longer applies.
+  // Ignore a baseline from an earlier manifest if another leader has already applied the current manifest.
   const isSuperseded = facts.baseline?.digest !== desired.digest && live.applied === desired.digest;
   const baseline = isSuperseded ? undefined : facts.baseline;
   if (isConverged(desired, live, baseline, facts.isVerified)) return CONVERGED;
@@ -117,7 +117,7 @@ function applyReason(desired: DesiredObject, live: LiveRecord, baseline: Baselin
   if (baseline !== undefined && baseline.digest !== desired.digest) return changed;
   if (baseline === undefined && !live.hasApplyEntry) return { kind: "adopted" };
   if (baseline === undefined && live.applied !== desired.digest) return changed;
-  // A follower may have seen the leader's write before it had the manifest.
+  // Report drift only if the record was compared with this manifest. A follower may see the leader's write first.
   const isCompared = (live.comparedWith ?? desired.digest) === desired.digest;
   if (baseline === undefined && (!isCompared || live.drift.length === 0)) return { kind: "unverified" };
   return {

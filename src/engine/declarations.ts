@@ -6,7 +6,7 @@ export class Declarations {
   readonly #adopt: (input: DesiredInput) => Promise<void>;
   #input: DesiredInput | undefined;
   #turn: Promise<void> = Promise.resolve();
-  /** The declaration of the latest set, until it starts. */
+  /** The promise for the latest declared set while that set is waiting for its turn; otherwise undefined. */
   #queued: Promise<void> | undefined;
 
   constructor(adopt: (input: DesiredInput) => Promise<void>) {

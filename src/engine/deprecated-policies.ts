@@ -2,7 +2,7 @@
 import type { Digest } from "../object/index.ts";
 import type { PendingVersion, RemovalPolicies } from "./removal-policy.ts";
 
-/** @deprecated A package of the source. One that was removed has no such entry. */
+/** @deprecated The state of a package that is in the source. A removed package has no entry. */
 interface PackageFacts {
   /** The input digest of its files. */
   readonly input: Digest;
@@ -24,7 +24,7 @@ interface PackageFacts {
   readonly isGrowing?: boolean;
   /** Its new files wait for a dependency. */
   readonly isWaiting?: boolean;
-  /** Names the hooks that start once these objects are applied. */
+  /** Names the hooks that start once the package's objects are applied. */
   readonly stage?: string | undefined;
 }
 

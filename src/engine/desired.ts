@@ -50,7 +50,7 @@ export interface DesiredObject {
   /** Its API resource; undefined if the kind is not served (yet). */
   readonly resource: ApiResource | undefined;
   readonly phase: ApplyPhase;
-  /** `keelson.dev/recreate: allowed`: an immutable change may delete and create it. */
+  /** Set by `keelson.dev/recreate: allowed`: the object may be deleted and recreated if an immutable field changes. */
   readonly mayRecreate: boolean;
   readonly manifest: ManifestObject;
 }
@@ -64,7 +64,7 @@ export interface SetRemark {
   readonly key: string;
 }
 
-/** The installation or upgrade of a chart that is active. As under Helm, each one creates the Jobs that are missing. */
+/** A chart's current installation or upgrade. As in Helm, every new release creates the chart's missing Jobs. */
 export interface ChartRelease {
   readonly id: string;
   /** The release's Jobs that had already been deleted when Keelson took it over, as `NAMESPACE/NAME`. */
@@ -81,7 +81,7 @@ export interface DesiredSet extends DeprecatedAddons {
    * Keys of objects that are in the source but not declared (unlabelled, mistyped or invalid). They are never pruned.
    */
   readonly mentioned: ReadonlySet<string>;
-  /** Keys of the problems that may hide objects. */
+  /** Keys of the source's problems, such as unreadable files, that may hide declared objects. */
   readonly broken: readonly string[];
   /** The source is missing, or declares no object at all. */
   readonly isEmpty: boolean;
@@ -89,10 +89,10 @@ export interface DesiredSet extends DeprecatedAddons {
   readonly reduced: ReadonlyMap<string, number>;
   /** The set is a pinned revision, so the source's current content does not protect objects from pruning. */
   readonly isHeld: boolean;
-  /** Why it is desired, if not because the source changed: `rollback to 7 by alice`. */
+  /** Why this set became the desired one, unless the source simply changed: `rollback to 7 by alice`. */
   readonly cause: string | undefined;
   readonly policies?: RemovalPolicies | undefined;
-  /** By package. */
+  /** The current release of each chart, by package name. */
   readonly releases?: ReadonlyMap<string, ChartRelease> | undefined;
   /** Objects that wait for a dependency, by key. {@link objects} has the applied version of each, if that is known. */
   readonly delayed?: ReadonlyMap<string, DesiredObject> | undefined;
@@ -112,7 +112,7 @@ export interface DesiredInput extends DeprecatedAddons {
   readonly isMissing: boolean;
   /** The set is intentionally empty, so previously declared objects may be pruned. Default false. */
   readonly isEmptyMeant?: boolean;
-  /** Whether the source declares nothing, if `declared` has objects from elsewhere too. */
+  /** Whether the source itself declares nothing. Needed if `declared` also has objects that are not from the source. */
   readonly isSourceEmpty?: boolean;
   readonly reduced: ReadonlyMap<string, number>;
   /** See {@link DesiredSet.isHeld}. Default false. */
@@ -121,7 +121,7 @@ export interface DesiredInput extends DeprecatedAddons {
   readonly cause?: string | undefined;
   /** See {@link DesiredSet.releases}. Default none. */
   readonly releases?: DesiredSet["releases"];
-  /** Default: the prune rules alone decide. */
+  /** The removal policy of each add-on. By default, only the prune rules decide. */
   readonly policies?: RemovalPolicies | undefined;
 }
 
@@ -214,7 +214,7 @@ function placeObjects(
   const { resources, context, previous, remarks } = at;
   const objects = new Map<string, DesiredObject>();
   const repeated = new Map<string, DesiredObject[]>();
-  // Usually both sets have the same objects in the same order.
+  // Try the previous set's object at the same position first: both sets usually have the same order.
   const known = previous.objects.values();
   for (const each of declared) {
     const { apiVersion, kind } = each.manifest;
@@ -317,7 +317,7 @@ function remarkOn({ key, ref, manifest, mode, origin, resource }: DesiredObject,
   }
 }
 
-/** If the kind's scope is unknown, protects the object both with and without a namespace. */
+/** The references that an object may have. If its kind's scope is unknown, returns one with a namespace and one without. */
 async function possibleRefs(manifest: MentionedObject, context: ResolveContext): Promise<readonly ObjectRef[]> {
   const gvk = groupVersionKindOf(manifest);
   const resource = await context.discovery.find(gvk, context.signal);
@@ -376,8 +376,8 @@ export function ignoresFields({ manifest }: DesiredObject): boolean {
 }
 
 /**
- * A tree whose `keelson.dev/applied` has the format of the first release. A difference in that format alone must not
- * cause a write.
+ * Returns the tree with `keelson.dev/applied` in the format of Keelson's first release: only the digest. A difference in
+ * that format alone must not cause a write.
  */
 export function withBareDigest(tree: KubeObject, { digest }: DesiredObject): KubeObject {
   const annotations = { ...tree.metadata.annotations, [APPLIED_ANNOTATION]: digest };

@@ -2,12 +2,12 @@ import { type ManifestObject, manualPatch, treeOf } from "../manifest/index.ts";
 import { type DriftedField, isMaskAnnotation, type KubeObject, stringifyJson } from "../object/index.ts";
 import type { SetIdentity } from "./set.ts";
 
-/** The status ConfigMap stores the patch, and its size is limited. */
+/** Maximum size of a patch. The patch is stored in the status ConfigMap, which has a size limit. */
 const MAX_BYTES = 16_384;
 
 /**
- * The override that would keep an add-on object's drift, as JSON. It must be computed before the repair destroys the
- * values. Undefined for a Secret, an object with masked fields, and a large change.
+ * Builds the override, as JSON, that would make an add-on object's drift permanent. Call it before the drift is reverted,
+ * which destroys the values. Returns undefined for a Secret, an object with masked fields, or a large change.
  */
 export function driftPatch(
   live: KubeObject,

@@ -22,7 +22,10 @@ export function activeDeclaration<T extends Declaration>(declarations: readonly 
   return rivals.findLast(({ mode }) => mode !== "EnsureExists") ?? rivals[0];
 }
 
-/** A CRD in a chart's `crds/` yields to an ordinary declaration: charts bundle older copies of the CRDs that they need. */
+/**
+ * Ignores declarations in a chart's `crds/` if there is an ordinary one: charts bundle older copies of the CRDs that they
+ * need.
+ */
 function withoutYielding<T extends Declaration>(declarations: readonly T[]): readonly T[] {
   const ordinary = declarations.filter(({ manifest }) => manifest?.package?.isChart !== true || !isFromCrds(manifest));
   return ordinary.length === 0 ? declarations : ordinary;
@@ -51,8 +54,8 @@ export function describeDuplicates(
 const placeOf = ({ origin: { file, line } }: Declaration): string => `${file}:${line}`;
 
 /**
- * Whether all declare the same content, and a package is among them. Charts ship the same CRD, and release files repeat each
- * other: that is one object, which stays while any of them declares it.
+ * Whether all declarations have the same content and at least one comes from a package. Charts and release manifests often
+ * ship the same object, such as a CRD. It counts as one object, which stays as long as any of them declares it.
  */
 function isShared(declarations: readonly Declaration[]): boolean {
   if (!declarations.some(({ manifest }) => manifest?.package !== undefined)) return false;

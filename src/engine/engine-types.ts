@@ -26,14 +26,14 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds">, DeprecatedHolds 
    * false.
    */
   readonly ignoresLegacy?: boolean;
-  /** The user replaced the default list, so it also limits the pruning of packages and webhooks. Default false. */
+  /** The user replaced the default prune list, so the list also applies to packages and webhooks. Default false. */
   readonly isListExplicit?: boolean;
-  /** The desired objects are only a part of the set: nothing that they lack is pruned, orphaned or listed. Default false. */
+  /** The desired objects are only part of the set, so no other object is pruned, orphaned or reported. Default false. */
   readonly isPartial?: boolean;
   /** Default: add-ons have no dependencies. */
   readonly order?: RemovalOrder;
   readonly limit: PruneLimit | undefined;
-  /** Milliseconds that a file must have been gone before any of its objects is deleted. */
+  /** Milliseconds to wait after a file is removed before any of its objects is deleted. */
   readonly settleMs: number;
 }
 
@@ -64,13 +64,13 @@ export interface EngineListener {
   onChange(change: Change): void;
   /** Something that {@link EngineStatus} shows may have changed. */
   onStatus(): void;
-  /** A kind cannot be listed or watched, or can be again (`error` undefined). */
+  /** Listing or watching a kind has started to fail, or has recovered (`error` is undefined). */
   onAvailability(resource: ApiResource, error: KeelsonError | undefined): void;
   /**
    * CRDs or APIServices cannot be watched, so their changes are only noticed at each interval. Default: not reported.
    */
   onDefinitionsUnwatched?(resource: ApiResource, error: KeelsonError): void;
-  /** The API server cannot be reached, or can be again. */
+  /** The API server has become unreachable, or is reachable again. */
   onReachable(isReachable: boolean, error: KeelsonError | undefined): void;
   /** Another field manager keeps undoing Keelson's changes. */
   onConflict(key: string, conflict: ManagerConflict, step: Step): void;
@@ -90,11 +90,11 @@ export interface EngineOptions {
   readonly listener: EngineListener;
   /** Extra checks of the source before a removed object is deleted; by default only its snapshots are used. */
   readonly source?: RemovalSource;
-  /** @internal The memory of removed objects that the engine shares with `source`. */
+  /** @internal The inventory of removed objects, which the engine shares with `source`. */
   readonly inventory?: Inventory;
   /** Concurrent requests; default 16. */
   readonly concurrency?: number;
-  /** The longest wait before a failed request is retried, in milliseconds. Back-offs end at one minute anyway. */
+  /** The longest wait before a failed request is retried, in milliseconds. A back-off never exceeds one minute. */
   readonly maxRetryMs?: number;
   /** Milliseconds between two self-checks, each one dry-run apply; 0 switches them off. */
   readonly selfCheckMs?: number;
@@ -105,7 +105,7 @@ export interface EngineOptions {
    * no watch has reported is applied without a lookup. Default false.
    */
   readonly isEager?: boolean;
-  /** Searches all served kinds once for objects left by an earlier program or a lost state. Default false. */
+  /** Searches all served kinds once, for objects left by an earlier program or after a loss of state. Default false. */
   readonly isSearching?: boolean;
   /**
    * Restricts execution to the steps of a reviewed plan, each bound to the object version that it was planned for.

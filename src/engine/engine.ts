@@ -33,7 +33,7 @@ import { Scheduler } from "./scheduler.ts";
 import { engineStatus } from "./status.ts";
 import { Worker } from "./worker.ts";
 
-/** A one-shot run continues without a watch that takes longer to open. */
+/** How long a one-shot run waits for its watches to open before it continues without them. */
 const WATCH_OPENS_MS = 30_000;
 
 /**
@@ -243,7 +243,7 @@ export class Engine {
     await this.checkRemovals(signal);
   }
 
-  /** List mode: also watches from now on. Repeated lists miss deletions, and the result of a Job that its TTL removes. */
+  /** Starts watches in list mode. Repeated lists would miss deletions, and the result of a Job that its TTL removes. */
   async openWatches(signal: AbortSignal): Promise<void> {
     this.#hasOpenedWatches = true;
     this.#watches.watch(this.#scope.kinds, signal);
@@ -288,7 +288,7 @@ export class Engine {
     return this.#objects.desired;
   }
 
-  /** The row of one object. */
+  /** The table row with everything known about one object. */
   object(key: string): ObjectRow | undefined {
     return this.#objects.get(key);
   }

@@ -1,7 +1,10 @@
 import type { KeelsonError } from "../errors/index.ts";
 import type { ManifestObject, Origin } from "../manifest/index.ts";
 
-/** Where to fix an error of the API server: the override that sets a field which it names, else the object's own file. */
+/**
+ * The source location to fix for an API server error: the override that sets a rejected field, or else the object's own
+ * file.
+ */
 export function failureOrigin(
   { origin, overridden = [] }: Pick<ManifestObject, "origin" | "overridden">,
   error: Pick<KeelsonError, "causes"> | undefined,

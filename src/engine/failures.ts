@@ -3,24 +3,24 @@ import { type KeelsonError, requeueAfter } from "../errors/index.ts";
 import type { Digest } from "../object/index.ts";
 import type { LiveRecord } from "./live/record.ts";
 
-/** kube-addon-manager's interval. No retry waits longer than it would have. */
+/** Maximum delay before a retry. Equal to kube-addon-manager's interval, so Keelson never retries later than it would. */
 export const LONGEST_WAIT_MS = 60_000;
-/** Back-off of one object's tries. */
+/** The back-off between attempts for one object. */
 const BACKOFF = { baseMs: 1_000, maxMs: LONGEST_WAIT_MS } as const;
 
 /** The number of retries after a conflict that skip the back-off. */
 const QUICK_TRIES = 3;
 /** The first delay after a conflict or a broken connection. */
 const CONFLICT_MS = 20;
-/** The same for a missing namespace. Once it is created, its objects are retried immediately. */
+/** The first delay if the namespace is missing. Once the namespace is created, its objects are retried immediately. */
 const NAMESPACE_MS = 1_000;
 /** Timers may fire a little early. */
 const TIMER_SLACK_MS = 2;
 
-/** An interval of zero must not turn retries into a busy loop. */
+/** Lower bound for `maxRetryMs`, so that an interval of zero does not turn retries into a busy loop. */
 const SHORTEST_LIMIT_MS = 100;
 
-/** A wait before a retry, cut to the configured limit. */
+/** Caps a retry delay at the configured limit. */
 export function limitedWait(ms: number, { maxRetryMs = ms }: { readonly maxRetryMs?: number | undefined }): number {
   return Math.min(ms, Math.max(maxRetryMs, SHORTEST_LIMIT_MS));
 }

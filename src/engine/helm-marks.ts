@@ -1,5 +1,5 @@
-// Charts read Helm's label and annotations with `lookup` to recognise their own objects. These marks are added only
-// when an object is sent. No digest includes them, so adding them neither ends a pin nor reruns a Job. Pure.
+// Charts read Helm's ownership label and annotations with `lookup` to recognise their own objects. Keelson adds them only
+// when it sends an object. No digest includes them, so adding them neither ends a pin nor reruns a Job. Pure.
 
 import type { ManifestObject } from "../manifest/index.ts";
 import { type DriftedField, formatPath, type KubeObject } from "../object/index.ts";
@@ -15,7 +15,10 @@ const PATHS: ReadonlySet<string> = new Set([
   formatPath(["metadata", "annotations", RELEASE_NAMESPACE]),
 ]);
 
-/** A chart's object with the marks, which replace the template's own values as under Helm. Helm does not mark `crds/`. */
+/**
+ * Adds Helm's ownership label and annotations to a chart's object. As in Helm, they replace the template's own values, and
+ * objects from `crds/` are skipped.
+ */
 export function withHelmMarks(tree: KubeObject, manifest: ManifestObject): KubeObject {
   const of = manifest.package;
   if (of?.isChart !== true || isFromCrds(manifest)) return tree;
@@ -25,7 +28,7 @@ export function withHelmMarks(tree: KubeObject, manifest: ManifestObject): KubeO
   return { ...tree, metadata: { ...metadata, labels, annotations } };
 }
 
-/** Whether a difference only shows that an earlier release of Keelson applied the object. */
+/** Whether a drifted field is only a Helm label or annotation that an earlier Keelson release did not set. */
 export function isMissingHelmMark({ path, owner }: DriftedField, manager: string): boolean {
   return PATHS.has(path) && (owner === undefined || owner.manager === manager);
 }

@@ -10,7 +10,7 @@ export type Contested =
       /** Through which subresource it writes; "" for the object itself. */
       readonly subresource: string;
     }
-  /** Another client keeps deleting the object. The API server does not say which. */
+  /** Another client keeps deleting the object. The API server does not record which client. */
   | { readonly kind: "object" };
 
 /** A field manager conflict over an object. */
@@ -54,15 +54,15 @@ export type Repaired = readonly DriftedField[] | "object";
 export interface RepairHistory {
   /** Keyed by the contested field and manager. */
   readonly rounds: ReadonlyMap<string, Round>;
-  /** The worst of them. */
+  /** The most severe conflict among the rounds. */
   readonly worst: ManagerConflict;
   /** Monotonic milliseconds before which the object is not repaired again. */
   readonly truce: number;
 }
 
 /**
- * Records a repair. It is a conflict if the same manager changes the same field five times in a row, each within ten
- * minutes of the last repair's delay, or if the object is deleted that often. Repairs of the object then back off,
+ * Records a repair. A conflict starts when the same manager changes the same field, or the object is deleted, five times in
+ * a row. Each time must be within ten minutes after the previous repair's delay ended. Repairs of the object then back off,
  * doubling up to a minute, because a conflict restarts Pods or fills etcd and neither side wins. `now` is monotonic, in
  * milliseconds.
  */

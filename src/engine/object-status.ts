@@ -14,7 +14,7 @@ export type ObjectStatus =
       /** @deprecated Use `conflict`. */
       readonly fight: ManagerConflict;
     }
-  /** It waits for something else. */
+  /** No step can run until the condition in `detail` is resolved. */
   | { readonly kind: "blocked"; readonly detail: string }
   | Paused
   /** A step is pending. `step` is undefined until the object has been looked up. */

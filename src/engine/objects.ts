@@ -44,7 +44,7 @@ export interface ObjectsPorts {
   readonly onJobFailed?: (key: string, detail: string) => void;
 }
 
-/** Limits the size of the saved state. Each object beyond it costs one no-op apply at startup. */
+/** Maximum number of fingerprints in the saved state. Each further object costs one no-op apply at startup. */
 const MAX_VERIFIED = 4_000;
 
 /**
@@ -188,7 +188,10 @@ export class Objects {
     for (const row of [...this.#open]) if (this.#verified.has(row.live?.fingerprint ?? "")) this.#change(row, {});
   }
 
-  /** The fingerprints for the next process. `isComplete`: every object was observed, so unused ones can be dropped. */
+  /**
+   * The fingerprints to store for the next process. If every object was observed (`isComplete`), unused fingerprints are
+   * dropped.
+   */
   verified(isComplete: boolean): readonly string[] {
     const found = new Set(isComplete ? [] : this.#verified);
     for (const { baseline } of this.#rows.values())
@@ -202,7 +205,7 @@ export class Objects {
     if (row !== undefined) this.#change(row, {});
   }
 
-  /** Marks objects as known: from now on, no record means no object. */
+  /** Marks objects as looked up: from now on, an object without a record does not exist. */
   know(keys: Iterable<string>): void {
     this.#ports.onStatus();
     for (const key of keys) {
@@ -305,7 +308,7 @@ export class Objects {
     row.isVerified = live?.fingerprint !== undefined && this.#verified.has(live.fingerprint);
     row.decision = decide(row);
     const { kind } = row.decision;
-    // A candidate may be the same object as a desired one, served under another API group.
+    // Judge the candidates again if a uid changes: a candidate may be a desired object served under another API group.
     if (kind === "candidate" || live?.uid !== uid) this.#generation += 1;
     member(this.#open, row, kind === "blocked" || (desired !== undefined && kind !== "converged"));
     member(this.#candidates, row, kind === "candidate");
@@ -330,7 +333,7 @@ export class Objects {
     if (desired !== undefined && live !== undefined) jobs.seen(desired, live, release);
     const isAbsent = desired !== undefined && row.isKnown && (live === undefined || isLeavingJob(live));
     row.isDone = isAbsent && jobs.isDone(desired, release);
-    // Its next run belongs to an upgrade, and reverts no drift.
+    // A finished Job is only created again by an upgrade, and that must not be reported as reverting drift.
     if (row.isDone) row.wasThere = false;
     row.jobBackoff = isAbsent ? jobs.backoffOf(desired) : undefined;
     if (row.jobBackoff === undefined) return;

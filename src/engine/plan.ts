@@ -4,14 +4,16 @@ import { type Decision, type Kept, type Paused, type Removal, refOfStep, type St
 
 /** What a pass would do, as data. */
 export interface Plan {
-  /** In the order of execution: phases, EnsureExists first within one, deletes last and in reverse. */
+  /**
+   * In execution order: by phase, with EnsureExists objects first in each phase. Deletes come last, in reverse phase order.
+   */
   readonly steps: readonly Step[];
   /** Live objects with the set's labels that are kept although they are not desired. */
   readonly kept: readonly Kept[];
   readonly waiting: readonly Waiting[];
   /** Steps that are skipped because the object is paused. */
   readonly paused: readonly Paused[];
-  /** Objects that wait for something else, by key. */
+  /** Why each blocked object cannot be reconciled yet, by key. */
   readonly blocked: ReadonlyMap<string, string>;
   /** The number of desired objects that have not been looked up yet. */
   readonly unknown: number;

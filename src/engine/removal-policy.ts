@@ -4,20 +4,20 @@ import type { Digest } from "../object/index.ts";
 export interface RemovalPolicy {
   /** The add-on is still in the source. Default: not known. */
   readonly isPresent?: boolean | undefined;
-  /** The input of a package that is in the source, as in `PendingVersion.digest`. */
+  /** The input digest of a package that is in the source, as in `PendingVersion.digest`. */
   readonly input?: Digest | undefined;
-  /** A user has reviewed its objects, so no error in the source can hide one of them. */
+  /** A user has reviewed the add-on's desired objects, so errors in the source do not hold its removals. */
   readonly isReviewed?: boolean | undefined;
-  /** No user has reviewed its removals: CRDs, Namespaces and volumes stay. */
+  /** Keep the add-on's CRDs, Namespaces and volumes, because no user has reviewed its removals (an automatic rollback). */
   readonly keepsData?: boolean | undefined;
   /**
-   * Whether its rollback removes an object. Any other one has moved in, so the source decides about it. Default: the rollback
-   * removes every object.
+   * Whether the add-on's rollback is what removes this object. If not, the object has moved here from another add-on, and
+   * the source decides whether it is removed. Default: true for every object.
    */
   readonly isUndone?: ((key: string) => boolean) | undefined;
   /** Why its objects are orphaned instead of deleted. */
   readonly orphan?: string | undefined;
-  /** Why its objects are not known, so that none of them counts as removed. */
+  /** Set to the reason if the add-on's objects are not known. None of them then counts as removed. */
   readonly unknown?: string | undefined;
   /** Its objects are still being taken over: they are declared, but not desired yet. */
   readonly isTakingOver?: boolean | undefined;
@@ -32,7 +32,7 @@ export interface RemovalPolicy {
 /** Holds every deletion of an add-on. A user can confirm them. */
 export interface RemovalHold {
   readonly reason: string;
-  /** The condition that ends it without a confirmation. Completes "will be deleted when". */
+  /** The condition that ends the hold without a confirmation. It completes the sentence "will be deleted when …". */
   readonly until?: string;
   /** The hooks that confirmed deletions still wait for. Such a hold ends only with a confirmation. */
   readonly waitsFor?: string;
@@ -45,7 +45,7 @@ export interface RemovalWait {
   readonly isConfirmable: boolean;
 }
 
-/** A new version of an add-on whose objects are not declared yet. Removals that came with it wait for it. */
+/** A new version of an add-on whose objects are not declared yet. Removals from the same change wait for it. */
 export interface PendingVersion {
   readonly addon: string;
   readonly digest: Digest;
@@ -58,7 +58,7 @@ export interface PendingVersion {
    * be fixed first.
    */
   readonly state: "soon" | "waiting" | "failed";
-  /** A clause that names it and its error. */
+  /** A clause for messages that names the add-on and its error. */
   readonly reason: string;
 }
 
@@ -70,6 +70,6 @@ export interface RemovalPolicies {
    */
   of(addon: string | undefined): RemovalPolicy;
   readonly pending: readonly PendingVersion[];
-  /** The source is currently not followed, so `pending` is empty even if the source has new versions. */
+  /** The set is pinned or the leader lags, so the source is ignored and `pending` is empty even if it has new versions. */
   readonly isSuspended?: boolean;
 }

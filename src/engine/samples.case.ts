@@ -58,7 +58,7 @@ export function manifest(object: KubeObject, options: Partial<ManifestObject> = 
   };
 }
 
-/** A desired object by reference alone; its resource is made up. */
+/** A desired object built from a reference, with a fake API resource. */
 export function desired(ref: Partial<ObjectRef>, options: Partial<DesiredObject> = {}): DesiredObject {
   const full: ObjectRef = { group: "", kind: "ConfigMap", namespace: "default", name: "a", ...ref };
   const mode: Mode = options.mode ?? "Reconcile";
@@ -93,7 +93,7 @@ export function desiredSet(objects: readonly DesiredObject[], options: Partial<D
   };
 }
 
-/** A live object of ours, as our last apply left it. */
+/** The record of an object that this set owns, as the last apply left it. */
 export function live(ref: Partial<ObjectRef>, options: Partial<LiveRecord> = {}): LiveRecord {
   const full: ObjectRef = { group: "", kind: "ConfigMap", namespace: "default", name: "a", ...ref };
   return {
@@ -136,7 +136,7 @@ export function baseline(of: LiveRecord, options: Partial<Baseline> = {}): Basel
   return { uid, digest: digest(1), setHash, valueHash, emptyLeaves, resourceVersion, ...options };
 }
 
-/** The facts of a prune, with the uids that were confirmed for any finding. */
+/** Prune facts, plus the uids whose deletion is confirmed regardless of their findings. */
 export type PruneContext = PruneFacts & { readonly confirmed: ReadonlySet<string> };
 
 /** The outcomes of the prune rules for some removed objects. */
@@ -186,7 +186,7 @@ export function planInput(parts: {
     desired: set,
     live: parts.live ?? [],
     baselines: parts.baselines ?? [],
-    // An empty set would hold every prune, which has its own tests.
+    // Keep the default set unless the case has its own: an empty set would hold every prune, and is tested separately.
     prune: pruneContext({ ...(parts.desired === undefined ? {} : { desired: set }), ...parts.prune }),
     pruneLimit: parts.pruneLimit,
   };

@@ -48,10 +48,13 @@ export function savedState(
   return isSearched ? { ...state, isSearched } : state;
 }
 
-/** Whether a chart may be installed while its render is unknown: its folder is missing, or a backup is being checked. */
+/**
+ * Whether a chart may still be installed although it has no known render. That happens if its folder is missing, or while a
+ * restored backup is being checked.
+ */
 function runsWithoutRender(name: string, objects: Objects, isSynced: boolean): boolean {
   if (objects.desired.releases?.has(name) === true) return false;
-  // An uninstall leaves volumes and their passwords.
+  // Ignore data objects and Secrets, because an uninstall leaves volumes and their passwords behind.
   const isInstalled = ({ live }: ObjectRow): boolean =>
     live?.package === name && !holdsData(live.ref) && live.ref.kind !== "Secret";
   return !isSynced || [...objects.all].some(isInstalled);

@@ -1,17 +1,17 @@
 import { isMaskAnnotation, type KubeObject, maskedValuesOf, maskText, parseJson } from "../object/index.ts";
 import type { DesiredSet } from "./desired.ts";
 
-/** A shorter value, such as a user name or a port, is likely to occur in messages that have nothing to do with it. */
+/** Minimum length of a masked value. Shorter values, such as user names or ports, often occur in unrelated messages. */
 const MIN_LENGTH = 8;
 const MAX_REMEMBERED = 1_000;
 
 /**
- * A function that masks the decrypted values of a set's Secrets in a text. The status of any object may repeat a Secret that
- * it refers to.
+ * Returns a function that masks the decrypted values of a set's Secrets in a text. Any object's status may quote a value
+ * from a Secret that the object refers to.
  */
 export function secretsMaskOf({ objects }: Pick<DesiredSet, "objects">): (text: string) => string {
   let values: readonly string[] | undefined;
-  // Thousands of objects report the same few messages.
+  // Cache the results, because thousands of objects report the same few messages.
   const known = new Map<string, string>();
   return (text) => {
     values ??= [...objects.values()]

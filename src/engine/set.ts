@@ -9,12 +9,13 @@ export interface SetIdentity {
   /** Field manager of every server-side apply; the proof of ownership for prune. At most 128 bytes. */
   readonly manager: string;
   /**
-   * Field manager for the objects of packages. Releases that do not know packages leave such objects alone. Default: `manager`.
+   * Field manager for the objects of packages. It differs from `manager` so that Keelson releases without package support
+   * leave those objects alone. Default: `manager`.
    */
   readonly packageManager?: string;
   /**
-   * Label selectors that together find all objects of the set, and others with the same labels. No object may match
-   * two. Each needs one watch per kind.
+   * Label selectors that together find all objects of the set, and other objects with the same labels. No object may match
+   * two selectors. Each selector needs one watch per kind.
    */
   readonly selectors: readonly string[];
   /** Returns the keys of the labels that select an object for pruning; empty if it has none. */
@@ -24,8 +25,8 @@ export interface SetIdentity {
   /** Limits namespaced kinds to this namespace, for sets whose RBAC permissions end there. Default: all namespaces. */
   readonly namespace?: string;
   /**
-   * The kind that owns the set's objects. Unlike other controller owner references, one to this kind does not prevent
-   * pruning.
+   * The kind that owns the set's objects. A controller owner reference normally prevents pruning, but a reference to this
+   * kind does not.
    */
   readonly controller?: GroupKind;
   /**
@@ -39,7 +40,7 @@ export interface SetIdentity {
   readonly predecessors?: readonly string[];
   /** The label that distinguishes EnsureExists from Reconcile objects, if the set has both. */
   readonly modeLabel: string | undefined;
-  /** Changes an object before it is sent, for marks that every object of the set carries. */
+  /** Modifies an object before it is sent, to add metadata that every object of the set has. */
   readonly decorate?: (object: JsonObject) => JsonObject;
 }
 
@@ -49,7 +50,7 @@ export interface ObjectIdentity extends SetIdentity {
   readonly sibling?: string;
 }
 
-/** The identity under which a plain object, or one of a package, is written. */
+/** The identity to write an object with: an object of a package uses `packageManager`, and any other uses `manager`. */
 export function identityFor(identity: ObjectIdentity, isPackaged: boolean): ObjectIdentity {
   const { manager, packageManager, sibling } = identity;
   if (packageManager === undefined || sibling !== undefined) return identity;

@@ -119,11 +119,11 @@ export interface Kept {
   readonly kind: "kept";
   readonly live: LiveRecord;
   readonly filter: string;
-  /** The reason of `filter`, followed by those of the other rules that a confirmation would override. */
+  /** The reason from the rule `filter`, followed by the reasons from other rules that a confirmation would override. */
   readonly reason: string;
-  /** The reason of `filter` alone, if there are others. */
+  /** Only the reason from the rule `filter`. Set if `reason` includes other reasons too. */
   readonly ownReason?: string;
-  /** The findings of the prune rules that no confirmation covers. The first is that of `filter`. */
+  /** The findings of the prune rules that no confirmation covers. The first comes from the rule `filter`. */
   readonly findings?: readonly Finding[];
   /** `prune --confirm` can confirm its deletion. */
   readonly isConfirmable: boolean;
@@ -149,7 +149,7 @@ export interface Obstacle {
   readonly isConfirmable: boolean;
 }
 
-/** Whether a delete waits for a user. A left-over object does not, although a user can confirm its deletion. */
+/** Whether a deletion is held until a user confirms it. A leftover does not count as held, although it can be confirmed. */
 export function isHeld({ isConfirmable, isLeftOver }: Kept): boolean {
   return isConfirmable && isLeftOver !== true;
 }
@@ -163,7 +163,7 @@ export interface Waiting {
   readonly untilMs: number;
   /** Why it waits; undefined if it only waits for the source to settle. */
   readonly reason?: string | undefined;
-  /** It has no `reason`, and is listed anyway, because it was removed a while ago. */
+  /** The object is reported even without a `reason`, because it was removed a while ago. */
   readonly isOverdue?: true;
   /** The add-on whose change has to be applied first. */
   readonly after?: string | undefined;
@@ -283,7 +283,7 @@ function bigintAsText(_key: string, value: unknown): unknown {
   return typeof value === "bigint" ? String(value) : value;
 }
 
-/** The end of a pause that only `keelson resume` ends: the latest time that RFC 3339 can express. */
+/** The end time of a pause that lasts until `keelson resume`: the last day that RFC 3339 can express. */
 export const UNTIL_RESUMED: number = Date.UTC(9999, 11, 31);
 
 /** `paused until TIME`. */

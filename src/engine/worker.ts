@@ -28,7 +28,7 @@ export interface WorkerPorts {
   readonly judge: RemovalJudge;
   readonly queue: WorkQueue;
   readonly reachability: Reachability;
-  /** A step was executed, failed ones too. */
+  /** Called after each executed step, including failed steps. */
   readonly onChange: (change: Change) => void;
 }
 
@@ -171,7 +171,7 @@ export class Worker {
     const { key, reason } = step;
     const overcome = objects.get(key)?.failure;
     objects.setFailure(key, undefined);
-    // Other objects may have failed for the same reason, such as a webhook outage. A conflict affects only this one.
+    // Retry objects with the same error, such as a webhook outage. Skip this after a conflict, which affects one object.
     if (overcome?.isQuick === false) objects.retry((error) => error.code === overcome.error.code);
     objects.forgetFormer(key);
     if (live === undefined) {
@@ -221,7 +221,7 @@ export class Worker {
       const notBefore = this.#noteFailure(step, error, { atLeastMs, quickMs });
       if (Number.isFinite(notBefore)) queue.add(key, notBefore);
     }
-    // Do not report a routine failure such as a conflict unless it persists, nor one for an object that was replaced.
+    // Report a routine failure, such as a conflict, only if it persists. Never report a failure of a replaced object.
     const { failure, decision } = objects.get(key) ?? {};
     if (failure?.isQuick === true || decision?.kind === "ignored") return;
     this.#ports.onChange(this.#changeOf(step, started, failed(error)));
@@ -309,7 +309,10 @@ function isOfSource({ reason: { kind } }: Step): boolean {
   return kind === "missing" || kind === "changed" || kind === "mode-changed" || kind === "left";
 }
 
-/** A watch cannot distinguish a deletion from a removed label. Only the apply's response shows which it was. */
+/**
+ * Whether an object that seemed to be missing did exist. A watch cannot distinguish a deletion from a removed label, so
+ * only the response to the write shows this.
+ */
 function wasThere(step: Step, outcome: Change["outcome"]): boolean {
   return (step.kind === "create" || step.kind === "ensure") && outcome !== "created" && outcome !== "failed";
 }

@@ -1,5 +1,5 @@
-// Two fields of a package's objects belong to others until the object's manifest changes. Reverting them would switch a
-// webhook back to fail-open, or undo the work of an autoscaler. Pure.
+// In a package's objects, Keelson yields two fields to other managers until the manifest changes: `failurePolicy` and
+// `spec.replicas`. Reverting them would switch a webhook back to fail-open, or undo the work of an autoscaler. Pure.
 
 import type { ManifestObject } from "../manifest/index.ts";
 import type { FieldPath, KubeObject, ManagedFieldsEntry } from "../object/index.ts";
@@ -20,7 +20,7 @@ export function yieldsFields(
   return manifest.package !== undefined && live.mayYield === true;
 }
 
-/** `kubectl scale` uses the same subresource, under its own name. */
+/** Whether a HorizontalPodAutoscaler set the replicas. `kubectl scale` uses the same subresource, but another manager. */
 function isOfAutoscaler(entry: ManagedFieldsEntry): boolean {
   return entry.subresource === "scale" && entry.manager === "kube-controller-manager" && ownsField(entry, REPLICAS);
 }

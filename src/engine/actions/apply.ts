@@ -28,7 +28,7 @@ import { mayRecreate, recreate } from "./recreate.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
 import { soleOwnershipOf, takeoverOf } from "./takeover.ts";
 
-/** Limits a read-patch-retry loop on an object that keeps changing. */
+/** Maximum number of read-and-patch attempts on an object that keeps changing. */
 const MAX_ATTEMPTS = 4;
 /** Errors with which the server may reject our patch, other than a conflict. */
 const REFUSALS = ["Invalid", "Immutable", "BadRequest", "Forbidden"] as const;
@@ -54,7 +54,7 @@ interface Attempt {
   readonly needsLive: boolean;
   readonly remarks: string[];
   readonly warnings: Set<string>;
-  /** Fields of the managedFields entries that a take-over dropped. They are removed if no manager owns them after the apply. */
+  /** Fields of the managedFields entries that a take-over dropped. Removed after the apply, unless a manager owns them. */
   readonly orphaned: FieldSet[];
 }
 
@@ -155,7 +155,7 @@ async function applyWithRepairs(attempt: Attempt): Promise<WriteResult> {
   }
 }
 
-/** Repairs for a rejected apply; each is tried once. Those that return nothing only prepare for another apply. */
+/** Repairs for a rejected apply; each is tried once. If a repair returns undefined, the apply is sent again. */
 type Repair = "migrate" | "migrate-storage" | "recreate" | "replace-parents";
 
 const REPAIRS: Readonly<Record<Repair, (attempt: Attempt, refusal: KeelsonError) => Promise<WriteResult | undefined>>> =
@@ -192,7 +192,7 @@ function isUidMismatch(error: KeelsonError): boolean {
   return error.causes.some((cause) => cause.field === "metadata.uid");
 }
 
-/** Applies the manifest. With ignored or yielded fields, the tree depends on the live object, and is valid only for that version of it. */
+/** Applies the manifest. With ignored or yielded fields, the request is built from one version of the live object. */
 async function sendApply(attempt: Attempt): Promise<WriteResult> {
   const {
     cluster: { client, identity },
@@ -246,7 +246,7 @@ async function completeAdoption(
   return isFirst && !result.created && compute(result.object) !== undefined ? patchLive(attempt, compute) : undefined;
 }
 
-/** The annotation shows that we applied the object, but our managedFields entry is missing. */
+/** Whether our managedFields entry is missing although the annotation shows that we applied the object. */
 function wasWiped(step: ApplyStep | CreateStep): boolean {
   return step.kind === "apply" && !step.live.hasApplyEntry && step.live.applied !== undefined;
 }
@@ -309,7 +309,7 @@ async function patchLive(
   }
 }
 
-/** Every patch is guarded by the version that was read, so checking that version also binds the write to the plan. */
+/** Throws if the object was replaced, or changed since the plan. The patch that follows is guarded by this version. */
 function requireSame({ uid, onlyAt, desired }: Attempt, { metadata }: KubeObject): void {
   if (uid !== undefined && metadata.uid !== uid) throw replacedMeanwhile(desired);
   if (onlyAt === undefined || metadata.resourceVersion === onlyAt) return;
@@ -337,7 +337,7 @@ async function migrateVersions(attempt: Attempt): Promise<undefined> {
   if (patched !== undefined) attempt.remarks.push("migrated managedFields from a version that is no longer served");
 }
 
-/** A version that the manifest removes stays in the CRD until no object is stored in it. */
+/** Migrates stored custom resources. A version that the manifest removes stays in the CRD until none is stored in it. */
 async function migrateStored(attempt: Attempt): Promise<undefined> {
   const { cluster, resource, desired, signal, tree } = attempt;
   const { ref } = desired;
@@ -355,9 +355,10 @@ async function migrateStored(attempt: Attempt): Promise<undefined> {
 }
 
 /**
- * Replaces the enclosing list item or struct, applies, and drops the resulting Update entry. If the server rejects the
- * patch, a wider one is tried. If it rejects the apply, the patch is widened only for the original causes. If nothing
- * helps, rejects with the apply's error, because errors of our own patches mean nothing to the user.
+ * Repairs a rejected apply: replaces the list item or struct around each invalid field, applies again, and drops the
+ * resulting Update entry. If the server rejects the patch, a wider patch is tried. If it rejects the apply again, the patch
+ * is widened only for the fields of the first error. If nothing helps, rejects with the apply's error, because errors of
+ * our own patches mean nothing to the user.
  */
 async function replaceParents(attempt: Attempt, first: KeelsonError): Promise<WriteResult> {
   const repair = new ParentRepair(attempt.tree, first.causes);

@@ -7,8 +7,8 @@ import type { DeleteStep, ReleaseStep } from "../step.ts";
 const NOTHING: Pick<Executed, "remarks" | "warnings"> = { remarks: [], warnings: [] };
 
 /**
- * Deletes an object with background propagation, but only with the uid and resourceVersion that were checked. If it has
- * changed, throws `Conflict`, and the engine reads and checks it again.
+ * Deletes an object with background propagation, using the checked uid and resourceVersion as preconditions. If the object
+ * has changed, throws `Conflict`, and the engine reads and checks the object again.
  */
 export async function deleteObject(cluster: Cluster, step: DeleteStep, signal: AbortSignal): Promise<Executed> {
   const { live } = step;

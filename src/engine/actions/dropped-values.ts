@@ -17,15 +17,16 @@ import { versionsOf } from "./migrate-storage.ts";
 import { removedFromCrd } from "./narrowed-crd.ts";
 import { ANY_VALUE, lostPaths, mayLose, rootSchema, type SchemaChange } from "./schema-loss.ts";
 
-/** How many objects are named, and how many fields of each. */
+/** Maximum number of objects that a message lists, and of fields that it lists for each object. */
 const NAMED = 5;
-/** Custom resources can be large. */
+/** Page size of lists. It is small because custom resources can be large. */
 const PAGE = 100;
 
 /**
- * For the apply of a CRD: a sentence that names the custom resources and fields whose stored values the change would drop,
- * or says that they cannot be checked. The same state gives the same sentence. Undefined if nothing is lost, and for all
- * other kinds. A package's take-over of a CRD also counts if it removes a version or field. Custom resources are listed only if the schemas allow a loss.
+ * Checks whether applying a CRD would drop stored values. Returns a message that names the affected custom resources and
+ * fields, or says that they cannot be checked. The same state always gives the same message. Returns undefined if nothing
+ * is lost, or if the object is not a CRD. If a package takes over a CRD, removing any version or field also counts as a
+ * loss. Custom resources are listed only if the schema change can lose values.
  */
 export async function droppedValues(
   cluster: Pick<Cluster, "client" | "identity">,
@@ -56,7 +57,7 @@ export async function droppedValues(
     for (const [from, to] of lostConversions(live, wanted))
       for await (const [object, paths] of converted(read(from), read(to))) noteLoss(lost, object, paths);
   } catch (error) {
-    // The change may be the fix for a broken conversion webhook, so a user must be able to confirm it.
+    // Report the failure as a possible loss, which a user can confirm: the change may fix a broken conversion webhook.
     if (!isKeelsonError(error, "Forbidden", "NoMatch", "ServerError", "TooManyRequests", "Timeout")) throw error;
     const why = error.code === "Forbidden" ? "Keelson has no permission to list them" : "listing them fails";
     return `the change may drop stored values of ${ref.name}, which cannot be checked: ${why}`;
@@ -67,8 +68,8 @@ export async function droppedValues(
 }
 
 /**
- * Describes the versions and fields that a take-over would remove from a CRD. Its installer may need them, even if no
- * object uses them yet.
+ * Describes the versions and fields that a take-over would remove from a CRD. The tool that installed the CRD may need
+ * them, even if no object uses them yet.
  */
 function narrowedTakeOver(live: KubeObject, wanted: KubeObject): string | undefined {
   if (live.metadata.annotations?.[APPLIED_ANNOTATION] !== undefined) return undefined;
@@ -120,7 +121,7 @@ function lostConversions(live: KubeObject, wanted: KubeObject): readonly (readon
     .filter(([from, to]) => from !== to);
 }
 
-/** Compares two lists of the same objects, and returns the fields of each that the conversion webhook moves or changes. */
+/** Compares the same objects in two API versions, and yields each object with the fields that conversion changes. */
 async function* converted(
   from: AsyncIterable<KubeObject>,
   to: AsyncIterable<KubeObject>,

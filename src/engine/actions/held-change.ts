@@ -7,11 +7,14 @@ import { identityFor } from "../set.ts";
 import type { ApplyStep, Step } from "../step.ts";
 import { droppedValues } from "./dropped-values.ts";
 
-/** An apply that would drop values from users' custom resources. Like a deletion of them, it needs a confirmation. */
+/**
+ * The error for an apply that would drop values from users' custom resources. Like a deletion of those resources, the apply
+ * needs a confirmation.
+ */
 export class HeldChange extends KeelsonError {
   /** The value for `keelson prune --confirm`. It covers the CRD, its new manifest and the loss that the user saw. */
   readonly digest: Digest;
-  /** The objects and fields, in words. */
+  /** A description of the objects and fields that would lose values. */
   readonly loss: string;
   /** The add-on that declares the CRD. */
   readonly addon: string;
@@ -30,7 +33,7 @@ export class HeldChange extends KeelsonError {
   }
 }
 
-/** The hold on a step, if it would lose data. Makes no request unless the step changes a CRD. */
+/** Returns a {@link HeldChange} if the step would lose data. Makes no request unless the step changes a CRD. */
 export async function heldChangeOf(
   cluster: Pick<Cluster, "client" | "identity">,
   step: Step,

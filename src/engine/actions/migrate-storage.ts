@@ -19,7 +19,7 @@ export interface StorageMigration {
   readonly storage: string;
   /** The desired CRD, but still including the versions to remove. */
   readonly between: KubeObject;
-  /** Its custom resources. */
+  /** The API resource of the CRD's custom resources, in the storage version. */
   readonly resource: ApiResource;
 }
 
@@ -50,7 +50,8 @@ export function storageMigration(live: KubeObject, wanted: KubeObject): StorageM
   const [kind, plural] = [fieldOf(spec.names, "kind"), fieldOf(spec.names, "plural")];
   if (dropped.length === 0 || typeof storage !== "string") return undefined;
   if (typeof group !== "string" || typeof kind !== "string" || typeof plural !== "string") return undefined;
-  // A manifest that removes the last old version usually also removes the conversion webhook that the migration needs.
+  // Keep the live conversion settings unless the manifest has a webhook. A manifest that removes the last old version
+  // usually also removes the conversion webhook, which the migration still needs.
   const conversion =
     fieldOf(spec.conversion, "strategy") === "Webhook" ? spec.conversion : fieldOf(live.spec, "conversion");
   const versions = [...kept, ...dropped.map((version) => ({ ...version, storage: false }))];

@@ -2,7 +2,7 @@ import { fieldOf, formatPath, isJsonObject, type KubeObject } from "../../object
 import { versionsOf } from "./migrate-storage.ts";
 import { removedFields, rootSchema } from "./schema-loss.ts";
 
-/** The versions and fields that the CRD `live` serves and `wanted` does not, in words. Pure. */
+/** Describes each version and field that the live CRD serves and the wanted CRD does not. Pure. */
 export function removedFromCrd(live: KubeObject, wanted: KubeObject): readonly string[] {
   const schemaOf = (version: unknown) => rootSchema(fieldOf(fieldOf(version, "schema"), "openAPIV3Schema"));
   return versionsOf(live)

@@ -17,7 +17,7 @@ import { rejectIfHeadless } from "./headless.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
 import { soleOwnershipOf, takeoverOf } from "./takeover.ts";
 
-/** The object of a preview. */
+/** The object whose write {@link previewWrite} simulates. */
 export interface Previewed {
   readonly desired: DesiredObject;
   readonly resource: ApiResource;
@@ -25,7 +25,7 @@ export interface Previewed {
   readonly live: KubeObject | undefined;
 }
 
-/** The result of the object's apply or create, from dry runs. Rejects with the error that the first write would get. */
+/** Uses dry runs to predict the object after its apply or create. Rejects with the error that the first write would get. */
 export async function previewWrite(
   cluster: Pick<Cluster, "client" | "identity"> & { readonly onWarning?: (text: string) => void },
   { desired, resource, live }: Previewed,
@@ -57,8 +57,8 @@ export async function previewWrite(
   rejectIfHeadless(applied, desired);
   if (prepared === live) return applied;
 
-  // A dry run cannot build on migrated managedFields, so the fields that the take-over drops are removed here. The
-  // second dry run restores those that are defaults.
+  // A dry run does not see the managedFields that a take-over would write, so remove the fields that the take-over drops
+  // here. The second dry run restores the removed fields that have defaults.
   const kept = withGivenUp(prepared, manager, { desired: initial ?? tree, initial: undefined });
   const rest = withoutTakenFields(applied, { prepared, kept, manager });
   const patch = { type: "json", body: replacement(live, rest) } as const;

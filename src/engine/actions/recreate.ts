@@ -48,7 +48,7 @@ export async function recreate(
   const live = await client.get(resource, targetOf(ref), { signal });
   const trial = bodyOf(withoutClaimsOf(live, tree), undefined);
   await client.create(resource, targetOf(ref), trial, { ...options, dryRun: true }).catch((error: unknown) => {
-    // The API server checks the name last, after validation and admission.
+    // `AlreadyExists` means that the object is valid: the API server checks the name after validation and admission.
     if (!isKeelsonError(error, "AlreadyExists")) throw error;
   });
   const { uid, resourceVersion } = live.metadata;
@@ -92,15 +92,16 @@ function withoutClaimsOf(live: KubeObject, tree: KubeObject): KubeObject {
   return { ...tree, spec: { ...spec, ...Object.fromEntries(addresses), ports } };
 }
 
-/** While the old object is terminating, its immutable fields still cause the new one to be rejected. */
+/** Ignores an `Immutable` error: while the old object is terminating, the apply is still validated against it. */
 function ignoreImmutable(error: unknown): undefined {
   if (error instanceof KeelsonError && error.code === "Immutable") return undefined;
   throw error;
 }
 
 /**
- * Whether an immutable change may delete and create an object. A release manifest cannot be annotated, and its Jobs change with
- * every version, so a package's Job is recreated unless it is running.
+ * Whether an object may be deleted and recreated when an immutable field changes. A package's Job needs no annotation for
+ * this, because users cannot annotate a release manifest and its Jobs change with every version. Without the annotation, a
+ * running Job is not recreated.
  */
 export function mayRecreate(
   { mayRecreate: isAllowed, manifest, ref }: DesiredObject,

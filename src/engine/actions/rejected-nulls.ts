@@ -2,8 +2,8 @@ import { isKeelsonError } from "../../errors/index.ts";
 import { equalJson, isJsonObject, type KubeObject } from "../../object/index.ts";
 
 /**
- * Sends a tree, and sends it again without the null fields that the API server rejects. In a custom resource, null is a
- * value only if the schema allows it. Elsewhere `kubectl apply` drops it, while a server-side apply fails.
+ * Sends an object, and retries without the null fields that the API server rejects. A custom resource may contain null only
+ * if its schema allows it. `kubectl apply` drops any other null, but a server-side apply fails on it.
  */
 export async function sendDroppingNulls<T>(tree: KubeObject, send: (tree: KubeObject) => Promise<T>): Promise<T> {
   try {

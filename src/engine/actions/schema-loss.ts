@@ -1,4 +1,4 @@
-/** Which values one structural schema stores and another does not: the API server's pruning rules (KEP-2332). Pure. */
+/** Finds the values that a CRD schema change would drop, following the API server's pruning rules (KEP-2332). Pure. */
 import { equalJson, fieldOf, formatPath, isJsonObject, type JsonObject } from "../../object/index.ts";
 
 const PRESERVE = "x-kubernetes-preserve-unknown-fields";
@@ -27,7 +27,7 @@ export function mayLose({ from, to }: SchemaChange): boolean {
   if (to === undefined) return true;
   const types = typesOf(from);
   if (!types.every((type) => typesOf(to).includes(type))) return true;
-  // Fields first: the item schema of an untyped value is that schema again.
+  // Check fields before items: the item schema of an untyped value is the same schema, so the recursion might not end.
   if (types.includes("object") && mayLoseFields(from, to)) return true;
   return types.includes("array") && mayLose({ from: itemSchema(from), to: itemSchema(to) });
 }
@@ -74,7 +74,7 @@ export function lostPaths(
   );
 }
 
-/** The API server fills in defaults on every read, and also inside a default. */
+/** Whether a value equals its default. The API server fills in defaults on every read, including nested defaults. */
 function isDefault(value: unknown, schema: JsonObject | undefined, given: unknown = schema?.default): boolean {
   if (schema === undefined || given === undefined) return false;
   if (!isJsonObject(value) || !isJsonObject(given)) return equalJson(value, given);

@@ -60,9 +60,9 @@ function isOfInstaller(entry: ManagedFieldsEntry): boolean {
 const APPLIED_PATH = ["metadata", "annotations", APPLIED_ANNOTATION];
 
 /**
- * Makes us the only owner of the fields that we applied. An adoption takes them from every manager except other Keelson
- * sets. A later change takes them from installers only, which covers objects that an older Keelson adopted. A set with
- * predecessors takes fields only from those.
+ * Computes the managedFields change that makes Keelson the only owner of the fields that it applied. An adoption takes the
+ * fields from every manager except other Keelson sets. A later change takes them only from installers, which covers objects
+ * that an older Keelson adopted. Returns undefined for a set with predecessors, whose fields {@link takeoverOf} takes over.
  */
 export function soleOwnershipOf(
   live: KubeObject,

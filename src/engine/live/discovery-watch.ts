@@ -17,7 +17,7 @@ export interface DefinitionListener {
   onChange(): void;
   /** The first list is complete. It may include kinds that were added after the last discovery. */
   onListed(): void;
-  /** They cannot be listed or watched. */
+  /** CRDs or APIServices cannot be listed or watched. */
   onUnavailable(resource: ApiResource, error: KeelsonError): void;
 }
 

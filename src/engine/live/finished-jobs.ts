@@ -37,7 +37,7 @@ const LONGEST_RETRY_MS = 60 * 60_000;
 /** The expiry of a Job that is running again after a failure. */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
-/** Whether an object is a Job that has ended in this way, also while it is being deleted. */
+/** Whether an object is a Job whose condition `type` is true, even if the Job is being deleted. */
 export function hasEnded({ kind, status }: KubeObject, type: "Complete" | "Failed"): boolean {
   const conditions = kind === "Job" ? fieldOf(status, "conditions") : undefined;
   return (
@@ -91,9 +91,9 @@ function contentIfFrom(applied: Digest, { digest, manifest }: DesiredObject): Pi
 export class FinishedJobs {
   readonly #clock: Pick<Clock, "now" | "monotonic">;
   readonly #jobs: Map<string, FinishedJob>;
-  /** The running Jobs of charts that have a TTL. If one is gone when the next process starts, it has run. */
+  /** Running chart Jobs that have a TTL. If such a Job is gone when the next process starts, it counts as finished. */
   readonly #running: Map<string, FinishedJob> = new Map();
-  /** Another process's records that differ from this one's. The desired manifest shows which is the newer. */
+  /** Records from another process that differ from this process's. The record that matches the desired manifest wins. */
   readonly #others: Map<string, FinishedJob> = new Map();
 
   constructor(clock: Pick<Clock, "now" | "monotonic">, jobs: readonly FinishedJob[] = []) {
@@ -147,18 +147,18 @@ export class FinishedJobs {
       ref.kind === "Job" && release?.succeededJobs?.includes(`${ref.namespace}/${ref.name}`) === true;
     const other = this.#others.get(key);
     if (other?.digest === digest && this.#others.delete(key)) this.#jobs.set(key, other);
-    // A record from before a take-over is outdated, for example one from a backup.
+    // After a take-over, ignore any stored record: it is outdated, for example because it came from a backup.
     const job: FinishedJob | undefined = wasTakenOver ? { key, digest, expires: 0 } : this.#jobs.get(key);
     if (job === undefined) return false;
     if (job.expires > this.#clock.now()) {
       this.#jobs.delete(key);
       return false;
     }
-    // Labels and masks change a manifest without an upgrade.
+    // Within one chart release, ignore the digest: labels and masks can change a manifest without an upgrade.
     if (job.release !== undefined && job.release === release?.id) return true;
     const isSame = job.digest === digest || (job.content !== undefined && job.content === contentOf(manifest));
     if (!isSame || job.failures !== undefined) return false;
-    // An earlier release of Keelson stored no release, and an upgrade of Keelson must run no Job.
+    // Earlier Keelson versions stored no chart release. Assume the current one, so that upgrading Keelson reruns no Job.
     if (job.release === undefined && release !== undefined) this.#jobs.set(key, { ...job, release: release.id });
     return release === undefined || (job.release ?? release.id) === release.id;
   }
@@ -167,7 +167,7 @@ export class FinishedJobs {
   remember(jobs: readonly FinishedJob[]): void {
     for (const job of jobs) {
       const own = this.#jobs.get(job.key);
-      // Only the leader knows the release: a follower may have an outdated render.
+      // Prefer the leader's stored record, which has the right chart release: a follower may have an outdated render.
       if (own === undefined || (own.digest === job.digest && own.release !== undefined)) this.#jobs.set(job.key, job);
       else if (own.digest !== job.digest) this.#others.set(job.key, job);
     }

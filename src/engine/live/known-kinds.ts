@@ -25,8 +25,8 @@ export class KnownKinds {
   }
 
   /**
-   * The kinds to watch. `isComplete` means that the set has no objects of other kinds. The prune list is then omitted,
-   * unless objects that other tools applied with the set's labels are pruned too.
+   * The kinds to watch. `isComplete` means that the set has no objects outside the known kinds. The kinds of the prune list
+   * are then omitted, unless objects that other tools applied with the set's labels are pruned too.
    */
   scopeOf(desired: DesiredSet, isComplete: boolean): Promise<Scope> {
     const { prune, unwatched = [], isEager = false } = this.#options;

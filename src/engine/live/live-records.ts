@@ -17,7 +17,7 @@ import type { ScopedKind } from "./scope.ts";
 /** An open watch reports an applied object well within this time. */
 const REPORTED_WITHIN_MS = 5_000;
 
-/** Responses arrive quickly, so old tombstones are not needed. */
+/** Maximum number of tombstones. Responses arrive quickly, so old tombstones are not needed. */
 const MAX_GONE = 1_000;
 
 const NOTHING_KNOWN: Partial<ObjectRow> = {};
@@ -38,7 +38,7 @@ export class LiveRecords {
   readonly #onPut: (key: string) => void;
   /** Tombstones: the resourceVersion of each watched deletion. The response to an earlier request may arrive later. */
   readonly #gone: Map<string, ResourceVersion> = new Map();
-  /** The last list of each kind, and its monotonic end time. A response may arrive after that too. */
+  /** The resourceVersion and monotonic end time of each kind's last list. An older response may arrive after the list. */
   readonly #lists: Map<string, { readonly resourceVersion: ResourceVersion; readonly endedAt: number }> = new Map();
 
   /** `onPut` is called for each record that {@link put} stores. */
@@ -175,7 +175,10 @@ export class LiveRecords {
     if (this.#gone.size > MAX_GONE && oldest !== undefined) this.#gone.delete(oldest);
   }
 
-  /** An object that was looked up may have been deleted before its watch started, and then no event reports that. */
+  /**
+   * Drops an object that a lookup found but its watch did not report. It was deleted before the watch started, so no event
+   * will follow.
+   */
   dropUnseen(key: string, id: string): void {
     const row = this.#objects.get(key);
     if (row?.live !== undefined && !row.live.isSelected && row.source !== id) this.#objects.drop(key);

@@ -6,10 +6,13 @@ import type { DesiredObject } from "../desired.ts";
 import type { ObjectRow, Objects } from "../objects.ts";
 import type { Watches } from "./watches.ts";
 
-/** From this many objects of one kind and namespace, one list is cheaper than a GET for each. */
+/** With at least this many objects of one kind and namespace, one list is cheaper than a GET for each. */
 const LIST_FROM = 4;
 
-/** Equal to the time for which a running key blocks higher phases in the work queue. */
+/**
+ * How long results wait for slower lookups. Equal to the time for which a running key blocks higher phases in the work
+ * queue.
+ */
 const PATIENCE_MS = 3_000;
 
 /** Options of {@link Lookups}. */
@@ -21,8 +24,8 @@ export interface LookupsOptions {
 }
 
 /**
- * Looks up desired objects that no selector found. Such an object may exist without our labels, and is then adopted
- * (Reconcile) or left alone (EnsureExists). Afterwards, no record means no object. If a read fails, the write goes
+ * Looks up desired objects that no selector found. They may exist without our labels, and are then adopted (Reconcile) or
+ * left alone (EnsureExists). After the lookup, an object without a record does not exist. If a read fails, the write goes
  * ahead and reports the error.
  */
 export class Lookups {
@@ -74,8 +77,8 @@ export class Lookups {
   }
 
   /**
-   * The results take effect together, so that lower phases are created first, or after a timeout, because requests for
-   * one kind may hang.
+   * Looks up objects and publishes all results together, so that lower phases are created first. Requests for one kind may
+   * hang, so after a timeout the results are published as they arrive.
    */
   async #lookUp(rows: readonly ObjectRow[], signal: AbortSignal): Promise<void> {
     if (rows.length === 0) return;
@@ -99,7 +102,7 @@ export class Lookups {
     // Includes lookups that an earlier call started.
     await Promise.all(new Set(rows.map(({ key }) => this.#running.get(key)))).finally(cancel);
     count();
-    // That call may still be waiting for other objects.
+    // Mark these objects as known here too, because the earlier call may still be waiting for other objects.
     this.#objects.know(rows.map(({ key }) => key));
   }
 }
@@ -157,7 +160,7 @@ async function getEach(cluster: Cluster, group: ServedGroup): Promise<void> {
   }
 }
 
-/** Whether the kind could be listed. */
+/** Looks up a group of objects with one list. Returns false if the kind cannot be listed. */
 async function list(cluster: Cluster, group: ServedGroup): Promise<boolean> {
   const { watches, objects, unknown, resource, servedVersions, signal } = group;
   const wanted = new Map(unknown.map((desired) => [desired.ref.name, objects.get(desired.key)?.live]));

@@ -51,7 +51,7 @@ export interface ObserveContext {
   readonly isSelected: boolean;
   /** Only the metadata is available, so values cannot be compared. */
   readonly isPartial?: boolean;
-  /** Applied to texts of the object's status. */
+  /** Masks Secret values in messages taken from the object's status. */
   readonly maskSecrets?: ((text: string) => string) | undefined;
 }
 
@@ -116,7 +116,8 @@ function fillSoon<K extends keyof LiveRecord>(record: LiveRecord, name: K, work:
 }
 
 /**
- * Without a baseline, compares live and desired values literally. A false "no" costs one apply; a "yes" must be right.
+ * Compares live and desired values literally, for an object without a baseline. A false mismatch only costs one apply, but
+ * a match must always be correct.
  */
 function compareWithText(
   record: LiveRecord,
@@ -212,7 +213,7 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
   };
 }
 
-/** Only add-ons have several sets. */
+/** Whether any Keelson set has an Apply entry. Always true without `isOtherSet`, which only add-on sets define. */
 function isAppliedByAnySet({ metadata }: KubeObject, { isOtherSet }: SetIdentity): boolean {
   const entries = metadata.managedFields ?? [];
   return (

@@ -17,7 +17,7 @@ export interface LiveRecord {
   readonly ref: ObjectRef;
   readonly uid: Uid;
   readonly resourceVersion: ResourceVersion;
-  /** A selector of the set finds it. Otherwise only a read or a watch by name does. */
+  /** A label selector of the set matches the object. If false, only a read or a watch by name finds it. */
   readonly isSelected: boolean;
   /** The keys of its labels that select it for pruning; empty if it has none. */
   readonly classLabels: readonly string[];
@@ -33,9 +33,9 @@ export interface LiveRecord {
   readonly ownsModeLabel: boolean;
   /** A client-side tool's entry, or our own Update entry, must be merged into our Apply entry first. */
   readonly needsTakeover: boolean;
-  /** kubectl, Helm or a similar tool owns fields of it, perhaps some of ours. */
+  /** kubectl, Helm or a similar tool owns some of the object's fields, possibly including fields that Keelson applies. */
   readonly hasInstaller?: boolean;
-  /** `keelson.dev/applied` has the format of the first release: the digest alone. */
+  /** `keelson.dev/applied` has the format of Keelson's first release: only the digest. */
   readonly hasBareDigest?: boolean;
   /** Keelson applied it, but its managedFields no longer show that, for example after a restore from a backup. */
   readonly isRestored?: boolean;
@@ -44,8 +44,9 @@ export interface LiveRecord {
   /** It differs from its baseline only in a field that another manager may take over, and becomes the new baseline. */
   readonly hasYielded?: boolean;
   /**
-   * If its text differs from the manifest that it was applied from: a hash of both. The API server drops empty values, adds
-   * defaults and rewrites quantities, so only an apply can show that they mean the same. The hash lets a restart skip that apply.
+   * A hash of the live object and the manifest it was applied from; set only if they differ literally. The API server drops
+   * empty values, adds defaults and rewrites quantities, so only an apply can show that the two are equivalent. The stored
+   * hash lets Keelson skip that apply after a restart.
    */
   readonly fingerprint?: string | undefined;
   /** It is a Job that failed. */
@@ -64,10 +65,10 @@ export interface LiveRecord {
   readonly isCopy: boolean;
   /** It existed before an add-on declared it. */
   readonly isAdopted: boolean;
-  /** Only a chart's hook has written it. If the chart also declares it as an ordinary object, that is no adoption. */
+  /** Only a chart's hook has written the object. If the chart also declares it, applying it does not count as adoption. */
   readonly isFromHook?: boolean;
   readonly isPruneDisabled: boolean;
-  /** A label or annotation that may have been meant to protect it, in words. Only add-ons have such marks. */
+  /** Describes a label or annotation that looks like a mistyped attempt to protect the object. Only set for add-ons. */
   readonly mistypedMark?: string | undefined;
   /** The package of this set that it was written for. */
   readonly package?: string | undefined;
@@ -80,11 +81,11 @@ export interface LiveRecord {
   readonly expires: number | undefined;
   /** Undefined if only the metadata was seen. */
   readonly readiness: ReadinessKind | undefined;
-  /** Hash of the fields that our Apply entry owns; "" without one. */
+  /** Hash of the field set that our Apply entry owns; "" if there is no such entry. */
   readonly setHash: string;
   /** Hash of the live values of those fields; "" without an entry. */
   readonly valueHash: string;
-  /** The desired object's empty containers as they appear in this state. Needed to hash later states the same way. */
+  /** The desired object's empty maps and lists, as they appear in this state. Needed to hash later states the same way. */
   readonly emptyLeaves: EmptyLeaves | undefined;
   /** The live values literally equal the desired ones. Only computed if there is no baseline. */
   readonly holdsDesired: boolean;

@@ -28,9 +28,9 @@ export interface Scope {
 }
 
 /**
- * The kinds to watch: those of the desired objects, in the versions of the manifests, and those of the prune list. A
- * group-kind that is desired in several versions is watched in each: a record is only ever compared with one of the same
- * version.
+ * The kinds to watch: the desired objects' kinds, in the versions of their manifests, and the kinds of the prune list. A
+ * group-kind that is desired in several versions is watched in each, because records of different versions are never
+ * compared.
  */
 export async function computeScope(desired: DesiredSet, prune: PruneScope, discovery: Discovery): Promise<Scope> {
   const kinds = new Map<string, ScopedKind>();

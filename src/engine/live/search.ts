@@ -25,8 +25,8 @@ export interface Found {
 const PARALLEL = 8;
 
 /**
- * Searches all unwatched kinds for objects with the set's labels, which an older release, kube-addon-manager or a lost
- * state may have left. Finds nothing without permission to list all kinds.
+ * Searches all unwatched kinds for objects with the set's labels. An older release or kube-addon-manager may have left
+ * them, or the stored state may have been lost. Finds nothing without permission to list all kinds.
  */
 export async function searchElsewhere(
   cluster: Cluster,
@@ -65,7 +65,7 @@ export async function searchElsewhere(
 
 const REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
-/** One access review, instead of a 403 for each kind. */
+/** Whether Keelson may list all kinds. One access review avoids a 403 response for each kind. */
 async function mayListAll({ client }: Cluster, signal: AbortSignal): Promise<boolean> {
   const spec = { resourceAttributes: { verb: "list", group: "*", resource: "*" } };
   const review = { apiVersion: "authorization.k8s.io/v1", kind: "SelfSubjectAccessReview", spec };
@@ -78,7 +78,7 @@ async function mayListAll({ client }: Cluster, signal: AbortSignal): Promise<boo
   }
 }
 
-/** Skips Events: they could be applied but never are, and there are thousands. */
+/** Whether a kind is worth searching. Events are skipped: nobody applies them, and there are thousands. */
 function canBeApplied({ kind, verbs }: ApiResource): boolean {
   return kind !== "Event" && ["list", "watch", "patch", "delete"].every((verb) => verbs.includes(verb));
 }

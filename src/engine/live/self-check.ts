@@ -60,7 +60,7 @@ async function dryRunRecord(
   return observe(object, { identity, desired, baseline, servedVersions, isSelected: true });
 }
 
-/** Has the leader check one object at each interval, until `signal` fires. A miss is reported and repaired. */
+/** Checks one object at each interval while leading, until `signal` fires. Missed drift is reported and reverted. */
 export async function checkForever(
   cluster: Cluster,
   {

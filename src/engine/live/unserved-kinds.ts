@@ -14,7 +14,7 @@ export interface UnservedKindsPorts {
   readonly onRefresh: () => void;
 }
 
-/** Discovery lags behind a CRD change, but has caught up after this long. */
+/** Delay before the refresh that follows a CRD change. Discovery lags behind the change, but has caught up by then. */
 const REFRESH_MS = 1_000;
 
 /** The delays in milliseconds between checks for unserved kinds after a CRD or APIService changed. */
@@ -62,7 +62,7 @@ export class UnservedKinds {
     for (const { manifest } of unserved) {
       const resource = await discovery.find(groupVersionKindOf(manifest), this.#port.signal());
       if (resource === undefined) continue;
-      // Not awaited: the caller may be the running declaration that the new one has to wait for.
+      // Not awaited, to avoid a deadlock: the caller may be a running declaration, and a new declaration waits for it.
       void this.#port.onServed().catch(() => this.#checkAfterFailure(RECHECK_MS.length));
       return;
     }

@@ -11,7 +11,7 @@ import type { ScopedKind } from "./scope.ts";
 
 /** Callbacks of the watches. Called synchronously. */
 export interface WatchesListener extends Pick<EngineListener, "onAvailability"> {
-  /** Every watched kind has been listed, or cannot be. */
+  /** Every watched kind has been listed or is known to be unavailable. */
   onSynced(): void;
 }
 
@@ -163,7 +163,7 @@ export class Watches {
     watch.stop.abort();
     this.#watches.delete(watch.id);
     this.#objects.forget(watch.id);
-    // The error of a kind ends with its last failing watch, for example after its CRD was deleted.
+    // Clear a kind's error when its last failing watch stops, for example after its CRD was deleted.
     const { resource } = watch.scoped;
     const isFailing = ({ state, scoped }: Watch): boolean =>
       state === "unavailable" && groupKindKey(scoped.resource) === groupKindKey(resource);
@@ -221,7 +221,7 @@ export class Watches {
 
   #onListed({ scoped, id }: Watch, listedAt: string): void {
     const kind = groupKindKey(scoped.resource);
-    // The watch of another selector may still report an object. The last one to finish its list decides.
+    // Drop unlisted objects only after the kind's last list has finished: another selector's list may still find them.
     const isListing = (other: Watch): boolean =>
       other.id !== id &&
       other.key === undefined &&
