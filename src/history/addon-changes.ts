@@ -9,7 +9,7 @@ export type Members = ReadonlyMap<string, IndexEntry>;
 export interface AddonChange {
   readonly added: number;
   readonly changed: number;
-  /** Keys. */
+  /** The keys of the removed objects. */
   readonly removed: readonly string[];
   /** The files of the added and changed objects, or their chart. */
   readonly files: readonly string[];
@@ -40,7 +40,7 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
   for (const [key, entry] of after) {
     const was = before.get(key);
     if (was?.digest === entry.digest && was.mode === entry.mode) continue;
-    // Packages share their Namespace, which is labelled for whichever of them comes first.
+    // Ignore a Namespace that packages share: it changes whenever a different package is the first to declare it.
     if (was?.package && entry.package && entry.mode === "EnsureExists" && key.startsWith("Namespace/")) continue;
     const change = changeOf(addonOfEntry(entry));
     change[was === undefined ? "added" : "changed"] += 1;
@@ -59,7 +59,7 @@ function renames(before: Members, after: Members): ReadonlyMap<string, string> {
   const taken = new Set<string>();
   for (const [key, entry] of after) {
     const [was, addon] = [before.get(key), addonOfEntry(entry)];
-    // Packages share their Namespace.
+    // A Namespace does not indicate a rename, because packages share Namespaces.
     if (was === undefined || had.has(addon) || taken.has(addon) || key.startsWith("Namespace/")) continue;
     const former = addonOfEntry(was);
     if (has.has(former) || renamed.has(former)) continue;
@@ -79,7 +79,7 @@ export function isNewVersion(change: AddonChange | undefined): change is AddonCh
   return change !== undefined && change.added + change.changed + change.removed.length > 0;
 }
 
-/** The revisions in which the latest versions of these add-ons became active. An add-on with only one version needs none. */
+/** The revisions in which the latest versions of these add-ons became active. Add-ons with only one version are skipped. */
 export function revisionsOfVersions(
   history: readonly (Pick<RevisionSummary, "revision" | "unapplied"> & { readonly changes: AddonChanges })[],
   addons: Iterable<string>,
@@ -124,7 +124,7 @@ export function describeChange(
   return parts.flat().join("; ") || NO_CHANGE;
 }
 
-/** The cause of a revision that has the objects of the one before. */
+/** The cause of a revision that has the same objects as the previous revision. */
 export const NO_CHANGE = "files changed, objects did not";
 
 /** Lists the first few names, and counts the rest. */

@@ -8,27 +8,27 @@ import { SecretStore, type SecretStoreOptions } from "./secret-store.ts";
 export interface PodFailure {
   /** `NAMESPACE/NAME`. */
   readonly pod: string;
-  /** The reason and the exit code. It has no output of the container. */
+  /** The reason and the exit code. Never includes container output. */
   readonly message: string;
   /** The last lines of the container's log, or else its termination message. */
   readonly log?: string;
 }
 
-/** The last failure of an add-on's hook, or the last version of it that was rolled back. */
+/** An add-on's most recent failure: a failed hook, or a version that was rolled back. */
 export interface Failure {
   readonly addon: string;
   /** RFC 3339. */
   readonly at: string;
   /** `the pre-upgrade hook Job migrate`; absent for a rollback. */
   readonly hook?: string;
-  /** The attempt of the hook, or the time of the pin. */
+  /** Identifies the failure: the hook's attempt or, for a rollback, the time of the pin. */
   readonly id: string;
   readonly pods: readonly PodFailure[];
 }
 
 const TYPE = "keelson.dev/failures";
 const KEY = "failures.json";
-/** The newest failures are kept: at most this many, in this many bytes. */
+/** Limits on the number and total size of stored failures. The oldest are dropped first. */
 const LIMIT = { failures: 20, bytes: 512 * 1024 } as const;
 
 const POD = v.object({ pod: v.string(), message: v.string(), log: v.exactOptional(v.string()) });

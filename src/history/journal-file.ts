@@ -23,9 +23,9 @@ import { checkLine, GENESIS, type JournalTail } from "./journal-line.ts";
 const MAX_BYTES = 10 << 20;
 /** The number of files, including the current one: 100 MiB of journal. */
 export const MOST_FILES = 10;
-/** More than the longest line. */
+/** How much of the file's end is read to find the last line. Larger than the longest possible line. */
 const TAIL_BYTES = 4 << 20;
-/** An older lock is stale, because a lock is normally held for microseconds. */
+/** A lock older than this is stale, because a lock is normally held for microseconds. */
 const STALE_LOCK_MS = 10_000;
 
 /** Path of a set's journal; `age` 0 is the current file, 1 the one before it. */
@@ -162,7 +162,7 @@ export class JournalFile {
     }
   }
 
-  /** An empty file continues the chain of the previous file. */
+  /** The tail of the previous file, from which an empty file continues the hash chain. */
   #tailBefore(): JournalTail {
     const path = journalPath(this.#directory, this.#set, 1);
     if (!existsSync(path)) return GENESIS;
@@ -237,7 +237,7 @@ function takeLock(path: string): void {
   }
 }
 
-/** A process that was killed while it held the lock leaves it behind. */
+/** Whether a lock is stale. A process that is killed while holding the lock leaves the lock file behind. */
 function isStale(path: string): boolean {
   const there = statSync(path, { throwIfNoEntry: false });
   if (there === undefined || Date.now() - there.mtimeMs > STALE_LOCK_MS) return true;

@@ -24,7 +24,7 @@ export interface JournalQuery {
   readonly limit?: number | undefined;
 }
 
-/** A file's modification time is coarser than the clock, so it can be earlier than the file's last line. */
+/** Tolerance for modification times. They are coarser than the clock, so they can be earlier than a file's last line. */
 const MTIME_STEP_MS = 2000;
 
 /** The matching lines, oldest first. Skips unreadable lines, which `verifyJournal` reports. */
@@ -133,7 +133,7 @@ function breakOf(
   return prev === before.hash ? [] : ["the line before this one is not the one that was written"];
 }
 
-/** The head is written after the line that it names, so a journal without that line was truncated. */
+/** Detects a truncated journal. The head file is written after the line that it names, so that line must exist. */
 async function errorsOfHead(
   place: JournalPlace,
   read: { readonly path: string; readonly chain: Chain },

@@ -43,7 +43,7 @@ const RETRY_MS = 5_000;
  * Lines that arrive within this time after a write are batched: opening, locking and closing cost far more than a line.
  */
 const TOGETHER_MS = 50;
-/** Short, because another process holds the lock for only microseconds. */
+/** The retry delay if the journal is locked. Short, because another process holds the lock for only microseconds. */
 const BUSY_RETRY_MS = 20;
 /** A power failure can lose the lines written within this time. A process crash loses no written line. */
 const SYNC_EVERY_MS = 1_000;

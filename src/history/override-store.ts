@@ -7,7 +7,7 @@ import { SecretStore, type SecretStoreOptions } from "./secret-store.ts";
 
 /** The last good version of an overrides directory. */
 export interface StoredOverrides {
-  /** By path in the first directory. The paths of other directories and of environments have a prefix. */
+  /** The files, by relative path. Paths from further directories and from environments have a prefix. */
   readonly files: ReadonlyMap<string, Buffer>;
   /** The folders that were mount points. */
   readonly mounts: readonly string[];

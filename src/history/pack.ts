@@ -13,7 +13,7 @@ export const CHUNK_BYTES: number = 700 * 1024;
 /** The uncompressed size of one pack. This bounds the memory that reading or writing a revision needs. */
 const PACK_CHARACTERS = 4 << 20;
 
-/** Limits decompression, in case another client has planted a Secret. */
+/** Maximum decompressed size, in case another client has planted a Secret with a decompression bomb. */
 const MAX_TEXT_BYTES = 256 << 20;
 
 const NEWLINE = 0x0a;
@@ -37,8 +37,8 @@ export function packText(text: string): Promise<Pack> {
 }
 
 /**
- * Like {@link packText} of the joined lines, without joining them: one non-Latin-1 character would double that string's
- * size.
+ * Like {@link packText} for the joined lines, but without building one string. A single non-Latin-1 character would double
+ * the memory that such a string needs.
  */
 export function packLines(lines: readonly string[]): Promise<Pack> {
   const bytes = Buffer.alloc(lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0));

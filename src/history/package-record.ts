@@ -4,7 +4,10 @@ import type { ChartVersion, Expiry } from "../render/index.ts";
 import type { InputParts } from "../source/index.ts";
 import type { PackRef } from "./revision-index.ts";
 
-/** Everything that is stored about one package. Each change is one write, so a new leader continues from any record. */
+/**
+ * Everything that is stored about one package. Each change is a single write, so a new leader can continue from any stored
+ * state.
+ */
 export interface PackageRecord<R = Render> {
   readonly name: string;
   /** The render that is reconciled, unless the add-on runs from a stored revision. */
@@ -12,7 +15,7 @@ export interface PackageRecord<R = Render> {
   /** The render that waits for its pre hooks. */
   readonly next?: R | undefined;
   readonly run?: HookRun | undefined;
-  /** The chart's renders that ran before `active`, oldest first. An active revision refers to one of them. */
+  /** The chart's renders that ran before `active`, oldest first. If the add-on runs from a revision, it uses one of them. */
   readonly earlier?: readonly EarlierRender[] | undefined;
   /** The last upgrades that were replaced before their objects were applied, oldest first. */
   readonly attempts?: readonly Attempt[] | undefined;
@@ -20,7 +23,7 @@ export interface PackageRecord<R = Render> {
   readonly isOrphaning?: boolean | undefined;
   /** The package was uninstalled. `active` is kept because it has the passwords for the remaining volumes. */
   readonly isUninstalled?: boolean | undefined;
-  /** Keelson did not write its Secret: it comes from a backup, and may be older than the objects. Never stored. */
+  /** The record's Secret was restored from a backup, and may be older than the objects. This flag is never stored. */
   readonly isRestored?: boolean | undefined;
   /** When a restored record was found to match the objects, in milliseconds since the epoch. */
   readonly verifiedAt?: number | undefined;
@@ -32,7 +35,7 @@ export interface PackageRecord<R = Render> {
   readonly isMigrating?: boolean | undefined;
   /** The time of the last `keelson refresh` that was carried out. */
   readonly refreshed?: number | undefined;
-  /** Maps an input digest to the digest that pins, revisions and other nodes use for the same merged input. */
+  /** Maps an input digest to its alias: the digest by which pins, revisions and other nodes know the same merged input. */
   readonly aliases?: Readonly<Record<Digest, Digest>> | undefined;
   /** The uid of the package's Namespace when its hooks last ran. */
   readonly namespaceUid?: string | undefined;
@@ -74,7 +77,7 @@ export interface RenderDetails {
   readonly folder: string;
   /** The input digest that it was rendered from, or its alias. */
   readonly input: Digest;
-  /** The digest of its input with all values merged, wherever they came from. Default: `input`. */
+  /** The digest of the input after merging the values from all sources. Default: `input`. */
   readonly merged?: Digest | undefined;
   /**
    * Identifies the render in revisions. It is the digest of its original objects, and does not change with edits that
@@ -85,11 +88,11 @@ export interface RenderDetails {
   readonly secrets?: Digest | undefined;
   /** How many files its package had. */
   readonly files?: number | undefined;
-  /** The progress of hooks that a new input interrupted. They continue if this render's input returns. */
+  /** The progress of hooks that a newer input interrupted. They resume if the source returns to this render's input. */
   readonly progress?: HookRun | undefined;
   /**
-   * The legacy digest of the current files, for a leader of an older release. Absent if such a release stored the
-   * render.
+   * The digest of the current files as older Keelson releases compute it, in case such a release becomes the leader. Absent
+   * if an older release stored the render.
    */
   readonly legacyInput?: Digest | undefined;
   /** `hooks: Skip` */
@@ -103,7 +106,7 @@ export interface RenderDetails {
   readonly blank?: readonly string[] | undefined;
   /** The chart's rollback hooks, which never run: `pre-rollback Job undo`. */
   readonly rollbackHooks?: readonly string[] | undefined;
-  /** The Jobs that were already deleted when it was taken over, as `NAMESPACE/NAME`. They do not run again. */
+  /** The Jobs that were already deleted when Keelson took over the release, as `NAMESPACE/NAME`. They do not run again. */
   readonly succeededJobs?: readonly string[] | undefined;
   readonly expiry?: Expiry | undefined;
   readonly isUpgrade?: boolean | undefined;
@@ -117,7 +120,7 @@ export interface RenderDetails {
   readonly needsRefresh?: boolean | undefined;
   /** Lets a plan show which inputs changed. Absent if an earlier release made the render. */
   readonly parts?: InputParts | undefined;
-  /** The texts of its optional `valuesFrom`, which stay in use if their objects disappear. */
+  /** The contents of the optional `valuesFrom` entries. They stay in use if the referenced objects disappear. */
   readonly optionalValues?: Readonly<Record<string, string>> | undefined;
 }
 
@@ -148,7 +151,7 @@ export interface HookRun {
   readonly pod?: "started" | "unschedulable" | undefined;
   /** How often the current hook has failed. */
   readonly failures: number;
-  /** Its last failure, until a retry has ended. */
+  /** The current hook's last failure. Kept until a retry has ended. */
   readonly failure?: HookFailure | undefined;
 }
 
@@ -156,6 +159,6 @@ export interface HookRun {
 export interface HookFailure {
   readonly message: string;
   readonly retryAt: number;
-  /** The last `keelson retry` before the failure. Another one ends the back-off. */
+  /** The time of the last `keelson retry` before the failure. A later `keelson retry` ends the back-off. */
   readonly retry?: number | undefined;
 }

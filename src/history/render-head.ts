@@ -1,11 +1,14 @@
-// The Secret `keelson-render.NAME`: a package's record, with a pointer to the pack of each render. Earlier releases ignore the fields
-// that they do not know, and drop them when they write, so every such field is optional.
+// A package's head is the Secret `keelson-render.NAME`. It contains the package's record, with a pointer to the pack of
+// each render. Earlier releases ignore unknown fields and drop them when they write, so every newer field is optional.
 import * as v from "valibot";
 import { type Digest, digestOf, fieldOf, type KubeObject } from "../object/index.ts";
 import type { EarlierRender, PackageRecord, Render } from "./package-record.ts";
 import { CHART } from "./revision-secrets.ts";
 
-/** Earlier releases compare `input` with the legacy digest of the files, and drop `digest` when they write. */
+/**
+ * A render as it is stored. `input` has the legacy digest of the files, which earlier releases compare. `digest` has the
+ * current input digest, and earlier releases drop it when they write.
+ */
 export interface PackedRender extends Omit<EarlierRender, "legacyInput"> {
   readonly digest?: string | undefined;
 }
@@ -13,7 +16,7 @@ export interface PackedRender extends Omit<EarlierRender, "legacyInput"> {
 /** The content of the Secret. */
 export type Head = PackageRecord<PackedRender>;
 
-/** The key of its content. */
+/** The key in the Secret's `data` that contains the head. */
 export const HEAD_KEY = "render.json";
 
 /** A tolerance: the API server sets a new object's creationTimestamp and its managedFields times separately. */

@@ -21,7 +21,7 @@ type InMemory = (render: RenderDetails) => readonly ManifestObject[] | undefined
 const RENDER_LABEL = "keelson.dev/render";
 const PARALLEL_READS = 4;
 
-/** The first of the two lines that a pack has for each object; the second is the body. A chart's hooks have no package. */
+/** A pack has two lines for each object: this entry, then the body. Entries for a chart's hooks have no `package`. */
 const ENTRY = v.pipe(
   v.string(),
   v.parseJson(),
@@ -35,7 +35,7 @@ const ENTRY = v.pipe(
   }),
 );
 
-/** The record of each package, in Secrets. A render is complete before a head points to it. */
+/** Stores each package's record in Secrets. A render is written completely before the record's head points to it. */
 export class RenderStore {
   readonly #options: SecretStoreOptions;
   readonly #secrets: SecretStore;

@@ -84,7 +84,7 @@ export function overridesName(set: string): string {
   return prefix("keelson-overrides", set);
 }
 
-/** Name of the Secret with the exits and log lines of failed hooks and of versions that were rolled back. */
+/** Name of the Secret with the exit codes and log lines of failed hooks and of versions that were rolled back. */
 export function failuresName(set: string): string {
   return prefix("keelson-failures", set);
 }

@@ -59,7 +59,7 @@ export interface RevisionDraft {
   readonly details?: Pick<RevisionSummary, "renders" | "inputs" | "isUnfinished" | "limit">;
   /** The paused or failed objects whose version is not in the cluster: object key to add-on. Default: none. */
   readonly stuck?: ReadonlyMap<string, string>;
-  /** A rollback or resume caused it, so it is not a further step of a source change. */
+  /** A rollback or resume caused the revision, so it does not continue the previous revision's source change. */
   readonly isRequested?: boolean;
   readonly artifact?: RevisionSummary["artifact"] | undefined;
   readonly journal?: RevisionSummary["journal"] | undefined;
@@ -68,7 +68,7 @@ export interface RevisionDraft {
 /** With this many packs, a new revision rewrites all its objects, so that years of small changes do not fragment it. */
 const MOST_PACKS = 100;
 const MAX_ATTEMPTS = 4;
-/** The summary is an annotation, whose size is limited. */
+/** Maximum number of unapplied add-ons in a summary. The summary is an annotation, whose size is limited. */
 const MAX_UNAPPLIED = 1_000;
 const NOTHING: RevisionIndex = { packs: [], entries: new Map() };
 
@@ -88,16 +88,16 @@ export class RevisionStore {
   }
 
   /**
-   * All revisions, oldest first, without their objects. Costs one request per 500. Rejects with `Forbidden` if RBAC
-   * denies it.
+   * All revisions, oldest first, without their objects. Costs one request per 500 revisions. Rejects with `Forbidden` if
+   * RBAC denies it.
    */
   async list(signal: AbortSignal): Promise<readonly RevisionSummary[]> {
     return (await this.#marks(signal)).map(({ summary }) => summary);
   }
 
   /**
-   * Loads a revision with its objects. Rejects with `NotFound` (listing the stored ones), or `Unreadable` if it is
-   * damaged.
+   * Loads a revision with its objects. Rejects with `NotFound`, whose message lists the stored revisions, or with
+   * `Unreadable` if the revision is damaged.
    */
   async load(revision: number, signal: AbortSignal): Promise<Revision> {
     const { summary, index } = await this.#open(revision, signal);
@@ -167,7 +167,7 @@ export class RevisionStore {
       await this.#secrets.collectPacks("packaged", needed, signal);
   }
 
-  /** An earlier release stored no layout. */
+  /** Computes a revision's layout digest from its index, because earlier releases did not store that digest. */
   async #layoutOf(revision: number, signal: AbortSignal): Promise<Digest> {
     return layoutDigest([...(await this.members(revision, signal))].map(([key, entry]) => [key, addonOfEntry(entry)]));
   }
@@ -319,8 +319,8 @@ export class RevisionStore {
 }
 
 /**
- * An add-on that this revision changes is unapplied if all its changes are stuck. An unchanged add-on that was
- * unapplied remains so while one of its objects is stuck.
+ * The add-ons to record as unapplied. A changed add-on is unapplied if all its changed objects are paused or failed. An
+ * unchanged add-on that was unapplied remains so while any of its objects is paused or failed.
  */
 function unappliedAddons(
   { stuck = new Map() }: RevisionDraft,
@@ -346,7 +346,10 @@ function unappliedAddons(
   return [...addons].sort().slice(0, MAX_UNAPPLIED);
 }
 
-/** An upgrade of a chart may change only its hooks. An earlier release stored no inputs. */
+/**
+ * Whether the charts' inputs are unchanged. Comparing objects is not enough, because an upgrade may change only hooks.
+ * Revisions from earlier releases have no inputs, and always match.
+ */
 function hasSameInputs({ details }: RevisionDraft, { inputs = {} }: RevisionSummary): boolean {
   return Object.entries(inputs).every(([name, input]) => (details?.inputs?.[name] ?? input) === input);
 }

@@ -45,7 +45,7 @@ export interface RevisionSummary extends RevisionCounts {
   /** `failed` if some objects could not be applied; the field `failed` counts them. */
   readonly result: "applied" | "failed";
   readonly failed: number;
-  /** The first add-ons whose source had an error, or whose render or hook had failed. */
+  /** The add-ons whose source had an error, or whose render or hook had failed. A long list is truncated. */
   readonly failedAddons?: readonly string[];
   /** The set's name; "" for the default set. */
   readonly set: string;
@@ -60,8 +60,8 @@ export interface RevisionSummary extends RevisionCounts {
   /** It was copied from a namespace that other users can write to, so it is applied only after a user confirms it. */
   readonly isImported?: true;
   /**
-   * Identifies its source directory. Set if there are packages or pinned add-ons, because `digest` alone then cannot
-   * identify it.
+   * Identifies the content of the source directory. Set if there are packages or pinned add-ons, because `digest` alone
+   * then cannot identify that content.
    */
   readonly source?: RevisionSource;
   /** The chart of each add-on that has one. Absent in revisions of earlier releases. */
@@ -70,7 +70,7 @@ export interface RevisionSummary extends RevisionCounts {
   readonly renders?: Readonly<Record<string, string>>;
   /** A digest of the merged input of each of those renders. */
   readonly inputs?: Readonly<Record<string, string>>;
-  /** A digest of which add-on has which object. A renamed folder changes only this. */
+  /** A digest of which object belongs to which add-on. Renaming a folder changes this digest, but not `digest`. */
   readonly layout?: Digest;
   /** Its change was still waiting for a render, a hook or a dependency. */
   readonly isUnfinished?: true;
@@ -79,17 +79,17 @@ export interface RevisionSummary extends RevisionCounts {
   /** The `--revisions` of the process that stored it. */
   readonly limit?: number;
   /**
-   * The add-ons whose version was not applied at all, because of a pause or an error. Another revision follows once it
-   * is.
+   * The add-ons whose version was not applied at all, because of a pause or an error. Another revision is stored when such
+   * a version is applied.
    */
   readonly unapplied?: readonly string[];
   /** The OCI artifact that it was made from. A later artifact with the same objects makes no revision. */
   readonly artifact?: Artifact;
-  /** The last line of that instance's journal at the time. A complete journal must contain it. */
+  /** The last line of the storing instance's journal at the time. A complete journal must contain this line. */
   readonly journal?: { readonly sequence: number; readonly hash: string };
 }
 
-/** A revision with its objects, by key. */
+/** A revision with its objects. */
 export interface Revision extends RevisionSummary {
   readonly contents: readonly RevisionObject[];
 }

@@ -3,8 +3,8 @@ import { groupVersionKindOf, isJsonObject, parseJson } from "../object/index.ts"
 import type { RevisionObject } from "./revision.ts";
 
 /**
- * The apiVersions and kinds (`example.dev/v1 Widget`) in a revision that neither the API server nor the revision's own
- * CRDs serve. If there is one, the revision cannot be applied. Sorted, without duplicates.
+ * The apiVersions and kinds (`example.dev/v1 Widget`) in a revision that neither the API server nor the revision's own CRDs
+ * serve. Sorted, without duplicates. Unless the list is empty, the revision cannot be applied.
  */
 export async function unservedKinds(
   contents: readonly RevisionObject[],

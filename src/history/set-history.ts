@@ -1,5 +1,5 @@
-// Selects the revisions that the set's history lists. More are stored: the intermediate steps of a change, and the
-// earlier versions of single add-ons. Pure.
+// Selects the revisions that the set's history lists. Other revisions are stored but not listed: the intermediate steps of
+// a change, and the earlier versions of single add-ons. Pure.
 import { NO_CHANGE } from "./addon-changes.ts";
 import type { RevisionSummary } from "./revision.ts";
 
@@ -27,7 +27,10 @@ export function oldestListed(all: readonly RevisionSummary[], limit: number): nu
   return (expired?.revision ?? 0) + 1;
 }
 
-/** The last `--revisions` changes, and the pinned revisions. Earlier releases stored no other revisions. */
+/**
+ * The revisions to list: the last `--revisions` changes, and the pinned revisions. If an earlier release stored no limit,
+ * all are listed, because it kept no other revisions.
+ */
 export function listedRevisions(
   all: readonly RevisionSummary[],
   pinned: ReadonlySet<number>,
