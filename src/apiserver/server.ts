@@ -54,7 +54,7 @@ export async function startApiServer(options: ApiServerOptions = {}): Promise<Ap
   custom.refresh();
   const controllers = startControllers(cluster, options);
   const abort = new AbortController();
-  // Each open watch listens to it.
+  // Every open watch adds a listener to this signal, so remove the limit on listeners.
   setMaxListeners(0, abort.signal);
   const context: HandlerContext = { cluster, types, serverVersion: data.version, signal: abort.signal };
   const server = options.tls === undefined ? createHttp() : createHttps(options.tls);

@@ -169,7 +169,7 @@ function codecOf({ version, storage, metadata }: Source, kind: string): Api["cod
   return {
     decode,
     fillDefaults: (object) => defaultStructural(object, version.schema),
-    // Custom resources are compared as they are: empty is not absent.
+    // Custom resources are compared without normalization: an empty field differs from an absent one.
     canonical: (object) => object,
     toStored(object) {
       return { ...decode(object).object, apiVersion: storage.apiVersion };

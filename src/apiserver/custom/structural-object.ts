@@ -38,7 +38,7 @@ function prune(value: unknown, schema: JsonObject, at: Pruning): void {
   }
 }
 
-/** The schema of a key: its property's, else that of additional properties. */
+/** The schema for `key`: the entry in `properties` if there is one, otherwise `additionalProperties`. */
 function schemaOfKey(schema: JsonObject, key: string): JsonObject | undefined {
   const properties = isJsonObject(schema.properties) ? schema.properties : {};
   const property = Object.hasOwn(properties, key) ? properties[key] : undefined;

@@ -59,7 +59,7 @@ export function optionalBody({ body }: ResourceCall): unknown {
   }
 }
 
-/** The options of a write from its query, checked as the server does. */
+/** Parses the options of a write from the query string, and validates them as kube-apiserver does. */
 export function writeRequest(call: ResourceCall, optionsKind: string): WriteRequest & { readonly warnings: string[] } {
   const { query, route, contentType } = call;
   const errors = new FieldErrors();

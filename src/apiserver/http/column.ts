@@ -2,7 +2,7 @@ import { isJsonObject, type JsonObject } from "../../object/index.ts";
 import { numberAt, objectAt, objectsAt, textAt, textsAt } from "../strategy/index.ts";
 import { ageOf } from "./duration.ts";
 
-/** A column of `kubectl get`: its name, its type, whether only `-o wide` shows it, and its cell. */
+/** A column of `kubectl get`. If `wide` is set, only `-o wide` shows it. `cell` computes its value for an object. */
 export interface Column {
   readonly name: string;
   readonly type: string;

@@ -26,7 +26,10 @@ function customCell(value: unknown, type: string, now: number): unknown {
   return typeof value === "object" && value !== null ? stringifyJson(value) : type === "string" ? String(value) : value;
 }
 
-/** The simple paths that printer columns use: `.spec.a`, `.status.conditions[?(@.type=="Ready")].status`, `.list[0].x`. */
+/**
+ * Evaluates the JSONPath subset that printer columns use: `.spec.a`, `.list[0].x`,
+ * `.status.conditions[?(@.type=="Ready")].status`.
+ */
 function readJsonPath(object: JsonObject, path: string): unknown {
   const steps = path.match(/[^.[\]]+|\[\?\(@\.[^)]*\)\]|\[\d+\]/g) ?? [];
   let value: unknown = object;

@@ -4,7 +4,7 @@ const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 const YEAR = 365 * DAY;
 
-/** A span of seconds as kubectl's AGE column shows it: two units at most, coarser with size. */
+/** Formats a duration like kubectl's AGE column: at most two units, with less precision for longer durations. */
 export function humanDuration(seconds: number): string {
   if (seconds < -1) return "<invalid>";
   if (seconds < 0) return "0s";

@@ -30,7 +30,7 @@ export interface HandlerContext {
   readonly signal: AbortSignal;
 }
 
-/** As kube-apiserver's `--max-request-body-bytes` default. */
+/** Maximum size of a request body. Equal to kube-apiserver's default limit. */
 const MAX_BODY_BYTES = 3 * 1024 * 1024;
 
 /** Handles one request; never throws. */
@@ -57,7 +57,7 @@ interface Exchange {
   readonly contentType: string;
 }
 
-/** The body as JSON text (or whatever text it is), with its content type. */
+/** The request body as text, and its content type. A protobuf body is converted to JSON. */
 function bodyText(
   request: IncomingMessage,
   bytes: Buffer,
@@ -131,7 +131,10 @@ function answerDocument(
   }
 }
 
-/** kubectl requests this document for unknown kinds, and only accepts protobuf. The response lists no kinds. */
+/**
+ * kubectl requests the OpenAPI v2 document for unknown kinds, and accepts it only as protobuf. This server responds with a
+ * document that lists no kinds.
+ */
 const OPENAPI_V2_PROTOBUF = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
 const EMPTY_OPENAPI_V2 = Buffer.concat([Buffer.from([0x0a, 3]), Buffer.from("2.0")]);
 
@@ -224,7 +227,7 @@ function represent(
   options: { readonly representation: string; readonly nowMs: number; readonly include: IncludeObject },
 ): JsonObject {
   const isList = Array.isArray(object.items) && object.kind === api.listKind;
-  // A Status, a Scale or another kind has no columns here.
+  // A response of another kind than the resource's, such as a Status or a Scale, is returned unchanged.
   if (!isList && object.kind !== api.kind) return object;
   if (options.representation === "table") return tableOf(api, object, options);
   if (options.representation !== "metadata") return object;

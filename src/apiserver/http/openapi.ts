@@ -19,7 +19,7 @@ export function openApiV3(apis: ApiRegistry, types: BuiltinTypes, group: string,
   };
 }
 
-/** Everything as OpenAPI 2. */
+/** One OpenAPI 2 document with the schemas of all served kinds. */
 export function openApiV2(apis: ApiRegistry, types: BuiltinTypes): JsonObject {
   const writer = new SchemaWriter("#/definitions/");
   for (const api of apis.all) writer.addKind(api, types);
@@ -46,7 +46,7 @@ function collectionPath(api: Api): string {
   return `${root}/${api.namespaced ? "namespaces/{namespace}/" : ""}${api.resource}`;
 }
 
-/** kubectl reads this to find the parameters that the server supports. */
+/** The OpenAPI operation for a verb. kubectl reads it to find the query parameters that the server supports. */
 function operationOf(api: Api, action: string): JsonObject {
   const parameters = ["dryRun", "fieldManager", "fieldValidation"].map((name) => ({
     name,
@@ -85,7 +85,7 @@ class SchemaWriter {
     this.schemas[name] = { ...api.custom.schema, properties: own, "x-kubernetes-group-version-kind": kind };
   }
 
-  /** The full name of a named type, whose schema is written the first time. */
+  /** Returns the full name of a named type, and adds its schema to `schemas` on first use. */
   #reference(type: TypeNode): string | undefined {
     if (type.name === undefined) return undefined;
     const name = fullName(type.name);

@@ -7,7 +7,7 @@ export const PROTOBUF = "application/vnd.kubernetes.protobuf";
 
 const MAGIC = Buffer.from("k8s\0");
 
-/** One field of a message: a varint, or bytes (fixed-width numbers too). */
+/** The value of one protobuf field: a bigint for a varint, otherwise bytes (also for fixed-width numbers). */
 type WireValue = bigint | Buffer;
 type Message = ReadonlyMap<number, readonly WireValue[]>;
 
@@ -117,7 +117,7 @@ function decodeField(values: readonly WireValue[], type: TypeNode): unknown {
   return last === undefined ? undefined : decodeValue(last, type);
 }
 
-/** An item of a repeated field; numbers may come packed, many in one. */
+/** Decodes one occurrence of a repeated field. If numbers are packed, one occurrence contains many items. */
 function decodeItems(value: WireValue, type: TypeNode): readonly unknown[] {
   const isNumber = type.go === "int32" || type.go === "int64" || type.go === "bool";
   if (!isNumber || !Buffer.isBuffer(value)) return [decodeValue(value, type)];
@@ -154,7 +154,7 @@ function decodeValue(value: WireValue, type: TypeNode): unknown {
   }
 }
 
-/** Integers are two's complement of 64 bits on the wire. */
+/** Decodes a varint as a 64-bit two's complement integer. */
 function integer(value: bigint): number | bigint {
   const signed = BigInt.asIntN(64, value);
   return signed >= BigInt(Number.MIN_SAFE_INTEGER) && signed <= BigInt(Number.MAX_SAFE_INTEGER)
@@ -167,7 +167,7 @@ function numberAt(message: Message, number: number): number {
   return typeof value === "bigint" ? Number(BigInt.asIntN(64, value)) : 0;
 }
 
-/** A zero time has no seconds at all. */
+/** Formats a protobuf timestamp. Go's zero time is sent as an empty message, and becomes null. */
 function timeText(message: Message, micro: boolean): string | null {
   if (message.size === 0) return null;
   const ms = numberAt(message, 1) * 1000 + numberAt(message, 2) / 1e6;

@@ -8,7 +8,7 @@ import { builtinColumns } from "./table-columns.ts";
 /** How a client wants objects: as they are, as a table, or their metadata only. */
 export type Representation = "object" | "table" | "metadata";
 
-/** How much of each object a table carries. */
+/** The `includeObject` parameter: how much of each object is embedded in its table row. */
 export type IncludeObject = "None" | "Metadata" | "Object";
 
 /** Writes an object or list as a Table. */

@@ -8,7 +8,7 @@ import { FieldErrors } from "../strategy/index.ts";
 /** How often a watch that asked for bookmarks gets one. */
 const BOOKMARK_MS = 60_000;
 const DEFAULT_TIMEOUT_SECONDS = 1800;
-/** A client that is this far behind is cut off. */
+/** A watch is disconnected if more than this many bytes are waiting to be sent to its client. */
 const MAX_BUFFERED_BYTES = 64 * 1024 * 1024;
 
 /** How an object is written for the client (as it is, as a table row, its metadata only). */
@@ -115,7 +115,7 @@ class Watch {
     if (wantsState) this.#sendState();
     for (const event of missed) this.#send(event);
     if (options.initial && options.bookmarks) this.#bookmark({ "k8s.io/initial-events-end": "true" });
-    // A resourceVersion from the future: the server is silent until it is reached.
+    // If the requested resourceVersion is in the future, send no changes until the store has passed it.
     const from = isFresh ? 0 : Number(options.from);
     this.#unsubscribe = store.subscribe(table, (event) => {
       if (event.revision > from) this.#send(event);
@@ -128,7 +128,7 @@ class Watch {
     this.#stopBookmarks();
   }
 
-  /** Ends the watch as its timeout does: with a last bookmark. */
+  /** Ends the watch normally, as on a timeout. Sends a final bookmark if `bookmarks` is set. */
   finish(bookmarks: boolean): void {
     if (bookmarks) this.#bookmark({});
     this.stop();
@@ -143,7 +143,10 @@ class Watch {
     }
   }
 
-  /** An object that starts or stops matching the selectors is ADDED or DELETED. DELETED has its last matching state. */
+  /**
+   * Sends an event to the client. An object that starts matching the selectors is sent as ADDED. An object that stops
+   * matching is sent as DELETED, with its last matching state.
+   */
   #send(event: StoreEvent): void {
     const { api, matches } = this.#selection;
     const object = api.codec.fromStored(event.object);

@@ -31,7 +31,7 @@ import {
 } from "./managed-fields.ts";
 import { metadataOf, metaMap, metaText, withMetadata } from "./metadata.ts";
 
-/** Update entries beyond this number are merged into one, oldest first. */
+/** Maximum number of Update entries in managedFields. Above it, the oldest entries are merged. */
 const MAX_UPDATE_MANAGERS = 10;
 const ANCIENT = "ancient-changes";
 const BEFORE_FIRST_APPLY = "before-first-apply";
@@ -65,11 +65,11 @@ export interface ManagedApi {
   readonly versions: Versions;
   /** Shared by all requests of a server. */
   readonly fieldSets: FieldSetCache;
-  /** The object in the request's version with its type. */
+  /** Pairs an object with its schema type in the request's version. */
   typed(object: JsonObject): TypedObject;
   /** A new object with no fields set, in the server's internal form. */
   empty(): JsonObject;
-  /** Seconds since the epoch as RFC 3339. */
+  /** The current time in RFC 3339, with whole seconds. */
   now(): string;
 }
 
@@ -80,8 +80,9 @@ export interface Writer {
 }
 
 /**
- * Keeps `metadata.managedFields` as kube-apiserver's chain of field managers does: stripping, time, capping,
- * before-first-apply, kubectl's last-applied annotation.
+ * Maintains `metadata.managedFields` like kube-apiserver's chain of field managers. It strips fields that no manager may
+ * own, sets timestamps, caps the number of Update entries, adds the `before-first-apply` entry, and handles kubectl's
+ * last-applied annotation.
  */
 export class FieldManager {
   readonly #api: ManagedApi;
@@ -216,7 +217,7 @@ export class FieldManager {
     }
   }
 
-  /** Throws the conflicts that kubectl's client-side annotation does not explain. */
+  /** Ignores conflicts on fields that still have the value from kubectl's last-applied annotation, and throws any others. */
   #allowClientSideConflicts(error: ApplyConflict, live: JsonObject): void {
     const allowed = this.#ownedByLastApplied(live);
     if (allowed === undefined) throw error;
@@ -224,7 +225,7 @@ export class FieldManager {
     if (rest.length > 0) throw new ApplyConflict(rest);
   }
 
-  /** The fields that the last client-side apply set and that still have its values. */
+  /** The fields that the last client-side apply set and that have not changed since. */
   #ownedByLastApplied(live: JsonObject): FieldSet | undefined {
     const text = metaMap(live, "annotations")[LAST_APPLIED_ANNOTATION];
     if (text === undefined || text === "") return undefined;
@@ -246,7 +247,7 @@ export class FieldManager {
   }
 }
 
-/** A kind as the server prints it; the core group is empty before the slash. */
+/** Formats a kind as kube-apiserver does: `apps/v1, Kind=Deployment`, or `/v1, Kind=Pod` for the core group. */
 export function describeKind(apiVersion: string, kind: string): string {
   return `${apiVersion.includes("/") ? "" : "/"}${apiVersion}, Kind=${kind}`;
 }

@@ -1,9 +1,11 @@
 /**
  * # apiserver/managers: field managers
  *
- * kube-apiserver's chain around structured merge: who wrote what and when, in `metadata.managedFields`.
+ * Records in `metadata.managedFields` which manager wrote each field and when. It wraps `merge`, like kube-apiserver's
+ * chain of field managers.
  *
- * Invariants: pure; an object given is never mutated; managedFields go in and out only here.
+ * Invariants: all functions are pure, and never mutate their input. Only this module converts between managedFields and
+ * field sets.
  *
  * It does not default, validate or store.
  */

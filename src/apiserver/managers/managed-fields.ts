@@ -1,7 +1,7 @@
 import { isJsonObject, type JsonObject } from "../../object/index.ts";
 import { FieldSet, type Managers, type VersionedSet } from "../merge/index.ts";
 
-/** The owners of an object's fields with the time of each one's last change. */
+/** The managers of an object's fields, and the time of each manager's last change. */
 export interface Managed {
   readonly managers: Managers;
   /** By manager identifier; RFC 3339, seconds. */
@@ -12,8 +12,8 @@ export interface Managed {
 const GENERATION = 500;
 
 /**
- * Caches field sets by the identity of their JSON object, so that stored entries are not parsed again. A set is several
- * times larger than its JSON, so only two generations are kept.
+ * Caches parsed field sets, keyed by the identity of their JSON object, so that stored entries are not parsed again. A
+ * parsed set is several times larger than its JSON, so only the current and the previous generation are kept.
  */
 export class FieldSetCache {
   #young: WeakMap<JsonObject, FieldSet> = new WeakMap();
@@ -143,7 +143,7 @@ export function isReset(entries: unknown): boolean {
   );
 }
 
-/** The server orders managers by its own identifier's JSON: manager, operation, apiVersion, subresource in that order. */
+/** Orders managers as kube-apiserver does: by the JSON text of their manager, operation, apiVersion and subresource. */
 export function compareManagerIds(a: string, b: string): number {
   const [left, right] = [goIdentifier(a), goIdentifier(b)];
   return left < right ? -1 : left > right ? 1 : 0;

@@ -37,7 +37,7 @@ class CompareWalker {
     if (rhs === undefined) isLeaf = this.#visitAs(left, lhs, rhs, type);
     else if (lhs === undefined || left === right) isLeaf = this.#visitAs(right, lhs, rhs, type);
     else {
-      // The value changed between map, list and scalar, so compare it as both.
+      // The value changed its form (map, list or scalar), so compare it once in the old form and once in the new.
       this.#visitAs(left, lhs, rhs, type);
       isLeaf = this.#visitAs(right, lhs, rhs, type);
     }

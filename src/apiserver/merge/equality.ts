@@ -1,6 +1,6 @@
 import { isJsonObject, type JsonObject } from "../../object/index.ts";
 
-/** Deep equality of JSON values; integers and floats of equal value are equal, null is not absence. */
+/** Deep equality of JSON values. An integer equals a float of the same value. Null differs from an absent field. */
 export function equalValues(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (Array.isArray(a)) return Array.isArray(b) && equalLists(a, b);

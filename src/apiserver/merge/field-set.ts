@@ -124,7 +124,7 @@ export class FieldSet {
     return true;
   }
 
-  /** The fieldsV1 form; written once per set. */
+  /** Serializes the set as `fieldsV1`. The result is cached. */
   toJson(): JsonObject {
     this.#json ??= this.#write();
     return this.#json;

@@ -6,8 +6,8 @@ import { keyElement, type PathElement, valueElement } from "./path-element.ts";
 export type ItemProblem = { readonly problem: string };
 
 /**
- * The path element of a list item. A map list uses the item's keys, with schema defaults for omitted ones. A set uses
- * its value.
+ * The path element that identifies a list item. In a map list it consists of the item's keys, with schema defaults for
+ * omitted keys. In a set it is the item's value.
  */
 export function elementOfItem(list: ListNode, item: unknown): PathElement | ItemProblem {
   if (list.atomic) return { problem: "invalid indexing of non-associative list" };

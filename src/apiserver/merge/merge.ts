@@ -21,7 +21,7 @@ interface Place {
 }
 
 function merge(lhs: unknown, rhs: unknown, type: TypeNode, place: Place): unknown {
-  // An absent side matches any form. If the two forms differ, the applied one wins.
+  // The applied value decides whether to merge as a map, list or scalar. If it is absent, the live value decides.
   const atom = rhs === undefined ? atomOf(type, lhs) : atomOf(type, rhs);
   if (atom === "map" && type.map !== undefined) return mergeMaps(lhs, rhs, type.map, place);
   if (atom === "list" && type.list !== undefined) return mergeLists(lhs, rhs, type.list, place);
@@ -35,7 +35,7 @@ function keepApplied(lhs: unknown, rhs: unknown): unknown {
 function mergeMaps(lhs: unknown, rhs: unknown, map: MapNode, place: Place): unknown {
   const left = isJsonObject(lhs) ? lhs : undefined;
   const right = isJsonObject(rhs) ? rhs : undefined;
-  // Two empty or null sides are a leaf, so that the difference between empty and null survives.
+  // If both sides are empty or null, treat them as a leaf, to preserve the difference between empty and null.
   if (map.atomic || (isEmptyObject(left) && isEmptyObject(right))) return keepApplied(lhs, rhs);
   const out: Record<string, unknown> = {};
   let size = 0;
@@ -70,7 +70,7 @@ function isEmptyObject(value: JsonObject | undefined): boolean {
 interface IndexedList {
   readonly items: readonly unknown[];
   readonly elements: readonly PathElement[];
-  /** The item of each element; null for an element that occurs twice. */
+  /** The list's items by path element; null if several items have the same path element. */
   readonly byElement: ReadonlyMap<PathElement, unknown>;
 }
 
@@ -142,7 +142,7 @@ function interleave(live: IndexedList, applied: IndexedList, emit: Emit): void {
       r += 1;
       nextShared = shared.shift();
     } else if (left !== undefined && right !== undefined && nextShared !== undefined && nextShared !== left) {
-      // The item is in both lists, but another one comes first in the applied order.
+      // The live item is in both lists, but another item precedes it in the applied list. Skip it for now.
       l += 1;
     } else {
       if (left !== undefined && merged.has(left)) l += 1;

@@ -1,8 +1,8 @@
 import { isJsonObject, parseJson, stringifyJson } from "../../object/index.ts";
 
 /**
- * One step of a field path in the form that managedFields uses: `f:name`, `k:{"name":"x"}`, `v:"x"`, `i:0`. The text is
- * the identity, so keys are written with sorted names.
+ * One step of a field path in the form that managedFields uses: `f:name`, `k:{"name":"x"}`, `v:"x"`, `i:0`. Elements are
+ * compared as strings, so the keys in `k:` are always sorted by name.
  */
 export type PathElement = string;
 

@@ -5,8 +5,9 @@ import { elementOfItem } from "./list-items.ts";
 import { fieldElement } from "./path-element.ts";
 
 /**
- * `value` without the fields of `items`. A container that becomes empty, or an atomic one that is visited, becomes
- * null. Built-in types treat that as absent; custom resources keep it, and may fail validation.
+ * Returns `value` without the fields in `items`. A map or list becomes null if it ends up empty, or if it is atomic and
+ * `items` has paths inside it. Built-in types treat null as absent; custom resources keep the null, and may fail
+ * validation.
  */
 export function removeItems(value: unknown, items: FieldSet, type: TypeNode): unknown {
   const atom = atomOf(type, value);

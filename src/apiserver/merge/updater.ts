@@ -34,7 +34,7 @@ export interface Versions {
   ignored(apiVersion: string): FieldSet | undefined;
 }
 
-/** One field that another manager owns with another value. */
+/** A field that an apply would change, and the other manager that owns it. */
 export interface Conflict {
   readonly manager: string;
   readonly path: readonly PathElement[];

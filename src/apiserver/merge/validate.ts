@@ -68,7 +68,7 @@ class Validator {
     for (const key of Object.keys(value)) {
       const type = typeOfKey(map, key);
       if (type === undefined) {
-        // As the server does: the first undeclared field of a map ends the visit of that map.
+        // Like kube-apiserver, stop validating a map at its first undeclared field.
         this.#problems.push({ path: `${path}.${key}`, message: "field not declared in schema" });
         return;
       }

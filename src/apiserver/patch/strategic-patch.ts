@@ -39,7 +39,7 @@ function strategyOf(type: TypeNode | undefined, name: string): Strategy {
   };
 }
 
-/** undefined: the map is to be deleted. */
+/** Merges a patch into a map. `$patch: replace` replaces the map, and `$patch: delete` empties it. */
 function mergeMap(original: JsonObject, patch: JsonObject, type: TypeNode | undefined): JsonObject | undefined {
   const directive = patch[PATCH];
   if (directive === "replace") return withoutKey(patch, PATCH);
@@ -162,7 +162,10 @@ interface Ordering {
   readonly key: string;
 }
 
-/** Keeps the patch's items in patch order and the others in server order, interleaved by the server's order. */
+/**
+ * Orders a merged list. Items named in `order` follow that order, and the others keep their order in the live list
+ * (`server`). The two groups are interleaved by their positions in the live list.
+ */
 function ordered({ merged, order, server, key }: Ordering): readonly unknown[] {
   const same = (a: unknown, b: unknown): boolean =>
     key === "" ? equalValues(a, b) : isJsonObject(a) && isJsonObject(b) && equalValues(a[key], b[key]);

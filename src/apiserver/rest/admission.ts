@@ -56,7 +56,7 @@ function useDefaultIngressClass(cluster: ServedCluster, ingress: Draft): void {
 
 const NOT_READY = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 
-/** The visible effects of the ServiceAccount, Priority and DefaultTolerationSeconds plugins. */
+/** Emulates the ServiceAccount, Priority and DefaultTolerationSeconds admission plugins for a new Pod. */
 function admitPod(cluster: ServedCluster, api: Api, pod: Draft): void {
   const spec = ensureObject(pod, "spec");
   const metadata = ensureObject(pod, "metadata");

@@ -23,7 +23,7 @@ export class ApiError extends Error {
       metadata: {},
       status: "Failure",
       message,
-      // An unexpected error has no reason.
+      // The Status of an unexpected error has no `reason` field.
       ...(reason === "" ? {} : { reason }),
       ...(more.details === undefined ? {} : { details: more.details }),
       code,

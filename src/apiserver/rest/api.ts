@@ -14,11 +14,11 @@ export interface Subresource {
 
 /** How objects of one API are read from requests and storage, and written back. */
 export interface Codec {
-  /** Reads a request's object into a fresh one: unknown fields dropped and reported. Throws DecodeError. */
+  /** Decodes a request's object into a new object, and drops and reports unknown fields. Throws DecodeError. */
   decode(object: JsonObject): { readonly object: Draft; readonly unknownFields: readonly string[] };
   /** Fills in defaults; the object must not be shared. */
   fillDefaults(object: Draft): void;
-  /** The object of this version as it would come back from storage: equal content is equal in this form. */
+  /** Normalizes an object as a round trip through storage would, so that equivalent objects compare as equal. */
   canonical(object: JsonObject): JsonObject;
   /** The stored form of an object of this version. */
   toStored(object: JsonObject): JsonObject;
@@ -49,9 +49,9 @@ export interface Api {
   readonly codec: Codec;
   /** Conversion between the versions of the kind, for managedFields. `subresource` decides which fields are reset. */
   versions(subresource: string): Versions;
-  /** The object as server-side apply types it. */
+  /** Pairs an object with its schema type, for server-side apply. */
   typed(object: JsonObject): TypedObject;
-  /** Further checks, after those of the strategy (structural schemas of custom resources). */
+  /** Additional validation that runs after the strategy's. Custom resources use it to check their structural schema. */
   validate?(object: JsonObject, old: JsonObject | undefined): readonly FieldError[];
   /** Present for custom resources. */
   readonly custom?: CustomApi;

@@ -83,7 +83,7 @@ export function resetFields(
   return statusResets === undefined ? SPEC : FieldSet.of(...statusResets.map((path) => path.map(fieldElement)));
 }
 
-/** Between the versions of a built-in kind: through the stored form. */
+/** Converts a built-in object to another version by way of its stored form. */
 function convertBuiltin(
   object: TypedObject,
   to: string,

@@ -41,7 +41,7 @@ export function newUid(): string {
   return randomUUID();
 }
 
-/** Letters and digits that form no words. */
+/** Has no vowels, so that a random suffix cannot spell a word. */
 const SUFFIX_ALPHABET = "bcdfghjklmnpqrstvwxz2456789";
 const MAX_BASE = 58;
 

@@ -94,7 +94,10 @@ export function storeNew(cluster: ServedCluster, request: WriteRequest, object: 
   return api.codec.fromStored(dryRun ? stored : cluster.store.put(api.table, key, stored));
 }
 
-/** A copy that preserves the sharing of a Job's labels with its template, if defaulting made them the same map. */
+/**
+ * Deep-copies an object. If defaulting made a Job and its Pod template share one labels map, they share one in the copy
+ * too.
+ */
 function copyWithSharedLabels(object: JsonObject): Draft {
   const draft = copyObject(object);
   const templateOf = (of: JsonObject): Draft | undefined =>

@@ -5,7 +5,7 @@ import { type Draft, ensureObject } from "../strategy/index.ts";
 import { badRequest } from "./api-error.ts";
 import type { WriteRequest } from "./cluster.ts";
 
-/** Reads the object of a POST or PUT: its kind checked, unknown fields reported, defaults filled in. */
+/** Decodes the object of a POST or PUT: checks its kind, reports unknown fields, and applies defaults. */
 export function decodeBody(request: WriteRequest, body: JsonObject): Draft {
   const { api } = request;
   const apiVersion = body.apiVersion ?? api.apiVersion;
@@ -27,8 +27,8 @@ function cannotHandle({ api }: WriteRequest): string {
 }
 
 /**
- * An empty managedFields list requests a reset, but decoding as a Go type would drop it. For custom resources the real
- * server does drop it, so only `[{}]` resets theirs.
+ * Restores an empty managedFields list, which requests a reset but is dropped by decoding. Only for built-in kinds: for
+ * custom resources kube-apiserver drops the empty list too, so only `[{}]` resets their managedFields.
  */
 export function keepReset(draft: Draft, source: JsonObject): Draft {
   const sent = metadataOf(source).managedFields;
@@ -57,7 +57,7 @@ function reportUnknown(request: WriteRequest, unknownFields: readonly string[]):
   else throw badRequest(`${cannotHandle(request)}: strict decoding error: ${messages.join(", ")}`);
 }
 
-/** Fills in the request's namespace, and rejects a different one. */
+/** Sets the object's namespace from the request. Rejects a namespaced object that names a different namespace. */
 export function matchNamespace(request: WriteRequest, object: JsonObject): JsonObject {
   const expected = request.api.namespaced ? request.namespace : "";
   const given = metaText(object, "namespace");

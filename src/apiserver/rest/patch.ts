@@ -31,7 +31,7 @@ export interface PatchBody {
   readonly force: boolean;
 }
 
-/** PATCH: changes an object in part, or applies one. */
+/** PATCH: patches an object, or performs a server-side apply. */
 export function patchObject(cluster: ServedCluster, request: WriteRequest, patch: PatchBody): Written {
   const accepted = acceptedPatches(request);
   if (!accepted.includes(patch.contentType)) throw unsupportedMediaType(accepted);
@@ -81,7 +81,7 @@ function parsePatch(text: string): unknown {
   }
 }
 
-/** An apply may come as YAML; JSON is read as JSON, so that long integers survive. */
+/** Parses the body of an apply, which is JSON or YAML. Tries JSON first, because that parser preserves large integers. */
 function parseApplied(text: string): unknown {
   try {
     return parseJson(text);
@@ -135,7 +135,7 @@ function applyFormat(request: WriteRequest, { existing, patch, contentType }: Pa
   }
 }
 
-/** The error for a patch that cannot be applied. Like the real server's, it gives no reason. */
+/** The error for a patch that cannot be applied. Like kube-apiserver's error, it does not say what is wrong. */
 function unusablePatch(): ApiError {
   return new ApiError(422, "Invalid", "the server rejected our request due to an error in our request", {
     details: {},

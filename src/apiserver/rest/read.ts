@@ -44,7 +44,7 @@ export function listObjects(cluster: ServedCluster, api: Api, namespace: string,
   };
 }
 
-/** Rejects compacted or future resource versions if the list must be exact or not older. */
+/** Rejects a resourceVersion from the future. With `resourceVersionMatch=Exact`, also rejects a compacted version. */
 function checkListVersion(cluster: ServedCluster, query: URLSearchParams): void {
   const text = query.get("resourceVersion") ?? "";
   const match = query.get("resourceVersionMatch") ?? "";

@@ -16,7 +16,7 @@ export class ApiRegistry {
     this.setCustom([]);
   }
 
-  /** Every served API, built-in ones first. It is the same array until they change. */
+  /** Every served API, built-in ones first. Returns the same array until the custom APIs change. */
   get all(): readonly Api[] {
     return this.#all;
   }

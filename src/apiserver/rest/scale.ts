@@ -123,7 +123,7 @@ function assignPath(draft: Draft, path: string, value: unknown): void {
   parent[parts.at(-1) ?? ""] = value;
 }
 
-/** The API of Scale objects, as managers of `request` see it. */
+/** A variant of the request's API that decodes and types Scale objects, for patching and field management. */
 function scaleApi(cluster: ServedCluster, request: WriteRequest): Api {
   const { api } = request;
   const template = cluster.apis.scaleType;
@@ -169,7 +169,7 @@ function ownsPath(fields: unknown, path: readonly string[]): boolean {
   return isJsonObject(value);
 }
 
-/** The parent's entries that own the replicas, as entries of the scale. */
+/** The parent object's managedFields entries that own the replicas, converted to entries of the Scale object. */
 function scaleEntries(object: JsonObject, api: Api): readonly JsonObject[] | undefined {
   const entries = entriesOf(metadataOf(object).managedFields).filter(
     (entry) => entry.apiVersion === api.apiVersion && ownsPath(entry.fieldsV1, replicasField(api)),
@@ -187,9 +187,9 @@ function entriesOf(value: unknown): readonly JsonObject[] {
 }
 
 /**
- * The parent's entries after a change of its scale, with the new owners of the replicas. As on the real server, a
- * manager that updated the replicas through the parent is split into two entries, because Update entries are keyed by
- * apiVersion and a Scale has a different one. The entry with the replicas has no time.
+ * The parent object's managedFields entries after a write to its scale subresource, with the new owners of the replicas. As
+ * in kube-apiserver, a manager that updated the replicas through the parent is split into two entries, because Update
+ * entries are keyed by apiVersion and a Scale has a different apiVersion. The entry with the replicas has no timestamp.
  */
 function parentEntries(parent: JsonObject, scaleFields: unknown, api: Api): readonly JsonObject[] {
   const path = replicasField(api);

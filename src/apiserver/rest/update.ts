@@ -27,7 +27,7 @@ export interface Written {
   readonly created: boolean;
 }
 
-/** Computes the new object from the existing one. If `exists` is false, that is an empty object. */
+/** Computes the new object from the existing one. If `exists` is false, `existing` is an empty object. */
 export type Transform = (existing: JsonObject, exists: boolean) => JsonObject;
 
 /** PUT: replaces an object. */
@@ -62,7 +62,8 @@ export function updateObject(
   const key = objectKey(api.namespaced ? request.namespace : "", name);
   const stored = cluster.store.get(api.table, key);
   if (stored === undefined) {
-    // If PUT may create this kind, a PUT of its status may too, provided that the object is valid without a spec.
+    // If a PUT can create objects of this kind, so can a PUT to the status subresource, provided that the object is valid
+    // without a spec.
     const isCreatable = subresource === "" || subresource === "status";
     const mayCreate =
       (subresource === "" && change.allowCreate) || (isCreatable && api.strategy.createOnUpdate === true);
@@ -168,7 +169,7 @@ function copyField(draft: Draft, existing: JsonObject, field: string): void {
   else draft[field] = copyJson(existing[field]);
 }
 
-/** Metadata that a status write cannot change, for kinds that reset it. */
+/** The metadata fields that a status write cannot change if the kind's `statusResets` includes all of `metadata`. */
 const STATUS_METADATA = [
   "labels",
   "annotations",
@@ -217,8 +218,9 @@ function validateChanged(api: Api, draft: Draft, existing: JsonObject, errors: F
 }
 
 /**
- * A write that changes only the times in managedFields is a no-op. Built-in objects are compared in stored form. In
- * custom resources an empty map differs from an absent one, so applying one writes every time.
+ * If a write changes only the timestamps in managedFields, restores them so that the write is a no-op. Built-in objects are
+ * compared in stored form. In custom resources an empty map differs from an absent one, so applying an empty map causes a
+ * write every time.
  */
 function revertTimes(draft: Draft, existing: JsonObject, api: Api): void {
   const metadata = ensureObject(draft, "metadata");

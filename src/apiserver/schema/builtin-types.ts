@@ -72,7 +72,7 @@ export class BuiltinTypes {
     draft.go = "struct";
     draft.map = { fields, element: undefined, atomic: model.a === "atomic" };
     for (const [key, field] of Object.entries(model.f)) fields.set(key, this.#fieldOf(field));
-    // A struct without fields is free-form to the schema conversion.
+    // Kubernetes' schema conversion treats a struct without fields as a map that accepts any key.
     if (fields.size === 0) draft.map = { fields, element: UNTYPED_DEDUCED, atomic: false };
   }
 

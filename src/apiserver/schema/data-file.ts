@@ -2,12 +2,16 @@
  * The compact data file of built-in kinds, `src/apiserver/data/builtin.json`, written by
  * `tools/apiserver-data/generate.mjs` from a real API server.
  *
- * Types are letters (`s` string, `i` int32, `l` int64, `n` double, `b` boolean, `y` bytes, `t` time, `x` int-or-string,
- * `?` anything), `@name` for a named type, or an object: `{l}` a list of it, with `k` its keys (`[]`: a set; absent:
- * atomic), `{m}` a map of it, `{r}` a named type; `a` says `atomic` or `granular`; `p` and `pk` are strategic merge's
- * strategy and key. A field is `[type, flags, extra?]`; flags: `p` pointer, `e` omitempty, `z` omitzero, `!` required, then the
- * protobuf number (`2.5`: field 5 of the message in field 2);
- * extra: `d` default, `p` patch strategy.
+ * A type is one of:
+ * - a letter: `s` string, `i` int32, `l` int64, `n` double, `b` boolean, `y` bytes, `t` time, `x` int-or-string, `?` any;
+ * - `@name` or `{r}`: a named type;
+ * - `{l}`: a list of the type `l`. `k` lists its keys (`[]` for a set, absent for an atomic list). `p` and `pk` are its
+ *   strategic merge patch strategy and merge key;
+ * - `{m}`: a map of the type `m`. Here and in `{r}`, `a` is `atomic` or `granular`.
+ *
+ * A field is `[type, flags, extra?]`. The flags are `p` pointer, `e` omitempty, `z` omitzero and `!` required, followed by
+ * the protobuf field number (`2.5` is field 5 of the message in field 2). In `extra`, `d` is the default and `p` the
+ * patch strategy.
  */
 export type CompactType = string | CompactList | CompactMap | CompactRef;
 

@@ -18,9 +18,9 @@ export interface Decoded {
 }
 
 /**
- * Reads an object of a built-in kind and writes it again as the API server's Go type would: unknown fields dropped,
- * zero values with `omitempty` left out, struct values and fields without `omitempty` always present, quantities,
- * times and base64 in canonical form. With `stored`, as it comes back from storage, which knows no empty lists. Throws
+ * Emulates a round trip of a built-in object through the API server's Go type. It drops unknown fields, and zero values
+ * with `omitempty`. It always writes struct values and fields without `omitempty`. It normalizes quantities, times and
+ * base64. With `stored` it also emulates storage, where an empty list is the same as an absent list. Throws
  * {@link DecodeError}.
  */
 export function toGoForm(object: JsonObject, type: TypeNode, options: { readonly stored?: boolean } = {}): Decoded {
@@ -148,7 +148,7 @@ class GoCodec {
     return out;
   }
 
-  /** An item of a list or map: null is the zero value of its type. */
+  /** Decodes an item of a list or map. Null becomes the zero value of the item's type. */
   #element(item: unknown, type: TypeNode, step: string): unknown {
     this.#path.push(step);
     const written =

@@ -45,7 +45,7 @@ function compile(schema: JsonObject, inherited: boolean): TypeNode {
     case "boolean":
       return { scalar: "boolean" };
     default: {
-      // Any type: the value decides (x-kubernetes-int-or-string, or no type at all).
+      // With x-kubernetes-int-or-string or without a type, the value may be a scalar, a list or a map.
       const draft: TypeNodeDraft = { scalar: "untyped" satisfies ScalarKind };
       draft.list = isJsonObject(schema.items)
         ? compileList(schema, preserve)

@@ -33,7 +33,7 @@ export interface ListNode {
 /** One declared field of a map, with what the Go struct tag says. */
 export interface FieldNode {
   readonly type: TypeNode;
-  /** The schema's default; completes an omitted list key, and is filled in for custom resources. */
+  /** The schema's default value. Used for an omitted list key, and when defaults are applied to an object. */
   readonly default?: unknown;
   readonly pointer: boolean;
   readonly omitEmpty: boolean;
@@ -46,7 +46,7 @@ export interface FieldNode {
   readonly patchMergeKey?: string;
 }
 
-/** A struct or a map. `element` types the undeclared keys; undefined forbids them. */
+/** A struct or a map. `element` is the type of undeclared keys; if it is undefined, they are not allowed. */
 export interface MapNode {
   readonly fields: ReadonlyMap<string, FieldNode>;
   readonly element: TypeNode | undefined;
@@ -84,12 +84,12 @@ export const UNTYPED_ATOMIC: TypeNode = common.untyped;
 /** Anything, maps granular and lists atomic (kube-openapi: `__untyped_deduced_`). */
 export const UNTYPED_DEDUCED: TypeNode = common.deduced;
 
-/** The type of `key` in a map: its field's, else that of undeclared keys. */
+/** The type of `key` in a map: the declared field's type if there is one, otherwise the type for undeclared keys. */
 export function typeOfKey(map: MapNode, key: string): TypeNode | undefined {
   return map.fields.get(key)?.type ?? map.element;
 }
 
-/** The one atom that handles `value` of a type with several (structured-merge-diff's deduceAtom). */
+/** Whether to treat `value` as a map, scalar or list, if its type allows several (structured-merge-diff's deduceAtom). */
 export function atomOf(node: TypeNode, value: unknown): "map" | "scalar" | "list" | undefined {
   if (value !== undefined && value !== null) {
     const found = Array.isArray(value) ? "list" : typeof value === "object" ? "map" : "scalar";

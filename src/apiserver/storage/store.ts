@@ -28,7 +28,7 @@ export interface StoreSnapshot {
 /** How many events are kept for watches that start in the past. */
 const HISTORY = 5_000;
 
-/** Objects of all tables with one sequence of resource versions, as etcd keeps them. Objects are never mutated. */
+/** Stores the objects of all tables. As in etcd, they share one resourceVersion sequence. Objects are never mutated. */
 export class Store {
   readonly #tables: Map<TableName, Map<string, JsonObject>> = new Map();
   readonly #listeners: Map<TableName, Set<StoreListener>> = new Map();
@@ -42,7 +42,7 @@ export class Store {
     return this.#revision;
   }
 
-  /** Watches cannot start at or before this resourceVersion any more. */
+  /** The resourceVersion of the last compaction. A watch cannot start from an earlier version. */
   get compacted(): number {
     return this.#compacted;
   }
@@ -157,7 +157,7 @@ export function keyOf(object: JsonObject): string {
   return objectKey(metaText(object, "namespace"), metaText(object, "name"));
 }
 
-/** The key of an object by its names. */
+/** Like {@link keyOf}, from a namespace and a name. */
 export function objectKey(namespace: string, name: string): string {
   return namespace === "" ? name : `${namespace}/${name}`;
 }

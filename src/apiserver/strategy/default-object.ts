@@ -5,12 +5,12 @@ import { type Defaulter, type Draft, isDraft, isUnset } from "./draft.ts";
 
 const DEFAULTERS: Readonly<Record<string, Defaulter>> = { ...CORE_DEFAULTS, ...GROUP_DEFAULTS };
 
-/** Fills in the defaults of a built-in object, in place: the hand-written ones by type, then the schema's. */
+/** Applies defaults to a built-in object, in place: first the type's function in `DEFAULTERS`, then the schema's defaults. */
 export function defaultObject(value: Draft, type: TypeNode): void {
   if (type.name !== undefined) DEFAULTERS[type.name]?.(value);
   for (const [name, field] of type.map?.fields ?? []) {
     const declared = field.default;
-    // A default of `{}` or a zero value only means that the field is not a pointer.
+    // Skip a schema default of `{}` or a zero value: it only means that the Go field is not a pointer.
     const isReal =
       declared !== undefined && declared !== "" && declared !== 0 && declared !== false && !isDraft(declared);
     if (isReal && isUnset(value[name])) value[name] = declared;

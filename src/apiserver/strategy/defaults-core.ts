@@ -11,7 +11,7 @@ import {
   textAt,
 } from "./draft.ts";
 
-/** `latest` or no tag at all is always pulled; a digest without a tag is not "latest". */
+/** The default imagePullPolicy: `Always` if the tag is `latest`, or if the image has neither a tag nor a digest. */
 function pullPolicyOf(image: string): string {
   const [name = "", digest] = image.split("@", 2);
   const tag = /:([^:/]+)$/.exec(name)?.[1];

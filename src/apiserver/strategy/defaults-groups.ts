@@ -17,7 +17,7 @@ const defaults =
   (target) =>
     setDefaults(target, values);
 
-/** Defaults that are containers must not be shared between objects. */
+/** Builds the defaults on each call, so that objects do not share the maps in them. */
 const webhookDefaults =
   (extra: Readonly<Record<string, unknown>>): Defaulter =>
   (target) =>
@@ -57,7 +57,8 @@ function defaultDaemonSet(daemonSet: Draft): void {
 function defaultStatefulSet(statefulSet: Draft): void {
   const spec = ensureObject(statefulSet, "spec");
   setDefaults(spec, { podManagementPolicy: "OrderedReady", replicas: 1, revisionHistoryLimit: 10 });
-  // The real server's conversion sets these, so adding them to a manifest changes no immutable field.
+  // kube-apiserver's conversion sets apiVersion and kind on claim templates. Do the same, so that adding them to a manifest
+  // does not change an immutable field.
   for (const claim of objectsAt(spec, "volumeClaimTemplates"))
     Object.assign(claim, { apiVersion: "v1", kind: "PersistentVolumeClaim" });
   const strategy = ensureObject(spec, "updateStrategy");
@@ -80,7 +81,8 @@ function defaultJob(job: Draft): void {
   setDefaults(spec, { parallelism: 1, backoffLimit: isUnset(spec.backoffLimitPerIndex) ? 6 : 2 ** 31 - 1 });
   const labels = objectAt(objectAt(objectAt(spec, "template"), "metadata"), "labels");
   const metadata = ensureObject(job, "metadata");
-  // The same map object, as in Go, so that labels added to the template later also appear on the Job.
+  // Share the template's labels map, as the Go code does, so that labels added to the template later also appear on the
+  // Job.
   if (labels !== undefined && objectAt(metadata, "labels") === undefined) metadata.labels = labels;
   setDefaults(spec, {
     completionMode: "NonIndexed",

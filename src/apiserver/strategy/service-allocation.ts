@@ -121,7 +121,7 @@ function freeAddress(taken: ReadonlySet<string>): string {
   return "";
 }
 
-/** Allocates the first free port. */
+/** Allocates the first free node port from 30086 upwards. Returns 0 if there is none. */
 function freeNodePort(numbers: Set<number>): number {
   for (let n = NODE_PORTS.first + 86; n <= NODE_PORTS.last; n++) {
     if (numbers.has(n)) continue;
@@ -152,7 +152,7 @@ function keepAllocated(spec: Draft, before: JsonObject): void {
   }
 }
 
-/** Keeps `clusterIP` and `clusterIPs` consistent. Old clients send only the first. */
+/** Keeps `clusterIP` and `clusterIPs` consistent. Old clients send only `clusterIP`. */
 function syncClusterIps(spec: Draft, before: JsonObject | undefined): void {
   const single = textAt(spec, "clusterIP");
   const many = textsAt(spec, "clusterIPs");
@@ -185,7 +185,7 @@ export function dropTypeDependentFields(spec: Draft, before: JsonObject): void {
   if (isExternal(before) && !isExternal(spec)) dropUnchanged("externalTrafficPolicy");
 }
 
-/** Whether the update adds no node port. Ports may still be added or removed. */
+/** Whether the update adds no new `nodePort` number. It may still add or remove entries of `ports`. */
 function addsNoNodePort(spec: JsonObject, before: JsonObject): boolean {
   const had = new Set(objectsAt(before, "ports").map((port) => numberAt(port, "nodePort") ?? 0));
   return objectsAt(spec, "ports").every((port) => !port.nodePort || had.has(numberAt(port, "nodePort") ?? 0));

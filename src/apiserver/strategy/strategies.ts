@@ -16,10 +16,10 @@ type ValidateUpdate = (object: JsonObject, old: JsonObject, errors: FieldErrors)
 export interface Strategy {
   /** The fields whose change increments `metadata.generation`; undefined if the kind has no generation. */
   readonly generation?: readonly string[];
-  /** An empty list or map differs from none when generations are compared (reflect.DeepEqual). */
+  /** Changing a list or map between empty and absent also increments the generation, as with Go's reflect.DeepEqual. */
   readonly strictGeneration?: boolean;
   readonly nameProblem?: (name: string) => string | undefined;
-  /** Paths that only the status subresource may write, and the reverse. Default: `status` and `spec`. */
+  /** Paths that a write to the status subresource cannot change. Default: `spec`. */
   readonly statusResets?: readonly (readonly string[])[];
   /** PUT may leave out `metadata.resourceVersion`; default true. */
   readonly unconditionalUpdate?: boolean;

@@ -187,13 +187,17 @@ export function validateClaim(object: JsonObject, errors: FieldErrors): void {
     errors.invalid("spec.resources[storage]", storage, "must be greater than zero");
 }
 
-/** Only a claim's requested size may change, once it is bound. */
+/**
+ * Rejects changes to a PersistentVolumeClaim's spec, except to `volumeAttributesClassName`. Unlike kube-apiserver, it also
+ * rejects resizing a bound claim.
+ */
 export function validateClaimUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   const spec = objectAt(object, "spec") ?? {};
   const before = objectAt(old, "spec") ?? {};
   const { volumeAttributesClassName: _, ...rest } = spec;
   const { volumeAttributesClassName: __, ...fixedBefore } = before;
-  // Both may be filled in once: the class by its retroactive default, the volume by the binder.
+  // Two fields may be set once if they are unset: `storageClassName` (by a retroactive default StorageClass) and
+  // `volumeName` (by the volume binder).
   const fixed: Record<string, unknown> = { ...rest };
   for (const field of ["storageClassName", "volumeName"]) if (before[field] === undefined) delete fixed[field];
   if (equalValues(fixed, fixedBefore)) return;
@@ -226,7 +230,10 @@ export function validateVolumeUpdate(object: JsonObject, old: JsonObject, errors
   if (spec.volumeMode !== before.volumeMode) errors.invalid("volumeMode", spec.volumeMode, "field is immutable");
 }
 
-/** A volume's source. An unset `controllerExpandSecretRef` may be set later, so it is then left out. */
+/**
+ * The source fields of a PersistentVolume's spec, for the immutability check. Omits `controllerExpandSecretRef` if it was
+ * unset in `before`, because it may be set later.
+ */
 function sourceOf(spec: JsonObject, before: JsonObject): JsonObject {
   const source = Object.fromEntries(Object.entries(spec).filter(([name]) => !BESIDE_SOURCE.has(name)));
   const csi = objectAt(spec, "csi");

@@ -82,7 +82,7 @@ function validateSubject(subject: JsonObject, path: string, binding: JsonObject,
 /** A binding's role never changes. */
 export function validateBindingUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   if (JSON.stringify(sorted(object.roleRef)) === JSON.stringify(sorted(old.roleRef))) return;
-  // The server shows its internal form, whose fields have no JSON names.
+  // kube-apiserver's message prints its internal struct, which has Go field names instead of JSON names.
   const { apiGroup, kind, name } = objectAt(object, "roleRef") ?? {};
   errors.invalid("roleRef", { APIGroup: apiGroup, Kind: kind, Name: name }, "field is immutable");
 }
@@ -281,7 +281,7 @@ export function validatePriorityClassUpdate(object: JsonObject, old: JsonObject,
   checkImmutable("preemptionPolicy", object.preemptionPolicy, old.preemptionPolicy, errors);
 }
 
-/** User-made priorities stay below the system's. */
+/** Checks a PriorityClass. User-defined priorities must be lower than the system priorities. */
 export function validatePriorityClass(object: JsonObject, errors: FieldErrors): void {
   const value = numberAt(object, "value") ?? 0;
   const name = textAt(objectAt(object, "metadata"), "name");

@@ -55,7 +55,7 @@ export function validateTemplate(
   }
 }
 
-/** The claim templates of a StatefulSet are volumes of its Pods, and replace those of the same name. */
+/** Adds a StatefulSet's volumeClaimTemplates to the Pod spec as volumes, replacing volumes of the same name. */
 function withClaims(pod: JsonObject, spec: JsonObject): JsonObject {
   const names = objectsAt(spec, "volumeClaimTemplates").map((each) => textAt(objectAt(each, "metadata") ?? {}, "name"));
   if (names.length === 0) return pod;
@@ -155,7 +155,7 @@ function validateJobSpec(spec: JsonObject, path: string, errors: FieldErrors): v
   validateTemplate(spec, `${path}.template`, errors, { restart: ["OnFailure", "Never"] });
 }
 
-/** A Job's template, selector and completions never change while it runs. */
+/** Rejects changes to a Job's immutable fields. `completions` may change only in an Indexed Job. */
 export function validateJobUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   const spec = objectAt(object, "spec") ?? {};
   const before = objectAt(old, "spec") ?? {};
