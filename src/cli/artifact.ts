@@ -29,14 +29,20 @@ export function lackOfArtifact(report: StatusReport, digest: string | undefined)
   return error === undefined ? active : `${active}: ${error}`;
 }
 
-/** Why this artifact will never be applied, if it was rejected. Rollbacks of add-ons that are not in the status are ignored. */
+/**
+ * Why the artifact with this digest was rejected and will never be applied; undefined if it was not rejected. A rejection
+ * caused by an add-on's rollback is ignored unless the status lists a pin for that add-on.
+ */
 export function rejectionOf(report: StatusReport | undefined, digest: string | undefined): string | undefined {
   const isCovered = (addon: string | undefined): boolean =>
     addon === undefined || report?.pins?.some((pin) => pin.addon === addon) === true;
   return report?.rejectedArtifacts?.find((each) => each.digest === digest && isCovered(each.addon))?.reason;
 }
 
-/** Adjusts the status for `wait --digest`: a failed check of the tag does not affect the active artifact. */
+/**
+ * For `wait --digest`: treats the status as in sync if its only error is a failed check of the OCI tag, which does not
+ * affect the active artifact.
+ */
 export function despiteFailedCheck(report: StatusReport, digest: string | undefined): StatusReport {
   return digest !== undefined && report.onlyCheckFails === true ? { ...report, asDeclared: true } : report;
 }

@@ -76,7 +76,7 @@ export const COMMAND_GROUPS = {
 interface CommandBase {
   readonly name: string;
   readonly group: keyof typeof COMMAND_GROUPS;
-  /** Only programs call it, so neither the main help nor completion lists it. */
+  /** Omits the command from the main help and from completion. For commands that only other programs call. */
   readonly isHidden?: true;
   /** One line for the list of commands. */
   readonly summary: string;
@@ -95,7 +95,7 @@ interface CommandBase {
 export type Command =
   /** Needs neither settings nor a cluster. */
   | (CommandBase & { readonly kind: "plain"; readonly run: (invocation: Invocation) => Promise<number> })
-  /** Reads the settings of `settings` and calls an operation. */
+  /** Loads the settings for the command named in `settings`, and calls an operation. */
   | (CommandBase & {
       readonly kind: "backed";
       readonly settings: SettingsCommand;
@@ -123,7 +123,7 @@ export const FILENAME_OPTIONS: readonly CommandOption[] = [
   { name: "recursive", short: "R", help: "accepted as with kubectl; sub-folders are always read" },
 ];
 
-/** What `pause` and `unpause` act on. */
+/** The operand that selects the objects for `pause` and `unpause`. */
 export const TARGET_OPERAND: Operand = {
   name: "TARGET",
   help: "an add-on, a file of the directory, KIND/NAMESPACE/NAME, KIND/NAME, or KIND",

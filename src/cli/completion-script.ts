@@ -69,7 +69,7 @@ function bashScript(completed: readonly Completed[]): string {
     const [first, second] = command.operands;
     const afterDirectory = first?.name === "DIR" && second?.name === "ADDON";
     const later = afterDirectory ? `elif _keelson_has_directory; then ${bashReply("ADDON")}; ` : "";
-    // Files follow the name of the add-on.
+    // If the second operand is a path (`add ADDON FILE`), offer names only for the first operand.
     const when = second !== undefined && PATHS.has(second.name) ? "elif [[ $COMP_CWORD -eq 2 ]]; then" : "else";
     const otherwise = operand === undefined ? later : `${when} ${bashReply(operand.name, operand.words)}; `;
     return `    ${command.name}) flags='${words}'; if [[ $cur == -* ]]; then _keelson_reply $flags; ${otherwise}fi ;;`;
@@ -173,7 +173,7 @@ function zshFlag(flag: CommandFlag): string {
   const names = spellings(flag);
   const repeat = flag.repeated === true ? "*" : "";
   const [only = ""] = names;
-  // The shell expands braces, not _arguments, so a short name gets its own spec with an exclusion list.
+  // Only the long name is completed. `*` tells `_arguments` that the flag may be repeated.
   const name = `${repeat}${only}`;
   if (flag.value === undefined) return `${name}${help}`;
   return `${name}=${help}:${flag.value}:${zshValues(flag.value, flag.words)}`;

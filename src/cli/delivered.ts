@@ -3,7 +3,10 @@ import { KeelsonError } from "../errors/index.ts";
 import { escapeControls } from "../log/index.ts";
 import type { BackedInvocation } from "./command.ts";
 
-/** The files that `keelson wait` expects the daemon to have: those of `--for-source`, and of the ConfigMaps that it mounts. */
+/**
+ * The files that `keelson wait` expects the daemon to have read: the `--for-source` directory, and the contents of the
+ * ConfigMaps that the daemon mounts.
+ */
 export class Delivered {
   readonly #invocation: BackedInvocation;
   readonly #directory: string | undefined;

@@ -85,7 +85,10 @@ export function addonOverride(name: string, spec: object): string {
   return `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}}\nspec: ${JSON.stringify(spec)}\n`;
 }
 
-/** A chart repository on loopback, with versions of the chart `tiny`. With `login`, it requires that `USER:PASSWORD`. */
+/**
+ * A chart repository on loopback, with versions of the chart `tiny`. If `login` (`USER:PASSWORD`) is set, it requires basic
+ * authentication.
+ */
 export async function chartRepository(
   versions: readonly string[],
   login?: string,

@@ -25,7 +25,10 @@ const BY_DISPOSITION: Readonly<Record<Disposition, number>> = {
   internal: EXIT.internal,
 };
 
-/** The exit code of a command that failed with `error`. This is one of the two places that interpret a disposition. */
+/**
+ * The exit code of a command that failed with `error`, chosen by the error's `disposition`. Only this function and
+ * `requeueAfter` map errors to actions.
+ */
 export function exitCodeOf(error: unknown): number {
   if (!isKeelsonError(error)) return EXIT.internal;
   return error.code === "InvalidFlag" ? EXIT.usage : BY_DISPOSITION[error.disposition];

@@ -17,7 +17,7 @@ export interface Backend {
   readonly durationMs: typeof durationMs;
 }
 
-/** Adds the cluster and the set of this command line to every command that a text suggests. */
+/** Adds this invocation's cluster and set flags, such as `--context` and `--set`, to every command suggested in a text. */
 export type Suggest = (text: string) => string;
 
 /** The process as commands see it. Tests pass a fake. */
@@ -35,7 +35,7 @@ export interface CliHost {
   readonly ask?: ((question: string) => Promise<string>) | undefined;
   /** How the program was called: `keelson`, or `kubectl keelson`. */
   readonly programName: string;
-  /** Set by `runProgram` for commands that have settings. Reports, stderr and logs use it already. */
+  /** Set by `runProgram` for commands that have settings. It is already applied to reports, stderr and logs. */
   readonly suggest?: Suggest | undefined;
   loadBackend(): Promise<Backend>;
   /** A logger on stdout or on a file, for the daemon. */

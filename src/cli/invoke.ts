@@ -63,7 +63,10 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
   }
 }
 
-/** In `plan dns`, the operand is an add-on if it is not a path and the directory is set in another way. */
+/**
+ * Separates the ADDON operand from the others. A single operand, as in `plan dns`, is an add-on and not DIR if a flag names
+ * the directory, or if no such path exists and the configured source does.
+ */
 function splitAddon({ command, operands, flags, host, backend }: InvokeOptions): {
   readonly operands: readonly string[];
   readonly addon: string | undefined;

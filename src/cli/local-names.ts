@@ -1,4 +1,5 @@
-// Names for completion from the add-on directory: ADDON_PATH, or else one in or below the working directory. Reads no manifest.
+// Reads names for shell completion from the add-on directory, without reading manifests. The directory is ADDON_PATH if
+// set, otherwise the working directory or one of its subfolders.
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -17,7 +17,7 @@ const SYNC = [
   "Without a daemon:           keelson apply DIR",
 ];
 
-/** What to do instead of the commands that users know from Helm, Flux, Argo CD and kubectl. */
+/** The Keelson equivalents of commands that users know from Helm, Flux, Argo CD and kubectl. */
 const ADVICE: ReadonlyMap<string, readonly string[]> = new Map([
   ["list", LIST],
   ["ls", LIST],

@@ -36,17 +36,17 @@ export async function runProgram(options: ProgramOptions): Promise<number> {
   let host = plainHost;
   try {
     const args = await commandFirst(options);
-    // Build options only for the requested command, because loading the daemon's modules takes longer than most
-    // commands run.
+    // Build options only for the requested command, because loading the daemon's modules takes longer than running most
+    // commands.
     const asked = commands.find(({ name }) => name === (args[0] === "help" ? args[1] : args[0]));
     const advice = adviceFor(args[0] === "help" ? args[1] : args[0]);
     const backend = asked?.kind === "backed" || advice !== undefined ? await host.loadBackend() : undefined;
     if (backend !== undefined) host = withSuggestions(host, { args, commands, backend });
     if (advice !== undefined) throw new KeelsonError("InvalidFlag", advice);
     let exitCode: number = EXIT.ok;
-    // Help and usage lines show syntax, and suggest no command.
+    // Use the plain host: help and usage lines show syntax, so the cluster flags must not be added to them.
     const program = buildProgram({ ...options, host: plainHost });
-    // --version prints the version after any command, except one that has a flag of this name.
+    // --version prints Keelson's version even after a command name, unless that command has its own --version flag.
     program.enablePositionalOptions(asked?.options.some(({ name }) => name === "version") === true);
     for (const command of commands) {
       addCommand(program, command, {

@@ -20,15 +20,15 @@ interface KeptFlag {
 
 /** The settings that identify a set. */
 const SET_FLAGS: readonly string[] = ["set", "revision-namespace"];
-/** kubectl's flags that are secret, or that select no cluster or user. */
+/** kubectl flags that are not added to suggested commands, because they are secret or do not select a cluster or user. */
 const DROPPED_FLAGS: readonly string[] = ["token", "request-timeout", "v"];
-/** Without `apply`: messages mention it as the origin of an object. */
+/** The kubectl commands that get the cluster flags. `apply` is excluded: messages mention it only as an object's origin. */
 const KUBECTL_VERBS =
   "annotate|cordon|create namespace|delete|describe|edit|get|label|logs|patch|rollout|scale|uncordon";
 /** How an error quotes the user's input: `Invalid value: "…"` or `--flag="…"`. */
 const QUOTED_INPUT = String.raw`(?:value: |=)"(?:[^"\\\n]|\\.)*"`;
 
-/** A host whose reports, stderr and logs suggest commands for the cluster and the set of this command line. */
+/** Wraps a host so that the commands suggested in reports, stderr and logs get this invocation's cluster and set flags. */
 export function withSuggestions(host: CliHost, options: Omit<SuggesterOptions, "host">): CliHost {
   const suggest = suggester({ ...options, host });
   return {
@@ -57,8 +57,9 @@ function suggestingLog(log: Logger, suggest: Suggest): Logger {
 }
 
 /**
- * Messages are written without knowing their reader, and many are stored in the cluster. So the flags are added when a
- * message is printed. They follow the command's name and flags, because a sentence does not show where the operands end.
+ * Builds the function that adds the cluster and set flags to suggested commands. It runs when a message is printed, because
+ * the reader's flags are unknown when the message is created, and many messages are stored in the cluster. The flags go
+ * before the operands, because a sentence does not show where the operands end.
  */
 function suggester(options: SuggesterOptions): Suggest {
   const { args, commands, backend, host } = options;
@@ -89,21 +90,24 @@ function suggester(options: SuggesterOptions): Suggest {
 }
 
 /**
- * Whether `-n` means the same in both commands. It is the default namespace in `plan` and `apply`, and differs in all
- * others.
+ * Whether `-n` means the same in the suggested command and in the running command. In `plan` and `apply` it is the default
+ * namespace. Every other command gives it a meaning of its own.
  */
 function sharesNamespace(suggested: Command | undefined, given = ""): boolean {
   const name = suggested?.name ?? "";
   return name === given || [name, given].every((each) => each === "plan" || each === "apply");
 }
 
-/** Reads the arguments itself, so that the hint after a usage error keeps the cluster too. */
+/**
+ * The flags to add to suggested commands. Parses the arguments without commander, so that the hint after a usage error gets
+ * the flags too.
+ */
 function keptFlags({ args, commands, backend, host }: SuggesterOptions): readonly KeptFlag[] {
   const command = commands.find(({ name }) => name === args[0]) ?? commands.find(({ name }) => name === "plan");
   const flags = command === undefined ? [] : flagsOf(command, backend);
   const given = flags.flatMap((flag): KeptFlag[] => {
     const setting = Object.values(backend.settings).find((each) => each.flag === `--${flag.name}`);
-    // Repeat variables as flags, because they may have been set for this one command only.
+    // Turn environment variables into flags, because they may have been set for this one command only.
     const value = host.environment[setting?.environment[0] ?? ""]?.trim();
     return SET_FLAGS.includes(flag.name) && value ? [{ flag, value }] : [];
   });

@@ -74,7 +74,7 @@ export const addCommand: Command = {
         "InvalidFlag",
         "give FILE (manifests or a chart), --chart, --version, or new values with -f",
       );
-    // KEELSON_ENVIRONMENT describes a cluster, and must not redirect an edit.
+    // Use only the flag. KEELSON_ENVIRONMENT describes a cluster, and must not change which file is edited.
     const [environment, second] = (givenFlags.has("--environment") && settings.environment) || [];
     if (second !== undefined)
       throw new KeelsonError("InvalidFlag", "--environment: name the one environment whose override is to change");

@@ -1,7 +1,7 @@
 import { type Command, DIRECTORY_OPERAND, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** Takes over a kubectl ApplySet, or accepts the take-over of a chart. */
+/** Takes over a kubectl ApplySet, or allows a package to take over its Helm release. */
 export const adoptCommand: Command = {
   kind: "backed",
   name: "adopt",

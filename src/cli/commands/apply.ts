@@ -93,7 +93,7 @@ async function agreedDeletions(invocation: BackedInvocation): Promise<ReadonlySe
   const listed = new Set(
     report.steps.flatMap(({ action, uid }) => (action === "delete" || action === "wait" ? (uid ?? []) : [])),
   );
-  // The pass will reject a different environment, so there is nothing to confirm.
+  // Do not prompt if nothing changes, or if the apply will fail because the cluster has a different environment.
   if (changes === 0 || report.environmentConflict === true) return listed;
   const { printReport } = await import("../print/report.ts");
   const { printPlan } = await import("../print/plan.ts");

@@ -52,7 +52,7 @@ async function show({ operations, settings, io, host, options }: BackedInvocatio
   return EXIT.ok;
 }
 
-/** Prints new entries as they are written, after the existing ones if requested. Each is one line of JSON or text. */
+/** Prints journal entries as they are written, one line of JSON or text each. Prints existing entries first if requested. */
 async function follow(invocation: BackedInvocation, query: AuditQuery): Promise<number> {
   const { operations, settings, io, host, options } = invocation;
   const { paintFor } = await import("../print/report.ts");

@@ -143,7 +143,8 @@ async function printPlanned(
     const within = (bytes: number): string =>
       reportText(host, report, (plan) => printPlanMarkdown(plan, { ...view, maxBytes: bytes, command }));
     let text = within(maxBytes);
-    // Flags are added to suggested commands after truncation, so the text may need to be shortened again.
+    // The cluster and set flags are added to suggested commands after truncation. If that exceeds the limit, truncate
+    // further.
     for (let room = maxBytes, round = 0; Buffer.byteLength(text) > maxBytes && round < 3; round += 1) {
       room -= 4 ** round * (Buffer.byteLength(text) - maxBytes + SUGGESTION_BYTES);
       text = within(room);

@@ -68,7 +68,8 @@ export const sriovCommand: Command = {
 
 async function status({ operations, settings, io, host, options }: BackedInvocation): Promise<number> {
   const found = await operations.sriovStatus(settings, io);
-  // These texts are generated for this call, so their commands get the cluster flags in JSON and YAML too.
+  // Add the cluster flags to the commands that notes and problems suggest, also in JSON and YAML output. These texts are
+  // generated for this call only.
   const { suggest = (text: string) => text } = host;
   const report = {
     ...found,

@@ -69,7 +69,7 @@ async function watch(invocation: BackedInvocation): Promise<number> {
       host.progress.clear();
       host.stdout.write(textOf(report, shown));
       shown = report;
-      // Ignore failures, because the view is still useful without the reasons.
+      // Fetch the reasons for unready objects in the background. Ignore failures: the view is useful without them.
       if (isLive && report?.healthy === false) explain(report).catch(() => {});
       return false;
     },

@@ -46,7 +46,7 @@ export const valuesCommand: Command = {
   },
 };
 
-/** One long value must not push the sources of all others out of sight. */
+/** Maximum printed length of a value, so that one long value does not push the source column off the screen. */
 const MAX_VALUE = 60;
 
 function printValues(report: ValuesReport, toJson: (value: unknown) => string): string {

@@ -11,7 +11,7 @@ import { countOf, formatPlace } from "../terminal/table.ts";
 
 /** How long the condition must last. A change in the directory takes about this long to reach the status. */
 const STEADY_MS = 2_000;
-/** While delivered files have not arrived, or Pods are not ready, they are read again this often. */
+/** Polling interval while the daemon does not have the expected files yet, or Pods are not ready. */
 const COMPARE_AGAIN_MS = 5_000;
 
 /** Waits until add-ons are in sync or ready, for scripts. */
@@ -64,7 +64,7 @@ export const waitCommand: Command = {
     const stableMs = durationMs("--stable", options.get("stable") ?? "0");
     const wait = new Wait(invocation, Math.max(STEADY_MS, stableMs));
     await wait.delivered.lack(undefined);
-    // A missing permission is reported now, and not when everything else is ready.
+    // Read the expected files once now, so that a missing permission is reported before the wait and not after it.
     await wait.delivered.lack(await warnIfNoDaemon(invocation));
     const end = withTimeout(io.signal, timeoutMs + stableMs);
     while (!end.aborted) {
@@ -83,11 +83,11 @@ export const waitCommand: Command = {
   },
 };
 
-/** The condition of one command line, and the last status that it was checked against. */
+/** The condition that `keelson wait` waits for, and the last status that it was checked against. */
 class Wait {
   readonly isReady: boolean;
   readonly delivered: Delivered;
-  /** The workloads that count as ready only without their lost nodes, as sentences. */
+  /** One message for each workload that counts as ready only because its Pods on lost nodes are ignored. */
   lostNodes: readonly string[] = [];
   readonly #invocation: BackedInvocation;
   readonly #steadyMs: number;
@@ -151,7 +151,10 @@ class Wait {
     );
   }
 
-  /** The part of the condition that the status cannot answer. */
+  /**
+   * Checks what the status alone does not show: that the daemon has the expected files, and that all unready Pods are on
+   * lost nodes. Returns the unmet condition, if any.
+   */
   async #readLack(report: StatusReport | undefined): Promise<string | undefined> {
     const { operations, settings, io } = this.#invocation;
     const undelivered = await this.delivered.lack(report);
@@ -162,7 +165,7 @@ class Wait {
     return notes === undefined ? notHealthy(report) : undefined;
   }
 
-  /** Changes when the result of `#readLack` may be outdated. */
+  /** A value that changes whenever the result of `#readLack` may be outdated. */
   #versionOf(report: StatusReport | undefined): string {
     const unready = this.isReady ? report?.files?.flatMap((file) => file.unready ?? []) : [];
     return JSON.stringify([this.delivered.versionOf(report), unready]);
@@ -187,7 +190,10 @@ class Wait {
   }
 }
 
-/** Why the daemon that wrote a status counts as stopped. The status of a finished `keelson apply` has no daemon. */
+/**
+ * A message if the daemon that wrote the status has stopped. Undefined if it is running, or if `keelson apply` wrote the
+ * status.
+ */
 async function stoppedDaemon(
   { operations, settings, io }: BackedInvocation,
   { leader }: StatusReport,
@@ -197,7 +203,7 @@ async function stoppedDaemon(
   return daemon.state === "stopped" ? daemon.message : undefined;
 }
 
-/** Resolves to the current status, if there is one. */
+/** Warns if no daemon updates the status. Resolves to the current status, if there is one. */
 async function warnIfNoDaemon({ operations, settings, io, host }: BackedInvocation): Promise<StatusReport | undefined> {
   try {
     const report = await operations.status(settings, io);
@@ -215,8 +221,8 @@ async function warnIfNoDaemon({ operations, settings, io, host }: BackedInvocati
 }
 
 /**
- * The unready objects, if lost nodes may be their only reason. They are not for an upgrade that automatic rollback finds unhealthy:
- * it may have taken the nodes down.
+ * The unready workloads, if lost nodes could be the only reason that the set is not ready. Undefined while automatic
+ * rollback considers an upgrade unhealthy, because that upgrade may have taken the nodes down.
  */
 function unreadyWorkloads({
   healthy,
@@ -259,7 +265,7 @@ function notAsDeclared(report: StatusReport): string {
   return `${count("converged")} of ${count("desired")} are in sync`;
 }
 
-/** While a package renders or runs a hook, all of its objects may be in sync. */
+/** Describes an upgrade in progress. All objects of a package may be in sync while it is rendering or running a hook. */
 function upgradeUnderWay({ addons = [] }: StatusReport): string | undefined {
   const addon = addons.find(({ stage }) =>
     ["hooks", "rendering", "taking-over", "paused", "orphaning"].includes(stage ?? ""),

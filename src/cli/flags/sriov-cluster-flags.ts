@@ -4,7 +4,10 @@ import { shellQuote } from "../terminal/shell-quote.ts";
 
 type Flags = Settings["kubectl"];
 
-/** The settings that select a cluster and a user, with kubectl's flag and, if it has one, Helm's. The token is never printed. */
+/**
+ * The settings that select a cluster and a user, as `[setting, kubectl flag, Helm flag if any]`. The token is omitted, so
+ * that it is never printed.
+ */
 const FLAGS: readonly (readonly [keyof Flags, string, string?])[] = [
   ["kubeconfig", "kubeconfig", "kubeconfig"],
   ["context", "context", "kube-context"],

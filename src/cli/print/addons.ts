@@ -26,7 +26,7 @@ function isSpecial({ stage = "current" }: AddonStatus): boolean {
   return stage !== "current";
 }
 
-/** Earlier releases list only files in the status, so this derives the add-ons from those. */
+/** Derives the add-ons from the status's files, because a status written by an earlier release lists only files. */
 function addonsOfFiles({ files = [] }: Pick<StatusReport, "files">): readonly AddonStatus[] {
   return [...filesByAddon(files)].map(([name, own]) => {
     const sum = (key: "objects" | "converged" | "ready"): number => own.reduce((total, file) => total + file[key], 0);
@@ -53,7 +53,7 @@ export function printAddonTable({ addons = [], files = [] }: Listing, paint: Pai
   return rows.length === 0 ? "" : formatTable([["ADD-ON", "VERSION", "STATE", "READY", "LAST CHANGE"], ...rows]);
 }
 
-/** Name, version that runs, state and ready objects. */
+/** An add-on's table cells: name, active version, state and number of ready objects. */
 function addonCells(addon: AddonStatus, paint: Paint): TableRow {
   const { name, objects, ready } = addon;
   return [name, shortVersion(addon) || "-", cellOf(lookOfAddon(addon), paint), `${ready}/${objects}`];
@@ -74,8 +74,9 @@ export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): str
 }
 
 /**
- * Describes an add-on that has no desired objects. If it is invalid, has failed or is waiting, it was not removed from
- * the source. It may also be installed, by the tool from which Keelson takes it over.
+ * Describes an add-on that has no desired objects. An invalid, failed or waiting add-on is still in the source, so it is
+ * not described as removed. Nor is it described as not installed: the tool that Keelson takes it over from may have
+ * installed it.
  */
 function describeAbsence({ held, state, stage, pending }: AddonStatus): string {
   if (held !== undefined && state === "broken") return "its objects stay in the cluster as they are";

@@ -38,7 +38,7 @@ export function printApply(
   ];
   const sum = `${paint.strong("Done:")} ${formatSummary(report.summary, ORDER)}\n`;
   const hold = printPins(report, paint);
-  // With environments, the same files go to several clusters.
+  // Name the cluster if an environment is set, because the same files are then applied to several clusters.
   const cluster = report.environment === undefined ? "" : formatTable(clusterRows(report));
   return [cluster, hold, lines.join(""), ...tails, sum].filter((part) => part !== "").join("\n");
 }

@@ -17,10 +17,13 @@ import { countOf, formatPlace, formatTitledTable, joinSections } from "../termin
 import { append } from "./plan-groups.ts";
 import type { Paint } from "./report.ts";
 
-/** Prints a command with its purpose; nothing if it has no digest. */
+/** Formats a `keelson prune --confirm` command with its purpose. Returns "" if `digest` is undefined. */
 type Suggest = (purpose: string, digest: string | undefined) => string;
 
-/** The removed objects that still exist and the held changes, each part with the command that confirms it. */
+/**
+ * Prints the objects that were removed from the source but still exist, and the held changes. Each section ends with the
+ * command that confirms it.
+ */
 export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
   const { objects, more = [], digest, foreignDigest, leftOut = 0, moreWaiting = 0, addons = [], changes = [] } = held;
   const command = (purpose: string, words: string): string =>
@@ -50,7 +53,7 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
   ]);
 }
 
-/** An object that an error may be hiding was not necessarily removed. */
+/** The section title. It says "Not found in" instead of "Removed from" if an error in the source may be hiding an object. */
 function titleOf({ objects, more = [], waiting = [], findings = [] }: HeldReport): string {
   const mayBeHidden = [...objects, ...more, ...waiting].some((item) =>
     item.findings?.some((at) => findings[at]?.hidden),
@@ -82,7 +85,10 @@ function titled(title: string, body: string): string {
   return body === "" ? "" : `${title}\n${body}`;
 }
 
-/** Describes the effect of confirming. One digest covers the objects of all reasons, so the text counts all of them. */
+/**
+ * Describes the effect of confirming. One digest covers all objects, whatever the reason they are held, so the count
+ * includes all of them.
+ */
 function purposeOf(own: HeldReport): string {
   const { objects, more = [], digest, addons = [] } = own;
   const confirmable = [...objects, ...more].filter(canConfirm);

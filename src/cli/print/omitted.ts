@@ -6,7 +6,10 @@ import type { Paint } from "./report.ts";
 /** If there are more objects than this, they are only counted per file. */
 const MAX_ROWS = 10;
 
-/** Objects that are skipped for lack of a label, and the two ways to have them applied. A likely typo always has its own row. */
+/**
+ * Prints the objects that are skipped because they lack a label, and the two ways to have them applied. An object whose
+ * label is probably mistyped always gets its own row.
+ */
 export function printOmitted(omitted: readonly OmittedReport[], paint: Paint, total: number = omitted.length): string {
   if (omitted.length === 0) return "";
   const rows: string[][] = [];

@@ -17,7 +17,7 @@ export interface RepeatedChange {
   readonly diff: readonly FieldChange[];
 }
 
-/** From this many objects on, one shared block is shorter than a diff for each. */
+/** Minimum number of objects with the same change for which one shared block is shorter than separate diffs. */
 const MIN_REPEATS = 3;
 
 /** The add-ons that a plan changes, by name. Removed objects that are not deleted now are left out: `printHeld` lists them. */
@@ -31,7 +31,7 @@ export function groupsOf({ steps, held, packages = [] }: PlanReport): readonly P
     .map(([addon, own]) => ({ addon, chart: packages.find(({ name }) => name === addon), steps: own }));
 }
 
-/** Takes the repeated changes out of the steps. A step that has nothing else to show is left out of `rest`. */
+/** Separates the field changes that many objects share from the steps. `rest` omits steps that have no other change. */
 export function splitRepeated(steps: readonly StepReport[]): {
   readonly repeated: readonly RepeatedChange[];
   readonly rest: readonly StepReport[];
@@ -57,7 +57,7 @@ export function splitRepeated(steps: readonly StepReport[]): {
   return { repeated: [...byObjects.values()], rest };
 }
 
-/** Masked values look the same even if they differ. */
+/** Whether a change has masked values. Such changes are not grouped, because they look equal even if the values differ. */
 function isMasked({ before, after }: FieldChange): boolean {
   return canonicalJson([before ?? null, after ?? null]).includes('"***');
 }

@@ -36,7 +36,7 @@ interface Cut {
   readonly steps: (steps: readonly StepReport[]) => readonly StepReport[];
 }
 
-/** In the order in which they are tried, each on the longest details first. */
+/** The ways to shorten a plan, in the order in which they are tried. Each is applied to the longest add-on section first. */
 const CUTS: readonly Cut[] = [
   { name: "the CRD schemas", steps: (steps) => steps.map(withoutSchema) },
   { name: "the changed fields", steps: (steps) => steps.map((step) => ({ ...step, diff: [] })) },

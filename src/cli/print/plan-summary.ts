@@ -114,7 +114,7 @@ export function describeGroup({ addon, chart: plan, steps }: PlanGroup): string 
   return `Package ${addon}: ${action} ${chart.name} ${earlier}${chart.version} (${counts})`;
 }
 
-/** Manifests have no version, but their images do. */
+/** Lists the image changes. They stand in for a version change, because plain manifests have no version. */
 function imageChanges(steps: readonly StepReport[]): readonly string[] {
   const texts = steps
     .flatMap(({ diff }) => diff)

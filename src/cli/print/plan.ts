@@ -28,7 +28,7 @@ const LABEL = /^metadata\.labels[.[]/;
 
 /** How much of a plan to print. */
 export interface PlanView {
-  /** Every object with all its fields, also new objects and repeated changes. */
+  /** Print every object with all its fields, including new objects and changes that many objects share. */
   readonly isWhole: boolean;
   /** Print no steps, only a complete summary. */
   readonly isSummary?: boolean;
@@ -55,7 +55,7 @@ export function printPlanNotes(report: PlanReport, paint: Paint, isComplete = fa
     printServerWarnings(report, paint, isComplete),
     printWarnings(report, paint),
     printPausedObjects(report, paint),
-    // A problem is often the reason for a held prune, and must be read before the command that confirms it.
+    // Print problems first: they often cause a held prune, and the user must read them before confirming the prune.
     printProblems(report.problems, paint),
     printHeld(report.held, paint, report.set) + describeWhen(report),
     printOmitted(report.omitted, paint),
@@ -94,7 +94,7 @@ export function printSteps({ steps }: PlanGroup, paint: Paint, view: PlanView): 
   ].join("");
 }
 
-/** Names the objects, unless only their labels change. */
+/** Prints a change that many objects share, and lists the objects. If only labels change, it counts them by kind instead. */
 function printRepeated({ steps, diff }: RepeatedChange, paint: Paint): string {
   const byKind = new Map<string, StepReport[]>();
   for (const step of steps) append(byKind, step.object.kind, step);

@@ -1,7 +1,7 @@
 import type { CliHost } from "../host.ts";
 import { escapeLines } from "../terminal/output-stream.ts";
 
-/** The fields of reports that Keelson writes itself. Every other string is the user's or the cluster's. */
+/** The report fields whose text Keelson writes itself. All other strings come from the user or the cluster. */
 const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "advice",
   "commands",
@@ -20,14 +20,14 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
 const CONTENT_FIELDS: ReadonlySet<string> = new Set(["after", "before", "manifest", "unready"]);
 
 /**
- * Temporarily replaces the "k" of `keelson` in users' text, so that no flags are added there. It is a Unicode
- * noncharacter of the same width.
+ * Temporarily replaces the "k" of `keelson` and `kubectl` in user-supplied text, so that it is not mistaken for a suggested
+ * command and gets no flags. A Unicode noncharacter, as wide as the "k".
  */
 const MASK = "\ufdd0";
 
 /**
- * The text of a report. No string of the report can control a terminal, whichever printer shows it. Commands that the
- * printer or a message suggests get the cluster and the set; a command in a manifest, diff, log or reason stays as it is.
+ * Formats a report with `print`, after escaping the control characters in all of its strings. Adds the cluster and set
+ * flags to commands that Keelson suggests. Commands in a manifest, diff, log or reason are left unchanged.
  */
 export function reportText<R>(host: Pick<CliHost, "suggest">, report: R, print: (report: R) => string): string {
   const text = print(prepared(report, "data"));
@@ -50,8 +50,8 @@ function prepared<T>(value: T, role: "data" | "message" | "content"): T {
 }
 
 /**
- * Whether a field may contain users' text: the reason of a pin or pause, or the reason of a write, which quotes that
- * reason or drifted values.
+ * Whether a field may contain user-supplied text. The reason for a pin or pause is the user's own. The reason for a write
+ * may quote that text, or drifted values.
  */
 function quotesUser(key: string, owner: object): boolean {
   if (key === "reason") return "by" in owner || ("action" in owner && owner.action !== "wait");

@@ -36,7 +36,7 @@ export function causesIn(report: StatusReport, now: number): readonly (readonly 
       const subject = object === undefined ? "It" : describeRef(object);
       return `${subject} has waited ${formatAge(since, now)} for ${after.join(", ")}: ${reason}`;
     }),
-    // A workload that does not run is often why other objects cannot be applied.
+    // List unready workloads first: they are often the reason that other objects cannot be applied.
     unready.map(({ object, readiness, message, why }) => {
       const cause = why === undefined ? `: ${message}` : `\n${why}`;
       return `${describeRef(object)}: ${stateCell("readiness", readiness).text}${cause}`;
@@ -74,7 +74,7 @@ export function describeHeld(held: HeldReport): readonly string[] {
   return [
     ...reasons.map(({ cause, outcomes }) => {
       const all = outcomes.flatMap(({ items }) => items);
-      // The status of an earlier release has no outcome for each object.
+      // Outcomes are printed only if there are `findings`. A status from an earlier release has no per-object outcomes.
       const short = withOneWait(outcomes);
       const reported = (held.findings?.length ? short : []).map(({ label, items }) =>
         short.length > 1 ? `${label}: ${describeItems(items)}` : label,
@@ -89,8 +89,8 @@ export function describeHeld(held: HeldReport): readonly string[] {
 }
 
 /**
- * Merges the waiting deletions into one entry, because each object's condition would not fit a summary. `keelson prune`
- * lists them.
+ * Merges the waiting deletions into one entry, because the summary has no room for what each object waits for. `keelson
+ * prune` lists the details.
  */
 function withOneWait(outcomes: readonly ExplainedOutcome[]): readonly ExplainedOutcome[] {
   const waits = outcomes.filter(({ outcome }) => outcome === "delete");
@@ -100,7 +100,7 @@ function withOneWait(outcomes: readonly ExplainedOutcome[]): readonly ExplainedO
   return [...outcomes.filter((each) => !waits.includes(each)), merged];
 }
 
-/** Whether `keelson prune` has something to confirm that keeps the set from converging. */
+/** Whether a held prune or held change keeps the set out of sync until `keelson prune` confirms it. */
 export function hasHolds({ objects, more = [], changes = [] }: HeldReport): boolean {
   return changes.length > 0 || [...objects, ...more].some((item) => canConfirm(item) && item.leftOver !== true);
 }
@@ -115,7 +115,7 @@ export function ownMessage({ stage, message }: AddonStatus, own: StatusReport): 
   return message === undefined || isRepeated ? [] : [message];
 }
 
-/** Each `--overrides` of the set's last writer. */
+/** The `--overrides` paths of the daemon or `keelson apply` that wrote the status. */
 export function overridePaths({ overrides }: StatusReport): readonly string[] {
   return overrides === undefined ? [] : (overrides.paths ?? [overrides.path]);
 }

@@ -28,12 +28,12 @@ interface Entry {
   readonly after?: readonly string[];
 }
 
-/** From this many add-ons on, one shared block is shorter than a block for each. */
+/** Minimum number of add-ons with the same reason for which one shared block is shorter than separate blocks. */
 const MIN_ADDONS = 3;
-/** The start of `why`, if it is about a Pod: its name and its one-word reason. */
+/** Matches `Pod NAME: REASON` at the start of an unready object's `why`, and captures the reason. */
 const POD = /^Pod \S+: ([^:]*)/;
 
-/** Takes the shared reasons out of a status. */
+/** Splits a status into the reasons that many add-ons share, and the remaining entries. */
 export function splitShared(report: StatusReport): {
   readonly shared: readonly SharedCause[];
   readonly rest: StatusReport;
@@ -52,7 +52,7 @@ export function splitShared(report: StatusReport): {
       ...file,
       unready: file.unready?.filter((each) => !moved.has(each) && !failed.has(refKey(each.object))) ?? [],
     })),
-    // The message of a waiting add-on repeats its dependency.
+    // Drop the message of a waiting add-on if a shared block already names the dependency that it waits for.
     ...(report.addons && {
       addons: report.addons.map(({ message, ...addon }) =>
         message === undefined || (addon.stage === "waiting" && waiting.has(addon.name)) ? addon : { ...addon, message },

@@ -122,7 +122,7 @@ function printAddon(addon: AddonStatus, report: StatusReport, view: View): strin
   const [problems = [], pins = [], ...effects] = causesIn(own, now);
   const message = ownMessage(addon, own).filter((text) => !view.common.has(text));
   const failedPods = describeFailedPods(addon, isWhole);
-  // This is the command that the message of a failed hook suggests.
+  // A failed hook's message suggests `keelson status ADDON` for the log. Remove that hint if the log is printed here.
   const hint = isWhole && failedPods.length > 0 ? `; for its log, see keelson status ${addon.name}` : "";
   const causes = [
     problems.map((text) => text.replace(hint, "")),
@@ -225,7 +225,7 @@ function printSet(report: Shown, { paint, now, isWhole }: View): string {
   };
   const note = (label: string, of: ChangeNote | undefined): string[][] =>
     of === undefined ? [] : [[label, `${formatAge(of.at, now)} ago: ${describeRef(of.object)} ${of.text}`]];
-  // The status of one add-on repeats its message.
+  // Omit the message if an add-on has the same message, as happens in the status of a single add-on.
   const isOwn = message !== undefined && !report.addons?.some((addon) => addon.message === message);
   return formatTable([
     ["Phase:", { ...stateCell("phase", phase, paint), text: isOwn ? `${phase}: ${message}` : phase }],
@@ -259,7 +259,7 @@ const ELECTION: Readonly<Record<"follow" | "lease" | "always", string>> = {
   always: "no election",
 };
 
-/** In the status, the hint about a mistyped label is the end of the message. */
+/** Extracts the hint about a mistyped label, which the status stores at the end of the object's message. */
 function withHint(omitted: StatusObject): OmittedReport {
   const hint = /(?:skipped:|selects it;) (.*)/.exec(omitted.message)?.[1];
   return hint === undefined || hint === UNLABELLED_ADVICE ? omitted : { ...omitted, hint };

@@ -5,6 +5,6 @@
 export function bundleFor(args: readonly string[], environment: Readonly<Record<string, string | undefined>>): string {
   if (args[0] === "sriov-webhook") return "operator.cjs";
   if (args[0] !== "run") return "program.cjs";
-  // A false match only costs memory.
+  // A false match is harmless: the larger bundle only uses more memory.
   return /sriov/i.test([...args, environment.KEELSON_CONTROLLERS].join(" ")) ? "operator.cjs" : "daemon.cjs";
 }

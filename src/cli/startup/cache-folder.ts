@@ -39,7 +39,10 @@ export class CacheFolder {
   }
 }
 
-/** Whether this user owns the folder, and any symbolic link at its path, and no other user can write to it. */
+/**
+ * Whether this user owns the folder and no other user can write to it. If `path` is a symbolic link, the user must own the
+ * link too.
+ */
 function isOwnFolder(path: string): boolean {
   const stats = statSync(path, { throwIfNoEntry: false });
   return stats?.isDirectory() === true && isOwn(stats) && lstatSync(path).uid === stats.uid;

@@ -15,7 +15,7 @@ import { join } from "node:path";
 import { CacheFolder, isOwn } from "./cache-folder.ts";
 
 const DIGEST_BYTES = 32;
-/** An older file belongs to a build that is no longer used, or is an abandoned temporary file. */
+/** Cache files older than this are removed: they belong to an unused build, or are abandoned temporary files. */
 const STALE_MS = 86_400_000;
 
 export interface CodeCacheOptions {

@@ -6,7 +6,7 @@ import { isLongLived, tuneEngine } from "./tune-v8.ts";
 /** Runs the command line of this process; `locate` returns the path of a bundle, and is called only if one is needed. */
 export async function launch(locate: (bundle: string) => string): Promise<void> {
   const [command, ...rest] = process.argv.slice(2);
-  // Ignore SIGHUP until the daemon installs its handler: it is about to read the directory anyway.
+  // Ignore SIGHUP (rescan) until the daemon installs its handler. The daemon reads the directory at startup anyway.
   if (command === "run") process.on("SIGHUP", () => {});
   // Print the version without loading the bundle, which takes longer than starting Node.js.
   if (command === "version" && rest.length === 0) {

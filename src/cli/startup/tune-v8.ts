@@ -6,8 +6,8 @@ const LONG_LIVED: ReadonlySet<string> = new Set(["run", "sriov-webhook"]);
 const SMALL = ["--optimize-for-size", "--no-sparkplug"];
 
 /**
- * A hundred times the default thresholds. An optimising compiler stays in memory once it has run, which is only
- * worthwhile for thousands of objects.
+ * Delays V8's optimising compilers, with a hundred times the default thresholds. Such a compiler stays in memory once it
+ * has run, which is only worthwhile for sets with thousands of objects.
  */
 const COMPILE_LATE = [
   "--invocation-count-for-maglev=40000",
@@ -17,7 +17,8 @@ const COMPILE_LATE = [
 ];
 
 /**
- * Load these first: after a flag has changed, V8 rejects Node.js's precompiled code for them, which would cost 40 ms.
+ * Built-in modules to load before any V8 flag is set. After a flag has changed, V8 rejects Node.js's precompiled code for
+ * them, which would cost 40 ms.
  */
 const LOAD_FIRST = ["assert", "child_process", "fs/promises", "https", "perf_hooks", "worker_threads", "zlib"];
 
@@ -41,7 +42,7 @@ function daemonFlags(major: number): readonly string[] {
   return [...commandFlags(major), ...COMPILE_LATE, ...SMALL];
 }
 
-/** Whether a command runs for months, and must stay small. */
+/** Whether a command runs for months, and so must use little memory. */
 export function isLongLived(command: string | undefined): boolean {
   return command !== undefined && LONG_LIVED.has(command);
 }

@@ -1,6 +1,9 @@
 import { escapeControls } from "../../log/index.ts";
 
-/** A suggested command up to the end of its clause, or else one word. A command that is broken cannot be pasted. */
+/**
+ * Matches text that must stay on one line: a word, or a suggested command up to the end of its clause. A command that is
+ * split across lines cannot be pasted.
+ */
 const UNBREAKABLE = /\S*\b(?:keelson|kubectl) [a-z][^,;]*[,;]?|\S+/g;
 
 /** How {@link wrapText} lays out a text. */
@@ -8,7 +11,10 @@ export interface Wrapping {
   readonly columns: number;
   /** Spaces before the first line. The following lines get two more. */
   readonly indent: number;
-  /** A longer text is cut in the middle, because an error starts with its position and ends with its cause. */
+  /**
+   * Above this many lines, the middle of the text is omitted, because an error starts with its position and ends with its
+   * cause.
+   */
   readonly maxLines?: number | undefined;
 }
 
