@@ -34,7 +34,7 @@ export function parseStatus(code: number, body: string): ApiStatus {
   };
 }
 
-/** Reads a Status object, such as that of a watch's ERROR event. `code` is the default if it has none. */
+/** Reads a Status object, for example from a watch's ERROR event. `code` is used if the Status has no code. */
 export function statusOf(value: { readonly [field: string]: unknown }, code: number): ApiStatus {
   const details = value.details;
   return {
@@ -54,7 +54,7 @@ export function statusOf(value: { readonly [field: string]: unknown }, code: num
   };
 }
 
-/** Load balancers return long HTML pages with little information. */
+/** Maximum length of a plain-text error message. Load balancers return long HTML pages with little information. */
 const MAX_PLAIN_TEXT = 300;
 
 const NO_DETAILS: ApiStatus["details"] = {

@@ -87,7 +87,7 @@ describe("classify", () => {
       invalid("FieldValueForbidden", "Forbidden: field is immutable when `immutable` is set"),
       "Immutable",
     ],
-    // Kubernetes 1.34; later ones say that it is immutable.
+    // The message of Kubernetes 1.34. Later versions say "field is immutable".
     ["422 of a role", 422, invalid("FieldValueInvalid", "Invalid value: {}: cannot change roleRef"), "Immutable"],
     ["422 of a cluster IP", 422, invalid("FieldValueInvalid", "Invalid value: may not change once set"), "Immutable"],
     [

@@ -36,7 +36,7 @@ export function classify(received: ApiStatus, asked: Asked, retryAfterMs?: numbe
   });
 }
 
-/** The server and its webhooks quote values of the object that they reject. */
+/** Masks the request's confidential values in a Status. The API server and webhooks quote values of a rejected object. */
 function withoutMaskedValues(status: ApiStatus, body = ""): ApiStatus {
   const values = maskedValuesIn(body);
   if (values.length === 0) return status;
@@ -139,9 +139,9 @@ function invalidCode({ details }: ApiStatus, asked: Asked): ErrorCode {
 }
 
 /**
- * Errors caused by stale managedFields. The first means that they name a version that the CRD no longer has. The others
- * mean that they name a version whose schema lacks a field that another version defaults. These apply only if the
- * message does not start with one of SCHEMA_ERRORS.
+ * Messages caused by stale managedFields. The first means that an entry names a version that the CRD no longer has. The
+ * others mean that an entry names a version whose schema lacks a field for which another version has a default. A message
+ * that starts with one of SCHEMA_ERRORS is a schema error instead.
  */
 const UNRELIABLE_TRACKING = [
   "request to convert CR to an invalid group/version",

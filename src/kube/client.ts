@@ -65,7 +65,10 @@ export function createClient(settings: ClientSettings): KubeClient {
 type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 const DEFAULT_PAGE_SIZE = 500;
-/** A page is in memory as bytes, text and objects at once, and one CRD can have hundreds of kilobytes. */
+/**
+ * CRDs are listed in small pages: one CRD can have hundreds of kilobytes, and a page is in memory as bytes, text and
+ * objects at once.
+ */
 const CRD_PAGE_SIZE = 50;
 
 const PATCH_TYPES: Readonly<Record<Patch["type"], string>> = {

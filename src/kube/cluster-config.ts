@@ -10,9 +10,9 @@ export type PemSource =
 export interface TlsSettings {
   /** Default: the system's root certificates. */
   readonly certificateAuthority?: PemSource | undefined;
-  /** SSL_CERT_FILE and SSL_CERT_DIR: locations of the system's roots. */
+  /** SSL_CERT_FILE. Like `rootsDirectories` (SSL_CERT_DIR), it locates system root certificates. */
   readonly rootsFile?: string | undefined;
-  /** Roots that a flag adds to all others. */
+  /** A file of additional root certificates, from a flag such as `--registry-ca`. */
   readonly extraRootsFile?: string | undefined;
   readonly rootsDirectories?: string | undefined;
   readonly clientCertificate?: PemSource | undefined;

@@ -59,8 +59,8 @@ function fixed(authorization: string | undefined): CredentialSource {
 }
 
 /**
- * How long a token from a file is cached. The kubelet renews a ServiceAccount token at 80 % of its lifetime of at least
- * ten minutes, so this is half of the shortest remaining validity.
+ * How long a token from a file is cached. A ServiceAccount token lives at least ten minutes and the kubelet renews it after
+ * 80 % of that time, so the old token stays valid for at least two minutes. This is half of that margin.
  */
 const TOKEN_FILE_MS = 60_000;
 
@@ -118,7 +118,7 @@ function bearer(token: string): Credential {
 
 /** Minimum delay before rerunning a plugin that failed or whose credential was rejected. */
 const PLUGIN_PAUSE_MS = 5_000;
-/** Renewal starts this long before expiry, or a tenth of the lifetime before it if that is shorter. */
+/** Renewal starts this long before expiry, or a tenth of the credential's lifetime before expiry if that is shorter. */
 const MAX_RENEWAL_LEAD_MS = 60_000;
 
 /** Credentials of an exec plugin or an OIDC issuer: one run at a time, renewed in the background before they expire. */

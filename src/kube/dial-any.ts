@@ -27,7 +27,10 @@ export function dialAny(
   };
 }
 
-/** The roots that {@link dialAny} trusts, in PEM, for a program whose own flag would replace the system's. */
+/**
+ * The root certificates that {@link dialAny} trusts, in PEM. For flags such as Helm's `--ca-file`, which replace the
+ * system's roots instead of adding to them.
+ */
 export async function trustedRoots(environment: Environment, caFile: string): Promise<string> {
   await requireCertificate(caFile);
   return (await readSystemRoots(rootsOf(environment, caFile))) ?? "";

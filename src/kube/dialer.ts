@@ -117,7 +117,7 @@ export class Dialer {
         .setKeepAlive(true, KEEP_ALIVE_PROBE_MS)
         .on("error", () => {});
     } catch (error) {
-      // Not kept as the cause: the library's error contains the proxy's password.
+      // Do not attach the library's error as `cause`: it contains the proxy's password.
       throw new KeelsonError("Unreachable", `proxy ${proxy.host}: ${messageOf(error)}`);
     }
   }

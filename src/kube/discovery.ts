@@ -116,7 +116,10 @@ export class CachedDiscovery implements Discovery {
     return versions;
   }
 
-  /** Servers before 1.26, and all behind proxies that strip the Accept header: one document per group-version. */
+  /**
+   * Loads one discovery document per group-version. Needed for servers before 1.26, and behind proxies that strip the
+   * Accept header.
+   */
   async #loadEach(listed: readonly ListedVersion[]): Promise<readonly ServedVersion[]> {
     const served = listed.map(async (gv): Promise<readonly ServedVersion[]> => {
       const path = `${gv.group === "" ? "/api" : "/apis"}/${apiVersionOf(gv)}`;
@@ -124,10 +127,10 @@ export class CachedDiscovery implements Discovery {
         const { text } = await this.#get(path, {}, () => false);
         return [{ ...gv, resources: parseResourceList(parseAnswer(text, path), gv), isStale: false }];
       } catch (error) {
-        // Removed since the list was read.
+        // The group-version was removed after the group list was read.
         if (isKeelsonError(error, "NotFound", "NoMatch")) return [];
-        // As in client-go, one failing group (such as an aggregated API that distrusts the front proxy) hides no
-        // others.
+        // As in client-go, a failing group (such as an aggregated API that distrusts the front proxy) is marked stale, and
+        // the other groups are still returned.
         const isOfGroup =
           gv.group !== "" && isKeelsonError(error) && (error.httpStatus !== undefined || error.code === "Timeout");
         if (!isOfGroup && !isKeelsonError(error, "ServerError")) throw error;
@@ -138,8 +141,8 @@ export class CachedDiscovery implements Discovery {
   }
 
   /**
-   * Gets one document. Those of single group-versions are not retried, so that a dead aggregated API delays nothing
-   * else.
+   * Gets one discovery document. Requests for a single group-version are not retried, so that an unavailable aggregated API
+   * does not delay the rest of discovery.
    */
   #get(
     path: string,

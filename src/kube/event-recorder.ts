@@ -26,9 +26,9 @@ export interface RecordedEvent {
   /** The key that identifies repetitions of the same Event; default the note. */
   readonly about?: string | undefined;
   /**
-   * Marks a routine, high-volume Event. These share one rate limit across all objects: a burst of 25, then five per
-   * second. They are also delayed until none has been recorded for half a second (at most 30 s), so that they do not
-   * slow down the work that they report.
+   * Marks a routine, high-volume Event. Minor Events share one rate limit across all objects: a burst of 25, then five per
+   * second. They are also delayed until no minor Event has been recorded for half a second (at most 30 s), so that they do
+   * not slow down the work that they report.
    */
   readonly isMinor?: boolean;
 }
@@ -74,7 +74,7 @@ const REFILL_MS = 5_000;
 const MINOR_REFILL_MS = 200;
 const LULL_MS = 500;
 const MAX_HELD_MS = 30_000;
-/** Objects and recent Events remembered. */
+/** Maximum number of rate-limit buckets (one per object), and of recent Event series, that are kept in memory. */
 const MAX_REMEMBERED = 1_024;
 const MAX_QUEUED = 256;
 const MAX_NOTE = 1_024;
@@ -323,7 +323,7 @@ function seriesKey(event: RecordedEvent): string {
   return `${objectKey(event)} ${event.type} ${event.reason} ${event.about ?? event.note}`;
 }
 
-/** The limit is the API server's, in bytes of UTF-8. */
+/** Truncates a note to the API server's limit, which counts UTF-8 bytes. */
 function cut(note: string): string {
   const bytes = Buffer.from(note);
   if (bytes.length <= MAX_NOTE) return note;

@@ -17,7 +17,7 @@ export interface PluginCredential {
 export interface LoginOptions {
   /** Receives the plugin's stderr as it arrives: a device code, for example. */
   readonly onOutput?: ((text: string) => void) | undefined;
-  /** Whether stdin is a terminal that the plugin may use. It then also writes to stderr itself. */
+  /** Whether stdin is a terminal that the plugin may use. If so, the plugin also writes directly to stderr. */
   readonly hasTerminal?: boolean | undefined;
   /** Default one minute. */
   readonly timeoutMs?: number | undefined;
@@ -79,7 +79,7 @@ function run(plugin: ExecPlugin, clock: Clock, login: LoginOptions): Promise<str
       stderr = (stderr + text).slice(-MAX_STDERR);
       for (const line of printable(text).split("\n")) if (line !== "") login.onOutput?.(line);
     });
-    // A browser that the plugin started keeps stderr open, so success does not wait for "close".
+    // On success, do not wait for "close": a browser that the plugin started keeps stderr open.
     const finish = (): void => {
       if (child.exitCode !== 0 || child.stdout?.readableEnded !== true) return;
       cancelTimeout();
@@ -155,7 +155,7 @@ function textOf(value: unknown): string | undefined {
   return typeof value === "string" && value !== "" ? value : undefined;
 }
 
-/** Without escape sequences, which could rewrite the terminal that shows the message. */
+/** Removes control characters, because escape sequences could manipulate the terminal that shows the message. */
 function printable(text: string): string {
   return text.replace(/[^\P{C}\n\t]/gu, "").trim();
 }

@@ -4,7 +4,7 @@ import type { Impersonation } from "./cluster-config.ts";
 /** Longest wait that a server may ask for. */
 const MAX_RETRY_AFTER_MS = 60_000;
 
-/** `Retry-After` in milliseconds, at most 60 s; `nowMs` is the wall clock, for its date form. */
+/** `Retry-After` in milliseconds, at most 60 s. `nowMs` is the wall-clock time, needed if the header is a date. */
 export function retryAfterOf(headers: IncomingHttpHeaders, nowMs: number): number | undefined {
   const text = headers["retry-after"];
   if (text === undefined) return undefined;
@@ -12,7 +12,7 @@ export function retryAfterOf(headers: IncomingHttpHeaders, nowMs: number): numbe
   return Number.isNaN(ms) ? undefined : Math.min(Math.max(ms, 0), MAX_RETRY_AFTER_MS);
 }
 
-/** The texts of `Warning: 299 - "…"` headers (RFC 7234 5.5); Node has joined several by commas. */
+/** The texts of `Warning: 299 - "…"` headers (RFC 7234 5.5). Node joins repeated headers with commas. */
 export function warningsOf(headers: IncomingHttpHeaders): readonly string[] {
   const text = headers.warning;
   if (text === undefined) return [];

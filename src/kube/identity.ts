@@ -24,7 +24,7 @@ interface IdentityOptions extends CredentialOptions {
   readonly readConfig?: ReadConfig | undefined;
 }
 
-/** A kubeconfig changes rarely, and its previous credentials stay valid for a while. */
+/** How often the kubeconfig is reloaded. It changes rarely, and its previous credentials stay valid for a while. */
 const REREAD_MS = 60_000;
 
 /**
@@ -91,7 +91,7 @@ export class Identity {
 
   #take(config: ClusterConfig): void {
     const { server, authentication, tls } = this.#config;
-    // Never send another server's credentials to this one.
+    // Ignore a configuration for a different server, so that its credentials are never sent to the current server.
     if (config.server !== server) return;
     this.#config = config;
     if (!isDeepStrictEqual(config.authentication, authentication)) {

@@ -1,17 +1,20 @@
 import type { Clock } from "../async/index.ts";
 
-/** A stream that is cut after a shorter silence was not cut for being idle. */
+/** If a stream is cut after a silence shorter than this, an idle timeout is not the cause. */
 const MIN_IDLE_MS = 4_000;
-/** Bookmarks arrive every minute, so a longer silence has another cause. */
+/** Longest idle timeout that is detected. Bookmarks arrive every minute, so a longer silence has another cause. */
 const MAX_IDLE_MS = 75_000;
 /** Relative difference up to which two silences count as equally long. */
 const TOLERANCE = 0.15;
-/** The load balancer may be reconfigured, or the match may have been chance. */
+/**
+ * How long a detected timeout is used. The load balancer may be reconfigured, or the detection may have been a coincidence.
+ */
 const VALID_MS = 3_600_000;
 
 /**
- * Detects the idle timeout of a load balancer: two watches in a row are cut after equally long silences. Later watches ask
- * the API server to end them before that. A regular end proves that the server was still there, so they resume without a list.
+ * Detects the idle timeout of a load balancer: two watches in a row are cut after equally long silences. Later watches
+ * request a shorter `timeoutSeconds`, so that the API server ends them first. A normal end proves that the server was still
+ * up, so the watch can resume without a relist.
  */
 export class IdleTimeout {
   readonly #clock: Clock;

@@ -11,7 +11,7 @@ export const IN_CLUSTER = "in-cluster service account";
 
 export interface InClusterSources {
   readonly env: Environment;
-  /** `server`, `token`, `certificateAuthority`, `namespace` and the impersonation override the service account's. */
+  /** The `server`, `token`, `certificateAuthority`, `namespace` and impersonation flags override the in-cluster settings. */
   readonly flags?: KubeconfigFlags | undefined;
   /** Default /var/run/secrets/kubernetes.io/serviceaccount. */
   readonly serviceAccountDirectory?: string | undefined;

@@ -6,7 +6,7 @@ export async function requireServing(client: KubeClient, signal: AbortSignal): P
   try {
     await client.raw("GET", "/readyz", { signal, once: true });
   } catch (error) {
-    // The server is up if it rejects us. Lacking access to /readyz says nothing about our other permissions.
+    // A 401, 403 or 404 shows that the server is up. Lacking access to /readyz says nothing about other permissions.
     if (!isKeelsonError(error, "Unauthorized", "Forbidden", "NotFound", "NoMatch")) throw error;
   }
 }

@@ -34,7 +34,7 @@ export interface ReadOptions extends RequestOptions {
 }
 
 export interface GetOptions extends ReadOptions {
-  /** Only `metadata` (PartialObjectMetadata); `apiVersion` and `kind` are still the resource's. */
+  /** Fetches only `metadata` (PartialObjectMetadata). The result still has the resource's `apiVersion` and `kind`. */
   readonly metadataOnly?: boolean;
   readonly subresource?: string;
 }

@@ -118,8 +118,8 @@ export function parseKubeconfig(text: string, path: string): Kubeconfig {
 }
 
 /**
- * Merges kubeconfigs as kubectl does: the first file that has an entry of a name supplies the whole entry, and the first
- * that sets the current context supplies that.
+ * Merges kubeconfigs as kubectl does. For each cluster, user and context name, the whole entry comes from the first file
+ * that has it. The current context comes from the first file that sets one.
  */
 export function mergeKubeconfigs(configs: readonly Kubeconfig[]): Kubeconfig {
   // A later entry of a Map constructor wins, hence the reversal.

@@ -107,7 +107,7 @@ function expiryOf(config: Config): number {
   return Number(exp) * 1000 - EXPIRY_MARGIN_MS || 0;
 }
 
-/** Empty if the text is not a JSON object. The parser's message could quote a token. */
+/** Parses a JSON object, or returns `{}`. Parse errors are discarded, because their message could quote a token. */
 function objectOf(text: string): JsonObject {
   try {
     const value: unknown = JSON.parse(text);

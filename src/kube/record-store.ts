@@ -9,7 +9,7 @@ export interface Stored<R> {
 }
 
 interface Entry<R> extends Stored<R> {
-  /** The list in which it was last seen. */
+  /** The sequence number of the list during which the object was last seen. */
   list: number;
 }
 
@@ -20,7 +20,7 @@ interface Entry<R> extends Stored<R> {
 export class RecordStore<R> {
   readonly #entries: Map<string, Entry<R>> = new Map();
   #list = 0;
-  /** Versions seen before this list are not trusted. */
+  /** The sequence number of the first trusted list. resourceVersions seen before that list are not trusted. */
   #trustedSince = 0;
 
   get size(): number {
@@ -39,7 +39,7 @@ export class RecordStore<R> {
     this.#entries.set(known === undefined ? detach(key) : key, entry);
   }
 
-  /** Whether the object is known in exactly this version; marks it as seen. */
+  /** Whether the object is cached with exactly this uid and resourceVersion. If so, marks it as seen in the current list. */
   confirm(target: Target, { uid, resourceVersion }: Pick<Stored<R>, "uid" | "resourceVersion">): boolean {
     const entry = this.#entries.get(keyOfTarget(target));
     if (entry === undefined || entry.uid !== uid || entry.resourceVersion !== resourceVersion) return false;

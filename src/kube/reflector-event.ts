@@ -27,7 +27,7 @@ export type ReflectorEvent<R> =
       readonly record: R;
       readonly terminalState: "deleted-or-unselected";
     }
-  /** All events of a complete list at this version, including deletions, were emitted. Repeats after each relist. */
+  /** A list at this version is complete, and all its events, including deletions, were emitted. Repeats after each relist. */
   | { readonly kind: "synced"; readonly resourceVersion: string }
   /**
    * The kind cannot be listed or watched: 401, 403, 404, 405, an exception in the projection, or repeated server errors

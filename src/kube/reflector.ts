@@ -33,20 +33,20 @@ export interface ReflectorOptions<R> extends Selection {
 const BOOKMARK_SILENCE_MS = 150_000;
 /** Grace period after a watch's `timeoutSeconds`. */
 const END_SLACK_MS = 30_000;
-/** Initial events arrive without pauses once the server's cache is fresh enough. */
+/** Timeout between the initial events of a WatchList. They arrive without pauses once the server's cache is fresh enough. */
 const LISTING_SILENCE_MS = 15_000;
 /** Added to the expected end of a stream or back-off to get the heartbeat deadline. */
 const HEARTBEAT_SLACK_MS = 2 * 60_000;
-/** Allows for a paged list whose requests are each retried until they time out. */
+/** Heartbeat deadline for a list. Long enough for a paged list in which every request is retried until it times out. */
 const LIST_WITHIN_MS = 15 * 60_000;
 /** After this many interrupted WatchLists, a plain list is used. */
 const MAX_UNFINISHED_LISTS = 2;
-/** Watches that are shortened for a load balancer often carry no bookmark. After this long without one, the server is checked. */
+/** Probe the server after this long without an event. Watches shortened for a load balancer often get no bookmark. */
 const UNCONFIRMED_MS = 10 * 60_000;
 /** A stream that ends sooner than this counts as rejected. */
 const SHORT_STREAM_MS = 1_000;
 
-/** Short, because rejected credentials may be renewed at any moment and block all kinds. */
+/** Maximum back-off after a 401. Short, because rejected credentials block all kinds and may be renewed at any moment. */
 const UNAUTHORIZED_MAX_MS = 15_000;
 
 /** After this many consecutive error responses (about ten seconds), the kind is reported as unavailable. */
@@ -70,7 +70,7 @@ export class Reflector<R> {
   readonly #idle: IdleTimeout;
   readonly #breakBackoff: Backoff;
   readonly #unavailableBackoff: Backoff;
-  /** Where to resume; undefined: list first. */
+  /** The version from which the next watch resumes; undefined if a list is needed first. */
   #resourceVersion: string | undefined;
   #isListing = false;
   #synced = false;
@@ -182,7 +182,7 @@ export class Reflector<R> {
     return 0;
   }
 
-  /** Probes the server's resourceVersion. A list fails with the actual reason, while a watch is only told to retry. */
+  /** Probes the server's resourceVersion with a list, whose errors state the cause. A watch would only be told to retry. */
   async #checkServer(signal: AbortSignal): Promise<void> {
     const { client, resource, namespace, fieldSelector } = this.#options;
     this.#options.heartbeat?.expect("reading the current resourceVersion", LIST_WITHIN_MS);

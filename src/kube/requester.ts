@@ -51,10 +51,13 @@ export interface RequesterOptions {
 /** How long a watch, or a call without a timeout, waits for the response headers. */
 const HEADERS_TIMEOUT_MS = 30_000;
 
-/** Each retry uncovers one stale pooled socket. More failures than this have another cause. */
+/** Maximum retries without back-off. Each discards one stale keep-alive socket; further failures have another cause. */
 const MAX_IMMEDIATE_RETRIES = 4;
 
-/** A 500 (such as a failing webhook) is usually specific to the object, so the caller's back-off takes over. */
+/**
+ * Give up after this many 500s. A 500 (such as from a failing webhook) is usually specific to the object, so further
+ * retries are left to the caller's back-off.
+ */
 const MAX_INTERNAL_ERRORS = 3;
 
 /** Adds credentials and retries to the transport, and turns error responses into errors. */

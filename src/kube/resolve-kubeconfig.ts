@@ -72,7 +72,8 @@ function choose({ kubeconfig, flags, place }: KubeconfigToResolve): ChosenEntrie
   const userName = flags.user || context?.user || "";
   const cluster = kubeconfig.clusters.get(clusterName);
   const user = kubeconfig.users.get(userName);
-  // An entry named by a flag must exist. One named by the context may be missing if flags supply its settings.
+  // A cluster or user named by a flag must exist. If the context names it, it may be missing as long as flags supply its
+  // settings.
   if (flags.cluster && cluster === undefined) {
     throw new KeelsonError("InvalidKubeconfig", `${place}: cluster ${JSON.stringify(clusterName)} does not exist`);
   }

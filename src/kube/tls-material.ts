@@ -6,7 +6,7 @@ import { KeelsonError, messageOf } from "../errors/index.ts";
 import type { PemSource, TlsSettings } from "./cluster-config.ts";
 import type { PluginCredential } from "./exec-plugin.ts";
 
-/** Certificate files rotate rarely, and the old ones stay valid a while. */
+/** How often certificate files are reloaded. They rotate rarely, and the old certificates stay valid for a while. */
 const RECHECK_MS = 60_000;
 
 /** Where distributions store their root certificates. Node's bundled roots lack those that administrators added. */
@@ -104,7 +104,10 @@ async function readAuthority(settings: TlsSettings): Promise<string | undefined>
   throw new KeelsonError("InvalidKubeconfig", `certificate-authority${placeOf(source)}: contains no PEM certificate`);
 }
 
-/** The system's roots with those of the settings, in PEM. Undefined if Node's own roots are all there is. */
+/**
+ * The system's root certificates plus those from the settings, in PEM. Undefined if there are none, so that Node's bundled
+ * roots apply.
+ */
 export async function readSystemRoots({
   rootsFile,
   rootsDirectories = "",
@@ -141,7 +144,7 @@ function buildContext({ ca, cert, key }: Pems): SecureContext {
   try {
     return createSecureContext({
       minVersion: "TLSv1.2",
-      // Go trusts every certificate that it is given; by default OpenSSL needs a self-signed one.
+      // Go accepts any configured certificate as a trust anchor. By default, OpenSSL accepts only self-signed certificates.
       allowPartialTrustChain: true,
       ...(ca !== undefined && { ca }),
       ...(cert !== undefined && { cert }),

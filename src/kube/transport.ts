@@ -75,8 +75,8 @@ export class Transport {
 
   constructor(options: TransportOptions) {
     this.#options = options;
-    // Node's Agent counts only connected sockets, so it would open one for each request of a burst. It also loses its
-    // queued requests after a failed connection.
+    // Limit concurrency here and not in Node's Agent. The Agent counts only connected sockets, so it would open one for
+    // each request of a burst. It also loses its queued requests after a failed connection.
     this.#limiter = new Limiter(options.maxSockets);
     this.#basePath = options.server.pathname.replace(/\/+$/, "");
   }
@@ -233,7 +233,7 @@ class Exchange {
       );
     }
     this.#unlink = onAbort(wire.signal, () => this.stop(abortError(wire.signal)));
-    // With a string, Node would encode the headers together with it, as UTF-8 instead of byte by byte.
+    // Pass a Buffer. With a string body, Node would encode the headers together with the body as UTF-8, instead of Latin-1.
     sent.end(wire.body === undefined ? undefined : Buffer.from(wire.body));
   }
 
@@ -258,7 +258,8 @@ class Exchange {
   /** Destroys the request; it fails with `why`. */
   stop(why: Error): void {
     this.#stopped = why;
-    // While a request waits for its connection, Node does not report its destruction until the connect ends.
+    // Reject directly: if the request is still connecting, Node reports its destruction only when the connection attempt
+    // ends.
     this.#rejectHeaders(why);
     this.#request.destroy(why);
   }

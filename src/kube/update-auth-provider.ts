@@ -19,11 +19,12 @@ export async function updateAuthProvider(
   const saved = (await readKubeconfig(file))?.users.get(user)?.authProvider?.config;
   if (saved === undefined) throw new KeelsonError("InvalidKubeconfig", "the file no longer has this auth-provider");
   const path = await realpath(file);
-  // Check before the update, which may use up a refresh token.
+  // Check write access before calling `update`, which may use up a single-use refresh token.
   await access(dirname(path), constants.W_OK);
   const config = await update(saved);
   if (config === saved) return saved;
-  // kubectl's lock. It is not held during the update: a process that is interrupted would leave it behind.
+  // Take kubectl's lock file only for the write. If it were held during `update`, an interrupted process would leave it
+  // behind.
   await writeFile(`${file}.lock`, "", { flag: "wx" });
   try {
     await replaceFile(path, withConfig(decodeKubeconfig(await readFile(path)), { ...provider, config }));
@@ -34,7 +35,7 @@ export async function updateAuthProvider(
 }
 
 function withConfig(text: string, { file, user, config }: AuthProvider): string {
-  // Validates with messages that quote no token.
+  // Validate with `parseKubeconfig` first, because its error messages never quote a token.
   parseKubeconfig(text, file);
   const document = parseClientYaml(text);
   for (const item of new Fields(document, file).list("users")) {
