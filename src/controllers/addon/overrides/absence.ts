@@ -16,9 +16,9 @@ export interface HeldOverrides {
 export interface Presence {
   readonly layers: readonly Layer[];
   readonly held?: HeldOverrides & {
-    /** The path at which it is reported. */
+    /** The directory that the held removal is reported for. */
     readonly root: string;
-    /** The files that a confirmation forgets. */
+    /** The keys of the stored files that are dropped if the user confirms the removal. */
     readonly keys: readonly string[];
   };
 }
@@ -33,7 +33,7 @@ interface Remembered {
 
 const NAMED_FILES = 10;
 
-/** Compares the given layers with the remembered files. */
+/** Compares the current layers with the stored files, and holds the removal of a layer that is missing or empty. */
 export function presenceOf(given: readonly Layer[], { files, generation, paths }: Remembered): Presence {
   const keysOf = (isMeant: (id: string) => boolean): readonly string[] =>
     [...files.keys()].filter((key) => isMeant(placeOf(key).id));
@@ -71,7 +71,8 @@ export function presenceOf(given: readonly Layer[], { files, generation, paths }
     if (keys.length === 0 || directory === undefined) continue;
     if (isLocal(id) && isEmpty(directory))
       return { layers: given, held: hold(root, keys, ["the overrides directory is empty", "restore its files"]) };
-    // Git keeps no empty folder, so a README shows that the overrides were removed on purpose.
+    // Git cannot store an empty folder, so an empty one may be an accident. A README in the folder shows that the overrides
+    // were removed on purpose.
     if (!isLocal(id) && isEmpty(directory) && directory.ignored.length === 0)
       return { layers: given, held: hold(root, keys, [`${root} is empty`, "restore its files, put a README in it"]) };
   }
@@ -87,7 +88,7 @@ export function unreadLayers(count: number, paths: readonly string[]): readonly 
   }));
 }
 
-/** Whether a directory can be read, and has no file of overrides. */
+/** Whether a directory is readable and contains no override files. */
 export function isEmpty({ state, nested, unsettled, problems }: ManifestSnapshot): boolean {
   return state.kind === "read" && (nested?.size ?? 0) + unsettled.size + problems.length === 0;
 }

@@ -20,7 +20,7 @@ export interface OverriddenAddons {
   readonly found: readonly FoundPackage[];
   /** The objects in the files of disabled add-ons. */
   readonly hidden: readonly ManifestObject[];
-  /** The names of those add-ons. */
+  /** The names of the disabled add-ons. */
   readonly disabled: ReadonlySet<string>;
 }
 
@@ -28,7 +28,7 @@ export interface OverriddenAddons {
 interface AddonsContext {
   /** See `findPackages`. */
   readonly known?: ReadonlyMap<string, string>;
-  /** Only a part of it is known, so a missing target is not reported. */
+  /** Only a part of the directory is known, so an override without a target is not reported. */
   readonly isPartial: boolean;
 }
 
@@ -80,7 +80,7 @@ export function overrideAddons(
   };
 }
 
-/** A value or annotation that an override sets is reported at that override. */
+/** Records which override sets each value and annotation, so that messages point to the override's file and line. */
 function withOrigins(original: FoundPackage, overrides: readonly Override[]): FoundPackage {
   if (original.kind === "invalid") return original;
   const overrideLayers = overrides

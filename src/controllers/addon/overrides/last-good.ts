@@ -25,8 +25,9 @@ export interface ReadOverrides extends ActiveFiles {
 const NONE: ActiveFiles = { files: new Map(), mounts: [] };
 
 /**
- * A file with an error keeps its last good version. No override is removed while any file has an error or is being written,
- * because it may have moved to that file. The files of a layer that is not listed are dropped.
+ * Reads the overrides of all layers. A file with an error keeps its last good version. No override is removed while any file
+ * has an error or is being written, because the override may have moved to that file. The last good files of a layer that is
+ * not in `layers` are dropped.
  *
  * @param rejected errors that only merging has revealed
  */
@@ -80,7 +81,7 @@ function directoryProblems({ root, state, problems }: ManifestSnapshot): readonl
   return [overrideProblem({ file: root }, message, "Unreadable")];
 }
 
-/** A volume that is not mounted looks like an empty folder. */
+/** Reports former mount points that have no files now, because an unmounted volume looks like an empty folder. */
 function lostMounts(
   { root, state, mounts, nested, ignored }: ManifestSnapshot,
   lastGood: { readonly files: readonly string[]; readonly mounts: readonly string[] },

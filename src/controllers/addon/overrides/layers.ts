@@ -6,14 +6,14 @@ import { ENVIRONMENTS_FOLDER, isEnvironmentPath, overrideDirectories } from "../
 
 /** One directory of overrides. */
 export interface Layer {
-  /** The same on every machine: `_environments/NAME`, or the 1-based position of an `--overrides`. */
+  /** An id that is the same on every machine: `_environments/NAME`, or the 1-based position of an `--overrides` flag. */
   readonly id: string;
   readonly root: string;
-  /** Undefined if it is not read, so that its last good files stay. */
+  /** Undefined if the directory is not read. The last good versions of its files then stay active. */
   readonly directory: ManifestSnapshot | undefined;
 }
 
-/** Older releases know only this layer, and store its paths without a prefix. */
+/** The id of the first `--overrides` directory. Older releases know only this layer, and store its paths without a prefix. */
 const FIRST = "1";
 
 /** The layers that a snapshot has files for. */
@@ -35,7 +35,7 @@ export function isLocal(id: string): boolean {
   return !isEnvironmentPath(id);
 }
 
-/** The name under which a file or folder of a layer is remembered. No path has two slashes in a row. */
+/** The key under which a file or folder of a layer is stored. The separator `//` cannot occur in a path. */
 export function keyOf(id: string, path: string): string {
   return id === FIRST ? path : `${id}//${path}`;
 }
@@ -46,7 +46,7 @@ export function placeOf(key: string): { readonly id: string; readonly path: stri
   return at < 0 ? { id: FIRST, path: key } : { id: key.slice(0, at), path: key.slice(at + 2) };
 }
 
-/** The path that messages name for a key. */
+/** The file path to show in messages for a key. */
 export function fileOf(key: string, layers: readonly Layer[]): string {
   const { id, path } = placeOf(key);
   return join(layers.find((layer) => layer.id === id)?.root ?? id, path);

@@ -46,7 +46,7 @@ export function mergeObject(target: ManifestObject, overrides: readonly Override
   return { manifest, warnings: [...merged.warnings, ...added.map(({ message }) => blame(message))] };
 }
 
-/** Includes the fields listed in `keelson.dev/ignore-fields`, because an override may change that list. */
+/** The complete manifest, including the fields listed in `keelson.dev/ignore-fields`: an override may change that list. */
 function wholeTree({ initial, body }: ManifestObject): KubeObject {
   return parseJson(initial ?? body) as KubeObject;
 }

@@ -3,7 +3,7 @@ import { addonOf, buildProblem, namespaceOf } from "../../../manifest/index.ts";
 import { type MergedObject, mergeObject } from "./merge-object.ts";
 import { describeTarget, isDisabledBy, isForAddon, mergedOf, type Override, problemAt, targetKey } from "./override.ts";
 
-/** Earlier merges. The engine recognises an unchanged object by identity. */
+/** Cached merge results. They are reused because the engine recognises an unchanged object by reference equality. */
 export type MergeCache = WeakMap<
   ManifestObject,
   { readonly overrides: readonly Override[]; readonly result: MergedObject | Problem }
@@ -11,11 +11,11 @@ export type MergeCache = WeakMap<
 
 /** How overrides find their targets. */
 interface ObjectsContext {
-  /** Undefined without a cluster: an object that names no namespace then matches any. */
+  /** Undefined if there is no cluster. An object without a namespace then matches an override in any namespace. */
   readonly defaultNamespace: string | undefined;
   /** Only a part of the objects is known, so a missing target is not reported. */
   readonly isPartial: boolean;
-  /** The objects of disabled add-ons: an override of one is not an error. */
+  /** The objects of disabled add-ons. An override that targets such an object is not an error. */
   readonly hidden: readonly ManifestObject[];
   readonly cache?: MergeCache;
 }

@@ -8,11 +8,11 @@ import { DESCRIPTOR_API_VERSION } from "../../../source/index.ts";
 export interface Override extends ManifestIdentity {
   /** Its file is an absolute path, or starts with `_environments/`. */
   readonly origin: Origin;
-  /** The id of its directory. A later directory wins without a warning. */
+  /** The id of the override's directory. An override in a later directory takes precedence, without a warning. */
   readonly layer: string;
   /** The document without the fields that identify its target. */
   readonly patch: JsonObject;
-  /** True if it disables its target, false if it enables it again. Of several for one target, the last one counts. */
+  /** True if the override disables its target, false if it re-enables the target. For each target, the last override wins. */
   readonly isDisabling: boolean | undefined;
   /** The line of a field, or of its nearest parent. */
   lineOf(path: FieldPath): number;
@@ -33,7 +33,7 @@ export function mergedOf(overrides: readonly Override[]): readonly Override[] {
   return overrides.filter(({ isDisabling, patch }) => isDisabling !== true && Object.keys(patch).length > 0);
 }
 
-/** Group, kind and name. The version is left out, so that an override survives the add-on's move to a new one. */
+/** Group, kind and name. The API version is omitted, so that an override still matches after the add-on changes it. */
 export function targetKey({ apiVersion, kind, name }: ManifestIdentity): string {
   return `${parseApiVersion(apiVersion).group} ${kind} ${name}`;
 }
@@ -43,7 +43,7 @@ export function describeTarget({ kind, namespace, name }: ManifestIdentity): str
   return `${kind} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
 }
 
-/** An error in the overrides directory. It cannot hide an add-on's object, so it holds no prune. */
+/** An error in the overrides directory. It blocks no prune, because it cannot make an add-on's object look removed. */
 export function overrideProblem(
   place: { readonly file: string; readonly line?: number | undefined },
   message: string,

@@ -116,7 +116,7 @@ describe("overrides of objects", () => {
         message: expect.stringContaining("several namespaces"),
       })),
     );
-    // A disabled object would be pruned. One that is only mentioned is left as it is.
+    // A disabled object would be pruned. These objects are only `mentioned`, so they are neither applied nor pruned.
     expect(desiredAddons(snapshotOf({}, { objects: merged.objects, problems })).input).toMatchObject({
       declared: [],
       mentioned: [

@@ -93,13 +93,16 @@ function overrideOf(value: unknown, place: Pick<Override, "origin" | "layer" | "
   };
 }
 
-/** The annotation that enables a target is not merged into it. */
+/** Removes the annotation that re-enables a target, so that the annotation is not merged into the target. */
 function withoutSwitch({ annotations, ...rest }: JsonObject): JsonObject {
   const others = Object.entries(annotations ?? {}).filter(([key]) => key !== DISABLING);
   return others.length === 0 ? rest : { ...rest, annotations: Object.fromEntries(others) };
 }
 
-/** YAML reads a file that was cut off after `spec:` as `spec: null`, which would remove the whole spec. */
+/**
+ * Reports a field that has no value. YAML reads a file that was cut off after `spec:` as `spec: null`, which would remove
+ * the whole spec.
+ */
 function valuelessField(override: Override, { text, firstLine }: Document): Problem | undefined {
   const nulls = [...fieldsOf(override.patch)].filter(({ value }) => value === null);
   const lines = nulls.length === 0 ? [] : text.split(/\r\n?|\n/);

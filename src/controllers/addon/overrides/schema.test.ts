@@ -44,7 +44,7 @@ it("has every field of a descriptor's spec in the schema for overrides", () => {
   );
 });
 
-// Helm has a JSON Schema validator, for a chart's values.
+// The test uses Helm as its JSON Schema validator: Helm validates a chart's values against a schema.
 it.skipIf(LACKS_PROGRAMS)("accepts the overrides that the schema for editors accepts", async () => {
   const files = { "p/keelson.yaml": descriptor({ chart: "chart" }), "p/chart/Chart.yaml": "name: p" };
   const snapshot = await loadDirectoryOnce(folderOf(files), new AbortController().signal);

@@ -31,11 +31,11 @@ export interface OverrideStagePorts {
   readonly usesStored?: boolean | undefined;
 }
 
-/** The status's record of the overrides, and how the source is used. */
+/** What the status records about the overrides, and whether the source may be used. */
 export interface TakeContext {
   /** The `--overrides` that the set was last applied with. */
   readonly paths: readonly string[];
-  /** If the files have this digest, the stored copy has them too and is not read. */
+  /** The digest of the copy in the cluster. If the override files have the same digest, the copy is not read. */
   readonly storedDigest?: string | undefined;
   /** The source must not be used, so all overrides stay as they are. */
   readonly isRefused: boolean;
@@ -44,7 +44,7 @@ export interface TakeContext {
 /** The add-on directory with its renders and overrides. */
 interface Overridden {
   readonly snapshot: ManifestSnapshot;
-  /** The digest of the object overrides, regardless of their files; undefined if there are none. */
+  /** The digest of the overrides of objects, regardless of which files contain them; undefined if there are none. */
   readonly digest: Digest | undefined;
   /** Whether an override has switched anything off. */
   readonly hasDisabled: boolean;
@@ -55,7 +55,9 @@ interface Overridden {
   readonly roots: readonly string[];
 }
 
-/** A timeout, so that a hanging webhook cannot block the override that disables it. */
+/**
+ * The timeout for reading or writing the stored copy, so that a hanging webhook cannot block the override that disables it.
+ */
 const STORE_WITHIN_MS = 15_000;
 
 /** Merges overrides, and keeps the last good version of their files in memory and in the cluster. */
@@ -120,7 +122,10 @@ export class OverrideStage {
     this.#generation = randomUUID();
   }
 
-  /** Merges the overrides into the add-ons, and passes the packages on. Calls must not overlap. Rejects only with `Aborted`. */
+  /**
+   * Merges the overrides into the add-ons, and passes the result to `packages.take`. Calls must not overlap. Rejects only
+   * with `Aborted`.
+   */
   async take(files: ManifestSnapshot, context: TakeContext, signal: AbortSignal): Promise<void> {
     await this.#loadIfNeeded(layersOf(files), context, signal);
     const { packages } = this.#ports;
@@ -129,7 +134,8 @@ export class OverrideStage {
     const environment = isMissing ? this.#environment : (files.environments?.selected ?? []).map(({ name }) => name);
     const presence = this.#presence(files, context);
     const { layers, held } = presence;
-    // An error in the add-on directory may hide the target of an override that did not match.
+    // An error in the add-on directory may hide the target of an override. In that case, rejected override files stay
+    // rejected until the overrides change.
     const mayHideTargets = isPartial || files.problems.length + files.blank.size > 0;
     const seen = JSON.stringify(
       layers.map(({ directory }) => [...(directory?.nested ?? [])].map(([path, { digest }]) => [path, digest])),
@@ -140,10 +146,10 @@ export class OverrideStage {
       held === undefined
         ? this.#unknownAbsence(layers, context)
         : [overrideProblem({ file: held.root }, held.reason, "Unreadable")];
-    // The files of another environment are no substitute for those of the selected one.
+    // After a change of environment, the last good files of the previous environment must not be used as a fallback.
     const isNew = environment.join() !== this.#environment.join();
     const unproven = this.#lastGood === undefined ? layers : layers.filter(({ id }) => isNew && !isLocal(id));
-    // Each round rejects at least one more file.
+    // The loop ends, because each repetition rejects at least one more file.
     for (;;) {
       const read = readOverrides(layers, this.#lastGood, [...absence, ...rejected]);
       const addons = overrideAddons(files, read.overrides, { known: packages.known, isPartial });
@@ -217,7 +223,7 @@ export class OverrideStage {
   async save(signal: AbortSignal, isLost = false): Promise<void> {
     const write = async (): Promise<void> => {
       if (this.#isCopyCurrent && !isLost) return;
-      // Files with an error may have a newer good version in the cluster.
+      // If a file has an error, do not overwrite a stored copy that has not been read: it may have a newer good version.
       if (this.#lastGood === undefined || (!this.#isLoaded && this.#taken?.read.problems.length !== 0)) return;
       const { files, mounts } = this.#lastGood;
       const stored = {
@@ -249,7 +255,10 @@ export class OverrideStage {
     return { layers: presenceOf(environments, remembered).layers };
   }
 
-  /** If the stored copy cannot be read, it may have the overrides that are not given. */
+  /**
+   * Reports an error if an overrides directory is omitted or empty while the stored copy is unreadable: the copy may
+   * contain overrides from that directory.
+   */
   #unknownAbsence(layers: readonly Layer[], { paths }: TakeContext): readonly Problem[] {
     if (this.#lastGood !== undefined || this.#loadError === undefined) return [];
     const omitted = paths[layers.filter(({ id }) => isLocal(id)).length];
@@ -258,7 +267,8 @@ export class OverrideStage {
   }
 
   /**
-   * Skips reading the stored copy if the digest matches, so that an environment adds no request to an unchanged pass.
+   * Loads the stored copy, unless its digest matches the current files. This way, using an environment adds no request to a
+   * pass in which nothing has changed.
    */
   async #loadIfNeeded(
     given: readonly Layer[],
@@ -282,7 +292,7 @@ export class OverrideStage {
       const stored = await this.#ports.store.load(withTimeout(signal, STORE_WITHIN_MS));
       this.#isLoaded = true;
       this.#loadError = undefined;
-      // After a failed write, this process has applied newer files than the stored ones.
+      // Keep the files in memory if the last write failed: they are newer than the stored copy.
       if (stored === undefined || this.#saveError !== undefined) return;
       const files = [...stored.files].map(([key, bytes]) => {
         const known = this.#lastGood?.files.get(key);
@@ -300,7 +310,9 @@ export class OverrideStage {
     }
   }
 
-  /** A new version of a file that does not fit its targets must not replace the last good one. */
+  /**
+   * The merge errors of override files that have changed. A file with such an error must not replace its last good version.
+   */
   #errorsOfChangedFiles(
     layers: readonly Layer[],
     { files }: ReadOverrides,
@@ -312,7 +324,7 @@ export class OverrideStage {
       [...files].flatMap(([key, file]) => (before.get(key) === file ? [] : [fileOf(key, layers)])),
     );
     if (changed.size === 0) return [];
-    // The snapshot lacks the errors of a package while its files are being written.
+    // Read package errors from `found`, because the snapshot omits them while the package's files are being written.
     const ofPackages = found.flatMap((each) => (each.kind === "invalid" ? each.problems : []));
     return [...new Set([...ofPackages, ...(this.merge()?.snapshot.problems ?? [])])]
       .filter(({ file }) => changed.has(file))

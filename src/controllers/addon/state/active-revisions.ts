@@ -1,4 +1,5 @@
-// A rollback changes an add-on's active version. The status ConfigMap records that, so that it outlasts the pin and a restart.
+// A rollback changes an add-on's active version. The status ConfigMap records the revision, so that it stays active after
+// the pin ends and after a restart.
 import * as v from "valibot";
 import type { Term } from "../../../runtime/index.ts";
 import type { SetNames } from "./identity.ts";
@@ -41,8 +42,8 @@ const REPORT = v.pipe(
 );
 
 /**
- * Whether the last leader was a release that ignores active revisions, and so has applied other versions. Its status
- * has no stages.
+ * Whether the last leader ran an older release, which ignores active revisions and so has applied other versions. Such a
+ * release is recognised by its status, in which no add-on has a `stage`.
  */
 export function wereIgnored(status: OwnConfigMap | undefined): boolean {
   const report = activeRevisionsOf(status).length === 0 ? undefined : v.safeParse(REPORT, status?.data[STATUS_KEY]);

@@ -2,8 +2,8 @@ import { addonOfFile } from "../../../manifest/index.ts";
 import { isEnvironmentPath, isInFolder } from "../../../source/index.ts";
 
 /**
- * The unit that users install, upgrade, pause, roll back and remove: a package, else a top-level folder, else a
- * top-level file.
+ * The unit that users install, upgrade, pause, roll back and remove: a package or, outside packages, a top-level folder or
+ * file.
  */
 export interface Addon {
   /** `calico`, `dns/` or `web.yaml`: see `addonOf`. */
@@ -29,7 +29,10 @@ export function addonAt(file: string, packages: Located): string {
   return packages.find(({ folder }) => isInFolder(`${file}/`, folder))?.name ?? addonOfFile(file);
 }
 
-/** Whether a reported file belongs to an add-on: "" is the directory itself, and overrides have absolute paths or are in `_environments`. */
+/**
+ * Whether a reported path belongs to an add-on. False for "" (the directory itself) and for override files, whose paths are
+ * absolute or in `_environments`.
+ */
 export function isAddonFile(file: string): boolean {
   return file !== "" && !file.startsWith("/") && !isEnvironmentPath(file);
 }

@@ -12,7 +12,7 @@ import { namesOf } from "./identity.ts";
 const names = namesOf("");
 const TOOLING = "keelson/v1";
 
-/** A cluster with this parent, and a keeper that has read it; `writes` are the kinds of each write. */
+/** A mock cluster with this parent, and a keeper that has read it. `writes` records the kinds that each write lists. */
 async function setUp(parent: KubeObject | undefined) {
   let stored = parent;
   const writes: string[] = [];

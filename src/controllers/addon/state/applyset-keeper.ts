@@ -46,10 +46,10 @@ const CHECK_INTERVAL_MS = 1_000;
 const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
 
 /**
- * Maintains the parent of the set's ApplySet. Before members are applied, the parent lists the kinds and namespaces of
- * both the old and the new set; after convergence, only those of the members. It is written only if that changes. If
- * another tool owns the parent, it is left unchanged and the set is not an ApplySet until a restart. A parent that
- * cannot be written does not block the add-ons.
+ * Maintains the parent object of the set's ApplySet. Before members are applied, the parent lists the kinds and namespaces
+ * of both the old and the new members; after convergence, only those of the current members. The parent is written only if
+ * these lists change. If another tool owns the parent, Keelson leaves it unchanged, and the set is not an ApplySet until a
+ * restart. A parent that cannot be written does not block the add-ons.
  */
 export class ApplySetKeeper implements Membership {
   readonly id: string;
@@ -82,7 +82,7 @@ export class ApplySetKeeper implements Membership {
     });
   }
 
-  /** If true, no object is labelled as a member. It never becomes false again. */
+  /** True if the parent cannot be used, so that no object is labelled as a member. Once true, it stays true. */
   get isRefused(): boolean {
     return this.#isRefused;
   }
@@ -136,7 +136,7 @@ export class ApplySetKeeper implements Membership {
     this.#burst.begin(term);
   }
 
-  /** Something may have changed. */
+  /** Schedules a check of the parent, because the members may have changed. */
   changed(): void {
     if (this.#engine !== undefined && this.#engine.desired !== this.#exactFor) this.#burst.changed();
   }
@@ -146,7 +146,7 @@ export class ApplySetKeeper implements Membership {
     await this.#inTurnOrLater((soon) => this.#narrow(soon));
   }
 
-  /** One write at a time, none outside a term. */
+  /** Runs `work` after all earlier writes have finished. Does nothing outside a leadership term. */
   #inTurn(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
     const signal = this.#signal;
     if (signal === undefined) return Promise.resolve();
@@ -178,7 +178,7 @@ export class ApplySetKeeper implements Membership {
     if (engine === undefined || engine.isBusy) return;
     const { desired } = engine;
     const isComing = this.#declaring !== undefined && this.#declaring !== desired;
-    // A missing directory does not show that any object was removed.
+    // Do not narrow the parent for an empty set: a missing directory does not prove that any object was removed.
     if (isComing || desired.isEmpty) return;
     const { isSynced, pending, waiting, failures, unavailable } = engine.status();
     if (!isSynced || pending + waiting.length + failures.size + unavailable.size > 0) {
@@ -224,7 +224,7 @@ export class ApplySetKeeper implements Membership {
       await client.apply(CONFIG_MAPS, this.#ref, body, { ...options, force: false });
     } catch (error) {
       if (!isKeelsonError(error, "Conflict")) throw error;
-      // Another client has written the parent. If it was another tool, that tool owns it now.
+      // Another client has written the parent. Read it again, and force the write only if no other tool owns it now.
       await this.#read(signal);
       if (this.#isRefused) return;
       await client.apply(CONFIG_MAPS, this.#ref, body, { ...options, force: true });

@@ -52,7 +52,7 @@ export function writeConfirmation(
 /** A user's rollback. Without an add-on it is one of the whole set. */
 export interface PinRequest extends Statement, Pick<Pin, "revision" | "objects"> {
   readonly addon?: string | undefined;
-  /** The other names that the add-on has had. Their pins end. */
+  /** The add-on's other names, from renames. Pins under these names are removed. */
   readonly aliases?: readonly string[];
 }
 
@@ -123,7 +123,10 @@ export async function removePauses(
   if (Object.keys(ended).length > 0) await request({ client, signal }, names, ended);
 }
 
-/** An automatic rollback. `inputs` and `version` identify what it rejects; a version that was not rendered has no digest. */
+/**
+ * An automatic rollback. `inputs` and `version` identify the rejected version; `version` is undefined if it was never
+ * rendered.
+ */
 export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin, "objects" | "members"> {
   readonly addon: string;
   readonly revision: number;
@@ -131,7 +134,10 @@ export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin
   readonly version: Digest | undefined;
 }
 
-/** Pins an add-on and records its version as rejected. Resolves to false if it is pinned, or a user has asked for that version. */
+/**
+ * Pins an add-on and records its version as rejected. Resolves to false if the add-on or the set is already pinned, or if a
+ * user has allowed that version again.
+ */
 export function writeAutomaticPin(
   term: Term,
   names: SetNames,
@@ -151,7 +157,7 @@ export function writeAutomaticPin(
         by: AUTOMATIC,
         rejected,
       },
-      // From now on the pin blocks this input, so removing the pin allows it again.
+      // Remove the inputs from `barred`. From now on only the pin blocks them, so removing the pin allows them again.
       [addonKey("rejected", addon)]: {
         addon,
         rejected,
@@ -184,7 +190,10 @@ export function endAutomaticPin(
   );
 }
 
-/** Drops a list of objects that would fill the ConfigMap. Without the list, a pin covers the objects of its revision. */
+/**
+ * Returns undefined for a list that is too long for the ConfigMap. Without the list, a pin covers the objects of its
+ * revision.
+ */
 function ifStorable(objects: readonly string[] | undefined): readonly string[] | undefined {
   return objects !== undefined && objects.length <= MAX_COVERED ? objects : undefined;
 }

@@ -20,14 +20,17 @@ export const CONTROL_KEYS = {
   retry: "retry.",
 } as const;
 
-/** Ids of findings, with the objects that they were shown for: uids, or the kind and add-on of counted objects. */
+/**
+ * Groups of finding ids, each with the objects that the user saw those findings for. An object is named by its uid, or by
+ * its kind and add-on if it was only counted.
+ */
 export type ShownList = readonly (readonly [ids: readonly string[], items: readonly string[]])[];
 
 /** A user's confirmation. */
 export interface Confirmed {
   /** One or more digests, separated by spaces. */
   readonly digest: string;
-  /** By digest: the reasons that the user saw. Earlier releases neither write nor read it. */
+  /** The reasons that the user saw, by digest. Earlier releases neither write nor read this field. */
   readonly shown?: Readonly<Record<string, ShownList>>;
 }
 
@@ -39,7 +42,10 @@ export interface Control {
   readonly setPin: Pin | undefined;
   /** The pins of single add-ons. They take precedence over `setPin`. */
   readonly pins?: readonly Pin[];
-  /** A rollback that was imported from kube-system: it suspends writes, and never causes one. */
+  /**
+   * A rollback that was imported from an older release's state in kube-system. It only suspends writes, and applies
+   * nothing.
+   */
   readonly suspended?: Pin | undefined;
   /** Who ended the last pin. */
   readonly resumed: Authored | undefined;
@@ -71,7 +77,7 @@ export interface EntrySubject {
   readonly target: PauseTarget | undefined;
 }
 
-/** An entry that cannot be read. It changes nothing: see `decide`. */
+/** An entry that cannot be parsed. The add-ons that it may concern keep their active version: see `decide`. */
 export interface InvalidEntry extends EntrySubject {
   readonly message: string;
 }
@@ -88,7 +94,7 @@ export interface PackageRequests {
 
 /** The author of an entry, and its time (0 if it has none). */
 export interface Authored {
-  /** The name that the author gave: the API server stores no user with an object. */
+  /** The self-reported name of the author. The API server does not record which user wrote an object. */
   readonly by: string;
   readonly at: number;
 }
@@ -99,9 +105,15 @@ export interface Pin extends Authored {
   readonly addon?: string;
   readonly revision: number;
   readonly reason: string | undefined;
-  /** Set only for an automatic rollback, which ends when the add-on has an input that is not in this list. */
+  /**
+   * The rejected input digests. Set only for an automatic rollback, which ends when the add-on has an input that is not in
+   * this list.
+   */
   readonly rejected?: readonly string[];
-  /** The keys of the objects that the pin of an add-on covers, wherever they are declared later. Earlier releases wrote none. */
+  /**
+   * The keys of the objects that an add-on's pin covers, even if they later move to another file or add-on. Earlier
+   * releases omit this field.
+   */
   readonly objects?: readonly string[];
   /** For an automatic rollback: the shortened digests of the rejected version's objects. */
   readonly members?: readonly string[] | undefined;
@@ -119,7 +131,7 @@ export interface Pause extends Authored {
   readonly target: PauseTarget;
   readonly until: number;
   readonly reason: string | undefined;
-  /** The keys of the objects that a folder or file had when it was paused. They identify it after a rename. */
+  /** The keys of the objects that the folder or file declared when it was paused. They identify the target after a rename. */
   readonly objects?: readonly string[] | undefined;
 }
 
@@ -189,7 +201,7 @@ export function subjectOf(key: string, text: string): EntrySubject {
   return { key, kind, target: target?.kind === "addon" ? target : undefined };
 }
 
-/** Whether an entry names this target: in its text, or by the key that Keelson gives such entries. */
+/** Whether an entry is about this target. If the entry's text names no target, its ConfigMap key is compared instead. */
 export function isAbout({ key, kind, target }: EntrySubject, wanted: PauseTarget): boolean {
   if (target !== undefined) return target.kind === wanted.kind && targetId(target) === targetId(wanted);
   if (kind === "pause") return key === pauseKey(wanted);
@@ -215,7 +227,7 @@ export function isSamePin(a: Pin | undefined, b: Pin | undefined): boolean {
   return a?.revision === b?.revision && a?.at === b?.at;
 }
 
-/** A rollback in words, as a cause: `rollback of dns/ to 7 by alice: the new DNS is broken`. */
+/** Describes a rollback as the cause of a change: `rollback of dns/ to 7 by alice: the new DNS is broken`. */
 export function describeRollback({ addon, revision, by, reason, rejected }: Pin): string {
   if (rejected !== undefined) return `automatic rollback of ${addon} to ${revision}: ${reason}`;
   return `rollback${addon === undefined ? "" : ` of ${addon}`} to ${revision} by ${by}${reason === undefined ? "" : `: ${reason}`}`;

@@ -22,7 +22,7 @@ export function parseEnvironment(text: string | undefined): Environment | undefi
   return text.trim() === "none" ? [] : text.split(",").map((name) => name.trim());
 }
 
-/** Makes the cluster remember an environment. */
+/** Stores the cluster's environment in the control ConfigMap. */
 export async function writeEnvironment(
   { client, signal }: Term,
   names: SetNames,

@@ -11,7 +11,7 @@ import { createOwn, type OwnConfigMap, readOwn, writeOwn } from "./own-config-ma
 import { decodeState, encodeState, SAME_SOURCE, type SavedState, STATE_KEY, STATUS_KEY } from "./saved-state.ts";
 
 // Release a8975de kept its state in kube-system, which other clients can write to. State that is imported from there is
-// untrusted: it can hold deletions and suspend writes, but none of it is applied.
+// untrusted: it can hold prunes and suspend writes, but never causes an object to be applied.
 
 /** The dependencies of the import. */
 export interface MovePorts {
@@ -20,7 +20,7 @@ export interface MovePorts {
   readonly changeLog: ChangeLog;
   readonly names: SetNames;
   readonly instance: string;
-  /** The directory of this instance. */
+  /** The add-on directory of this instance. */
   readonly path?: string | undefined;
 }
 
@@ -31,7 +31,7 @@ export interface FormerState {
   readonly control: Readonly<Record<string, string>>;
 }
 
-/** An annotation of the status ConfigMap: kube-system has been checked, and is never checked again. */
+/** An annotation of the status ConfigMap. Once it is set, kube-system is never checked for old state again. */
 const IMPORTED = "keelson.dev/imported";
 const STATUS = v.pipe(v.string(), v.parseJson(), v.object({ path: v.string() }));
 
@@ -51,7 +51,10 @@ export async function moveIn(ports: MovePorts, signal: AbortSignal): Promise<voi
   await importFormer(ports, former !== undefined && hasState ? { ...former, state: undefined } : former, signal);
 }
 
-/** Undefined if there is nothing, or it may not be read. Writes nothing. */
+/**
+ * Reads an older release's state from kube-system. Undefined if there is none, or if reading it is forbidden. Writes
+ * nothing.
+ */
 export async function readFormer(ports: MovePorts, signal: AbortSignal): Promise<FormerState | undefined> {
   const { statusConfigMap, controlConfigMap } = formerNames(ports.names);
   const stored = await ifAllowed("holds", readOwn(ports.client, statusConfigMap, signal), ports);
@@ -89,7 +92,7 @@ export async function importFormer(
   });
 }
 
-/** Finds out whether an older release is still running. */
+/** A guard on the ConfigMaps in kube-system, for checking whether an older release is still running. */
 export function formerGuard({ client, clock, names, instance }: MovePorts): InstanceGuard {
   return new InstanceGuard({ client, clock, instance, names: formerNames(names) });
 }

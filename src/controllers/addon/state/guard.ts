@@ -14,8 +14,8 @@ const ANSWER = "keelson.dev/answer";
 /** How long a running owner may take to answer a challenge. */
 const ANSWER_WITHIN_MS = 5_000;
 /**
- * The timeout for an owner in the same term. It is shorter, because that owner is nearly always this instance before a
- * restart, and the add-ons are waiting.
+ * The timeout for an owner in the same leadership term. It is shorter because the add-ons are waiting, and that owner is
+ * nearly always this instance's previous process, from before a restart.
  */
 const TWIN_ANSWERS_WITHIN_MS = 1_000;
 const POLL_INTERVAL_MS = 200;
@@ -26,7 +26,7 @@ const ASK_AGAIN_MS = 15_000;
 export interface Election {
   /** `NAMESPACE/NAME`. */
   readonly lease: string;
-  /** The same for two instances that follow the Lease on one host. */
+  /** Identifies the leadership term. Two instances on one host that follow the same Lease have the same value. */
   readonly term: string;
 }
 
@@ -79,7 +79,7 @@ export class InstanceGuard {
     await this.#annotate({ [INSTANCE]: instance, ...by, [CHALLENGE]: null, [ANSWER]: null }, signal, resourceVersion);
   }
 
-  /** Challenges and announces in one step: of two processes that start together, one gets `AnotherInstance`. */
+  /** Challenges the owner, then becomes the owner. If two processes do this at the same time, one gets `AnotherInstance`. */
   async claim(signal: AbortSignal): Promise<void> {
     const { client, names } = this.#options;
     for (let challenged: string | undefined; ; ) {
@@ -104,7 +104,7 @@ export class InstanceGuard {
     return ownerOf(await readOwn(client, names.statusConfigMap, signal)) !== undefined;
   }
 
-  /** Resolves once no running owner answers. Calls `onRefused` each time one does. */
+  /** Resolves once no running owner responds to a challenge. Calls `onRefused` for each response until then. */
   async untilFree(onRefused: (error: KeelsonError) => void, signal: AbortSignal): Promise<void> {
     for (;;) {
       try {

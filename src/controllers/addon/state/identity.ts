@@ -9,7 +9,7 @@ import {
 
 /** The names of Keelson's own objects for one set. `set` is "" for the default set, and otherwise a DNS label. */
 export interface SetNames {
-  /** Field manager of its applies. */
+  /** The field manager for server-side apply. */
   readonly manager: string;
   /** The ConfigMap in which the daemon reports its status. */
   readonly statusConfigMap: string;
@@ -23,7 +23,7 @@ export interface SetNames {
   readonly set: string;
 }
 
-/** The field manager of the default set, and the prefix of those of named sets. */
+/** The field manager of the default set. Named sets use it as a prefix: `keelson.SET`. */
 const MANAGER = "keelson";
 /** Like `MANAGER`, for the objects of packages. */
 const PACKAGE_MANAGER = "keelson-package";
@@ -48,7 +48,7 @@ export function namesOf(set: string): SetNames {
   };
 }
 
-/** The host of an instance's name, `HOST_PID_…`. */
+/** Extracts the host from an instance name of the form `HOST_PID_…`. */
 export function hostOf(instance: string): string {
   return instance.replace(/_.*/s, "");
 }

@@ -21,8 +21,8 @@ export interface LivenessPorts {
 }
 
 /**
- * Answers a liveness check in the status ConfigMap. The status is not written in steady state, so its age does not show
- * whether the daemon is running. A heartbeat would cost constant writes; a check costs two, and only on request.
+ * Responds to a liveness check in the status ConfigMap. The status is not written in steady state, so its age does not show
+ * whether the daemon is running. A heartbeat would need constant writes; a check needs only two, and only on request.
  */
 export function answerQuestion(
   { client, names }: Pick<LivenessPorts, "client" | "names">,
@@ -36,8 +36,8 @@ export function answerQuestion(
 }
 
 /**
- * Checks whether a daemon manages the set. Returns undefined without permission to write the check. The status
- * ConfigMap must exist.
+ * Checks whether a running daemon manages the set. Returns undefined if the caller may not write the check to the status
+ * ConfigMap. That ConfigMap must exist.
  */
 export async function askForAnswer(
   { client, clock, names }: LivenessPorts,
@@ -61,7 +61,10 @@ export async function askForAnswer(
   }
 }
 
-/** Calls `onStatus` with the text of a set's status, now and after each change, until `signal` fires. */
+/**
+ * Calls `onStatus` with a set's status ConfigMap (undefined if there is none), now and after each change, until `signal`
+ * aborts.
+ */
 export async function watchStatusText(
   { client, clock, names }: LivenessPorts,
   onStatus: (own: OwnConfigMap | undefined) => void,

@@ -97,7 +97,7 @@ export async function watchOwn(
   await reflector.run(signal);
 }
 
-/** The texts of a ConfigMap. kubectl puts a file into `binaryData` if it is not UTF-8; that entry still exists. */
+/** Parses a ConfigMap. Entries of `binaryData` are included, because kubectl stores a file there if it is not UTF-8. */
 export function parseOwn(object: KubeObject): OwnConfigMap {
   const data: Record<string, string> = {};
   const raw = object.data;

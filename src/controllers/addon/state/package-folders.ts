@@ -1,5 +1,5 @@
-// The status ConfigMap names the folders that have a stored render. So a set without packages never lists renders, and a
-// folder remains a package even if both its descriptor and its render are lost.
+// The status ConfigMap lists the folders that have a stored render. With this list, a set without packages never has to
+// list the stored renders, and a folder remains a package even if both its descriptor and its render are lost.
 
 import * as v from "valibot";
 import type { Term } from "../../../runtime/index.ts";

@@ -23,14 +23,14 @@ export interface SavedState extends EngineState {
 /** Stands in for the name of a source in state that was stored before sources had names. */
 export const SAME_SOURCE = "*";
 
-/** The stored state of the source. All numbers are numbers of desired sets. */
+/** The stored state of the source. Each number in it is the sequence number of a desired set. */
 export interface SourceState {
   /** The name of the active source. */
   readonly source: string;
   readonly set: number;
-  /** The last set that declared the objects that are not in `left`; -1 if that is unknown. */
+  /** For objects that `left` does not list: the last set that declared them, or -1 if that is unknown. */
   readonly known: number;
-  /** The set in which each condition that may hide objects began. */
+  /** For each condition that may hide objects, such as a file error: the set in which the condition began. */
   readonly since: Readonly<Record<string, number>>;
   /** Folders that have been mount points. */
   readonly mounts: readonly string[];
@@ -41,11 +41,11 @@ export interface SourceState {
   readonly left: readonly (readonly [file: string, set: number, keys: readonly string[]])[];
 }
 
-/** The stored state of an add-on that has or is a dependency. JSON. */
+/** The stored state of an add-on that depends on another add-on, or that another depends on. Serializable as JSON. */
 export interface OrderedAddon {
   readonly addon: string;
   readonly after: readonly string[];
-  /** Its plain objects. Those of a package have a label instead. */
+  /** The keys of the add-on's objects that are not in a package. A package's objects are identified by a label instead. */
   readonly keys: readonly string[];
 }
 
@@ -56,7 +56,7 @@ export interface DependenciesState {
   readonly since: readonly (readonly [string, number])[];
 }
 
-/** The version of an add-on that was healthy last, and a revision that has it. */
+/** The last healthy version of an add-on, and a revision that contains it. */
 export interface HealthyVersion {
   readonly version: Digest;
   readonly revision: number;
@@ -64,15 +64,15 @@ export interface HealthyVersion {
   readonly storedAs?: string | undefined;
   /** The key of its package's input, if that is known. */
   readonly key?: Digest | undefined;
-  /** The names that the add-on had before. Their rejected versions stay rejected. */
+  /** The add-on's former names. Versions that were rejected under those names stay rejected. */
   readonly formerNames?: readonly string[] | undefined;
   /** Its time limit for automatic rollback. */
   readonly limitMs: number;
   /** The digests of its Pod templates. Earlier releases stored none. */
   readonly templates?: readonly string[] | undefined;
-  /** When an upgrade replaced it, in milliseconds since the epoch. */
+  /** When an upgrade replaced this version, in milliseconds since the epoch. */
   readonly leftAt?: number | undefined;
-  /** The version before it, to which a crash loop rolls back until the time `until`. */
+  /** The previous healthy version. Until the time `until`, a crash loop causes a rollback to that version. */
   readonly previous?:
     | (Pick<HealthyVersion, "version" | "revision" | "storedAs" | "key" | "templates" | "leftAt"> & {
         readonly until: number;

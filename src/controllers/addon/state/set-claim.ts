@@ -19,7 +19,7 @@ export interface SetClaimOptions {
   readonly changeLog: ChangeLog;
   readonly names: SetNames;
   readonly instance: string;
-  /** The directory. */
+  /** The add-on directory. */
   readonly path?: string;
   /** Undefined if there is no election. */
   readonly election: Election | undefined;
@@ -42,9 +42,9 @@ export interface SetClaimListener {
 const CLAIM_BACKOFF = { baseMs: 500, maxMs: 10_000 } as const;
 
 /**
- * This instance's exclusive claim on the set during one term. Nothing is applied before the set is claimed. If another
- * instance has the set through another election, this one waits for it to end; without an election, it fails. The state
- * of an older release is imported first.
+ * This instance's exclusive claim on the set during one term. Nothing is applied before the set is claimed. If an instance
+ * from another election has claimed the set, this instance waits for that claim to end, or fails if it runs without an
+ * election. The state of an older release is imported first.
  */
 export class SetClaim {
   readonly #options: SetClaimOptions;
@@ -70,9 +70,9 @@ export class SetClaim {
   }
 
   /**
-   * Claims the set for a single pass. It does not wait, and rejects with `AnotherInstance` if a running instance
-   * responds; a forced pass runs alongside that instance instead. A failure to write the claim is only logged, because
-   * the pass may be the fix for it.
+   * Claims the set for a single pass, without waiting. Rejects with `AnotherInstance` if a running instance responds; a
+   * forced pass runs alongside that instance instead. A failure to write the claim is only logged, because the pass may fix
+   * the cause of that failure.
    */
   async beginOnce(
     { isForced, onLost }: Pick<SetClaimListener, "onLost"> & { readonly isForced: boolean },
@@ -118,8 +118,8 @@ export class SetClaim {
   }
 
   /**
-   * Retries until the claim is written. Calls `ready` when add-ons may be applied. It does so even if the state cannot
-   * be stored, so that they are still reconciled.
+   * Retries until the claim is written. Calls `ready` when add-ons may be applied, even if the state cannot be stored, so
+   * that the add-ons are still reconciled.
    */
   async #claim(engine: SetClaimListener["engine"], ready: () => void, signal: AbortSignal): Promise<void> {
     const { clock, changeLog, election } = this.#options;
@@ -127,7 +127,7 @@ export class SetClaim {
     for (let isActing = false; ; ) {
       try {
         await moveIn(this.#options, signal);
-        // An instance that is already applying cannot wait for the other one.
+        // If this instance is already applying add-ons, it fails instead of waiting for another owner to stop.
         const refuses = election === undefined || isActing;
         await (refuses
           ? this.#guard.challenge(signal)

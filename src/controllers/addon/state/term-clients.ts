@@ -3,13 +3,13 @@ import type { KubeClient, KubeReader } from "../../../kube/index.ts";
 import { fencedClient } from "../../../kube/index.ts";
 import type { ManagedTerm } from "../../../runtime/index.ts";
 
-/** The only holder of the controller's unfenced client. */
+/** The controller's API clients. Only this class keeps the raw client, whose writes are not limited to a leadership term. */
 export class TermClients {
   /** For use at any time. */
   readonly reader: KubeReader;
-  /** For parts that outlive a term. Outside one, each write fails with `NotLeader` before it is sent. */
+  /** For components that outlive a term. Outside a term, each write fails with `NotLeader` before it is sent. */
   readonly fenced: KubeClient;
-  /** The only exception besides the Lease: followers also record their directory digest. */
+  /** For recording this node's directory digest. Apart from the Lease, that is the only write that a follower makes. */
   readonly forNodeNote: KubeClient;
   #term: Pick<ManagedTerm, "check"> | undefined;
 

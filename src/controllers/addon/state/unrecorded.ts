@@ -1,4 +1,5 @@
-// A revision is stored after it is applied. Until then the status ConfigMap names the add-ons that differ from the newest one.
+// A revision is stored only after it is applied. Until then, the status ConfigMap lists the add-ons that differ from the
+// newest stored revision.
 import * as v from "valibot";
 import type { Term } from "../../../runtime/index.ts";
 import type { SetNames } from "./identity.ts";

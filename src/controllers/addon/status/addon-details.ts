@@ -32,7 +32,7 @@ export interface PendingChange {
 export interface HookReport {
   readonly object: ObjectRef;
   readonly event: HookEvent;
-  /** `idle`: its event is not in progress. */
+  /** `idle`: the hook's event is not in progress. */
   readonly state: "idle" | "pending" | "running" | "succeeded" | "failed";
   readonly failure?: string | undefined;
   /** Milliseconds since the epoch. */

@@ -3,7 +3,7 @@ import { compareText } from "../../../object/index.ts";
 import { addonNamed } from "../state/addon.ts";
 import type { AddonGroup, AddonStatus, StatusReport } from "./status-reports.ts";
 
-/** The first add-ons whose short form fits into `bytes`, grouped by state. */
+/** The short form of as many add-ons as fit into `bytes`, grouped by state. */
 export function groupedAddons(addons: readonly AddonStatus[], bytes: number): readonly AddonGroup[] {
   const groups = new Map<string, AddonGroup & { readonly addons: string[] }>();
   let left = bytes;

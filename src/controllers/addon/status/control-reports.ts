@@ -19,7 +19,7 @@ export function pinReport({ addon, revision, by, at, reason, rejected }: Pin): P
   };
 }
 
-/** The report of a pin, with the changes of the source that wait for its end. */
+/** The report of a pin, including the source changes that will be applied when the pin ends. */
 export function loadedPinReport(
   { pin, revision, error }: LoadedPin,
   directory: AddonSnapshot | undefined,

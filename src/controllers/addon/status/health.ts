@@ -4,7 +4,7 @@ import type { HealthComponent } from "../../../runtime/index.ts";
 
 /** The input of the health checks. */
 export interface HealthInput {
-  /** Undefined during the startup waits. */
+  /** Undefined while startup is still waiting and no engine exists. */
   readonly engine: Pick<EngineStatus, "isReachable" | "isSynced"> | undefined;
   /** Whether the API server responded to the last request; undefined if that is not tracked. */
   readonly isAnswering: boolean | undefined;

@@ -10,9 +10,9 @@ export interface Covered {
   /** The digest of the objects or changes, as the report has it. */
   readonly digest: string;
   readonly released: readonly HeldObject[];
-  /** The objects beyond `released`, counted by add-on and kind. */
+  /** Further objects that `released` does not list, counted by add-on and kind. */
   readonly more?: readonly HeldGroup[];
-  /** As in the status. */
+  /** The same list as `HeldReport.findings`. */
   readonly findings?: readonly HeldFinding[];
   readonly change?: HeldChangeReport;
   /** All changes, if the digest covers several. `change` is the first. */
@@ -20,8 +20,8 @@ export interface Covered {
 }
 
 /**
- * A full digest is the digest of the objects, which earlier releases know too, followed by this many digits for the
- * reasons.
+ * The number of digits in the digest of the reasons. A full digest is the digest of the objects (the only form that earlier
+ * releases know), followed by these digits.
  */
 const REASON_DIGITS = 8;
 const FULL_DIGEST = new RegExp(`^(v1:[0-9a-f]{32})[0-9a-f]{${REASON_DIGITS}}$`);
@@ -31,7 +31,10 @@ export function shortDigestOf(digest: string): string {
   return FULL_DIGEST.exec(digest)?.[1] ?? digest;
 }
 
-/** The digest that a user is told to confirm. A status of an earlier release has no findings, and so only the short one. */
+/**
+ * The digest that a user is asked to confirm. For the status of an earlier release, which has no findings, this is the
+ * short digest.
+ */
 export function fullDigestOf(held: HeldReport, digest: string): string {
   const covered = coveredBy(held, digest);
   if (covered?.findings === undefined) return digest;
@@ -86,7 +89,10 @@ function countedAs(kind: GroupKind, addon = ""): string {
   return `${groupKindKey(kind)} of ${addon}`;
 }
 
-/** The ids of the findings shown. Findings about another listed object are omitted, because it is deleted too. */
+/**
+ * Each item with the ids of its findings. A finding caused by another listed object is omitted, because that object is
+ * deleted too.
+ */
 function reasonsIn({ released, more = [], findings = [] }: Covered): readonly (readonly [HeldItem, string[]])[] {
   const listed = new Set(released.map(({ object }) => refKey(object)));
   const idAt = (at: number): string | [] => (listed.has(findings[at]?.about ?? "") ? [] : (findings[at]?.id ?? []));

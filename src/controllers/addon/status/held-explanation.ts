@@ -9,7 +9,7 @@ export type HeldItem = HeldObject | HeldGroup;
 /** The object stays, it needs a confirmation, or it will be deleted when a condition is met. */
 export type RemovalOutcome = "stays" | "confirm" | "delete";
 
-/** The objects of one reason that have the same outcome. */
+/** The objects that share both a reason and an outcome. */
 export interface ExplainedOutcome {
   readonly outcome: RemovalOutcome;
   /** `Stays`, `Needs your confirmation` or `Will be deleted when …`. */
@@ -31,11 +31,11 @@ export interface ExplainedReason {
 export interface Explanation {
   /** Describes the data that confirming the listed CRDs, Namespaces and volumes destroys. */
   readonly warnings: readonly string[];
-  /** Warnings and data first. */
+  /** Sorted with warnings first, then reasons that concern objects with data. */
   readonly reasons: readonly ExplainedReason[];
 }
 
-/** The warning about lost data for the deletion of each kind. */
+/** The data-loss warning to show before an object is deleted, by kind. */
 export const DATA_WARNINGS: ReadonlyMap<string, string> = new Map([
   ["Namespace", "Deleting a Namespace deletes everything in it."],
   ["CustomResourceDefinition", "Deleting a CRD deletes all of its custom resources."],
@@ -109,15 +109,18 @@ interface Listed extends ExplainedOutcome {
   readonly items: HeldItem[];
 }
 
-/** `listed` are the keys that the same confirmation deletes. */
+/**
+ * Chooses an object's outcome and the findings to show. `listed` has the keys of all objects that the same confirmation
+ * deletes.
+ */
 function judge(all: readonly HeldFinding[], isConfirmable: boolean, listed: ReadonlySet<string>) {
   const staying = all.filter(({ effect }) => effect === "keep" || effect === "orphan");
   if (staying.length > 0) {
-    // Suggest a fix only for a cause that may be hiding the object.
+    // Show only the findings that keep the object, and those whose cause may be hiding its manifest.
     const findings = all.filter((each) => each.hidden || staying.includes(each));
     return { outcome: "stays" as const, label: "Stays", findings };
   }
-  // An object that an error may be hiding is not offered as a leftover.
+  // If a source error may be hiding the object's manifest, do not describe the object as a leftover.
   const isHidden = all.some(({ hidden }) => hidden);
   const own = all.filter(({ about = "", leftOver }) => !listed.has(about) && !(isHidden && leftOver));
   const findings = own.length > 0 ? own : all;
@@ -131,7 +134,10 @@ function judge(all: readonly HeldFinding[], isConfirmable: boolean, listed: Read
   return { outcome: "delete" as const, label, findings };
 }
 
-/** Earlier releases stored only a reason, and did not say whether a hold can end by itself. */
+/**
+ * Builds a finding from an earlier release's status, which has only a reason and does not say whether a hold ends
+ * automatically.
+ */
 function legacyFinding(item: Pick<HeldItem, "reason" | "leftOver"> & { readonly confirmable?: boolean }): HeldFinding {
   const effect = item.confirmable === false ? "keep" : item.leftOver ? "confirm" : "wait";
   return { rule: "", effect, message: item.reason };
@@ -143,12 +149,12 @@ function rankOf({ isWarning, outcomes }: ExplainedReason): number {
   return 2 + ORDER.indexOf(outcomes[0]?.outcome ?? "stays");
 }
 
-/** Whether a user can confirm its deletion. */
+/** Whether a user can confirm the item's deletion. */
 export function canConfirm(item: HeldItem): boolean {
   return !("object" in item) || item.confirmable;
 }
 
-/** Whether it is a CRD, Namespace, volume or password whose deletion a user can confirm. */
+/** Whether the item is a CRD, Namespace, volume or generated password Secret, and a user can confirm its deletion. */
 export function isData(item: HeldItem): boolean {
   return "object" in item && item.confirmable && (holdsData(item.object) || item.password === true);
 }

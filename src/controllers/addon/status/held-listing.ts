@@ -3,7 +3,7 @@ import { holdsData } from "../../../object/index.ts";
 import { heldFinding } from "./held-explanation.ts";
 import type { HeldFinding, HeldGroup, HeldObject } from "./status-reports.ts";
 
-/** Limits that keep a status below the size of a ConfigMap. Each includes the findings of its objects. */
+/** Limits that keep a status below the maximum size of a ConfigMap. Each byte limit includes the objects' findings. */
 const MAX_NAMED = 500;
 const NAMED_BYTES = 130_000;
 const GROUP_BYTES = 40_000;
@@ -15,13 +15,14 @@ export interface HeldListing {
   readonly more: readonly HeldGroup[];
   readonly waiting: readonly HeldObject[];
   readonly findings: readonly HeldFinding[];
-  /** The confirmable objects that are named or counted. No confirmation covers any other. */
+  /** The confirmable objects that the listing names or counts. A confirmation covers only these objects. */
   readonly listed: readonly Kept[];
 }
 
 /**
- * Lists as many objects as fit, CRDs, Namespaces and volumes first. The other confirmable ones are counted by add-on,
- * kind and rules. A CRD, Namespace or volume is never only counted: it is listed once those before it are gone. Pure.
+ * Lists as many objects as fit, with CRDs, Namespaces and volumes first. The remaining confirmable objects are counted by
+ * add-on, kind and rules. CRDs, Namespaces and volumes are never just counted: if they do not fit, they are listed after
+ * earlier objects have been deleted. Pure.
  */
 export function heldListing(kept: readonly Kept[], waits: readonly Waiting[] = []): HeldListing {
   const table = new FindingTable();

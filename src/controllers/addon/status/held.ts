@@ -15,24 +15,24 @@ interface HeldList {
 }
 
 /**
- * A list with its digest; undefined if it is empty. Any change gives another digest, so a confirmation never covers
- * more than the user saw.
+ * A list with its digest; undefined if the list is empty. Any change to the list changes the digest, so a confirmation
+ * never covers more than the user saw.
  */
 function listOf(objects: readonly Kept[]): HeldList | undefined {
   return objects.length === 0 ? undefined : { digest: digestOf(objects.map(toConfirm).sort()), objects };
 }
 
-/** Confirming a Namespace also confirms the contents that its reason names. */
+/** An object's input to the digest. For a Namespace it includes the reason, which names the contents that are deleted too. */
 function toConfirm({ live, filter, reason, ownReason = reason }: Kept): readonly string[] {
   return filter === "holds-others" ? [live.key, live.uid, ownReason] : [live.key, live.uid];
 }
 
-/** The set's own objects, and those that it never applied. */
+/** Splits the objects into two lists: those that the set applied, and those that it never applied. */
 function wholeLists(listed: readonly Kept[]): readonly [own: HeldList | undefined, foreign: HeldList | undefined] {
   return [listOf(listed.filter(({ isForeign }) => !isForeign)), listOf(listed.filter(({ isForeign }) => isForeign))];
 }
 
-/** One list for each add-on. It has the add-on's CRDs, Namespaces and volumes only if nothing else can be confirmed. */
+/** One list for each add-on. A list includes CRDs, Namespaces and volumes only if the add-on has nothing else to confirm. */
 function addonLists(listed: readonly Kept[]): readonly (HeldList & HeldAddon)[] {
   const byAddon = new Map<string, Kept[]>();
   for (const each of listed) {
@@ -46,13 +46,19 @@ function addonLists(listed: readonly Kept[]): readonly (HeldList & HeldAddon)[] 
   });
 }
 
-/** The digest of the set's own objects, else of those that it never applied; undefined if nothing can be confirmed. */
+/**
+ * The digest of the held objects that the set applied or, if there are none, of those that it never applied. Undefined if
+ * nothing can be confirmed.
+ */
 export function heldDigest(kept: readonly Kept[]): Digest | undefined {
   const [own, foreign] = wholeLists(heldListing(kept).listed);
   return (own ?? foreign)?.digest;
 }
 
-/** The digests of a stored confirmation. It has several if a user confirmed one list before the previous one took effect. */
+/**
+ * The digests in a stored confirmation. There are several if a user confirmed a list before the previous confirmation took
+ * effect.
+ */
 export function digestsIn(confirmation: string | undefined): readonly string[] {
   return confirmation?.split(" ") ?? [];
 }
@@ -111,8 +117,9 @@ function heldChanges(failures: EngineStatus["failures"] = new Map()): readonly H
 }
 
 /**
- * The report of held deletions and changes. Each digest covers only objects that the report shows. An add-on with
- * `waiting` deletions, such as those after its delete hooks, gets no digest for its CRDs, Namespaces and volumes yet.
+ * The report of held deletions and changes. Each digest covers only objects that the report shows. While an add-on has
+ * `waiting` deletions (for example, waiting for its delete hooks), no digest is offered for its CRDs, Namespaces and
+ * volumes.
  */
 export function heldReport(
   kept: readonly Kept[],

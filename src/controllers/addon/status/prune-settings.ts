@@ -25,7 +25,7 @@ const SETTINGS = v.object({
   limit: v.optional(v.union([v.object({ count: v.number() }), v.object({ percent: v.number() })])),
 });
 
-/** The settings as the status has them. */
+/** Converts a prune policy to the form that the status publishes. */
 export function pruneSettingsReport(policy: PrunePolicy): PruneSettingsReport {
   const { isOff, kinds, allKinds, isListExplicit = false, ignoresLegacy, legacy, limit } = policy;
   return {
@@ -38,7 +38,10 @@ export function pruneSettingsReport(policy: PrunePolicy): PruneSettingsReport {
   };
 }
 
-/** `own` with the published settings; undefined if there are none, as in the status of an earlier release. */
+/**
+ * The policy `own`, overridden with a daemon's published settings. Undefined if none are published, as with an earlier
+ * release.
+ */
 export function prunePolicyFrom(published: unknown, own: PrunePolicy): PrunePolicy | undefined {
   if (!v.is(SETTINGS, published)) return undefined;
   const { enabled, kinds, allKinds, explicitList, legacy, limit } = published;

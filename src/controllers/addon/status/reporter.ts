@@ -35,7 +35,8 @@ export interface AddonReporterOptions {
 }
 
 /**
- * Turns engine and source events into log lines and Events. Each change is reported once, and unchanged objects never.
+ * Turns engine and source events into log lines and Events. Each change is reported once. Unchanged objects are not
+ * reported.
  */
 export class AddonReporter implements EngineListener {
   readonly #options: AddonReporterOptions;
@@ -72,7 +73,9 @@ export class AddonReporter implements EngineListener {
     this.#warnOfConflict(change);
   }
 
-  /** If a known controller set the drifted field, it will do so again, so the first revert already logs advice. */
+  /**
+   * Logs advice on the first revert if a known controller set the drifted field, because that controller will set it again.
+   */
   #warnOfConflict({ step: { reason }, key, ref, origin }: Change): void {
     if (reason.kind !== "drifted") return;
     for (const { path, owner } of reason.fields) {
@@ -266,7 +269,7 @@ export class AddonReporter implements EngineListener {
     this.#options.recorder.record({ regarding: { apiVersion, kind, namespace, name, uid }, type, action, ...text });
   }
 
-  /** A file is not an object, so its Events refer to the status ConfigMap. */
+  /** Records an Event about a source file. A file is not a Kubernetes object, so the Event refers to the status ConfigMap. */
   #sourceEvent(reason: string, note: string): void {
     const name = this.#options.names.statusConfigMap;
     const regarding = { apiVersion: "v1", kind: "ConfigMap", namespace: SYSTEM_NAMESPACE, name };
@@ -298,7 +301,9 @@ function eventOf({ outcome, step }: Change, note: string): EventText {
   return { reason: outcome === "created" ? "Created" : "Configured", note, isMinor: true };
 }
 
-/** For an object that is no longer declared, only group and kind are known. All pruned kinds have a version v1. */
+/**
+ * Assumes version v1, which all pruned kinds have. For an object that is no longer declared, only group and kind are known.
+ */
 function apiVersionIn({ group }: { readonly group: string }): string {
   return apiVersionOf({ group, version: "v1" });
 }

@@ -30,7 +30,7 @@ export interface AddonsInput {
   readonly mistyped?: ReadonlySet<string>;
   readonly dependencies?: readonly DependencyReport[];
   readonly upgrades?: readonly UpgradeReport[];
-  /** In addition to those of packages. */
+  /** Warnings to show in addition to the packages' own warnings. */
   readonly warnings?: readonly (readonly [addon: string, message: string])[] | undefined;
 }
 
@@ -99,7 +99,10 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
     });
 }
 
-/** The add-ons with an applied object whose manifest is skipped now because of a typo in a label. Its old version still runs. */
+/**
+ * The add-ons that have an applied object whose manifest is now skipped because of a mistyped label. The previously applied
+ * version of that object still runs.
+ */
 export function mistypedAddons({ kept }: EngineStatus, omitted: readonly OmittedObject[] = []): ReadonlySet<string> {
   const mentioned = kept.filter(({ filter, live }) => filter === "mentioned" && live.hasApplyEntry);
   const names = new Set(mentioned.map(({ live: { ref } }) => `${ref.kind} ${ref.name}`));
@@ -141,7 +144,7 @@ function versionOf(
   };
 }
 
-/** A chart of hooks alone has no files with objects. */
+/** Status entries for packages without objects, such as a chart with only hooks. No file status covers those packages. */
 function emptyParts({ packages }: AddonsInput): readonly (readonly [string, Part])[] {
   const empty = packages.filter(({ state, objects }) => state === "current" && objects.length === 0);
   return empty.map(({ name }) => [name, { state: "ready", objects: 0, converged: 0, ready: 0 }]);

@@ -16,7 +16,7 @@ export interface FilesInput {
 
 /** The number of unready objects that are listed for a file. */
 const SHOWN = 3;
-/** `keelson wait` can ignore the lost nodes only of workloads that are listed. */
+/** A higher limit for workloads, because `keelson wait` can ignore Pods on lost nodes only if their workload is listed. */
 const SHOWN_WORKLOADS = 30;
 
 interface Tally {

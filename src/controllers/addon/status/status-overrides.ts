@@ -9,15 +9,15 @@ export interface OverridesReport {
    * if this is set.
    */
   readonly path: string;
-  /** Each `--overrides`, absolute. Older releases leave it out. */
+  /** The absolute path of each `--overrides` directory. Older releases omit this field. */
   readonly paths?: readonly string[];
-  /** Only in a status: the digest of the files that the cluster has a copy of. */
+  /** The digest of the override files that are stored in the cluster. Set in a status, but not in a plan. */
   readonly digest?: string;
   /** Overrides without a target, and fields that are overridden twice: the first 50. */
   readonly warnings: readonly { readonly file: string; readonly line: number; readonly message: string }[];
 }
 
-/** The `overrides` field of a status or plan; empty without `--overrides` and environment. Pure. */
+/** The `overrides` field of a status or plan. Empty if there is neither `--overrides` nor an environment. Pure. */
 export function overridesReport(
   directory: Pick<AddonSnapshot, "snapshot" | "overrideRoots"> | undefined,
   digest?: string,

@@ -42,14 +42,17 @@ export interface HeldFinding {
   readonly message: string;
   readonly until?: string;
   readonly remedy?: string;
-  /** A confirmation can destroy more than the object. */
+  /** Confirming the deletion can destroy more than this object. */
   readonly warning?: true;
   readonly leftOver?: true;
   /** The source may still declare the object. */
   readonly hidden?: true;
-  /** The key of the object that causes it. It ends if that one is deleted too. */
+  /** The key of the object that causes this finding. The finding no longer applies if that object is deleted too. */
   readonly about?: string;
-  /** The id by which a confirmation refers to it. Absent if it needs no confirmation, or cannot be overridden. */
+  /**
+   * The id by which a confirmation refers to this finding. Absent if the finding needs no confirmation, or cannot be
+   * overridden.
+   */
   readonly id?: string;
 }
 
@@ -66,7 +69,10 @@ export interface HeldObject {
   readonly foreign?: true;
   /** The add-on that declared it last, if that is known. */
   readonly addon?: string;
-  /** A volume needs its generated values. It is confirmed with its add-on's CRDs, Namespaces and volumes. */
+  /**
+   * The object is a Secret with generated values that a volume needs. Its deletion is confirmed together with the add-on's
+   * CRDs, Namespaces and volumes.
+   */
   readonly password?: true;
   /** Indexes into `HeldReport.findings`. Earlier releases stored none. */
   readonly findings?: readonly number[];
@@ -87,7 +93,7 @@ export interface HeldGroup extends Pick<HeldObject, "addon" | "leftOver" | "fore
 /** The confirmation of one add-on's deletions. */
 export interface HeldAddon {
   readonly addon: string;
-  /** Covers its confirmable objects other than CRDs, Namespaces and volumes. */
+  /** Covers the add-on's confirmable objects other than CRDs, Namespaces and volumes. */
   readonly digest: string;
   /** Only CRDs, Namespaces and volumes remain, and the digest covers those. */
   readonly data?: true;
@@ -102,7 +108,7 @@ export interface HeldChangeReport {
   readonly reason: string;
   /** The add-on that declares the object. */
   readonly addon?: string;
-  /** Confirms all held changes of its add-on, if that has several. */
+  /** The digest that confirms all held changes of the add-on. Set only if the add-on has several. */
   readonly addonDigest?: string;
 }
 
@@ -110,20 +116,23 @@ export interface HeldChangeReport {
 export interface HeldReport {
   /** Confirms the deletion of the set's own objects; if there are none, it equals `foreignDigest`. Absent if nothing is confirmable. */
   readonly digest?: string;
-  /** `digest`, followed by a digest of the reasons. Confirming it also fails if the reasons have changed. */
+  /**
+   * `digest`, followed by a digest of the reasons. A confirmation with this value also fails if only the reasons have
+   * changed.
+   */
   readonly fullDigest?: string;
   /** Confirms the deletion of the objects that Keelson never applied. */
   readonly foreignDigest?: string;
   /** CRDs, Namespaces and volumes first. */
   readonly objects: readonly HeldObject[];
   readonly more?: readonly HeldGroup[];
-  /** If `objects` is incomplete: the number of confirmable objects that `more` omits too. No digest covers them. */
+  /** The number of confirmable objects that fit into neither `objects` nor `more`. No digest covers them. */
   readonly leftOut?: number;
-  /** Objects that will be deleted after a wait that ends by itself. They cannot be confirmed. */
+  /** Objects that will be deleted automatically after a wait. They cannot be confirmed. */
   readonly waiting?: readonly HeldObject[];
   /** How many objects `waiting` has no room for. */
   readonly moreWaiting?: number;
-  /** Each finding of `objects`, `more` and `waiting` once. */
+  /** The findings that `objects`, `more` and `waiting` refer to by index, without duplicates. */
   readonly findings?: readonly HeldFinding[];
   readonly addons?: readonly HeldAddon[];
   readonly changes?: readonly HeldChangeReport[];
@@ -161,7 +170,7 @@ export interface PinReport {
   /** RFC 3339; absent if the control entry has no time. */
   readonly since?: string;
   readonly reason?: string;
-  /** Why it has no effect: the revision is missing or damaged. */
+  /** Why the pin has no effect: its revision is missing or damaged. */
   readonly refused?: string;
   readonly waiting?: WaitingReport;
   /** Keelson rolled an unhealthy upgrade back. New files for the add-on also end this rollback. */
@@ -271,34 +280,37 @@ export interface AddonStatus extends Addon {
   readonly stage?: Stage;
   /** The reason for that stage: an error, a pin, or what it waits for. */
   readonly message?: string;
-  /** The source has another version of it, whose objects are not applied: it waits, or has failed. */
+  /** The source has another version of the add-on, which is not applied because it is waiting or has failed. */
   readonly pending?: true;
-  /** The hook that it waits for. */
+  /** The hook that the add-on is waiting for. */
   readonly hook?: ObjectRef;
   /**
-   * How the Pods of its failed hook, or of the version that was rolled back, exited. Not stored in the status: the CLI
-   * or dashboard reads them from a Secret.
+   * How the Pods of a failed hook or of a rolled-back version exited. This is not stored in the status: the CLI or
+   * dashboard reads it from a Secret.
    */
   readonly failedPods?: readonly PodFailure[];
-  /** The folders or files that declare it now. While it is pinned, it keeps the name that it has in the revision. */
+  /** The folders or files that declare the add-on after a rename. While pinned, an add-on keeps its name from the revision. */
   readonly renamedTo?: readonly string[];
-  /** The revision that its active version comes from, if that is not the source. */
+  /** The revision that the active version comes from. Absent if the active version comes from the source. */
   readonly revision?: number;
-  /** The version of its chart, or the one that the labels or images of its active manifests show. */
+  /** The chart's version, or else the version in the labels or images of the active manifests. */
   readonly version?: string;
   /** How many of its prunes are held. */
   readonly held?: number;
   /** The chart of its active version. */
   readonly chart?: ChartVersion;
-  /** The source's chart, if it is not the active one: it waits, has failed, or was rolled back. */
+  /** The chart in the source, if it differs from the active chart because it is waiting, has failed, or was rolled back. */
   readonly nextChart?: ChartVersion;
-  /** A patch that matches nothing, a certificate that expires soon, a chart that needs `keelson refresh`, a stuck Pod, or an unprotected upgrade. */
+  /**
+   * Warnings about a patch that matches nothing, a certificate that expires soon, a chart that needs `keelson refresh`, a
+   * stuck Pod, or an upgrade without automatic rollback.
+   */
   readonly warnings?: readonly string[];
 }
 
 /** Add-ons in one state, without their messages and versions. */
 export interface AddonGroup extends Pick<AddonStatus, "state" | "stage" | "asDeclared" | "healthy" | "pending"> {
-  /** `OBJECTS CONVERGED READY NAME` for each. */
+  /** One string for each add-on: `OBJECTS CONVERGED READY NAME`. */
   readonly addons: readonly string[];
 }
 
@@ -343,9 +355,12 @@ export interface StatusReport {
   readonly sources?: readonly SourceReport[];
   /** The OCI artifact that the desired objects came from. */
   readonly artifact?: Artifact;
-  /** Why the tag's artifact is not active, or not all of it: its signature, its content or a rollback. */
+  /**
+   * Why the artifact that the OCI tag points to is fully or partly inactive: an invalid signature, invalid content, or a
+   * rollback.
+   */
   readonly rejectedArtifacts?: readonly RejectedArtifact[];
-  /** True if the tag cannot be checked, and `asDeclared` would be true otherwise. */
+  /** True if `asDeclared` is false only because the OCI tag cannot be checked. */
   readonly onlyCheckFails?: boolean;
   /** Absent if a single pass wrote the status. */
   readonly leader?: LeaderReport;
@@ -376,7 +391,7 @@ export interface StatusReport {
   readonly reverted?: readonly RevertedDrift[];
   /** The last 20 changes of the set, oldest first, for `keelson audit` on another machine. */
   readonly recent?: readonly ChangeNote[];
-  /** The journal's file on the machine of `instance`, once that has written to it. */
+  /** The path of the audit journal on the machine of `instance`. Absent until that instance has written to the journal. */
   readonly journal?: string;
   /** By name. Removed add-ons are listed while their prune is held or waiting. */
   readonly addons?: readonly AddonStatus[];
@@ -388,9 +403,9 @@ export interface StatusReport {
   readonly objects: readonly StatusObject[];
   readonly held: HeldReport;
   readonly problems: readonly ProblemReport[];
-  /** The cluster's environment; empty if it has none. Only releases that do not know environments leave it out. */
+  /** The cluster's environment; empty if it has none. Absent only if the status is from a release without environments. */
   readonly environment?: readonly string[];
-  /** Absent without `--overrides` and environment. */
+  /** Absent if there is neither `--overrides` nor an environment. */
   readonly overrides?: OverridesReport;
   /** The first few upgrades that automatic rollback is watching. */
   readonly upgrades?: readonly UpgradeReport[];

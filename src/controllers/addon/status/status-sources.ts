@@ -7,13 +7,16 @@ export interface SourceReport {
   readonly path: string;
   /** A digest of its files' paths and contents. Absent if the directory could not be read. */
   readonly digest?: string;
-  /** If it is a volume of ConfigMaps: `NAMESPACE/NAME` of each, without `NAME-2` to `NAME-8`. */
+  /**
+   * If the directory is a ConfigMap volume: `NAMESPACE/NAME` of each ConfigMap, omitting the continuations `NAME-2` to
+   * `NAME-8`.
+   */
   readonly configMaps?: readonly string[];
 }
 
 /**
- * The ConfigMap that the Deployment in deploy/base mounts. Its volume reveals the name only if `keelson configmaps`
- * generated it.
+ * The ConfigMap that the Deployment in deploy/base mounts. It is the default, because a volume records the name of its
+ * ConfigMap only if `keelson configmaps` generated that ConfigMap.
  */
 const DEFAULT_CONFIG_MAP = `${SYSTEM_NAMESPACE}/keelson-addons`;
 

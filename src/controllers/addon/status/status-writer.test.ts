@@ -56,9 +56,9 @@ describe("StatusWriter", () => {
   const writes = (): number => server.requests.filter((request) => !request.startsWith("GET")).length;
   const written = (): { summary: { desired: number } } =>
     JSON.parse(server.objects.get(MAP)?.data["status.json"] ?? "{}");
-  /** Waits for the writer's requests, which are real although its timers are not. */
+  /** Waits until the writer has made `count` writes. Its requests take real time, although its clock is fake. */
   const settled = (count: number): Promise<void> => vi.waitFor(() => expect(writes()).toBe(count), { interval: 2 });
-  /** Gives an unexpected write time to appear. */
+  /** Waits long enough for any unexpected write to arrive. */
   async function quiet(): Promise<void> {
     await clock.advance(60_000);
     await server.client.raw("GET", "/marker").catch(() => {});

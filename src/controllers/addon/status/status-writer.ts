@@ -25,7 +25,7 @@ export interface StatusWriterOptions {
   readonly onReport?: (report: StatusReport) => void;
 }
 
-/** Changes come in bursts, so they are written together, this long after the first. */
+/** The delay between a change and the write, so that a burst of changes needs only one write. */
 const TOGETHER_MS = 1_000;
 /**
  * The longer delay while the engine is busy: each status would soon be outdated, and computing it reads every object.
@@ -34,7 +34,7 @@ const UNDER_WAY_MS = 5_000;
 const RETRY = { baseMs: 10_000, maxMs: 10_000, jitter: 0 } as const;
 /** Readiness flaps and drift comes in bursts. If nothing else has changed, such changes are batched for this long. */
 const MIN_WRITE_INTERVAL_MS = 5_000;
-/** A longer status is not indented: it is too long to read, and indentation only adds size. */
+/** The maximum length of a status that is stored with indentation. Nobody reads a longer one, so indenting only adds size. */
 const INDENTED = 200_000;
 
 /** Keeps the status ConfigMap up to date, with one write for a burst of changes and none if nothing differs. */

@@ -182,7 +182,7 @@ export function statusReport(input: StatusInput): StatusReport {
   };
 }
 
-/** A held list with further changes. */
+/** Adds `changes` to a held report. */
 export function withHeldChanges(held: HeldReport, changes: readonly HeldChangeReport[] = []): HeldReport {
   return changes.length === 0 ? held : { ...held, changes: [...(held.changes ?? []), ...changes] };
 }
@@ -300,7 +300,7 @@ export function describeAbsence({ root, state }: Pick<ManifestSnapshot, "root" |
   return `${root}: ${state.message}${isElsewhere ? ": name the directory of manifests (DIR, --addon-path, ADDON_PATH)" : ""}`;
 }
 
-/** All problems in the source, including those that appear only against the cluster. */
+/** All problems in the source, including those that are found only by comparing it with the cluster. */
 export function problemReports(
   snapshot: ManifestSnapshot | undefined,
   engine: Pick<EngineStatus, "remarks" | "unavailable">,

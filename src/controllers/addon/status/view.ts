@@ -10,7 +10,7 @@ export interface AddonObserver {
   onChange(change: Change): void;
   /** Called when the data in an {@link AddonView} may have changed. */
   onStatus(): void;
-  /** Called when a status was computed. That happens only as often as it is written. */
+  /** Called when a status report was computed. Reports are computed only as often as the status is written. */
   onReport(report: StatusReport): void;
 }
 

@@ -11,7 +11,10 @@ interface Member extends SetMember {
   readonly manifest: ManifestObject;
 }
 
-/** How the source differs from a pinned revision. Compared as written: an omitted namespace differs from a named one. Pure. */
+/**
+ * How the source differs from a pinned revision. Manifests are compared as written, so an omitted namespace never equals an
+ * explicit one. Pure.
+ */
 export function waitingReport(declared: readonly Declared[], pinned: readonly Declared[]): WaitingReport {
   const before = membersOf(pinned);
   const after = membersOf(declared);
