@@ -9,7 +9,7 @@ const FIELD_MANAGER = "keelson-kubeconfig";
 export interface IssueOptions {
   /** The ServiceAccount, roles and bindings, in an order in which they can be created. */
   readonly objects: readonly KubeObject[];
-  /** PEM; undefined: the system's roots. */
+  /** The CA certificates, in PEM. If undefined, the system's root certificates are used. */
   readonly authority: string | undefined;
   /** The name to expect in the server's certificate, if it differs from the URL's host. */
   readonly serverName: string | undefined;

@@ -33,7 +33,7 @@ export interface PermissionsInput {
   readonly hooks?: readonly DesiredObject[];
   /** The namespaces of charts. Keelson looks there for Helm releases to migrate. */
   readonly releaseNamespaces?: readonly string[];
-  /** Served kinds of the prune list. */
+  /** The kinds in the prune list that the API server serves. */
   readonly pruned: readonly ApiResource[];
   /** The set's name; "" for the default set. */
   readonly set: string;
@@ -54,7 +54,7 @@ export interface PermissionsInput {
   readonly isExposed: boolean;
   /** The namespace of the revisions; undefined if none are kept. */
   readonly revisionNamespace: string | undefined;
-  /** The set's Namespaces exist before it starts, so they can contain Roles. */
+  /** The set's Namespaces exist before the daemon starts, so they can contain Roles. */
   readonly hasNamespaces: boolean;
   readonly discovery: Pick<Discovery, "find">;
 }
@@ -98,10 +98,10 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
     const { resource } = object;
     if (resource === undefined) continue;
     const at = place(object.ref.namespace);
-    // Even an object whose kind is not pruned automatically is deleted after a confirmation.
+    // Grant `delete` even for kinds that are not pruned automatically, because a user can confirm their deletion.
     const verbs = ["get", "create", "patch", ...(object.mode === "Reconcile" ? ["delete"] : [])];
     permissions.push(...permissionsTo(resource, at, verbs), ...permissionsTo(resource, "", ["list", "watch"]));
-    // Before it is deleted, Keelson checks whether the Pods of a rollout still need it.
+    // Before deleting a ConfigMap or Secret, Keelson checks whether the Pods of a rollout still need it.
     if (isMounted(object.ref) && object.mode === "Reconcile")
       permissions.push(...ROLLOUT_KINDS.flatMap((looked) => permissionsTo(looked, at, ["list"])));
     permissions.push(...(await consequentPermissions(object, at, input.discovery)));
@@ -160,7 +160,7 @@ function logPermissions(set: string, namespace: string): readonly Permission[] {
   ];
 }
 
-/** Automatic rollback checks that a node is ready, and writes the pin. */
+/** Permissions for automatic rollback, which checks that a node is ready and writes the pin. */
 function rollbackPermissions({ rollsBack, set }: PermissionsInput): readonly Permission[] {
   if (rollsBack !== true) return [];
   return [
@@ -248,7 +248,7 @@ function ownPermissions({
   const ofElection = {
     follow: [
       ...permissionsTo(leases, KUBE_SYSTEM, ["get", "list", "watch"], ["kube-controller-manager"]),
-      // To find out which node has the newest set, whether that node still exists, and whether it is the only one.
+      // To find out which node has the newest files, whether that node still exists, and whether it is the only node.
       ...permissionsTo(configMaps, at, ["get", "patch"], [nodesConfigMap]),
       ...permissionsTo({ group: "", resource: "nodes" }, "", ["get", "list"]),
     ],
@@ -308,7 +308,9 @@ async function consequentPermissions(
   return [];
 }
 
-/** A CRD can drop a version only after all its objects were rewritten in another one. */
+/**
+ * Permissions for storage migration: a CRD can drop a version only after all its objects were rewritten in another version.
+ */
 function storagePermissions({ group, name }: DesiredObject["ref"], tree: JsonObject): readonly Permission[] {
   const spec = fieldOf(tree, "spec");
   const [of, plural] = [fieldOf(spec, "group"), fieldOf(fieldOf(spec, "names"), "plural")];
@@ -343,7 +345,7 @@ function rbacPermissions(
   );
 }
 
-/** Removes duplicates, and permissions that a cluster-wide or unnamed one already implies. */
+/** Removes duplicates, and permissions that are implied by one that is cluster-wide or has no resourceNames. */
 function withoutImplied(permissions: readonly Permission[]): readonly Permission[] {
   const id = ({ namespace, group, resource, verb, names }: Permission): string =>
     [namespace, group, resource, verb, ...names].join(" ");
@@ -360,7 +362,7 @@ function withoutImplied(permissions: readonly Permission[]): readonly Permission
   return left.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, permission]) => permission);
 }
 
-/** The kinds of the prune list that the directory uses. With only these, no extra watches are needed. */
+/** The kinds in the prune list that the directory uses. A prune list with only these kinds needs no extra watches. */
 export function prunedKindsOf(desired: DesiredSet, pruned: readonly GroupKind[]): readonly string[] {
   const kinds = new Set(pruned.map(groupKindKey));
   const texts = new Set<string>();

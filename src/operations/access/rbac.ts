@@ -19,9 +19,9 @@ type Finder = Pick<Discovery, "find">;
 
 /** The arguments of `keelson rbac`. */
 export interface RbacOptions {
-  /** Name of roles and bindings; default keelson, with a set keelson-SET. */
+  /** The name of the roles and bindings. Default: `keelson`, or `keelson-SET` for a named set. */
   readonly name: string | undefined;
-  /** Default: the name. */
+  /** Default: the same as `name`. */
   readonly serviceAccount: string | undefined;
   /** The ServiceAccount's namespace; default keelson-system. */
   readonly namespace: string | undefined;
@@ -92,7 +92,7 @@ async function report(
   };
 }
 
-/** One at a time, because hooks may share a name. */
+/** Resolves each hook separately, because several hooks may have the same name. */
 async function resolveHooks(
   packages: readonly OfflinePackage[],
   resolve: (declared: readonly Declared[]) => Promise<DesiredSet>,

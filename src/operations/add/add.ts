@@ -46,13 +46,13 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
     return { ...report, ...(environment === undefined && pinned.length > 0 && { pinned }) };
   } catch (cause) {
     if (isKeelsonError(cause)) throw cause;
-    // The system's message ends in the path of the staging folder.
+    // Remove the path of the staging folder from the end of the system's error message.
     const why = messageOf(cause).replace(/, \w+ '.*/s, "");
     throw new KeelsonError("Unreadable", `cannot write to ${folder} (see --addon-path): ${why}`, { cause });
   }
 }
 
-/** The new files, and where a chart among them came from. */
+/** The new files and, if they include a downloaded chart, its origin. */
 async function gather(
   options: AddOptions,
   tools: ChartTools,
@@ -66,7 +66,7 @@ async function gather(
   const exact = (text: string | undefined): string | undefined => (text === "latest" ? undefined : text);
   if (chart !== undefined) {
     const origin = await origins.originOf(chart);
-    // Helm's own copy of a repository's index may not have the version yet.
+    // Helm's cached index of a named repository may lack the version. `referenceOf` updates that index.
     const isByName = origin !== undefined && chart.repo === undefined && !origin.startsWith("oci://");
     const reference = (isByName && (await origins.referenceOf(origin))) || chart;
     return { inputs: await download({ ...reference, version: exact(chart.version) }), origin };
@@ -89,7 +89,10 @@ async function gather(
   return { inputs, origin: undefined };
 }
 
-/** Only a warning: the chart may need the cluster, and the daemon keeps its last good render. */
+/**
+ * Warns if the package does not render. This is not an error, because the chart may need the cluster, and the daemon keeps
+ * its last good render.
+ */
 async function warnIfNotRendering(
   { name, folder, environment }: AddReport,
   settings: Settings,

@@ -3,7 +3,10 @@
 import { existsSync } from "node:fs";
 import { type ChartReference, helmRepositories, type RenderSettings, updateRepository } from "../../render/index.ts";
 
-/** `https://HOST/PATH/CHART` or `oci://HOST/PATH/CHART`. Older releases reject unknown annotations of `keelson.dev` itself. */
+/**
+ * The annotation for a chart's origin: `https://HOST/PATH/CHART` or `oci://HOST/PATH/CHART`. It uses a subdomain, because
+ * older releases reject unknown `keelson.dev/` annotations.
+ */
 export const ORIGIN_ANNOTATION = "source.keelson.dev/chart";
 
 /**
@@ -19,7 +22,10 @@ export class ChartOrigins {
     [this.#settings, this.#signal] = [settings, signal];
   }
 
-  /** An origin that works on other machines, without credentials. Undefined for a local chart or the URL of one archive. */
+  /**
+   * A chart's origin, as a URL that works on other machines and contains no credentials. Undefined for a local chart or a
+   * direct URL of an archive.
+   */
   async originOf({ chart, repo }: ChartReference): Promise<string | undefined> {
     if (repo !== undefined) return `${plainUrl(repo)}/${chart}`;
     if (chart.startsWith("oci://")) return plainUrl(chart).replace(/(?::[^/:@]+)?(?:@sha256:\w+)?$/, "");
@@ -29,7 +35,10 @@ export class ChartOrigins {
     return url === undefined ? undefined : `${plainUrl(url)}/${name}`;
   }
 
-  /** If Helm knows the repository, its name is used, so that its login applies. Undefined if the text is not an origin. */
+  /**
+   * The `helm pull` arguments for an origin; undefined if the text is not an origin. If the repository is configured in
+   * Helm, it is referred to by name, so that Helm uses its credentials.
+   */
   async referenceOf(origin: string, version?: string): Promise<ChartReference | undefined> {
     if (/^oci:\/\/\S+$/.test(origin)) return { chart: origin, version };
     const [, repo, chart] = /^([a-z][a-z0-9+]*:\/\/\S+)\/([^\s/]+)$/.exec(origin) ?? [];

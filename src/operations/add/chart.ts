@@ -15,7 +15,7 @@ import { DESCRIPTOR_FILE, ruleFor } from "../../source/index.ts";
 
 /** A file to copy into a package. */
 export interface AddedFile {
-  /** In the package's folder. */
+  /** Relative to the package's folder. */
   readonly path: string;
   readonly bytes: Buffer;
 }
@@ -34,7 +34,8 @@ export async function chartArchive(reference: ChartReference, tools: ChartTools)
   const files = readChartArchive(bytes, reference.chart);
   const { name, version } = chartVersionOf(files.get("Chart.yaml"));
   const path = `${name}-${version}.tgz`.replace(/[^\w.+-]/g, "_");
-  // `helm package` writes times into the archive, so an unchanged chart would look like an upgrade.
+  // Reuse the stored archive if its files are the same. `helm package` writes timestamps into the archive, so an unchanged
+  // chart would otherwise look like an upgrade.
   return { path, bytes: storedArchive(join(tools.folder, path), files) ?? bytes };
 }
 
@@ -55,7 +56,7 @@ function archiveBytes(reference: ChartReference, { settings, signal }: ChartTool
   return isFolder ? packageChart(chart, settings, signal) : pullChart(reference, settings, signal);
 }
 
-/** A file of `keelson add --values`. */
+/** Reads and validates a file passed to `keelson add --values`. */
 export function valuesFile(file: string): AddedFile {
   const bytes = readUserFile(file);
   if (bytes.length === 0)

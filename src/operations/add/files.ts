@@ -14,7 +14,7 @@ import { dirname, join, posix } from "node:path";
 import { filesNamedBy, type Variant } from "../offline/environment-files.ts";
 import type { AddedFile } from "./chart.ts";
 
-/** The files that a folder does not have with this content. */
+/** The files that are missing from the folder, or have different content there. */
 export function changedFiles(folder: string, files: readonly AddedFile[]): readonly AddedFile[] {
   return files.filter(
     ({ path, bytes }) => !existsSync(join(folder, path)) || !bytes.equals(readFileSync(join(folder, path))),
@@ -27,7 +27,7 @@ export interface KeptFile {
   readonly reason: string;
 }
 
-/** Deletes the replaced files of a package, except those that an override names or may name. */
+/** Deletes the replaced files of a package, except those that an override refers to or might refer to. */
 export function removeUnused(
   folder: string,
   replaced: readonly string[],
@@ -45,7 +45,7 @@ export function removeUnused(
   return { removed, ...(kept.length > 0 && { kept }) };
 }
 
-/** Whether the folder of a file is in the package, also if links are followed. */
+/** Whether a file's parent folder is inside the package, even after following symbolic links. */
 export function staysInside(folder: string, path: string): boolean {
   const parent = posix.dirname(path);
   if (parent === "." || parent === path) return parent === ".";
@@ -53,7 +53,10 @@ export function staysInside(folder: string, path: string): boolean {
   return `${realpathSync(join(folder, parent))}/`.startsWith(`${realpathSync(folder)}/`);
 }
 
-/** Files appear complete, and the descriptor last. The daemon does not read names that start with "..". */
+/**
+ * Installs each file atomically, with the descriptor last. The daemon ignores the staging folder, because its name starts
+ * with "..".
+ */
 export function install(folder: string, files: readonly AddedFile[], isNew: boolean): void {
   mkdirSync(dirname(folder), { recursive: true });
   const staging = mkdtempSync(join(isNew ? dirname(folder) : folder, "..add-"));

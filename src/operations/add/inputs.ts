@@ -15,7 +15,7 @@ export interface Input extends AddedFile {
 
 const WILDCARD = /[*?]/;
 
-/** The files that one FILE of `keelson add` names: a file, `-`, a folder of manifests, a chart folder or a glob. */
+/** Reads the files for one FILE argument of `keelson add`: a file, `-`, a folder of manifests, a chart folder or a glob. */
 export async function readInputs(file: string, name: string, tools: ChartTools): Promise<readonly Input[]> {
   if (/^[a-z]+:\/\//i.test(file))
     throw rejected(`${file} is a URL: download it first, or pipe it to "keelson add ${name} -"`);
@@ -33,7 +33,7 @@ export async function readInputs(file: string, name: string, tools: ChartTools):
   return [{ path: isManifest(base) && base !== DESCRIPTOR_FILE ? base : "manifests.yaml", bytes, objects }];
 }
 
-/** A glob that the shell did not expand. The files keep their path below its first wildcard. */
+/** Expands a glob that the shell did not expand. Each file keeps the part of its path from the first wildcard on. */
 function matchesOf(glob: string, name: string, tools: ChartTools): Promise<readonly Input[]> | readonly Input[] {
   const steps = glob.split("/");
   const first = steps.findIndex((step) => WILDCARD.test(step));
@@ -60,7 +60,7 @@ function manifestsIn(folder: string, paths: readonly string[], name: string): re
   if (chart !== undefined) throw rejected(`${join(folder, chart)} belongs to a chart: name the chart's own folder`);
   const inputs = paths.filter(isManifest).flatMap((path) => {
     const bytes = readUserFile(join(folder, path));
-    // An empty file may be a failed download. A file with only comments is not.
+    // Reject an empty file, because it may be a failed download. A file with only comments is accepted.
     if (bytes.length === 0) throw rejected(`${join(folder, path)} is empty: restore or remove it`);
     const objects = objectsOf(bytes, join(folder, path), name);
     return objects.length === 0 ? [] : [{ path, bytes, objects }];

@@ -12,7 +12,7 @@ import { ChartOrigins, isLaterVersion, ORIGIN_ANNOTATION } from "./chart-origin.
 /** One chart of an add-on, or of its override in one environment. */
 export interface OutdatedChart {
   readonly addon: string;
-  /** Absent for the add-on's own chart. An environment is listed only if it has another one. */
+  /** Absent for the add-on's own chart. An environment is listed only if it uses a different chart. */
   readonly environment?: string;
   /** `chart` and `current` are absent for a chart that is named by its digest. */
   readonly chart?: string;
@@ -28,7 +28,7 @@ export interface OutdatedChart {
 /** The charts of a directory, by add-on. */
 export interface OutdatedReport {
   readonly charts: readonly OutdatedChart[];
-  /** If there are any, the list may be incomplete. */
+  /** If there are problems, `charts` may be incomplete. */
   readonly problems: readonly ProblemReport[];
 }
 
@@ -91,7 +91,7 @@ async function withState(
   }
 }
 
-/** Each origin is asked once. Without a version, Helm takes the newest stable one. */
+/** Returns a function that looks up an origin's newest stable version, once per origin. Helm pulls that version by default. */
 function newestVersions(settings: Settings, io: OperationIo): (origin: string) => Promise<string | undefined> {
   const helm = renderSettings(settings, io);
   const [origins, limiter] = [new ChartOrigins(helm, io.signal), new Limiter(REQUESTS_AT_ONCE)];

@@ -33,8 +33,8 @@ export function valuesFields({ path, bytes }: AddedFile): readonly Field[] {
 }
 
 /**
- * The file that has these fields in the environment's override of a package; its path is relative to the add-on directory.
- * The last override of the package that is not encrypted is edited, because it wins.
+ * The environment's override file for a package, with these fields set. Its path is relative to the add-on directory. If
+ * the package has several overrides, the last unencrypted one is edited, because later overrides take precedence.
  */
 export function overrideFile({ root, name, environment, variant }: OverridePlace, fields: readonly Field[]): AddedFile {
   const [unknown] = variant?.unknown ?? [];

@@ -21,7 +21,10 @@ import { withPath } from "./yaml-edit.ts";
 /** The arguments of `keelson add`. */
 export interface AddOptions {
   readonly name: string;
-  /** Manifests, their folders or globs, or one chart; `-` is standard input. Without these and `chart`, the package keeps its own. */
+  /**
+   * Manifest files, folders or globs, or one chart; `-` is standard input. If this is empty and `chart` is not set, the
+   * package keeps its current manifests or chart.
+   */
   readonly files: readonly string[];
   /** A chart to download. */
   readonly chart?: ChartReference | undefined;
@@ -54,13 +57,13 @@ export interface AddReport {
   /** The environment that was changed, and the file of its override. */
   readonly environment?: string;
   readonly override?: string;
-  /** Present if that environment is new: the names of the existing ones. */
+  /** The names of the existing environments. Set only if `environment` was newly created. */
   readonly newBeside?: readonly string[];
-  /** The origin that the package had, if its new chart is from a file. */
+  /** The package's previous chart origin. Set if the origin was removed because the new chart comes from a local file. */
   readonly lostOrigin?: string;
   /** The environments that have their own chart, and so do not get this one. */
   readonly pinned?: readonly { readonly environment: string; readonly chart: string }[];
-  /** The chart's version, or the one that the labels or images of the manifests show. Absent if there is none. */
+  /** The chart's version, or else the version in the labels or images of the manifests. Absent if there is none. */
   readonly version?: string;
   /** The version of the package that was replaced. */
   readonly previousVersion?: string;
@@ -77,7 +80,7 @@ export interface Content {
 
 const ORIGIN_PATH: readonly string[] = ["metadata", "annotations", ORIGIN_ANNOTATION];
 
-/** Creates or upgrades a package itself. */
+/** Creates or upgrades a package directly, rather than through an environment's override. */
 export function writePackage(
   folder: string,
   { inputs, values, origin, variants }: Content,
@@ -145,7 +148,7 @@ function validDescriptor(text: string): Descriptor {
   throw rejected(`invalid package: ${parsed.kind === "invalid" ? parsed.errors[0]?.message : text}`);
 }
 
-/** Stores a chart in the package's folder, and names it and the values in one environment's override. */
+/** Stores a chart in the package's folder, and sets the chart and values in one environment's override. */
 export function writeForEnvironment(
   { root, folder, environment }: { readonly root: string; readonly folder: string; readonly environment: string },
   { inputs, values, origin, variants }: Content,
@@ -214,7 +217,7 @@ export function missingPackage(name: string, folder: string): KeelsonError {
   return rejected(`there is no package ${name} in ${dirname(folder)}: give its chart too, or check --addon-path`);
 }
 
-/** Undefined if the folder is missing or empty. */
+/** The text of the package's descriptor. Undefined if the folder is missing or empty. */
 export function existingDescriptor(folder: string, name: string): string | undefined {
   if (!existsSync(folder) || readdirSync(folder).length === 0) return undefined;
   const path = join(folder, DESCRIPTOR_FILE);

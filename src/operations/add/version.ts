@@ -4,7 +4,7 @@ import { loadText, versionOfObjects } from "../../manifest/index.ts";
 import { chartVersionOf, readChartArchive } from "../../render/index.ts";
 import { parseDescriptor } from "../../source/index.ts";
 
-/** The version of the package in a folder, if its files show one: that of its chart or of its manifests. */
+/** The version of the package in a folder, taken from its chart or its manifests. Undefined if they show no version. */
 export function versionOfPackage(folder: string, descriptor: string, otherChart?: string): string | undefined {
   const parsed = parseDescriptor(descriptor);
   if (parsed.kind !== "valid") return undefined;

@@ -49,7 +49,7 @@ function editLines(
   return lines.toSpliced(start, end - start, ...entry.map((line, at) => (at === 0 ? line + comment : line)));
 }
 
-/** js-yaml cannot write an integer that is too large for a number; JSON is YAML too. */
+/** Formats a mapping as YAML lines. Falls back to JSON, which is valid YAML, because js-yaml cannot write a bigint. */
 function linesOf(mapping: object, indent: string): readonly string[] {
   const entries = Object.entries(mapping).flatMap(([key, value]) => {
     try {

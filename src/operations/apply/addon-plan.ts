@@ -20,7 +20,7 @@ export function planOfAddon(report: PlanReport, { parts: { engine }, directory }
   ];
   const addon = requireAddon(text, names, report.path);
   const isOwn = (place: Place): boolean => at(place).every((name) => name === addon);
-  // A deletion whose add-on is unknown is shown with every add-on, rather than with none.
+  // If a deletion's add-on is unknown, show the deletion in every add-on's plan, so that it is not missed.
   const steps = report.steps.filter(
     (step) => step.addon === addon || (step.addon === undefined && step.action === "delete"),
   );

@@ -33,9 +33,12 @@ import { requireElection } from "./require-election.ts";
 
 /** The settings of `keelson apply`. */
 export interface ApplyPassOptions extends PassOptions {
-  /** The limit for each hook, each dependency and the final readiness. Undefined: readiness is not waited for. */
+  /**
+   * The timeout for each hook, each dependency and the final readiness check. If undefined, the pass does not wait for
+   * readiness.
+   */
   readonly waitMs?: number | undefined;
-  /** The uids that a plan has listed, if the user agreed to one. No other object is deleted. */
+  /** If the user approved a plan: the uids of the objects that it listed. No other object is deleted. */
   readonly deletable?: ReadonlySet<string> | undefined;
   /** Called with the state of each add-on while the pass runs, at most four times a second. */
   readonly onProgress?: ((addons: readonly AddonStatus[]) => void) | undefined;
@@ -55,7 +58,8 @@ export function applyPass(ports: PassPorts, options: ApplyPassOptions, stop: Abo
   const { deletable } = options;
   return withClaim(ports, options, stop, async (signal) => {
     const mode = modeOf(options);
-    // Check the environment before applying the admission controls. Waiting for those may make the inputs stale.
+    // Check the environment before applying the admission controls. If the pass waits for the controls, the inputs may
+    // become stale, so they are read again afterwards.
     const checked = await readInputs(ports, { ...options, mode }, signal);
     const inputs = options.admissionWait ? undefined : checked;
     const refused = await applyControls(ports, options, signal);
@@ -145,7 +149,7 @@ async function applyControls(
     { client, clock, log, load: (when) => admission.load(when), note: (entry) => journal?.append(entry) },
     signal,
   );
-  // Without --admission-wait, their retries are left to the next pass.
+  // Without --admission-wait, admission controls that fail are not retried until the next pass.
   controls.done.catch(() => {});
   const failed = await (admissionWait ? controls.done : controls.firstTry);
   return failed.map(({ file, error }) => ({ file, line: 0, message: `admission control: ${error.message}` }));

@@ -61,7 +61,7 @@ export function reportApply(
   };
 }
 
-/** Reports a node whose files are older than the cluster's. It applies the newest revision instead of its own files. */
+/** Reports a problem if this node's files are older than the cluster's. The pass then applies the newest revision instead. */
 function lagging({ versions }: SetParts): readonly ProblemReport[] {
   const { stage, reason } = versions.decisions.of();
   return stage === "lagging" ? [{ ...NO_PLACE, message: `these files were not applied: ${reason}` }] : [];

@@ -15,7 +15,9 @@ import { passOptions, passPorts } from "./open-loop.ts";
 
 /** How `keelson apply` was called. */
 export interface ApplyOptions extends Pick<ApplyPassOptions, "waitMs" | "deletable" | "onProgress"> {
-  /** The user named the files and configured no election: a host outside the control plane does not need leadership. */
+  /**
+   * True if the user named the files and configured no election. A host outside the control plane then needs no leadership.
+   */
   readonly maySkipElection?: boolean;
 }
 
@@ -50,7 +52,8 @@ function withPass(
   return withClient(settings, io, async (client, clusterName) => {
     const isWorkstation =
       maySkipElection && !settings.forceLeader && !(await isControlPlaneNode(client, settings.hostname, io.signal));
-    // Without an election, the pass still checks for a running daemon with a challenge, but older releases do not answer it.
+    // Without an election, the pass still detects a running daemon through a challenge. Older releases do not respond to
+    // that challenge, so check for them separately.
     if (isWorkstation) await rejectOlderDaemon({ client, set: settings.set, signal: io.signal });
     const used: Settings = isWorkstation ? { ...settings, leaderElect: "always" } : settings;
     const options = { ...passOptions(used, io), waitMs, deletable, onProgress };
@@ -65,8 +68,8 @@ function withPass(
 }
 
 /**
- * Whether this host is a control-plane node. False if the user may not list Nodes, because a control-plane node's
- * credentials may.
+ * Whether this host is a control-plane node. False if listing Nodes is forbidden, because the credentials of a
+ * control-plane node would allow it.
  */
 async function isControlPlaneNode(client: KubeClient, hostname: string, signal: AbortSignal): Promise<boolean> {
   const nodes = defineResource("v1", "Node", "nodes", { namespaced: false });

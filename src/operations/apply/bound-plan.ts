@@ -28,7 +28,7 @@ const ACTIONS: ReadonlySet<string> = new Set<StepAction>([
 /** The digest of a desired set: every declared object with its mode and content, regardless of its file. */
 export function desiredDigest(desired: DesiredSet): Digest {
   const objects = [...desired.objects.values()].map((each) => [each.key, each.mode, plannedDigest(each)]);
-  // The input of a package also covers its hooks.
+  // Include each package's input digest, because it also covers the package's hooks.
   return digestOf([...objects, ...[...(desired.packages ?? [])].map(([name, { input }]) => [name, input])].sort());
 }
 
@@ -159,13 +159,14 @@ export function stalePlan(from: string, moved: readonly string[]): KeelsonError 
 }
 
 /**
- * Decides which steps of a saved plan may run: the planned ones, each on the planned version, and the creation of
- * objects that were only waiting (a custom resource for its CRD). Steps that the plan showed as no-ops or as rejected
- * are skipped. Any other step means that its object changed after the plan was compared.
+ * Decides which steps may run under a saved plan. A planned step may run only on the planned version of its object. An
+ * object that the plan showed as waiting (such as a custom resource waiting for its CRD) may be created. Steps that the
+ * plan showed as no-ops or as rejected are skipped. Any other step is rejected, because its object changed after the plan
+ * was compared with the cluster.
  */
 export function admitPlanned(
   plan: BoundPlan,
-  /** The objects that had a step when the plan was compared. */
+  /** The keys of the objects that had a step when the saved plan was compared with the cluster. */
   compared: ReadonlySet<string>,
 ): (step: Step) => "execute" | "leave" | "refuse" {
   const planned = new Map<string, StepReport>(plan.steps.map((step) => [refKey(step.object), step]));

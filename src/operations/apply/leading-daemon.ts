@@ -1,5 +1,5 @@
-// While a daemon leads the set, that daemon applies any change, so a plan uses its settings instead of the command's.
-// Pure.
+// If a daemon leads the set, that daemon will apply the changes. A plan therefore uses the daemon's settings instead of the
+// command's. Pure.
 import * as v from "valibot";
 import {
   decodeState,
@@ -13,11 +13,11 @@ import {
 } from "../../controllers/addon/index.ts";
 import type { PredictedDaemon } from "../reports.ts";
 
-/** A daemon's settings, as far as the cluster has them. */
+/** The settings of a daemon that can be read from the cluster. */
 export interface LeadingDaemon<Options> {
   readonly report: PredictedDaemon;
   readonly options: Options;
-  /** The namespace of objects that name none. */
+  /** The default namespace for manifests that have none. */
   readonly namespace: string | undefined;
 }
 
@@ -34,9 +34,9 @@ const LED = v.pipe(
 );
 
 /**
- * The daemon that has claimed the set and written its status, if any. A daemon releases its claim when it stops. A
- * killed daemon still counts, because its Pod restarts with the same settings. Planning as for `apply` would then show
- * objects as held that the daemon deletes.
+ * The daemon that has claimed the set and written its status, if any. A daemon releases its claim when it stops. A killed
+ * daemon is still returned, because its Pod restarts with the same settings. A plan with the settings of `apply` would show
+ * some objects as held although the restarted daemon deletes them.
  */
 export function leadingDaemon<Options extends SetOptions>(
   stored: OwnConfigMap | undefined,

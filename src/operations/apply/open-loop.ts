@@ -81,7 +81,7 @@ export interface OpenLoop {
 /** How the loop of a command is run. Default: as a plan. */
 export interface OpenOptions extends Partial<Pick<LoopOptions, "mode" | "admit" | "isBound">> {
   readonly onChange?: (change: Change) => void;
-  /** Default: they are read now. */
+  /** By default, the inputs are read when the loop is opened. */
   readonly inputs?: LoopInputs | undefined;
 }
 
@@ -92,7 +92,7 @@ interface LoopInputs {
   readonly control: OwnConfigMap | undefined;
 }
 
-/** How long a directory that keeps changing is waited for, before its removals are left to the next pass. */
+/** How long to wait for the directory to stop changing. After that, deletions are left to the next pass. */
 const SETTLES_WITHIN_MS = 10_000;
 
 /** The sources and the elector of a single pass. */
@@ -110,7 +110,7 @@ export function passPorts(settings: Settings, io: OperationIo, client: KubeClien
   };
 }
 
-/** The options of a single pass. One file is only a part of the set: nothing is pruned, and it is not a revision. */
+/** The options of a single pass. A single file is only part of the set, so its pass prunes nothing and stores no revision. */
 export function passOptions(settings: Settings, io: OperationIo): PassOptions {
   const isPartial = isSingleFile(settings);
   if (isPartial && isPackagePath(settings.addonPath)) {
@@ -154,8 +154,9 @@ export async function readInputs(
 }
 
 /**
- * The only result of a command whose directory is missing, as after a typo: every stored object would look removed. Undefined if there
- * is a rollback to apply, which needs no files, and for an artifact, whose errors belong in the status.
+ * The problem to report if the directory is missing, for example after a typo. The command reports nothing else, because
+ * every stored object would look removed. Undefined if there is a rollback to apply, which needs no files, or if the source
+ * is an artifact, whose errors belong in the status.
  */
 export function missingDirectory({ files, control }: LoopInputs, { isRemote }: PassOptions): ProblemReport | undefined {
   const [message, { setPin, pins = [] }] = [describeAbsence(files), parseControl(control)];

@@ -52,7 +52,7 @@ const PARALLEL = 16;
 /** The result of a step's server-side dry run. */
 type Judged =
   | { readonly kind: "step"; readonly report: StepReport }
-  /** It would change nothing. */
+  /** The step would change nothing. */
   | { readonly kind: "nothing" }
   | { readonly kind: "refused"; readonly problem: ProblemReport };
 
@@ -90,8 +90,8 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
 }
 
 /**
- * Whether a step only verifies an object, for example because the server normalises a quantity, so that the apply
- * probably changes nothing. If it indeed changes nothing, it is not reported.
+ * Whether a step only verifies an object and probably changes nothing, for example if the server has normalised a quantity.
+ * If the apply does change nothing, the step is not reported.
  */
 export function isMereCheck(step: Step | undefined): step is Step & { readonly kind: "apply" } {
   if (step?.kind !== "apply" || step.reason.kind !== "unverified") return false;
@@ -151,10 +151,10 @@ export function plannedDigest({ manifest, digest }: DesiredObject): Digest {
   return manifest.generated?.digest ?? digest;
 }
 
-/** A generated value is usually a password or key, also outside a Secret. */
+/** Masks the values that a chart generated. They are usually passwords or keys, even outside a Secret. */
 export function maskGenerated(step: Step, diff: StepReport["diff"]): StepReport["diff"] {
   const fields = ("desired" in step ? step.desired.manifest.generated?.fields : undefined) ?? [];
-  // The server's defaults can change how a list item is named.
+  // Compare paths without their list item keys, because server-side defaults can change those keys.
   const general = (path: string): string => `${path.replace(/\[[^"\]][^\]]*\]/g, "").replaceAll("[", ".[")}.`;
   const overlaps = (path: string): boolean =>
     fields.map(general).some((field) => field.startsWith(path) || path.startsWith(field));
@@ -226,7 +226,7 @@ export function omittedReport({ omitted }: DesiredAddons): readonly OmittedRepor
 export interface ApplyReportInput {
   /** The plan as it was before the first write. */
   readonly planned: Plan;
-  /** The keys of the objects that were in sync then. They may have been written after a wait. */
+  /** The keys of the objects that were in sync before the first write. The pass may still have written them after a wait. */
   readonly inSync: readonly string[];
   readonly changes: readonly Change[];
   readonly status: EngineStatus;

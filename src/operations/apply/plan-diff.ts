@@ -122,7 +122,7 @@ function isRecreated(error: unknown, desired: DesiredObject, live: KubeObject | 
   return live !== undefined && isKeelsonError(error, "Immutable") && mayRecreate(desired, readinessOf(live).kind);
 }
 
-/** The server's message is not used: it quotes the whole value, which may be a Pod template. */
+/** Lists the rejected fields. The server's message is not used, because it quotes the whole value, such as a Pod template. */
 function rejectedFields({ causes }: KeelsonError): string {
   const fields = new Set(causes.flatMap(({ field }) => field ?? []));
   return fields.size === 0 ? "" : ` (${[...fields].join(", ")})`;
@@ -206,7 +206,7 @@ function absent(error: unknown): undefined {
   throw error;
 }
 
-/** Kinds that are created automatically in a Namespace. */
+/** Kinds that are created automatically, and so are not counted as the contents of a Namespace. */
 const OF_EVERY_NAMESPACE: ReadonlySet<string> = new Set(["Event", "EndpointSlice", "Lease"]);
 
 /** Counts by kind the objects that are deleted with a Namespace (its contents) or a CRD (its custom resources). */

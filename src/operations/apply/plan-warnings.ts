@@ -7,7 +7,7 @@ type Warnings = NonNullable<PlanReport["warnings"]>;
 
 /**
  * Warnings that a plan's steps do not show: upgrades that would not be rolled back, stuck Pods of StatefulSets, and charts
- * that test for an API of this plan.
+ * that test for an API which this plan adds.
  */
 export async function planWarnings(
   parts: SetParts,
@@ -33,7 +33,10 @@ export async function planWarnings(
   ];
 }
 
-/** A plan renders against the APIs that are served now. Only a chart's own `crds/` are known to it in advance. */
+/**
+ * Warns about charts that may test for an API which this plan adds. A plan renders each chart only against the APIs that
+ * are served now, plus the chart's own `crds/`.
+ */
 async function ofNewApis(
   { engine, packages }: SetParts,
   steps: readonly StepReport[],

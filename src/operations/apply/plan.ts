@@ -14,8 +14,8 @@ import { passOptions, passPorts } from "./open-loop.ts";
 import { planPass } from "./plan-pass.ts";
 
 /**
- * Plans what the leading daemon would do with these files. Without one, or with `isForApply`, plans a single pass.
- * Writes nothing.
+ * Plans what the leading daemon would do with these files. If no daemon leads, or `isForApply` is set, plans a single pass
+ * instead. Writes nothing.
  */
 export async function plan(
   settings: Settings,

@@ -36,7 +36,7 @@ export interface Member {
   readonly resource: ApiResource;
 }
 
-/** The most commonly used short name. */
+/** Short names of resources. Only the most commonly used one is listed. */
 const SHORT: ReadonlyMap<string, string> = new Map([["cm", "configmaps"]]);
 
 /**

@@ -154,13 +154,16 @@ function reasonToLeave({ object }: Member, declared: DesiredObject | undefined):
   return object.metadata.deletionTimestamp === undefined ? undefined : "it is being deleted";
 }
 
-/** Checks the field manager first: if only a member's label were moved, its fields could not be adopted later. */
+/**
+ * Rejects a member that a field manager other than `from` applied. This is checked before any write, because the member's
+ * fields could not be adopted later once its label had changed.
+ */
 function requireManager({ member: { object }, report }: Planned, from: string): void {
   if (report.action !== "adopt" || entryOf(object, from, "Apply") !== undefined) return;
   const appliers = (object.metadata.managedFields ?? []).flatMap(({ manager, operation, subresource = "" }) =>
     operation === "Apply" && subresource === "" && manager !== undefined ? [manager] : [],
   );
-  // Without a server-side applier, the first apply takes over the fields of a client-side apply.
+  // If no manager has used server-side apply, Keelson's first apply takes over the fields from client-side apply.
   if (appliers.length === 0) return;
   const message = `${describeRef(report.object)} was applied by ${appliers.join(", ")}, not by ${from}: pass kubectl's field manager with --field-manager; nothing was written`;
   throw new KeelsonError("Refused", message);
@@ -181,7 +184,7 @@ interface Taking {
   readonly signal: AbortSignal;
 }
 
-/** Keelson's parent lists the members, and kubectl is locked out, before the first member is transferred. */
+/** Transfers the members, after adding them to Keelson's parent and locking kubectl out of its own parent. */
 async function takeAll(planned: readonly Planned[], taking: Taking): Promise<readonly AdoptedReport[]> {
   const { keeper, signal } = taking;
   const taken = planned.filter(({ report }) => report.action !== "leave");
@@ -196,7 +199,7 @@ async function takeAll(planned: readonly Planned[], taking: Taking): Promise<rea
   return reports;
 }
 
-/** The patch is conditional on the resourceVersion whose id and tooling were checked. */
+/** Sets Keelson as the tooling of kubectl's parent. The patch fails if the parent has changed since it was validated. */
 async function takeParent({ client, foreign, tooling, identity: { manager }, signal }: Taking): Promise<void> {
   const { object, resource, ref } = foreign;
   if (foreign.tooling === tooling) return;

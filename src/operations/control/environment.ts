@@ -13,13 +13,13 @@ import { type OperationIo, withClient } from "../../setup/index.ts";
 import { controlOf, type HistoryPorts, historyPorts } from "../history/history-ports.ts";
 import { findStatus } from "../status/stored-status.ts";
 
-/** A cluster's stored environment. Each environment is written as for `--environment`. */
+/** A cluster's stored environment. Environments have the same format as the value of `--environment`. */
 export interface EnvironmentReport {
   /** The kubeconfig's context, and the API server's address. */
   readonly clusterName: string;
   /** Absent if none is stored. */
   readonly environment?: string;
-  /** Present if the command has changed it, and the cluster had one. */
+  /** The previous environment. Set only if the cluster had one and the command changed it. */
   readonly previous?: string;
   readonly isChanged: boolean;
 }
@@ -46,7 +46,10 @@ export function environment(
   });
 }
 
-/** Such a daemon may lead at any time, and would apply the add-ons without the environment's overrides. */
+/**
+ * Throws if a daemon runs a release without environments. That daemon may become the leader at any time, and would apply
+ * the add-ons without the environment's overrides.
+ */
 async function rejectOlderRelease(ports: HistoryPorts): Promise<void> {
   const { client, set, signal } = ports;
   const { names, report } = await findStatus(ports);

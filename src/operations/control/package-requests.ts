@@ -17,7 +17,7 @@ import { findStatus } from "../status/stored-status.ts";
 /** A request for the leader or the next `keelson apply`. */
 export interface PackageRequestReport {
   readonly package: string;
-  /** The Helm release that was accepted; absent if the package's objects have none. */
+  /** The Helm release that was accepted; absent if the package's objects belong to no Helm release. */
   readonly release?: { readonly namespace: string; readonly revision: number };
 }
 
@@ -33,7 +33,7 @@ export function refresh(settings: Settings, name: string, io: OperationIo): Prom
   });
 }
 
-/** Accepts the take-over of a package: of the current revision of its Helm release, or of objects that have no release. */
+/** Allows a package to take over the current revision of its Helm release, or existing objects that belong to no release. */
 export function adoptRelease(
   settings: Settings,
   { name, isDryRun }: { readonly name: string; readonly isDryRun: boolean },
@@ -64,8 +64,8 @@ export function adoptRelease(
 }
 
 /**
- * Whether the package may be waiting for its take-over: the status reports an error for it, or does not list it
- * although the source has it.
+ * Whether the package may be waiting for permission to take over existing objects. That is possible if the status reports
+ * an error for the package, or if the package is in the source but not in the status.
  */
 async function mayBeWaiting(
   name: string,

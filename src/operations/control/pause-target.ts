@@ -42,7 +42,7 @@ function addonTarget(addon: string): PauseTarget {
   return MANIFEST_NAME.test(addon) ? { kind: "file", file: addon } : { kind: "addon", addon };
 }
 
-/** The full name of an add-on of the status or the newest revision. Rejects with `NotFound` if there is none. */
+/** The full name of an add-on that is in the status or the newest revision. Rejects with `NotFound` if neither has it. */
 export async function knownAddon(ports: HistoryPorts, text: string): Promise<string> {
   const { report } = await findStatus(ports);
   const names = report === undefined ? [] : addonsIn(report);
@@ -52,7 +52,7 @@ export async function knownAddon(ports: HistoryPorts, text: string): Promise<str
   );
 }
 
-/** Converts a path to the daemon's form: relative to the directory in its status. */
+/** Makes a path relative to the add-on directory that the daemon reports in its status. */
 export async function fileOf(ports: HistoryPorts, path: string): Promise<string> {
   return relativeTo((await findStatus(ports)).report?.path, path);
 }
@@ -61,7 +61,7 @@ async function knownFile(ports: HistoryPorts, path: string): Promise<string> {
   const { report: status } = await findStatus(ports);
   const file = listedName(status, relativeTo(status?.path, path));
   const { files, leftOut } = status ?? {};
-  // A truncated status cannot show that the file does not exist.
+  // Accept the file if the status is truncated, because the file may be among the omitted entries.
   if (files === undefined || leftOut?.files !== undefined || files.some((each) => each.file === file)) return file;
   // The status may lag behind the directory, so check the newest revision too.
   if ((await declaredIn(ports)).some(({ manifest }) => manifest.origin.file === file)) return file;
@@ -92,7 +92,7 @@ async function isThere(ports: HistoryPorts, resource: ApiResource, ref: ObjectRe
   return (await declaredIn(ports)).some((each) => refKey(each.ref) === refKey(ref));
 }
 
-/** A user who may pause need not have permission to read revisions. */
+/** The objects of the newest revision, or an empty list if it cannot be read. Pausing does not require access to revisions. */
 export function declaredIfReadable(ports: HistoryPorts): Promise<Revision["contents"]> {
   return declaredIn(ports).catch((error: unknown) => {
     if (!isKeelsonError(error, "Forbidden", "NotFound", "Unreadable")) throw error;

@@ -43,8 +43,8 @@ export async function confirmPrune(
     if (covered.change === undefined) rejectUnlisted(status);
     const { by, now } = await requestOf(client, io);
     const earlier = await storedConfirmation(client, { set: settings.set, now, signal });
-    // The control ConfigMap holds only one confirmation. Without a daemon, an earlier one may still be waiting for the
-    // next apply.
+    // The control ConfigMap stores only one confirmation, so carry over earlier digests that are still pending. Without a
+    // daemon, they wait for the next apply.
     const pending = (earlier?.digest.split(" ") ?? []).filter(
       (each) => status.held.addons && each !== covered.digest && isListed(status.held, each),
     );
@@ -79,14 +79,17 @@ async function storedConfirmation(
   { set, now, signal }: { readonly set: string; readonly now: number; readonly signal: AbortSignal },
 ): Promise<Control["confirmation"]> {
   const own = await readOwn(client, namesOf(set).controlConfigMap, signal).catch((error: unknown): undefined => {
-    // Permission to write the ConfigMap is enough for a confirmation.
+    // Ignore `Forbidden`: a confirmation needs permission only to write the ConfigMap, not to read it.
     if (!isKeelsonError(error, "Forbidden")) throw error;
   });
   const control = parseControl(own);
   return confirmedDigest(control, now) === undefined ? undefined : control.confirmation;
 }
 
-/** The confirmations that `keelson prune` asks for in turn: the set's own objects, others' objects, each add-on's changes. They have full digests. Pure. */
+/**
+ * The confirmations that `keelson prune` asks for, with full digests, in this order: objects that the set applied, objects
+ * that it never applied, and each add-on's held changes. Pure.
+ */
 export function confirmationsOf(held: HeldReport): readonly Confirmation[] {
   const changes = (held.changes ?? []).map(({ digest, addonDigest = digest }) => addonDigest);
   const digests = new Set([held.digest, held.foreignDigest, ...changes]);
@@ -97,7 +100,8 @@ export function confirmationsOf(held: HeldReport): readonly Confirmation[] {
 /**
  * The digest that `--yes` confirms: the listed deletions, or else all held changes of the named add-on. Pure.
  *
- * @throws KeelsonError `Refused` if it could mean either of two losses of data
+ * @throws KeelsonError `Refused` if `--yes` could mean either the held changes or the deletion of CRDs, Namespaces and
+ * volumes
  */
 export function unaskedDigest(held: HeldReport, addon: string | undefined): string | undefined {
   const { digest, addons, changes: [change] = [] } = held;

@@ -21,7 +21,7 @@ import { knownAddon } from "./pause-target.ts";
 /** A retry request for the leader or the next `keelson apply`. */
 export interface RetryReport {
   readonly addon: string;
-  /** Its pin, which a retry does not end. Under a user's pin, no hook or render runs until a resume. */
+  /** The add-on's pin, if any. A retry does not end it. While a user's pin is active, no hook or render runs. */
   readonly pin?: PinReport;
 }
 
