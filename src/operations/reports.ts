@@ -92,7 +92,7 @@ export interface PlanReport {
   readonly environmentConflict?: true;
   /** The daemon that leads the set. The plan uses its source name, default namespace, prune settings and overrides. */
   readonly daemon?: PredictedDaemon;
-  /** Absent without `--overrides` and environment. */
+  /** Absent if there is neither `--overrides` nor an environment. */
   readonly overrides?: OverridesReport;
   /** The kubeconfig's context and the API server's address. Absent with `--offline`. */
   readonly clusterName?: string;
@@ -102,9 +102,9 @@ export interface PlanReport {
   readonly desired: string;
   /** The steps that change or hold an object. Objects that are in sync are only counted. */
   readonly steps: readonly StepReport[];
-  /** The add-ons that the cluster has and the source has not; absent if there are none. */
+  /** The add-ons that are in the cluster but not in the source; absent if there are none. */
   readonly removedAddons?: readonly string[];
-  /** By action, and `unchanged`. */
+  /** The number of steps by action, plus the number of `unchanged` objects. */
   readonly summary: SummaryReport;
   readonly held: HeldReport;
   /** Invalid documents, and objects that the API server rejects in a dry run. */
@@ -131,7 +131,7 @@ export interface OwnerReport {
   readonly subresource: string;
   /** RFC 3339; when the entry last changed. */
   readonly time?: string;
-  /** It is this set's own Apply entry. */
+  /** Whether this is the set's own Apply entry. */
   readonly isOurs: boolean;
   readonly fields: readonly string[];
 }
@@ -283,11 +283,11 @@ export interface HistoryReport {
   /** If set, only the revisions that changed this add-on or that it is pinned to are listed, and only its objects are counted. */
   readonly addon?: string;
   readonly revisions: readonly (RevisionSummary & { readonly outcome?: AddonOutcome; readonly version?: string })[];
-  /** The add-on's files, render or hooks fail now. `version` is that of a chart which did not become active. */
+  /** The current failure of the add-on's files, render or hooks. `version` is the chart version that did not become active. */
   readonly failure?: { readonly message: string; readonly version?: string };
-  /** The source has a version of the add-on whose objects are not applied: it waits, or has failed. */
+  /** The source has a version of the add-on that is not applied, because it is waiting or has failed. */
   readonly pending?: { readonly message: string; readonly version?: string };
-  /** The last upgrades of a chart that other files replaced before their pre hooks had succeeded, oldest first. */
+  /** The most recent chart upgrades that a later source change replaced before their pre hooks succeeded, oldest first. */
   readonly attempts?: readonly {
     /** RFC 3339: when it was replaced. */
     readonly time: string;
@@ -351,11 +351,11 @@ export interface UnpauseReport extends Pick<ResumeReport, "removed"> {
 export interface AuditReport {
   /** From this machine's journal. */
   readonly lines: readonly JournalLine[];
-  /** Present if another machine, or another state directory, has the journal of the set's last writer. */
+  /** Set if the journal of the set's last writer is on another machine or in another state directory. */
   readonly cluster?: {
     readonly instance: string;
     readonly host: string;
-    /** The file there, if it is known. */
+    /** The path of the journal on that host, if it is known. */
     readonly journal?: string;
     /** The matching recent changes from the status, oldest first. */
     readonly recent: NonNullable<StatusReport["recent"]>;
@@ -366,8 +366,8 @@ export interface AuditReport {
 export interface AdoptedReport extends Place {
   readonly object: ObjectRef;
   /**
-   * `adopt`: fields and label are transferred to this set. `relabel`: only the label is (EnsureExists). `leave`:
-   * unchanged.
+   * `adopt`: the fields and the label are transferred to this set. `relabel`: only the label is transferred (for
+   * EnsureExists). `leave`: the object is not changed.
    */
   readonly action: "adopt" | "relabel" | "leave";
   /** Why it is left unchanged. */
@@ -380,7 +380,7 @@ export interface AdoptedReport extends Place {
 export interface AdoptReport {
   readonly parent: ObjectRef;
   readonly id: string;
-  /** The tool that managed it until now: `kubectl/v1.37.0`. */
+  /** The tool that managed the ApplySet until now: `kubectl/v1.37.0`. */
   readonly tooling: string;
   readonly into: { readonly set: string; readonly parent: ObjectRef; readonly id: string };
   readonly isDryRun: boolean;
@@ -409,6 +409,9 @@ export interface PredictedDaemon {
   readonly instance: string;
   /** Its add-on directory. */
   readonly path: string;
-  /** It is of an earlier release, which does not publish its prune settings. The plan uses its own. */
+  /**
+   * The daemon runs an earlier release, which does not publish its prune settings. The plan uses the command's settings
+   * instead.
+   */
   readonly unknownSettings?: true;
 }

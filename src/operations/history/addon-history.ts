@@ -29,7 +29,7 @@ export async function historyOfAddon(
   for (const [at, each] of stored.entries()) {
     const isPinned = each.summary.revision === pin;
     if (each.change === undefined && !isPinned) continue;
-    // The CRDs that precede a chart's installation are no version of it.
+    // Skip a revision that has only the CRDs applied before a chart's installation: it is not a version of the add-on.
     if (each.members.size > 0 && !hasRun(each.members) && hasRun(stored.at(-1)?.members ?? each.members)) continue;
     const version = await readVersion(ports, each);
     const outcome = isPinned ? "pinned" : outcomeOf(stored, at);
@@ -56,7 +56,7 @@ function rowOf({ summary, members, change, isAlone }: AddonInRevision, isOldest:
   const { added = 0, changed = 0, removed = [] } = change ?? {};
   const isOwnCause =
     change === undefined || isAlone || summary.rollbackTo !== undefined || summary.cause === FIRST_REVISION;
-  // The revision that really changed the add-on has expired.
+  // The oldest stored revision always looks like a change, but the revision that made the change has expired.
   const isExpired = isOldest && summary.revision > 1 && change !== undefined;
   const cause = isExpired ? "the oldest stored revision" : isOwnCause ? summary.cause : describeChange(change);
   return { ...summary, objects: members.size, added, changed, removed: removed.length, cause };
@@ -71,8 +71,8 @@ async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevisi
 }
 
 /**
- * The upgrades of an add-on that are in no revision, because their objects were not applied. `changedIn` is the last
- * revision that changed the add-on. A status that is older than it may still report the upgrade as pending.
+ * The upgrades of an add-on that no revision contains, because their objects were not applied. `changedIn` is the last
+ * revision that changed the add-on. A status from before that revision may wrongly report the upgrade as still pending.
  */
 export async function unappliedOfAddon(
   ports: HistoryPorts,

@@ -22,21 +22,24 @@ export interface AddonInRevision {
   readonly members: Members;
   /** The objects of all add-ons. */
   readonly all: Members;
-  /** Undefined if it is the same version as in the stored revision before. */
+  /** Undefined if the add-on's version is the same as in the previous stored revision. */
   readonly change: AddonChange | undefined;
-  /** No other add-on has changed since that revision. */
+  /** No other add-on has changed since the previous stored revision. */
   readonly isAlone: boolean;
 }
 
 /** The history of an add-on. */
 export interface Lineage {
-  /** Its last name. */
+  /** The add-on's most recent name. */
   readonly addon: string;
   /** One entry for each readable revision, oldest first. */
   readonly stored: readonly AddonInRevision[];
 }
 
-/** Reads the index of each revision. Rejects with `NotFound` if none has the add-on; `place` names them in that error. */
+/**
+ * Reads the index of each revision. Rejects with `NotFound` if no revision has the add-on; `place` describes the revisions
+ * in that error message.
+ */
 export async function readLineage(
   ports: HistoryPorts,
   revisions: readonly RevisionSummary[],
@@ -71,18 +74,24 @@ export async function readLineage(
   return { addon, stored };
 }
 
-/** Whether two revisions have renders of different inputs for a chart. An earlier release stored no inputs. */
+/**
+ * Whether a chart was rendered from different inputs in these revisions. Revisions without inputs, which earlier releases
+ * stored, are ignored.
+ */
 export function hasOtherInput(name: string, ...summaries: readonly (RevisionSummary | undefined)[]): boolean {
   return new Set(summaries.flatMap((each) => each?.inputs?.[name] ?? [])).size > 1;
 }
 
-/** Whether two revisions have a package's same input and overrides. An object that only the first has waited for its prune. */
+/**
+ * Whether a package has the same input and overrides in both revisions. If so, an object that is only in `before` was just
+ * waiting to be pruned.
+ */
 function hasSameFiles(name: string, before: RevisionSummary | undefined, after: RevisionSummary): boolean {
   const [input, files] = [after.inputs?.[name], after.source?.packages[name]];
   return input !== undefined && before?.inputs?.[name] === input && before.source?.packages[name] === files;
 }
 
-/** An upgrade of a chart is a new version, even if only its hooks have changed. */
+/** Reports a changed chart input as a change, because an upgrade is a new version even if only its hooks differ. */
 function changeOfInput(
   name: string,
   before: RevisionSummary | undefined,
@@ -95,15 +104,15 @@ function changeOfInput(
 
 /** The names and objects that the rollback of one add-on covers. */
 export interface RollbackScope {
-  /** Its name in that revision. */
+  /** The add-on's name in the target revision. */
   readonly addon: string;
   /** The other names that it has had since. */
   readonly aliases: readonly string[];
-  /** The keys of its objects, then or now, except those that have moved from or to another add-on. */
+  /** The keys of its objects in the target or the newest revision, except those that have moved from or to another add-on. */
   readonly objects: readonly string[];
 }
 
-/** Reads the revisions from `revision` on. Rejects with `NotFound` if that one lacks the add-on. */
+/** Computes the scope from `revision` and all later revisions. Rejects with `NotFound` if `revision` lacks the add-on. */
 export async function readRollbackScope(ports: HistoryPorts, text: string, revision: number): Promise<RollbackScope> {
   const place = `revision ${revision}`;
   const since = (await storeOf(ports).list(ports.signal)).filter((each) => each.revision >= revision);
@@ -112,7 +121,7 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const known = target === undefined ? [] : [...addonsOf(target.all)];
   const addon = requireAddon(target?.members.size ? target.name : text, known, place);
   const isOfOther = (key: string, { all, members }: AddonInRevision): boolean => all.has(key) && !members.has(key);
-  // If the whole add-on has moved into another, its name still refers to those objects.
+  // If all of the add-on's objects have moved to another add-on, a rollback under the old name still covers them.
   const restored = [...(target?.members.keys() ?? [])].filter(
     (key) => !newest?.members.size || !isOfOther(key, newest),
   );

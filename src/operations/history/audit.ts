@@ -32,7 +32,7 @@ export interface AuditQuery {
  * Lines of this machine's journal. With `io`, also the recent changes in the cluster's status if the leader's journal
  * is elsewhere.
  *
- * @throws KeelsonError `NotFound` if neither has anything
+ * @throws KeelsonError `NotFound` if there is no local journal, and the status provides no changes either
  */
 export async function audit(settings: Settings, query: AuditQuery, io?: OperationIo): Promise<AuditReport> {
   const filter = queryOf(query);
@@ -44,7 +44,10 @@ export async function audit(settings: Settings, query: AuditQuery, io?: Operatio
   return { lines, ...(cluster && { cluster }) };
 }
 
-/** The local journal must stay readable while the cluster is down, or on a machine without a kubeconfig. */
+/**
+ * The recent changes from the cluster's status. A failure is only logged, so that the local journal stays readable while
+ * the cluster is down or on a machine without a kubeconfig.
+ */
 async function clusterPart(
   settings: Settings,
   { since = 0, object, limit }: JournalQuery,

@@ -167,7 +167,7 @@ function isMarked(object: KubeObject, identity: SetIdentity): boolean {
   return isAppliedBy(object, identity);
 }
 
-/** The status ConfigMap or the live objects show that a package is installed, but its render is not stored. */
+/** Finds packages that are installed according to the status ConfigMap or the live objects, but have no stored render. */
 async function lostRenders(
   { parts: { packages, renders, engine, names } }: OpenLoop,
   signal: AbortSignal,

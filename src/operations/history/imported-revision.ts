@@ -5,9 +5,9 @@ import type { HistoryPorts } from "./history-ports.ts";
 import { storeOf } from "./history-ports.ts";
 
 /**
- * Whether an imported revision can be pinned without trusting it: Keelson has itself applied or stored each of its
- * objects, and it lacks no object of the newest revision. This is true for a rollback that was active during the
- * upgrade.
+ * Whether an imported revision is safe to pin although it is untrusted. It is safe if Keelson itself has applied or stored
+ * each of its objects, and it contains every object of the newest revision. This is true for a rollback that was active
+ * while Keelson was upgraded.
  */
 export async function isAlreadyActive(ports: HistoryPorts, contents: readonly RevisionObject[]): Promise<boolean> {
   const { client, signal } = ports;
@@ -15,7 +15,7 @@ export async function isAlreadyActive(ports: HistoryPorts, contents: readonly Re
   const newest = (await store.list(signal)).at(-1);
   if (newest === undefined || newest.isImported) return false;
   const own = await store.members(newest.revision, signal);
-  // The keys and digests of its index are untrusted too: both are derived from the bodies again.
+  // The imported revision's index is untrusted too, so compute keys and digests from the manifests again.
   const input = { declared: contents, mentioned: [], broken: [], isMissing: false, reduced: new Map() };
   const { objects } = await resolveDesired(input, {
     discovery: client.discovery,

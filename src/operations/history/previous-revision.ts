@@ -15,8 +15,9 @@ import { ifUnreadable } from "./stored-version.ts";
 const MAX_ATTEMPTS = 10;
 
 /**
- * The revision that `keelson rollback ADDON` goes back to: the last version that ran before the newest one. If the newest has not
- * been applied, that is the version which runs. It is never a rejected version, nor one that is newer than the current pin.
+ * The revision that `keelson rollback ADDON` goes back to: the last version that ran before the newest version. If the
+ * newest version has not been applied, the target is the version that is running. The target is never a rejected version,
+ * and never newer than the current pin.
  */
 export function previousRevision(settings: Settings, addon: string, io: OperationIo): Promise<number> {
   return withClient(settings, io, (client) => findPreviousRevision(historyPorts(settings, client, io), addon));
@@ -32,7 +33,7 @@ export async function findPreviousRevision(ports: HistoryPorts, text: string): P
   throw new KeelsonError("Timeout", message);
 }
 
-/** Undefined if a revision was stored in the meantime. */
+/** One attempt to find the revision. Returns undefined if a new revision was stored during the attempt. */
 async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<number | undefined> {
   const [all, { pins = [], setPin, rejected }] = await Promise.all([
     storeOf(ports).list(ports.signal),
@@ -70,8 +71,9 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
 }
 
 /**
- * Some changes create a revision, but no version that a rollback could undo: encrypting values marks their fields, and an
- * object that moves between packages gets other labels.
+ * Whether two revisions contain the same version of an add-on, for the purpose of a rollback. Some changes create a
+ * revision but leave nothing to undo: encrypting values marks their fields, and moving an object between packages changes
+ * its labels.
  */
 async function isSameVersion(ports: HistoryPorts, before?: AddonInRevision, after?: AddonInRevision): Promise<boolean> {
   if (before === undefined || after?.change?.added !== 0 || after.change.removed.length > 0) return false;

@@ -1,7 +1,7 @@
 import { controlOf, type HistoryPorts, storeOf } from "./history-ports.ts";
 import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
-/** For each of these revisions that has versions which were rolled back automatically: the add-ons of those versions. */
+/** Maps revisions to the add-ons whose version in that revision was rolled back automatically. Other revisions are omitted. */
 export async function findRejectedRevisions(
   ports: HistoryPorts,
   revisions: readonly number[],

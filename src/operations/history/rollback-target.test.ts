@@ -13,7 +13,10 @@ function membersOf(version: string): Map<string, IndexEntry> {
     : new Map([["ConfigMap/db/a", { ...entry, file: "db/chart/templates/a.yaml" }]]);
 }
 
-/** One word for each revision, from revision 1: the add-on's version there. With `!`, its objects were not applied. */
+/**
+ * Builds a history from one word per revision, starting at revision 1. Each word is the add-on's version; a trailing `!`
+ * means that its objects were not applied.
+ */
 function historyOf(text: string): AddonInRevision[] {
   const versions = text.replaceAll("!", "").split(" ");
   return text.split(" ").map((word, at) => {

@@ -7,9 +7,9 @@ import { hasRun, storedVersionOf } from "./stored-version.ts";
 
 /** The inputs for choosing the target, other than the add-on's history. */
 export interface TargetFacts {
-  /** The revision in which its newest stored version begins, or the one that it is pinned to. */
+  /** The first revision with the add-on's newest stored version, or the revision that the add-on is pinned to. */
   readonly latest: number;
-  /** It has a version that no revision has yet. */
+  /** The add-on has a newer version that is not in any revision yet. */
   readonly hasNewer: boolean;
   /** Whether a version was rolled back automatically, under the name that the add-on had then. */
   readonly isRejected: (name: string, version: Digest) => boolean;
@@ -22,7 +22,7 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
     ([, { change, summary }]) => change !== undefined && summary.revision <= latest,
   );
   const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, { name, members }]) => {
-    // A rejected version runs again after a resume.
+    // Allow the running version even if it was rejected: a user may have resumed it.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
     const isAllowed = isRunning || !isRejected(name, storedVersionOf(name, members));
     return hasRun(members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
@@ -30,7 +30,10 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
   return found?.[1].summary.revision;
 }
 
-/** Whether the files returned to the version at `stored[at]` before any other had run. Then it has never been replaced. */
+/**
+ * Whether the source returned to the version at `stored[at]` before any other version ran. If so, that version was never
+ * replaced.
+ */
 function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
   const later = [...stored.entries()].filter(([index, { change }]) => index > at && change !== undefined);
   const returned = later.findIndex(
@@ -42,7 +45,10 @@ function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
   return returned > 0 && before === after;
 }
 
-/** Whether a version between the target and `latest` may have expired. Older revisions are kept only for other add-ons. */
+/**
+ * Whether a version between `target` and `latest` may have expired from the history. Only an add-on's last few versions are
+ * kept, so an older revision may remain only because another add-on needs it.
+ */
 export function maySkipVersion(stored: readonly AddonInRevision[], target: number, latest: number): boolean {
   const since = stored.filter(({ summary }) => summary.revision >= target);
   const ran = since.filter((each) => each.change !== undefined && isApplied(stored, stored.indexOf(each)));

@@ -18,7 +18,7 @@ export interface RollbackTarget {
   /** Undefined: the whole set. */
   readonly addon?: string | undefined;
   readonly reason?: string | undefined;
-  /** The user has confirmed it, which an imported revision needs. */
+  /** The user has confirmed the rollback. This is required for an imported revision. */
   readonly isAgreed?: boolean;
 }
 

@@ -7,8 +7,8 @@ import { originKey, packBundle, partName, readDirectory } from "../../source/ind
 /** The bytes of data in one ConfigMap. The API server's limit is 1 MiB including metadata. */
 const BUDGET = 900_000;
 /**
- * The number of ConfigMaps that the Deployment mounts (deploy/base). Empty ones are printed too, so that none keeps
- * removed files.
+ * The number of ConfigMaps that the Deployment mounts (deploy/base). Empty ConfigMaps are printed too, so that applying the
+ * output clears removed files from all of them.
  */
 const COUNT = 8;
 const MAX_KEY_LENGTH = 253;
@@ -44,12 +44,15 @@ export function configMaps(directory: string, { name, namespace, isBundle }: Con
   }));
 }
 
-/** The names of a ConfigMap and of those that continue it. */
+/** The names of all ConfigMaps for one directory: `NAME`, `NAME-2`, `NAME-3`, … */
 export function configMapNames(first: string): readonly string[] {
   return Array.from({ length: COUNT }, (_, index) => (index === 0 ? first : `${first}-${index + 1}`));
 }
 
-/** These annotations name add-ons or apply to a whole one. Without its folder, each file would be a separate add-on. */
+/**
+ * Whether a file has an annotation that names an add-on or applies to a whole add-on. Such files need a bundle: with one
+ * key per file, folders are lost and each file becomes a separate add-on.
+ */
 function refersToAddons({ bytes }: DirectoryFile): boolean {
   return /keelson\.dev\/(?:rollback-)?after/.test(new TextDecoder().decode(bytes));
 }
@@ -59,7 +62,7 @@ interface Content {
   readonly binaryData?: Record<string, string>;
 }
 
-/** Undefined if a file is not UTF-8, or if the files do not fit. */
+/** ConfigMap contents with one key per file. Undefined if a file is not UTF-8, or if the files do not fit. */
 function asText(files: readonly DirectoryFile[]): readonly Content[] | undefined {
   const contents = Array.from({ length: COUNT }, (): Content => ({ data: {} }));
   const keys = new Set<string>();

@@ -8,26 +8,29 @@ import { fieldOf } from "../../object/index.ts";
 import { commandSource, type OperationIo } from "../../setup/index.ts";
 import { type FoundPackage, findPackages } from "../../source/index.ts";
 
-/** The packages of a directory as one environment, or one `--overrides` directory, changes them. */
+/** The packages of a directory, with the overrides of one environment or one `--overrides` directory applied. */
 export interface Variant {
   /** Undefined for an `--overrides` directory. */
   readonly environment: string | undefined;
   readonly packages: readonly FoundPackage[];
   /** Its overrides, in the order of merging. */
   readonly overrides: ReturnType<Awaited<ReturnType<typeof loadOverrides>>["readOverrides"]>["overrides"];
-  /** Its files that have an error, or that are encrypted and may name files of a package. */
+  /** The override files whose effect is unknown: they have an error, or are encrypted and may refer to files of a package. */
   readonly unknown: readonly string[];
 }
 
 /** A directory with all of its environments. */
 export interface Variants {
   readonly snapshot: ManifestSnapshot;
-  /** Without any override. */
+  /** The packages without any override applied. */
   readonly packages: readonly FoundPackage[];
   readonly variants: readonly Variant[];
 }
 
-/** Needs no key: an encrypted file is read as far as it is readable. */
+/**
+ * Loads a directory with all its variants. Needs no decryption key: without one, only the plaintext parts of a file are
+ * read.
+ */
 export async function loadVariants(settings: Settings, io: OperationIo): Promise<Variants> {
   const locked = new Set<string>();
   const source = commandSource({ ...settings, settleMs: 0 }, { ...io, onPlaceholders: (file) => locked.add(file) });

@@ -3,7 +3,7 @@ import { isAbsolute, join } from "node:path";
 import type { KeelsonError } from "../../errors/index.ts";
 import { lineOf, type Origin } from "../../manifest/index.ts";
 
-/** A larger file is not read again just for a line number. */
+/** The maximum size of a file that is read again just to find a line number. */
 const MAX_BYTES = 1 << 20;
 
 /**

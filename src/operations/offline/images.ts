@@ -9,7 +9,7 @@ import { loadOffline } from "./render-packages.ts";
 export interface ImagesReport {
   /** Sorted, each image once. */
   readonly images: readonly { readonly image: string; readonly addons: readonly string[] }[];
-  /** If there are any, the list may be incomplete. */
+  /** If there are problems, `images` may be incomplete. */
   readonly problems: readonly ProblemReport[];
 }
 

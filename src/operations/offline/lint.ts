@@ -39,7 +39,7 @@ export async function lint(settings: Settings, io: OperationIo): Promise<LintRep
   };
 }
 
-/** A file counts as unused only if neither the descriptor nor any environment names it. */
+/** Advice for each package. A file is reported as unused only if neither the descriptor nor any environment refers to it. */
 async function adviceFor(
   packages: readonly OfflinePackage[],
   load: () => Promise<Variants>,
@@ -63,7 +63,7 @@ async function adviceFor(
   );
 }
 
-/** One report for several environments: each entry once. */
+/** Combines the reports of several environments, without duplicate entries. */
 function combined(reports: readonly LintReport[], environments: readonly string[]): LintReport {
   if (reports.length === 1 && reports[0] !== undefined) return reports[0];
   const texts = reports.map(({ problems }) => new Set(problems.map((problem) => JSON.stringify(problem))));
@@ -120,7 +120,7 @@ export function lintReport(snapshot: ManifestSnapshot): LintReport {
   return ignored.length === 0 ? { objects, problems } : { objects, problems, ignored };
 }
 
-/** Kinds that get no namespace from their package, as far as that is known without a cluster. */
+/** Kinds that can be recognised as cluster-scoped without a cluster. They do not get their package's namespace. */
 const CLUSTER_SCOPED =
   /^(?:Cluster.+|.+Class|(?:Mutating|Validating).+|Namespace|Node|PersistentVolume|CustomResourceDefinition|APIService|CSIDriver|FlowSchema|PriorityLevelConfiguration)$/;
 

@@ -84,7 +84,7 @@ async function resolve(
 
 /** The reverted drift in the status. Right after an apply, waits for a status that includes it. */
 async function revertedAfter(ports: HistoryPorts, appliedTime: string | undefined): Promise<readonly RevertedDrift[]> {
-  // managedFields round down to seconds.
+  // Add a second, because timestamps in managedFields are rounded down to seconds.
   const applied = appliedTime === undefined ? 0 : Date.parse(appliedTime) + 1_000;
   const deadline = Math.min(applied, systemClock.now()) + STATUS_DELAY_MS;
   for (;;) {
@@ -95,7 +95,10 @@ async function revertedAfter(ports: HistoryPorts, appliedTime: string | undefine
   }
 }
 
-/** The newest revision may have a manifest that a pause kept from being applied: its changes are not manual. */
+/**
+ * Searches the revisions for the manifest that was last applied. The newest revision may have a later manifest that a pause
+ * kept from being applied, and its differences must not be mistaken for manual changes.
+ */
 async function appliedManifest(
   ports: HistoryPorts,
   ref: ObjectRef,

@@ -79,7 +79,8 @@ function manualChange(evidence: Evidence, named: readonly string[]): ManualChang
   let patch = current;
   const isCurrent = isEmpty(current) ? isPaused && replicas !== undefined : isPaused || drift.length > 0;
   if (reverted !== undefined && !isCurrent) {
-    // Keelson does not revert added fields, so the live object may have newer ones.
+    // Merge the reverted change with the current one. Keelson does not revert added fields, so the live object may have
+    // newer additions.
     const earlier = revertedChange(reverted);
     patch = createPatch(manifest, strategicMerge(strategicMerge(manifest, earlier.patch), current));
     notes.unshift(...earlier.notes);
@@ -109,7 +110,10 @@ function parseRecorded(patch = "null"): unknown {
   }
 }
 
-/** If a manifest omits the replicas, the API server does not record who scales the workload. */
+/**
+ * The replica count of a scaled workload, if no field manager owns it. If a manifest omits the replicas, the API server
+ * does not record who scales the workload.
+ */
 function untrackedReplicas(manifest: KubeObject, live: KubeObject): number | undefined {
   const replicas = fieldOf(live.spec, "replicas");
   const isLeftOut =

@@ -107,7 +107,9 @@ function warnOfCharts(loaded: readonly OfflineDirectory[], { log }: OperationIo)
     log.warn("Charts were rendered without a cluster: lookup finds nothing, and .Capabilities has Helm's defaults");
 }
 
-/** The errors and warnings of a render are problems of its package. */
+/**
+ * Renders the packages and merges the overrides. Errors and warnings from a render are reported as problems of its package.
+ */
 async function renderOffline(
   files: ManifestSnapshot,
   options: OfflineOptions,
@@ -138,7 +140,7 @@ async function renderOffline(
 /** How one package is rendered. */
 interface PackageOptions extends RenderSettings {
   readonly overrides?: readonly string[] | undefined;
-  /** `--environment` */
+  /** The environments that `--environment` selects. */
   readonly selected?: readonly string[] | undefined;
 }
 

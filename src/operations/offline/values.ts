@@ -18,7 +18,7 @@ export interface ValuesReport {
   readonly values: readonly ShownValue[];
 }
 
-/** The values in the cluster's environment, with those of `valuesFrom`. Writes nothing. */
+/** A chart's values in the cluster's environment, including those from `valuesFrom`. Writes nothing. */
 export function values(settings: Settings, text: string, io: OperationIo): Promise<ValuesReport> {
   return withClient(settings, io, async (client, clusterName) => {
     const { opened } = await openPrediction(passPorts(settings, io, client), passOptions(settings, io), io.signal);

@@ -20,11 +20,11 @@ export interface Installation {
   /** The Deployment of the upstream operator, running or not. */
   readonly upstream: KubeObject | undefined;
   readonly keelson: KubeObject | undefined;
-  /** The DaemonSets that the config owns. */
+  /** The DaemonSets that the SriovOperatorConfig owns. */
   readonly daemonSets: readonly KubeObject[];
 }
 
-/** Finds the operators by the labels of their Pods, whatever their releases are called. */
+/** Finds both operators by their Pod labels, so that the names of their Helm releases do not matter. */
 export async function readInstallation(cluster: InspectOptions): Promise<Installation> {
   const { namespace } = cluster.config;
   const [deployments, daemonSets] = await Promise.all([

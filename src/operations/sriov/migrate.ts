@@ -18,7 +18,10 @@ import { describeNewerUpstream, describeOlderUpstream } from "./upstream-version
 
 /** The options of `keelson sriov migrate`. */
 export interface MigrateOptions {
-  /** For a kustomize overlay: the path of deploy/sriov, relative to the overlay. Undefined: Helm values. */
+  /**
+   * The path of deploy/sriov, relative to the kustomize overlay to generate. If undefined, Helm values are generated
+   * instead.
+   */
   readonly base: string | undefined;
 }
 
@@ -39,11 +42,11 @@ interface Carried {
   readonly image: string;
   readonly env: readonly JsonObject[];
   readonly envFrom: readonly JsonObject[];
-  /** Fields of the Pod spec, which are chart values of the same names. */
+  /** Fields of the Pod spec. The chart has a value of the same name for each. */
   readonly pod: JsonObject;
 }
 
-/** The upstream manifests set these, and the operator does not read them. */
+/** Environment variables that the upstream manifests set, but the operator does not read. */
 const UNUSED = ["WATCH_NAMESPACE", "POD_NAME", "NODE_NAME", "OPERATOR_NAME"];
 
 /** Reads the upstream Deployment. Changes nothing in the cluster, and copies references to Secrets, not their values. */
@@ -88,7 +91,7 @@ function carry(upstream: KubeObject, added: Readonly<Record<string, string>>): C
   const dropped = ["NAMESPACE", ...unused, ...Object.keys(added)];
   const isCarried = (variable: JsonObject): boolean =>
     !dropped.includes(textOf(variable, "name")) &&
-    // Such variables tune the Go runtime, and may name the upstream container.
+    // Drop variables with a resourceFieldRef: they tune the Go runtime, and may refer to the upstream container by name.
     fieldOf(variable.valueFrom, "resourceFieldRef") === undefined &&
     all.findLast(({ name }) => name === variable.name) === variable;
   const fields = ["imagePullSecrets", "nodeSelector", "tolerations"].map((field) => [
@@ -117,7 +120,8 @@ function warningsOf(upstream: KubeObject): readonly string[] {
 }
 
 function helmValues({ image, env, envFrom, pod }: Carried): JsonObject {
-  // The chart sorts `environment` and evaluates its values as templates.
+  // The chart sorts `environment` and evaluates its values as templates, so only literal values go there. The other
+  // variables go into `extraEnv`.
   const isPlain = (variable: JsonObject): boolean =>
     variable.valueFrom === undefined && !/\{\{|\$\(/.test(textOf(variable, "value"));
   // Null removes a default of the chart: a variable that upstream did not set stays unset.

@@ -71,13 +71,13 @@ export function sriovPlan(settings: Settings, io: OperationIo): Promise<SriovPla
 
 /** Which held changes to confirm. */
 export interface SriovConfirmation {
-  /** Nodes and objects; none: all. */
+  /** The names of nodes and objects. An empty list selects all held changes. */
   readonly names: readonly string[];
-  /** As `plan` printed it; undefined: whatever is held now. */
+  /** The digest that `plan` printed. If undefined, the changes that are held now are confirmed. */
   readonly digest?: string | undefined;
   /** Called with the changes before they are confirmed. */
   readonly show?: ((changes: readonly SriovObjectChange[]) => void) | undefined;
-  /** Called after `show`. If it answers false, nothing is confirmed. */
+  /** Called after `show`. If it resolves to false, nothing is confirmed. */
   readonly ask?: (() => Promise<boolean>) | undefined;
 }
 
@@ -104,7 +104,7 @@ export function sriovConfirm(
     const chosen = names.length === 0 ? held : [...new Set(names.map((name) => findHeld(name, held)))];
     if (chosen.length === 0) return chosen;
     show?.(changes.filter(({ object }) => chosen.includes(object)));
-    // The cluster may change while the user reads.
+    // The cluster may change while the user reads the list, so plan again and check the digest after the user agrees.
     if (ask !== undefined) return (await ask()) ? sriovConfirm(settings, { names, digest }, io) : [];
     await confirmChosen(cluster, { ...plan, nodes }, chosen);
     return chosen;
@@ -132,7 +132,7 @@ function isHeld({ action }: { readonly action: string }): boolean {
   return action === "confirm";
 }
 
-/** The held changes, nodes first, and a digest that differs in any other cluster. */
+/** The held changes, nodes first, and their digest. The digest includes the config's uid, so it matches no other cluster. */
 function heldIn(
   { config }: SriovCluster,
   nodes: SriovPlanReport["nodes"],
@@ -170,7 +170,10 @@ function effectOf({ object, action, diff }: OperandChange): string {
   return diff.some(({ path }) => path.startsWith("spec.template")) ? "restarts its Pods" : action;
 }
 
-/** Plans everything but nodes. A user who may read only nodes and policies still gets their part. */
+/**
+ * Plans everything but nodes. A permission error is only reported, so that a user who may read only nodes and policies
+ * still gets the plan for the nodes.
+ */
 export async function planObjects(cluster: SriovCluster, settings: Settings, io: OperationIo): Promise<ObjectPlan> {
   try {
     return await comparedObjects(cluster, settings.sriovManifests, io.environment);

@@ -26,7 +26,10 @@ const POD_SECURITY = "pod-security.kubernetes.io/enforce";
 
 type Problems = AsyncIterable<SriovProblem>;
 
-/** Policies and nodes, with missing prerequisites, operands that do not run and held changes among the problems. */
+/**
+ * The status of policies and nodes. Its problems include missing prerequisites, operands that are not running, and held
+ * changes.
+ */
 export function sriovStatus(settings: Settings, io: OperationIo): Promise<SriovStatusReport> {
   return withSriovCluster(settings, io, async (cluster) => {
     const { client, survey, signal } = cluster;

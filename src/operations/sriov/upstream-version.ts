@@ -37,8 +37,9 @@ export function describeOlderUpstream({ upstream }: Installation): string | unde
 }
 
 /**
- * Whether Keelson behaves as upstream after 1.6: by the caller's own variable, else by Keelson's Deployment, else as `migrate`
- * would set it. A caller who cannot read the Deployments gets the default.
+ * Whether Keelson behaves like upstream versions after 1.6. This is read from the caller's own environment, then from
+ * Keelson's Deployment, and otherwise derived as `migrate` would set it. A caller who cannot read the Deployments gets the
+ * default.
  */
 export async function isPost16(cluster: InspectOptions, own: Environment): Promise<boolean> {
   if (own[COMPATIBILITY]) return readEnvironment(own).isPost16;

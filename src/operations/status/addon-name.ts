@@ -19,7 +19,7 @@ export function findAddon(text: string, names: Iterable<string>): string | undef
   });
 }
 
-/** As {@link findAddon}, but throws `NotFound` with the add-ons that `place` has. */
+/** Like {@link findAddon}, but throws `NotFound` if nothing matches. The error lists the add-ons in `place`. */
 export function requireAddon(text: string, names: readonly string[], place: string): string {
   const found = findAddon(text, names);
   if (found !== undefined) return found;
@@ -34,12 +34,12 @@ export function revisionOfAddon(revision: Revision, addon: string | undefined): 
   return { ...revision, contents: revision.contents.filter(({ manifest }) => addonOf(manifest) === addon) };
 }
 
-/** The add-ons of a revision, once for each object. */
+/** The add-on name of each object in a revision, so names can repeat. */
 export function addonsOfRevision({ contents }: Pick<Revision, "contents">): readonly string[] {
   return contents.map(({ manifest }) => addonOf(manifest));
 }
 
-/** The version of an add-on's chart in a revision, or the one that its manifests show. */
+/** An add-on's version in a revision: its chart's version, or else the version in its manifests. */
 export function versionInRevision(revision: Revision, addon: string): string | undefined {
   const manifests = revisionOfAddon(revision, addon).contents.map(({ manifest }) => manifest);
   return new Map(Object.entries(revision.charts ?? {})).get(addon)?.version ?? versionOfObjects(manifests);

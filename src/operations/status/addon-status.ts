@@ -22,7 +22,10 @@ export function addonsIn({ addons = [], files = [], objects, held, pins = [] }: 
   return [...addons.map(({ name }) => name), ...items.flatMap((item) => addonOfItem(item) ?? [])];
 }
 
-/** The name under which a status lists the add-on that a user means: a pinned one that was renamed keeps its former name. */
+/**
+ * Translates a user's add-on name to the name in the status. A pinned add-on that was renamed is listed under its former
+ * name.
+ */
 export function listedName(report: StatusReport | undefined, text: string): string {
   if (report === undefined || findAddon(text, addonsIn(report)) !== undefined) return text;
   return report.addons?.find(({ renamedTo = [] }) => findAddon(text, renamedTo) !== undefined)?.name ?? text;
@@ -112,7 +115,8 @@ function verdictOf(own: StatusReport): Pick<StatusReport, "summary" | "phase" | 
     leftOver: kept.filter(({ leftOver }) => leftOver).length,
     problems: problems.filter(({ file }) => file !== "").length,
   };
-  // If the status was too large to list the add-on, its files alone do not show a pending version.
+  // If the status was too large to list the add-on, do not assume that it is in sync: its file statuses would not show a
+  // pending version.
   const isKnown = own.leftOut?.addons === undefined || own.asDeclared;
   const asDeclared =
     addon?.asDeclared ??

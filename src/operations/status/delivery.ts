@@ -9,7 +9,7 @@ import { type OperationIo, withClient } from "../../setup/index.ts";
 import { digestOfDirectory, digestOfVolume } from "../../source/index.ts";
 import { configMapNames, configMaps } from "../offline/config-maps.ts";
 
-/** The result of a comparison; empty if the status is that of the delivered files. */
+/** The result of a comparison; empty if the status reflects the delivered files. */
 export interface Delivery {
   /** Describes the files that have not arrived yet. */
   readonly lack?: string | undefined;
@@ -21,8 +21,8 @@ type SourceReport = NonNullable<StatusReport["sources"]>[number];
 type Scope = Parameters<typeof digestOfVolume>[1];
 
 /**
- * Compares the source of a status with a local directory, and its volumes with their ConfigMaps. The directory takes the
- * place of the add-ons' ConfigMaps.
+ * Checks that the daemon has read the delivered files. Each mounted volume is compared with its ConfigMaps. If `directory`
+ * is set, the add-ons are compared with that local directory instead.
  *
  * @throws KeelsonError `Unreadable` if the directory cannot be read, also if there is no status yet; `Forbidden` if the
  * ConfigMaps may not be read, because the status may then be that of the old version
@@ -61,7 +61,10 @@ async function lackOfDirectory(
   return `the files that ${report.instance} has read from ${report.path} are not those of ${directory}: check that all of them were delivered, and that removed files are gone`;
 }
 
-/** With one key per file, the files have other names. Undefined if the directory does not fit into ConfigMaps. */
+/**
+ * The digest that the directory has when mounted from ConfigMaps. It can differ, because storing one key per file changes
+ * the file names. Undefined if the directory does not fit into ConfigMaps.
+ */
 async function digestAsConfigMaps(directory: string, scope: Scope, signal: AbortSignal): Promise<string | undefined> {
   try {
     return await digestOfVolume(keysOf(configMaps(directory, { namespace: "any", name: "any" })), scope, signal);
@@ -78,7 +81,7 @@ async function compareVolume(
 ): Promise<Delivery> {
   const subject = `the ConfigMaps ${named.join(", ")}`;
   const unchecked = `cannot check that the daemon has read the current content of ${subject}`;
-  // A directory takes the place of the add-ons' ConfigMaps, but not of the overrides'.
+  // `--for-source DIR` replaces the check of the add-ons' ConfigMaps only, so do not suggest it for overrides.
   const instead = scope.role === "overrides" ? undefined : "use --for-source DIR";
   try {
     const found = await Promise.all(named.flatMap(configMapNames).map((name) => readConfigMap(client, name, signal)));
@@ -110,7 +113,7 @@ async function readConfigMap(client: KubeReader, path: string, signal: AbortSign
   }
 }
 
-/** As in a projected volume, the last of two equal keys wins. */
+/** Merges the entries of several ConfigMaps. As in a projected volume, the last entry wins if a key occurs twice. */
 function keysOf(maps: readonly KubeObject[]): ReadonlyMap<string, Uint8Array> {
   const decoded = (data: unknown, encoding: BufferEncoding): readonly (readonly [string, Uint8Array])[] =>
     Object.entries(isJsonObject(data) ? data : {}).map(([key, text]) => [key, Buffer.from(String(text), encoding)]);

@@ -184,7 +184,7 @@ function idle(key: string, { parts: { engine }, directory }: OpenLoop): string {
   return "nothing: it is not declared, and this set did not apply it";
 }
 
-/** A document may omit its namespace. */
+/** Whether a document's reference matches an object. A document without a namespace matches in any namespace. */
 function isSame(written: ObjectRef, ref: ObjectRef): boolean {
   const { group, kind, name, namespace } = written;
   return (

@@ -20,9 +20,10 @@ function hasFailedHook({ stage, chart, nextChart }: AddonStatus): boolean {
 }
 
 /**
- * The add-ons of a status, with the kept exits and log lines of those that are rolled back or have a failed hook.
+ * The add-ons of a status. Those that are rolled back or have a failed hook also get the stored exit statuses and log lines
+ * of their failed Pods.
  *
- * @throws KeelsonError `Forbidden` if `client` may not read their Secret
+ * @throws KeelsonError `Forbidden` if `client` may not read the Secret that stores the failures
  */
 export async function readKeptFailures(
   client: KubeClient,

@@ -23,7 +23,7 @@ import type { StoredStatus } from "./stored-status.ts";
 import { findStatus, parseStatus } from "./stored-status.ts";
 import { explainUnready } from "./why-unready.ts";
 
-/** A status that is newer than this shows that its daemon is running. */
+/** If a status is less than this old, its daemon is assumed to be running. */
 const FRESH_MS = 2_000;
 /** Keelson renews its own Lease every two seconds. */
 const RENEWED_WITHIN_MS = 5_000;
@@ -41,7 +41,7 @@ export async function status(settings: Settings, io: OperationIo, addon?: string
   });
 }
 
-/** Adds the reasons why Pods do not start to a status. */
+/** Adds explanations to a status for Pods that do not start. */
 export function explainStatus(settings: Settings, report: StatusReport, io: OperationIo): Promise<StatusReport> {
   return withClient(settings, io, (client) => explain(client, report, io.signal));
 }
@@ -78,7 +78,7 @@ export async function watchStatus(
   return withClient(settings, io, async (client) => {
     const end = new AbortController();
     const signal = AbortSignal.any([io.signal, end.signal]);
-    // Read first, which fails immediately without permission or a server. A watch would retry forever.
+    // Read before watching: a read fails immediately if it is forbidden or the server is down, but a watch retries forever.
     const found = await findStatus({ client, set: settings.set, signal });
     const current = namesOf(settings.set);
     let failure: unknown;
@@ -108,7 +108,7 @@ export async function watchStatus(
   });
 }
 
-/** An add-on that was just added may not be in the status yet. */
+/** The status of one add-on, or of the set. Undefined if the add-on is not in the status yet, as when it was just added. */
 function selected(report: StatusReport, addon: string | undefined): StatusReport | undefined {
   if (addon === undefined) return report;
   return findAddon(listedName(report, addon), addonsIn(report)) === undefined

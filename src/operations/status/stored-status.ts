@@ -18,7 +18,7 @@ export interface StoredStatus {
   readonly names: SetNames;
   /** Undefined if none has been written. */
   readonly report: StatusReport | undefined;
-  /** It is in kube-system, where the first release kept it. */
+  /** The status was found in kube-system, where Keelson's first release stored it. */
   readonly isOlder: boolean;
 }
 
@@ -50,7 +50,7 @@ export async function findStatusIfReadable(ports: SetPorts): Promise<StoredStatu
   }
 }
 
-/** Parses a status of any release. The first had neither `asDeclared` nor `healthy`. */
+/** Parses a status of any release. Keelson's first release wrote neither `asDeclared` nor `healthy`. */
 export function parseStatus(text: string, { statusConfigMap }: SetNames): StatusReport {
   try {
     const report = withGroupedAddons(JSON.parse(text) as StatusReport);

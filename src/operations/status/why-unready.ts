@@ -8,8 +8,8 @@ const MAX_WORKLOADS = 10;
 const WITHIN_MS = 5_000;
 
 /**
- * Adds to each unready workload and running hook why its Pods do not start, as far as `client` may read that. Sends no
- * request if everything is healthy, and a bounded number otherwise.
+ * For each unready workload and running hook, adds the reason why its Pods do not start, if `client` has permission to find
+ * out. Sends no request if everything is healthy, and a bounded number otherwise.
  */
 export async function explainUnready<T extends StatusReport>(
   client: KubeClient,
