@@ -7,8 +7,8 @@
  * `api/*-types.ts` define the JSON under `/api/v1`. They import only each other, so that `ui/` can share them. Times in them are
  * RFC 3339 strings, and Secret values are masked.
  *
- * Invariants: without an open page only the timeline costs anything; an action does what its preview showed or nothing; client
- * input is validated first; no Secret value gets here.
+ * Invariants: while no page is open, the only work is recording the timeline. An action either does what its preview showed or
+ * does nothing. Client input is validated first. No Secret value reaches a response.
  *
  * It decides nothing about objects, and leaves authorization to the HTTP server.
  */

@@ -26,14 +26,14 @@ export interface PlannedStep {
 
 /** The effects of an action, shown to the user before it runs. */
 export interface ActionPreview {
-  /** One sentence. */
+  /** The effect of the action, in one sentence. */
   readonly summary: string;
-  /** The first 200. */
+  /** At most 200 steps, plus any further deletions. `more` counts the omitted steps. */
   readonly steps: readonly PlannedStep[];
   readonly more: number;
   /** Side effects to consider, such as data that is deleted with an object, or changes that will wait. */
   readonly warnings: readonly string[];
-  /** For a prune: why its objects are held. They are shown instead of the steps. */
+  /** For a prune: the reasons why its objects are held. The UI shows these reasons instead of `steps`. */
   readonly reasons?: readonly RemovalReasonView[];
   /** Why the action is not possible; absent if it is. */
   readonly refused?: string;
@@ -41,7 +41,7 @@ export interface ActionPreview {
   readonly digest: string;
 }
 
-/** Body of `POST /api/v1/actions/NAME`; `digest` is that of the preview. */
+/** Body of `POST /api/v1/actions/NAME`. `digest` is the digest of the preview that the user saw. */
 export interface ActionOrder {
   readonly request: ActionRequest;
   readonly digest: string;

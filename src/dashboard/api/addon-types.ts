@@ -6,7 +6,10 @@ import type { ArtifactView } from "./history-types.ts";
 import type { FieldChangeView, ObjectName, ObjectRowView, OverriddenView } from "./object-types.ts";
 import type { ObjectState, ReadinessView } from "./state-types.ts";
 
-/** A package, top-level folder or top-level file; `path` is its name. `state` and `message` follow from `status`. */
+/**
+ * An add-on: a package, top-level folder or top-level file. `path` is its name. `state` and `message` are derived from
+ * `status`.
+ */
 export interface Addon extends AddonFile {
   /** The same entry as in `keelson status -o json`. */
   readonly status: AddonStatusView;
@@ -25,9 +28,9 @@ export interface Cause extends CauseText {
   readonly remedy?: string;
   /** Commands that help to diagnose or fix it. */
   readonly commands?: readonly { readonly purpose: string; readonly command: string }[];
-  /** The remedy, if the dashboard can carry it out. */
+  /** A dashboard action that carries out the remedy, if there is one. */
   readonly action?: { readonly label: string; readonly request: ActionRequest };
-  /** The add-ons that it waits for. */
+  /** The add-ons that this add-on waits for. */
   readonly awaited?: readonly string[];
   /** The key of the affected object. */
   readonly key?: string;
@@ -36,27 +39,27 @@ export interface Cause extends CauseText {
 /** The page of one add-on. */
 export interface AddonDetail extends Addon {
   readonly source: SourceView;
-  /** Its own pin, or that of the set. */
+  /** The add-on's own pin, or else the pin of the whole set. */
   readonly pin?: HoldView;
   /** Its objects, at most 500. Objects that need attention come first. */
   readonly rows: readonly (ObjectRowView & { readonly hasPods: boolean })[];
   /** The hooks of its newest render, in execution order. */
   readonly hooks: readonly HookView[];
-  /** The overrides of its descriptor. They may contain secrets, so only the paths of their fields are shown. */
+  /** Overrides that patch the package descriptor. They may contain secrets, so only their field paths are shown. */
   readonly descriptorOverrides: readonly {
     readonly file: string;
     readonly line: number;
     readonly paths: readonly string[];
   }[];
-  /** The values that the source gives to its chart, masked; at most 500. Absent if it has no chart. */
+  /** The chart values that the source sets, with secrets masked; at most 500. Absent if the add-on has no chart. */
   readonly values?: readonly { readonly path: string; readonly value: string; readonly source: string }[];
-  /** The changes in its pending version, if that is rendered yet; at most 100 objects with 50 fields each. */
+  /** The changes in the pending version, once that version is rendered; at most 100 objects with 50 fields each. */
   readonly pending?: readonly PendingView[];
-  /** How many entries those limits omitted. */
+  /** The number of entries omitted from `values` and `pending` because of their size limits. */
   readonly leftOut?: { readonly values: number; readonly pending: number };
-  /** At most 200 fields. */
+  /** The object fields that overrides change; at most 200. */
   readonly overridden: readonly (OverriddenView & { readonly key: string; readonly object: ObjectName })[];
-  /** The add-on, all that it depends on and all that depend on it; empty if there are none. */
+  /** The add-on with all its dependencies and dependents; empty if it has neither. */
   readonly graph: readonly DependencyNode[];
   /** Its held prunes. The digest confirms deletions for this add-on only. */
   readonly held: HeldList;
@@ -77,7 +80,7 @@ export interface SourceView {
   readonly artifact?: ArtifactView;
   /** Relative to the root; absent if the add-on was removed. */
   readonly path?: string;
-  /** `package` if the descriptor cannot be read. */
+  /** The type of the source. `package` means a package whose descriptor cannot be read. */
   readonly kind: "chart" | "kustomize" | "manifests" | "package" | "folder" | "file";
   /** The chart, kustomization or manifests and the values files, relative to `path`. */
   readonly inputs: readonly string[];
@@ -89,9 +92,9 @@ export interface HookView extends ObjectName {
   /** Can be passed to `pods?key=` if `hasPods` is set. */
   readonly key: string;
   readonly hasPods: boolean;
-  /** `pre-upgrade` */
+  /** The Helm hook event, such as `pre-upgrade`. */
   readonly event: string;
-  /** `idle`: its event is not in progress. */
+  /** `idle` means that the hook's event is not in progress. */
   readonly state: "idle" | "pending" | "running" | "succeeded" | "failed";
 }
 
@@ -115,21 +118,21 @@ export interface AddonStatusView {
   readonly name: string;
   readonly kind: "package" | "folder" | "file";
   readonly state: "broken" | "failed" | "progressing" | "waiting" | "ready";
-  /** Why its version is active. */
+  /** Why the add-on runs its active version, such as `current`, `pinned` or `rolled-back`. */
   readonly stage?: string;
   readonly asDeclared: boolean;
   readonly healthy: boolean;
   readonly objects: number;
   readonly converged: number;
   readonly ready: number;
-  /** The revision that its active version comes from, if that is not the source. */
+  /** The revision that the active version comes from; absent if the active version comes from the source. */
   readonly revision?: number;
   /** The chart's version, or else the version found in its manifests. */
   readonly version?: string;
   /** How many of its prunes are held. */
   readonly held?: number;
   readonly chart?: ChartView;
-  /** The source's chart, if it is not the active one. */
+  /** The chart in the source, if it differs from the active chart. */
   readonly nextChart?: ChartView;
 }
 
@@ -150,7 +153,7 @@ export interface AddonFile {
   /** Relative to the directory; `dns/` for a folder. */
   readonly path: string;
   readonly objects: number;
-  /** Its state in the status, mapped to an object state: `failed`, `pending` or `converged`. */
+  /** The state that `keelson status` reports, mapped to an object state: `failed`, `pending` or `converged`. */
   readonly state: ObjectState;
   readonly readiness: ReadinessView;
   /** The number of its objects in each state. */

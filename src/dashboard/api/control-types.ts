@@ -24,6 +24,6 @@ export interface HoldView {
   readonly reason?: string;
   /** The number of objects that differ between the source and the revision; absent if unknown. */
   readonly waiting?: number;
-  /** Keelson rolled an unhealthy upgrade back. */
+  /** Set if Keelson created this pin by rolling back an unhealthy upgrade. */
   readonly automatic?: true;
 }

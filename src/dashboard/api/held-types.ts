@@ -9,28 +9,31 @@ export interface HeldObjectView extends ObjectName {
   readonly reason: string;
   /** Whether a confirmation would delete it. */
   readonly confirmable: boolean;
-  /** Informational only: Keelson would never delete it without a confirmation. */
+  /** Listed for information only: Keelson never deletes this object without a confirmation. */
   readonly leftOver?: true;
-  /** Keelson never applied it. */
+  /** Set if Keelson never applied this object. */
   readonly foreign?: true;
 }
 
 /** The held prunes. `digest` identifies exactly the confirmable objects, and is absent if there are none. */
 export interface HeldList {
   readonly digest?: string;
-  /** Confirms the foreign objects; `digest` covers them only if there are no others. */
+  /**
+   * Confirms the deletion of the objects that Keelson never applied. If only such objects are confirmable, `digest` has the
+   * same value.
+   */
   readonly foreignDigest?: string;
   /** CRD changes that would drop stored values. */
   readonly changes?: readonly { readonly name: string; readonly reason: string; readonly digest: string }[];
   readonly objects: readonly HeldObjectView[];
-  /** Why the set's own objects, and those that Keelson never applied, are not deleted. */
+  /** Why objects are not deleted: `reasons` for the set's own objects, `foreignReasons` for those Keelson never applied. */
   readonly reasons?: readonly RemovalReasonView[];
   readonly foreignReasons?: readonly RemovalReasonView[];
   /** The total number of confirmable objects; `objects` may be truncated. */
   readonly confirmable: number;
 }
 
-/** One reason why removed objects are not deleted, with those objects by outcome. */
+/** One reason why removed objects are not deleted, with the affected objects grouped by outcome. */
 export interface RemovalReasonView {
   readonly cause: string;
   readonly remedy?: string;
@@ -38,7 +41,7 @@ export interface RemovalReasonView {
   readonly outcomes: readonly {
     readonly outcome: "stays" | "confirm" | "delete";
     readonly label: string;
-    /** An entry without a key counts several objects. */
+    /** An entry without a `key` summarises several objects. */
     readonly objects: readonly { readonly name: string; readonly key?: string }[];
     readonly more: number;
   }[];

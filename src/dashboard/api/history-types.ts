@@ -54,7 +54,7 @@ export interface RevisionDiff {
   readonly objects: readonly ObjectDiff[];
   /** CRDs that a rollback leaves at their newest version. */
   readonly keptCrds?: readonly string[];
-  /** In the preview of a rollback: the hooks that Helm would run. */
+  /** In the preview of a rollback: the hooks that Helm would run, but that Keelson skips. */
   readonly skippedHooks?: readonly string[];
   /** The number of omitted objects. */
   readonly more: number;

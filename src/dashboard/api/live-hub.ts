@@ -4,11 +4,11 @@ import type { LiveEvent } from "./message-types.ts";
 import type { ObjectRowView, TimelineEntry } from "./object-types.ts";
 import type { DashboardSource } from "./ports.ts";
 
-/** The UI treats twelve seconds of silence as a lost connection. */
+/** The heartbeat interval. The UI treats twelve seconds without data as a lost connection. */
 const HEARTBEAT_MS = 4_000;
 /** Changes come in bursts, so rows and overview are sent in one batch, this long after the first change. */
 const TOGETHER_MS = 250;
-/** Computing and sending updates takes at most a tenth of the time. */
+/** Updates are spaced out so that computing and sending them takes at most a tenth of the elapsed time. */
 const SHARE = 10;
 /** If more rows than this have changed, the client reloads the whole list. */
 const MAX_ROWS = 1_000;
@@ -130,7 +130,7 @@ export class LiveHub {
 }
 
 function push(page: Page, event: LiveEvent): void {
-  // The page is disconnected as soon as its current write ends.
+  // Stop buffering: a page with this much backlog is disconnected as soon as its current write ends.
   if (page.bytes > MAX_BACKLOG_BYTES) return;
   const { kind, ...data } = event;
   const text = `event: ${kind}\ndata: ${JSON.stringify(data)}\n\n`;

@@ -21,7 +21,7 @@ export interface ObjectRowView extends ObjectName {
   readonly readiness: ReadinessView;
   /** Explains the state or the readiness, if there is an explanation. */
   readonly message?: string;
-  /** `calico`, `dns/` or `web.yaml`. */
+  /** The name of the object's add-on, such as `calico`, `dns/` or `web.yaml`. */
   readonly addon?: string;
   /** Path relative to the directory. */
   readonly file?: string;
@@ -34,7 +34,7 @@ export interface FieldChangeView {
   readonly path: string;
   readonly before?: string;
   readonly after?: string;
-  /** The field manager that set the other value, if known. */
+  /** The field manager that set the conflicting value, if known. */
   readonly manager?: string;
 }
 

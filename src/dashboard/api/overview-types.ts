@@ -39,7 +39,7 @@ export interface Overview {
   readonly addons?: AddonsSummary;
   readonly problems: readonly ProblemView[];
   readonly held: HeldList;
-  /** Workloads that are not ready, objects that are out of sync, then other unready objects; the first 20. */
+  /** At most 20 objects, in this order: unready workloads, objects that are out of sync, other unready objects. */
   readonly attention: readonly AttentionRow[];
   /** Newest first; the last 12. */
   readonly recent: readonly TimelineEntry[];
@@ -53,7 +53,7 @@ export interface ClusterName {
   readonly context: string;
   /** URL of the API server, as the daemon reaches it. */
   readonly server: string;
-  /** As `--environment` names it; absent if there is none. */
+  /** The environment, as written for `--environment`; absent if none is selected. */
   readonly environment?: string;
 }
 
@@ -77,7 +77,7 @@ export interface Counts {
   readonly paused: number;
   /** Prunes that wait for a confirmation. */
   readonly held: number;
-  /** Kept by a rule, not confirmable. */
+  /** Removed objects that a prune rule protects. A confirmation does not delete them. */
   readonly kept: number;
   readonly ready: number;
   readonly notReady: number;
@@ -87,18 +87,18 @@ export interface Counts {
 export interface AttentionRow extends ObjectRowView {
   /** Whether its kind runs Pods. If so, `pods?key=` shows why it is not ready. */
   readonly hasPods: boolean;
-  /** Since when writes to it have failed; absent if they have not, or if the time is unknown. */
+  /** When writes to the object began to fail; absent if they are not failing, or if the time is unknown. */
   readonly since?: string;
 }
 
 /** The add-ons on the overview. */
 export interface AddonsSummary {
   readonly count: number;
-  /** In sync and ready. */
+  /** The number of add-ons that are in sync and ready. */
   readonly ready: number;
-  /** Groups of add-ons by state, failures first. Add-ons that are ready in the source's version are left out. */
+  /** Add-ons grouped by state, failures first. Omits add-ons that are ready and run the version in the source. */
   readonly groups: readonly AddonGroup[];
-  /** The first 30 add-ons with a problem whose main cause is not a single object. */
+  /** Up to 30 add-ons that have a problem. Omits an add-on whose main cause is a single object. */
   readonly troubled: readonly { readonly status: AddonStatusView; readonly cause: CauseText }[];
 }
 
@@ -106,6 +106,6 @@ export interface AddonsSummary {
 export interface AddonGroup {
   readonly look: Look;
   readonly count: number;
-  /** The first few. */
+  /** The names of the first few add-ons in the group. */
   readonly names: readonly string[];
 }

@@ -14,8 +14,8 @@ const PACKED = ".gz";
 const HASHED = /-[\w-]{8,}\.(?:js|css)$/;
 
 /**
- * Serves the built UI from `folder`: `/` and the files below `/assets/`. Routes come from listing the folder now, so a
- * request path is never used to open a file. The files contain no cluster data and need no authentication.
+ * Serves the built UI from `folder`: `/` and the files below `/assets/`. The folder is listed once to create the routes, so
+ * a request path is never used to open a file. The files contain no cluster data and need no authentication.
  */
 export function pageRoutes(folder: string | undefined): readonly Route[] {
   const assets = folder === undefined ? [] : listed(join(folder, "assets"));

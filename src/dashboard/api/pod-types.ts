@@ -18,7 +18,7 @@ export interface WorkloadPods {
   readonly unreadable: readonly string[];
 }
 
-/** What was kept of the Pods of an add-on's failed hook, or of its version that was rolled back. */
+/** Saved exit messages and log lines of the Pods of an add-on's failed hook or rolled-back version. */
 export interface KeptPods {
   /** `pod` is `NAMESPACE/NAME`, and `message` has the exit code. */
   readonly pods: readonly { readonly pod: string; readonly message: string; readonly log?: string }[];

@@ -36,7 +36,10 @@ export interface DashboardSource {
    * insufficient.
    */
   pods(key: string, viewer: Viewer): Promise<WorkloadPods>;
-  /** Reads the kept log lines of an add-on with the viewer's permissions. Rejects with `Forbidden` likewise. */
+  /**
+   * Reads the saved log lines of an add-on's failed Pods with the viewer's permissions. Rejects with `Forbidden` if those
+   * permissions are insufficient.
+   */
   keptPods(addon: string, viewer: Viewer): Promise<KeptPods>;
   /** The SR-IOV operator's policies and nodes. Rejects with `NotFound` if this process does not run the operator. */
   sriov(): Promise<SriovStatus>;
@@ -57,6 +60,6 @@ export interface Actor {
 export interface DashboardActions {
   /** Returns the effects of an action, or why it is not possible. Writes nothing. */
   preview(request: ActionRequest, actor: Actor): Promise<Omit<ActionPreview, "digest">>;
-  /** Runs the action and journals the user. Rejects with `Refused` or `NotFound` if it is not possible. */
+  /** Runs the action and records the user in the journal. Rejects with `Refused` or `NotFound` if it is not possible. */
   act(request: ActionRequest, actor: Actor): Promise<ActionResult>;
 }

@@ -65,7 +65,8 @@ function readRoutes({ source, clock = systemClock }: DashboardRoutesOptions): re
 }
 
 /**
- * Requires the user's token, even on loopback. It never uses the daemon's permissions, which allow almost everything.
+ * A route that reads the cluster with the user's token, which is required even on loopback. It never uses the daemon's
+ * permissions, which allow almost everything.
  */
 function asViewer(path: string, read: (query: RouteRequest["query"], viewer: Viewer) => Promise<object>): Route {
   const respond = (request: RouteRequest): Reply | Promise<Reply> => {

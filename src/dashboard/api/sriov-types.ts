@@ -10,7 +10,7 @@ export interface SriovPolicy {
   readonly name: string;
   readonly priority: number;
   readonly resource: string;
-  /** The number of nodes that it selects. */
+  /** The number of nodes that the policy selects. */
   readonly nodes: number;
 }
 

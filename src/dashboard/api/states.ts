@@ -1,11 +1,11 @@
 import type { AddonStatusView, ChartView } from "./addon-types.ts";
 import type { Look, ObjectState, PhaseView, ReadinessView } from "./state-types.ts";
 
-// The one name and colour of each state, for the dashboard and the command line.
+// The label and colour of each state, shared by the dashboard and the command line.
 
 export type { Look, Tone } from "./state-types.ts";
 
-/** Whether an object matches its manifest. */
+/** Labels and colours of the sync states, which say whether an object matches its manifest. */
 export const STATES: Readonly<Record<ObjectState, Look>> = {
   converged: { tone: "good", label: "In sync" },
   pending: { tone: "busy", label: "Pending" },
@@ -18,7 +18,7 @@ export const STATES: Readonly<Record<ObjectState, Look>> = {
   leaving: { tone: "busy", label: "Pruning" },
 };
 
-/** Whether an object works. */
+/** Labels and colours of the readiness states. */
 export const READINESS: Readonly<Record<ReadinessView, Look>> = {
   Current: { tone: "good", label: "Ready" },
   InProgress: { tone: "warn", label: "Not ready" },
@@ -28,7 +28,7 @@ export const READINESS: Readonly<Record<ReadinessView, Look>> = {
   Unknown: { tone: "quiet", label: "Unknown" },
 };
 
-/** The state of the whole set. */
+/** Labels and colours of the phases of the whole set. */
 export const PHASES: Readonly<Record<PhaseView, Look>> = {
   starting: { tone: "busy", label: "Starting" },
   waiting: { tone: "busy", label: "Waiting" },
@@ -47,7 +47,7 @@ const ADDON_STATES: Readonly<Record<string, Look>> = {
   ready: READINESS.Current,
 } satisfies Record<AddonStatusView["state"], Look>;
 
-/** The stages whose name does not read well as a state. */
+/** Labels for the stages whose capitalised name would be unclear to users. */
 const STAGE_LABELS: Readonly<Record<string, string>> = {
   "control-error": "Failed",
   "rolled-back": "Rolled back",
@@ -73,7 +73,10 @@ export function lookOfAddon({ state, stage = "current", held = 0, objects, conve
   return { ...look, label: isFailureHidden ? `${label}, failed` : label };
 }
 
-/** The version that runs, for a table; "" if the add-on has none. The status of an earlier release has no `version`. */
+/**
+ * The running version, as shown in a table; "" if the add-on has none. Falls back to the chart's version, because older
+ * Keelson releases do not report `version`.
+ */
 export function shortVersion({
   chart,
   version = chart?.version,

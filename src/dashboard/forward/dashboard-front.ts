@@ -17,7 +17,8 @@ export interface ProxyOptions {
   /** The kubeconfig context, which is put in the page's URL. */
   readonly context: string | undefined;
   /**
-   * Given to the browser once, through {@link DashboardAddress.signIn}. If undefined, the user signs in on the page.
+   * The bearer token that the browser receives once, through {@link DashboardAddress.signIn}. If undefined, the user signs
+   * in on the page.
    */
   readonly token: string | undefined;
   readonly signal: AbortSignal;
@@ -31,9 +32,9 @@ export interface DashboardAddress {
 }
 
 /**
- * Serves a port-forwarded dashboard as plain HTTP on this machine until the signal aborts. Browsers would reject the
- * Pod's self-signed certificate. It need not be verified, because the tunnel to the Pod goes through the authenticated
- * API server.
+ * Serves a port-forwarded dashboard as plain HTTP on this machine until the signal aborts, because browsers would reject
+ * the Pod's self-signed certificate. The proxy need not verify that certificate: the tunnel to the Pod goes through the
+ * authenticated API server.
  */
 export async function startProxy(forwarded: Forwarded, options: ProxyOptions): Promise<DashboardAddress> {
   const { context, token, signal } = options;

@@ -26,15 +26,16 @@ export function dashboardPod(pods: readonly KubeObject[], leaders: readonly stri
 }
 
 /**
- * How to reach the dashboard of a leader that runs outside a Pod: its URL, or an SSH tunnel if it listens on another host's
- * loopback. `address` is the URL on that host; older releases do not report it. Pure.
+ * Describes how to reach the dashboard of a leader that runs outside a Pod: by its URL, or through an SSH tunnel if it
+ * listens on another host's loopback. `address` is the dashboard's URL on the leader's host; older releases do not report
+ * it. Pure.
  */
 export function directionsTo(
   leader: string,
   address: string | undefined,
   here: { readonly hostname: string; readonly port: number },
 ): string {
-  // The name comes from the cluster, and the command is meant to be pasted into a shell.
+  // Validate the host name: it comes from the cluster, and the user will paste the command into a shell.
   const host = /^[a-z0-9][-a-z0-9.]*$/i.test(hostOf(leader)) ? hostOf(leader) : "HOST";
   const [known, scheme = "http", bound = "127.0.0.1", port = "10270"] =
     /^(https?):\/\/([-\w.]*|\[[\da-f:]+\]):(\d+)$/i.exec(address ?? "") ?? [];
@@ -47,7 +48,7 @@ export function directionsTo(
   return `${start} ${scheme}://127.0.0.1:${local}/ while this runs:\n  ssh -N -L ${local}:${bound}:${port} ${host}`;
 }
 
-/** In a Deployment, the hostname is the Pod's name. In a static Pod, it is the node's name. */
+/** Finds the Pod with this hostname: the Pod's own name in a Deployment, or the node's name for a static Pod. */
 function podOn(pods: readonly KubeObject[], host: string): KubeObject | undefined {
   return (
     pods.find(({ metadata }) => metadata.name === host) ?? pods.find(({ spec }) => fieldOf(spec, "nodeName") === host)

@@ -29,7 +29,7 @@ export interface OpenDashboardOptions {
 
 const PODS = defineResource("v1", "Pod", "pods");
 
-/** The requested token lifetime: one shift. */
+/** The requested token lifetime: one working day. */
 const TOKEN_SECONDS = 8 * 3600;
 
 /**

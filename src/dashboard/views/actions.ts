@@ -140,7 +140,10 @@ export class DashboardControls implements DashboardActions {
     );
   }
 
-  /** Only the leader writes the journal. It already records the requests that it reads from the control ConfigMap. */
+  /**
+   * Writes a journal entry, but only on the leader. Most actions need no entry from here, because the leader already
+   * records the requests that it reads from the control ConfigMap.
+   */
   #journal(action: string, cause: string, at: number): void {
     if (this.#view().leader.kind === "leading") this.#ports.journal.append({ at, action, cause, result: "accepted" });
   }

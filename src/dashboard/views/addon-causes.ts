@@ -11,11 +11,11 @@ export interface CauseInput extends Pick<AddonDetails, "descriptor" | "hooks"> {
   readonly own: StatusReport;
 }
 
-/** The limit for each kind of cause. */
+/** The maximum number of causes of each kind. */
 const MAX_CAUSES = 5;
 const MAX_DETAIL = 1_000;
 
-/** Causes come before their effects. */
+/** Lists why an add-on is not in sync and ready. Root causes come before their effects. */
 export function causesOf(input: CauseInput): readonly Cause[] {
   const ofVersion = [failedHooks, errors, rollbacks, waits, upgrades].flatMap((find) =>
     find(input).slice(0, MAX_CAUSES),
@@ -55,7 +55,7 @@ function errors(input: CauseInput): readonly Cause[] {
   const isOfHook = (message: string): boolean =>
     hooks.some(({ failure }) => failure && message.includes(failure.slice(0, 200)));
   const problems = own.problems.filter(({ file }) => file !== "");
-  // An error in an override is reported for the override's file, so the add-on has it only in its message.
+  // Fall back to the add-on's message: an error in an override is listed under the override's file, not the add-on's.
   const found = problems.length === 0 && addon.stage === "failed" ? [{ message: addon.message ?? "" }] : problems;
   const isPackage = addon.kind === "package";
   const running = isPackage ? stillRunning(addon, "The last good render") : "Its valid documents are still applied.";
@@ -71,7 +71,10 @@ function errors(input: CauseInput): readonly Cause[] {
     }));
 }
 
-/** An add-on without objects may be installed by the tool from which Keelson takes it over. */
+/**
+ * A sentence about which version runs. For an add-on without objects, it says only that Keelson has not applied it, because
+ * the tool that Keelson takes over from may have installed the add-on.
+ */
 function stillRunning({ objects }: AddonStatus, version: string): string {
   return objects === 0 ? "Keelson has not applied it." : `${version} still runs.`;
 }
@@ -90,7 +93,7 @@ function rollbacks(input: CauseInput): readonly Cause[] {
 }
 
 function waits({ addon, own }: CauseInput): readonly Cause[] {
-  // Many objects of an add-on may wait for the same reason.
+  // Remove duplicates, because many objects of an add-on may wait for the same reason.
   const distinct = new Map(own.dependencies?.map((wait) => [JSON.stringify([wait.after, wait.reason]), wait]));
   return [...distinct.values()].map(({ object, after, reason, since, file, line }) => ({
     kind: "dependency",
@@ -141,7 +144,7 @@ function heldPrunes(input: CauseInput): readonly Cause[] {
   const { reasons } = explainRemovals({ ...held, objects: named, more: groups, waiting: [] });
   const { digest } = held;
   const isOffered = digest !== undefined && confirmationOf(held, digest) !== undefined;
-  // One confirmation covers all reasons, so only the first has the button.
+  // One confirmation covers all reasons, so only the first reason gets the confirm button.
   return reasons.map(({ cause, remedy = "To keep the objects, restore their files.", outcomes }, at) => {
     const all = outcomes.flatMap(({ items }) => items);
     const reported = outcomes.map(({ label, items }) =>

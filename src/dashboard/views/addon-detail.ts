@@ -59,7 +59,7 @@ function previewOf(
   details: AddonDetails,
   { stage = "current" }: AddonStatus,
 ): Pick<AddonDetail, "values" | "pending" | "leftOut"> {
-  // An older or unreadable source will not be applied, so it has no pending changes.
+  // A `lagging` source is older or unreadable and will not be applied, so it has no pending changes.
   const [values, pending] = [details.values(), stage === "current" || stage === "lagging" ? [] : details.pending()];
   return {
     ...(values && {
@@ -80,7 +80,7 @@ function previewOf(
   };
 }
 
-/** The hook with this key. Hooks are not objects of the set, so no row has them. */
+/** Finds the hook with this key. Hooks are not objects of the set, so they are not in the object rows. */
 export function findHook(view: AddonView | undefined, key: string): ObjectRef | undefined {
   const packages = view?.status().addons?.filter(({ kind }) => kind === "package") ?? [];
   const hooks = packages.flatMap(({ name }) => view?.details(name).hooks ?? []);

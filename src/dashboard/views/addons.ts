@@ -19,7 +19,7 @@ export interface AddonsInput extends Pick<AddonView, "details"> {
   readonly rows: readonly ObjectRowView[];
 }
 
-/** From the worst to the best. */
+/** The readiness states, from worst to best. */
 const READINESS: readonly ReadinessView[] = ["Failed", "NotFound", "Terminating", "InProgress", "Unknown", "Current"];
 /** The API's `state` field uses object states, so add-on states are mapped to them. */
 const OBJECT_STATE: Readonly<Record<AddonStatus["state"], ObjectState>> = {
@@ -32,7 +32,7 @@ const OBJECT_STATE: Readonly<Record<AddonStatus["state"], ObjectState>> = {
 const MAX_NAMED = 6;
 const MAX_WITH_PROBLEMS = 30;
 
-/** All add-ons, or those that are selected; failures first. Pure. */
+/** Builds the views of the `selected` add-ons. The default is all add-ons, failures first. Pure. */
 export function addonsOf(
   input: AddonsInput,
   selected: readonly AddonStatus[] = sorted(input.status),
@@ -88,7 +88,7 @@ export function summaryOf(input: Omit<AddonsInput, "rows">): AddonsSummary {
   );
   const troubled = notable.slice(0, MAX_WITH_PROBLEMS).flatMap((status) => {
     const [cause] = causesFor(status, input);
-    // The overview has a separate list for single objects.
+    // Skip causes that are a single object, because the overview lists those objects separately.
     return cause === undefined || cause.kind === "object" || status.state === "ready" ? [] : [{ status, cause }];
   });
   return { count: all.length, ready: all.filter(({ state }) => state === "ready").length, groups, troubled };
@@ -99,7 +99,7 @@ export function problemsOf({ problems }: StatusReport): readonly ProblemView[] {
   return problems.map((problem) => ({ ...problem, message: shortText(problem.message) }));
 }
 
-/** In the order of `keelson status`. */
+/** The add-ons in the order in which `keelson status` prints them. */
 function sorted({ addons = [] }: StatusReport): readonly AddonStatus[] {
   const isCurrent = ({ stage = "current" }: AddonStatus): boolean => stage === "current";
   return byUrgency([...addons.filter((addon) => !isCurrent(addon)), ...addons.filter(isCurrent)]);

@@ -37,7 +37,7 @@ export class DashboardHistory {
     this.#place = place;
   }
 
-  /** The same location, in the form that the history functions take. */
+  /** The client, set and namespace, in the form that the history functions take. */
   ports(signal: AbortSignal): HistoryPorts {
     return { ...this.#place, signal };
   }
@@ -111,7 +111,7 @@ type Overviewed = Pick<RevisionView, "revision"> & Partial<RevisionView>;
 
 const LOOK_UP_WITHIN_MS = 10_000;
 
-/** The newest revision before the active one that has no rejected version. */
+/** The newest revision that is older than the active one and contains no version that was rolled back automatically. */
 function previousOfSet(newestFirst: readonly RevisionView[], pin?: { readonly revision: number }): number | undefined {
   const active = pin?.revision ?? newestFirst[0]?.revision ?? 0;
   return newestFirst.find(({ revision, rejected }) => revision < active && rejected === undefined)?.revision;

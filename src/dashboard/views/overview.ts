@@ -76,7 +76,10 @@ export function overviewOf(input: OverviewInput): Overview {
   };
 }
 
-/** Causes first: a workload that does not run, such as a webhook, is often why other objects cannot be applied. */
+/**
+ * The objects that need attention. Unready workloads come first, because a workload such as a webhook is often the reason
+ * why other objects cannot be applied.
+ */
 function attentionOf(rows: readonly ObjectRowView[], { objects }: StatusReport): readonly AttentionRow[] {
   const troubled = rows
     .filter(({ state }) => NEEDS_ATTENTION.has(state))
@@ -101,7 +104,7 @@ export function phaseOf({ phase }: Pick<StatusReport, "phase">): PhaseView {
   return PHASES.has(phase) ? (phase as PhaseView) : "degraded";
 }
 
-/** The held objects of a status, or of one add-on's part of it. */
+/** Converts the held prunes of a status for the UI. The status may be filtered to one add-on. */
 export function heldOf({ held }: StatusReport): HeldList {
   const { digest, foreignDigest, objects, changes } = held;
   const { released = [], more = [] } = confirmationsOf(held)[0] ?? {};

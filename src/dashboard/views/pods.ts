@@ -43,7 +43,7 @@ export async function readPods(
     orNote("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
     worst === undefined ? undefined : orNote("log", readLog(client, worst, { signal, isHook })),
   ]);
-  // Add only the evidence that is still missing, so that the cause is not stated twice.
+  // Pass only the evidence that `nextEvidence` asks for, so that the explanation does not state the cause twice.
   const next = nextEvidence({ workload, pods })?.kind;
   const more = next === "events" ? { events } : next === "log" ? { log: log?.text } : {};
   const why = whyUnready({ workload, pods, ...more });
@@ -64,7 +64,10 @@ function byUrgency({ view: a }: ProjectedPod, { view: b }: ProjectedPod): number
   return Number(a.isReady) - Number(b.isReady) || b.restarts - a.restarts || (a.name < b.name ? -1 : 1);
 }
 
-/** The Events of the Pod and the workload, newest first. Without a Pod, the newest ReplicaSet's Events explain why. */
+/**
+ * The Events of the Pod and the workload, newest first. If a Deployment has no Pod, includes the Events of its newest
+ * ReplicaSet, which explain why.
+ */
 async function readEvents(
   client: KubeClient,
   of: { readonly workload: KubeObject; readonly pod: KubeObject | undefined },
@@ -96,7 +99,7 @@ async function readLog(
   { pod, view, problem }: ProjectedPod,
   { signal, isHook }: { readonly signal: AbortSignal; readonly isHook: boolean },
 ): Promise<LogView | undefined> {
-  // A hook's log is of interest even if it runs or has succeeded.
+  // Show a hook's log even if the hook is still running or has succeeded.
   const first = isHook ? fieldOf([fieldOf(pod.spec, "containers")].flat()[0], "name") : undefined;
   const { name: container = first, isPrevious = false } = problem?.container ?? {};
   if (typeof container !== "string") return undefined;

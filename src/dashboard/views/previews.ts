@@ -31,7 +31,10 @@ export function refusal(refused: string): Preview {
   return { summary: "Nothing would be done.", steps: [], more: 0, warnings: [], refused };
 }
 
-/** Previews everything that a digest confirms. The list is as long as in the status, and is never shortened further. Pure. */
+/**
+ * Previews the deletions or CRD changes that a digest confirms. Lists every deletion that the status lists, without further
+ * truncation. Pure.
+ */
 export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: string): Preview {
   const { kept, failures, waiting } = engine.status();
   const held = heldReport(kept, failures, waiting);
@@ -147,7 +150,10 @@ function numberOf({ engine }: Pick<AddonView, "engine">, target: PauseTargetView
   return number;
 }
 
-/** A long list is shortened, but keeps every deletion. Those of CRDs, Namespaces and volumes come first. */
+/**
+ * Builds a preview. Truncates a long list of steps but keeps every deletion, and then lists the deletions of CRDs,
+ * Namespaces and volumes first.
+ */
 function previewOf(summary: string, steps: readonly PlannedStep[], warnings: readonly string[]): Preview {
   if (steps.length <= MAX_STEPS) return { summary, steps, more: 0, warnings };
   const destroysData = ({ action, object }: PlannedStep): boolean =>

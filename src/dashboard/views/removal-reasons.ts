@@ -3,7 +3,10 @@ import { refKey } from "../../object/index.ts";
 import type { RemovalReasonView } from "../api/held-types.ts";
 import { shortText } from "./texts.ts";
 
-/** The reasons of an explanation, each with at most `limit` objects for an outcome. A warning is never shortened. */
+/**
+ * Converts the reasons of an explanation for the UI, with at most `limit` objects per outcome. The text of a warning is
+ * never truncated.
+ */
 export function reasonViews(
   { reasons }: Explanation,
   limit: number = Number.POSITIVE_INFINITY,

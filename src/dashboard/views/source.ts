@@ -50,7 +50,7 @@ export interface DashboardPorts {
 
 const RECENT = 12;
 const OF_ONE_OBJECT = 100;
-/** The UI times out after twenty seconds. */
+/** The time limit for reading Pods. Shorter than the UI's own timeout of twenty seconds. */
 const PODS_MS = 15_000;
 
 /**

@@ -21,7 +21,7 @@ export type NewEntry = Omit<TimelineEntry, "id" | "repeated">;
 export class Timeline {
   /** Oldest first. */
   readonly #entries: Set<TimelineEntry> = new Set();
-  /** The newest entry of each object. The first sync looks it up thousands of times. */
+  /** The newest entry of each object, indexed because the first sync does thousands of lookups. */
   readonly #newest: Map<string | undefined, TimelineEntry> = new Map();
   #bytes = 0;
   #last = 0;
@@ -66,7 +66,10 @@ export class Timeline {
   }
 }
 
-/** Whether the same happened to the same object: drift of the same fields by the same managers, or the same failure. */
+/**
+ * Whether `entry` repeats `before` for the same object: drift of the same fields by the same field managers, or the same
+ * failure.
+ */
 function isRepeated(before: TimelineEntry, entry: NewEntry): boolean {
   if (entry.key === undefined || before.kind !== entry.kind || before.outcome !== entry.outcome) return false;
   if (entry.kind === "failed") return before.reason === entry.reason;
