@@ -77,7 +77,7 @@ describe("loadSettings", () => {
     ["60", 60_000],
     ["1.5", 1500],
     ["2m", 120_000],
-    // kube-addon-manager does not wait at all. One second is as useful, and does not overload the API server.
+    // With 0, kube-addon-manager does not wait at all. Keelson waits one second, so as not to overload the API server.
     ["0", 1000],
   ])("reads an interval of %s", (text, expected) => {
     expect(load({ ADDON_CHECK_INTERVAL_SEC: text }).intervalMs).toBe(expected);

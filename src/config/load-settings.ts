@@ -19,8 +19,8 @@ export interface SettingsSource {
 }
 
 /**
- * Reads every setting: flag, else environment, else default. An empty variable counts as absent. Throws `InvalidFlag`
- * with the flag or variable, its value and what is accepted.
+ * Reads every setting from its flag, else its environment variable, else its default. An empty variable counts as unset.
+ * Throws `InvalidFlag`, naming the flag or variable, its value and the accepted values.
  */
 export function loadSettings(source: SettingsSource): Settings {
   const rows: readonly (readonly [string, Setting<unknown>])[] = Object.entries(SETTINGS);
@@ -52,7 +52,10 @@ function readSetting<T>(setting: Setting<T>, source: SettingsSource): T {
   });
 }
 
-/** Surrounding spaces come from unit files and YAML block scalars. A path that really has them keeps them. */
+/**
+ * Removes the surrounding whitespace that unit files and YAML block scalars add. Keeps it if the untrimmed text is an
+ * existing path.
+ */
 function trimmed(text: string): string {
   const short = text.trim();
   return short === text || short === "" || existsSync(text) ? text : short;

@@ -33,7 +33,7 @@ export interface Setting<T> {
   readonly isList?: boolean;
   /** The allowed values, for shell completion. */
   readonly words?: readonly string[];
-  /** Variables; the first that is set wins. */
+  /** Names of the environment variables; the first one that is set wins. */
   readonly environment: readonly string[];
   readonly commands: readonly SettingsCommand[];
   readonly parse: (text: string) => Parsed<T>;

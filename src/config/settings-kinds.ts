@@ -1,7 +1,7 @@
 import type { Setting, SettingsCommand } from "./setting.ts";
 import * as values from "./settings-values.ts";
 
-// Command lists and value types that several settings share.
+// Lists of commands, and value types, that several settings share.
 
 /** A value type: its parser and the description of what it accepts. */
 type Kind<T> = Pick<Setting<T>, "parse" | "accepts">;

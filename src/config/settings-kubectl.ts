@@ -13,7 +13,7 @@ export interface KubectlFlagInput {
 export interface KubectlFlagSpec {
   /** Long name without dashes. */
   readonly name: string;
-  /** One letter without dash. */
+  /** The one-letter form of the flag, without the dash. */
   readonly short?: string;
   /** Placeholder for the value; absent for a boolean flag. */
   readonly value?: string;
@@ -90,7 +90,8 @@ export const KUBECTL_FLAGS: readonly KubectlFlagSpec[] = [
 ];
 
 /**
- * Harmless kubectl flags that do not apply to Keelson and are skipped in KUBECTL_OPTS, and whether each takes a value.
+ * Harmless kubectl flags that do not apply to Keelson and are skipped in KUBECTL_OPTS. The map says whether each flag takes
+ * a value.
  */
 const IGNORED: ReadonlyMap<string, "value" | "switch"> = new Map([
   ["--cache-dir", "value"],

@@ -41,7 +41,10 @@ export function defaultPruneList(): readonly GroupVersionKind[] {
   return DEFAULT_PRUNE_LIST.flatMap((entry) => parseEntry(entry) ?? []);
 }
 
-/** Merges both lists, with each group and kind once, because an object's identity does not depend on its version. */
+/**
+ * Merges `pruneList` and `extraPrune`. Keeps one entry per group and kind, because an object's identity does not depend on
+ * its API version.
+ */
 export function prunableKinds(settings: {
   readonly pruneList: readonly GroupVersionKind[];
   readonly extraPrune: readonly GroupVersionKind[];

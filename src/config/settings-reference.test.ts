@@ -8,7 +8,7 @@ import { SETTINGS } from "./settings-table.ts";
 const file = "../../docs/reference/configuration.md";
 const page = readFileSync(new URL(file, import.meta.url), "utf8");
 
-/** The text below a heading, up to the next one of its level. */
+/** The text below a heading, up to the next heading of the same level. */
 function section(heading: string): string {
   const start = page.indexOf(`\n## ${heading}\n`);
   const end = page.indexOf("\n## ", start + 1);
@@ -39,7 +39,7 @@ function kubectlRow({ name, short, value, help }: KubectlFlagSpec): string {
 }
 
 describe("docs/reference/configuration.md", () => {
-  // Written by `npx vitest run --project unit src/config/settings-reference.test.ts -u`.
+  // To regenerate the tables, run `npx vitest run --project unit src/config/settings-reference.test.ts -u`.
   it("has exactly one row for each setting and each kubectl flag", async () => {
     const settings = withRows(page, "Settings", Object.values(SETTINGS).map(settingRow));
 

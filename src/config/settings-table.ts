@@ -75,7 +75,7 @@ export class SettingsTable {
     accepts: `${TRUTH}, lease`,
     help: "true: lead on the node whose kube-controller-manager leads; lease: use a separate Lease; false: no election",
   };
-  /** Compared with the Lease's holderIdentity. */
+  /** This host's name. Leader election compares it with the Lease's holderIdentity. */
   readonly hostname: Setting<string> = {
     flag: "--hostname",
     value: "NAME",
@@ -116,7 +116,7 @@ export class SettingsTable {
     ...SWITCH,
     help: "prune every kind that Keelson applied",
   };
-  /** A larger prune is held entirely. Undefined means no limit. */
+  /** If a prune would delete more objects than this, the whole prune is held. Undefined means no limit. */
   readonly pruneLimit: Setting<values.PruneLimit | undefined> = {
     flag: "--prune-limit",
     value: "LIMIT",
@@ -137,7 +137,7 @@ export class SettingsTable {
     default: "hold",
     help: "labelled objects that another addon manager applied: hold them for confirmation, prune them (auto), or ignore them (as on GKE)",
   };
-  /** kubectl's global flags, from KUBECTL_OPTS and the command line; the latter win. */
+  /** kubectl's global flags, from KUBECTL_OPTS and the command line. The command line takes precedence. */
   readonly kubectl: Setting<KubeconfigFlags> = {
     flag: "--kubectl-opts",
     value: "FLAGS",
@@ -245,7 +245,7 @@ export class SettingsTable {
     accepts: "the name of a namespace",
     help: "namespace of the Secrets that store revisions",
   };
-  /** The state directory: the first of these that can be created and written. */
+  /** Candidates for the state directory. The first one that can be created and written is used. */
   readonly stateDirs: Setting<readonly string[]> = {
     flag: "--state-dir",
     value: "DIR",
@@ -277,9 +277,7 @@ export class SettingsTable {
     accepts: "HOST:PORT, [IPv6]:PORT, :PORT, or off",
     help: "address of probes, /metrics and the dashboard; TLS and RBAC apply unless it is loopback; a busy port is a warning",
   };
-  /**
-   * PEM certificate for HTTPS. If undefined, loopback uses plain HTTP and other addresses a self-signed certificate.
-   */
+  /** PEM certificate for HTTPS. Default: plain HTTP on loopback, and a self-signed certificate on other addresses. */
   readonly httpTlsCert: Setting<string | undefined> = {
     flag: "--http-tls-cert",
     value: "FILE",
@@ -370,7 +368,7 @@ export class SettingsTable {
     accepts: "lease, true, false",
     help: "lease: the SR-IOV operator holds a Lease in its namespace; false: no election",
   };
-  /** Whether a single pass prunes (`--no-prune`). */
+  /** Whether `keelson apply` prunes; `--no-prune` turns it off. */
   readonly prune: Setting<boolean> = {
     flag: "--no-prune",
     environment: [],
@@ -393,7 +391,7 @@ export class SettingsTable {
 /** The definitions of all settings. */
 export const SETTINGS: SettingsTable = new SettingsTable();
 
-/** A whitespace-only override counts as unset, as in kube-addon-manager's shell script. */
+/** Parses a custom prune list. A whitespace-only value selects the default list, as in kube-addon-manager. */
 function parseOverride(text: string): ReturnType<typeof parsePruneList> {
   const parsed = parsePruneList(text);
   return parsed.kind === "ok" && parsed.value.length === 0 ? values.ok(defaultPruneList()) : parsed;

@@ -26,7 +26,7 @@ export type PruneLimit =
   | { readonly kind: "percent"; readonly percent: number };
 
 const SECONDS = /^\d+(?:\.\d+)?$/;
-/** Node's timers are limited to 31 bits of milliseconds: 24.8 days. */
+/** 24 days, because Node's timers are limited to 31 bits of milliseconds (24.8 days). */
 const MAX_DURATION_MS = 24 * 24 * 3_600_000;
 /** An RFC 1123 label, which Kubernetes requires of names that become part of other names. */
 const DNS_LABEL = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
@@ -132,7 +132,9 @@ export function parseSetName(text: string): Parsed<string> {
   return DNS_LABEL.test(text) ? ok(text) : malformed("not a DNS label");
 }
 
-/** kube-addon-manager ran the value as a shell command, so it accepted only `true` and `false`. */
+/**
+ * Parses `lease` or a boolean. kube-addon-manager ran the value as a shell command, so it accepted only `true` and `false`.
+ */
 export function parseLeaderElect(text: string): Parsed<LeaderElectMode> {
   if (text === "") return ok("follow");
   if (text.toLowerCase() === "lease") return ok("lease");

@@ -16,8 +16,9 @@ export interface Connection {
 }
 
 /**
- * Waits for a usable kubeconfig and connects. On a new host, the kubeconfig often appears after Keelson starts. Probes
- * are served meanwhile, or the kubelet would restart us with growing back-off. Undefined if `io.signal` fires.
+ * Waits for a usable kubeconfig and connects. On a new host, the kubeconfig often appears after Keelson starts. Health
+ * probes are served during the wait; otherwise the kubelet would restart Keelson with growing back-off. Returns undefined
+ * if `io.signal` fires.
  */
 export async function connectWhenConfigured(
   settings: Settings,

@@ -74,13 +74,13 @@ export async function run(settings: Settings, io: OperationIo): Promise<number> 
   }
 }
 
-/** Logs each distinct error once. Its message names the verb, resource and namespace. */
+/** Returns a callback that logs each distinct Event write error once. The error names the verb, resource and namespace. */
 function logForbidden(changeLog: ChangeLog): (error: KeelsonError) => void {
   const message = "Events cannot be written: {error}";
   return ({ message: error }) => changeLog.report({ key: error, level: "warn", message, fields: { error } });
 }
 
-/** If one controller fails, stops the others gracefully and then throws its error. */
+/** Runs all controllers. If one fails, stops the others gracefully and then throws the failed controller's error. */
 async function runAll(
   controllers: readonly RunnableController[],
   stop: AbortController,

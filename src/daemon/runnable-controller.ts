@@ -9,11 +9,11 @@ import type { ApiHealth, OperationIo } from "../setup/index.ts";
 /** The interface between the daemon and a controller. */
 export interface RunnableController {
   run(signal: AbortSignal): Promise<void>;
-  /** Reloads its files now (SIGHUP). */
+  /** Reloads the controller's files now (SIGHUP). */
   rescan(): void;
-  /** Its health checks. */
+  /** The controller's health checks. */
   components(): readonly HealthComponent[];
-  /** Its current metrics. */
+  /** The controller's current metrics. */
   metricValues(): ControllerMetrics;
   /** A read-only view of the add-on controller. */
   view?(): AddonView | undefined;

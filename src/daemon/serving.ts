@@ -45,7 +45,7 @@ export async function serve(settings: Settings, served: Served, signal: AbortSig
   await server.run(signal);
 }
 
-/** Serves only the health endpoints, while there is no cluster yet that could authenticate callers. */
+/** Serves only the health endpoints. Used before Keelson has connected to a cluster that could authenticate callers. */
 export async function serveHealth(
   settings: Settings,
   { log, health }: { readonly log: Logger; readonly health: HealthSource },
@@ -58,7 +58,7 @@ export async function serveHealth(
   await new HttpServer({ host, port, routes: healthRoutes(health), log, certificate }).run(signal);
 }
 
-/** Uses the configured files. Without them, any address but loopback gets a self-signed certificate. */
+/** The configured certificate files. If there are none, a self-signed certificate, or undefined (plain HTTP) on loopback. */
 function certificateOf({ httpTlsCert, httpTlsKey }: Settings, host: string): CertificateSource | undefined {
   if (httpTlsCert !== undefined && httpTlsKey !== undefined) return new CertificateFiles(httpTlsCert, httpTlsKey);
   if (isLoopbackName(host)) return undefined;

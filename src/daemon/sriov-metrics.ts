@@ -17,11 +17,11 @@ import { fieldOf, type KubeObject } from "../object/index.ts";
 
 /** Virtual functions of a node. */
 export interface Functions {
-  /** The number that the node state's spec requests. */
+  /** The number of VFs that the SriovNetworkNodeState's spec requests. */
   readonly asked: number;
-  /** The number that the config daemon reports. */
+  /** The number of VFs that the config daemon reports. */
   readonly made: number;
-  /** Compared NIC by NIC, because the totals can be equal by chance. */
+  /** The node's sync problem, if any. Spec and status are compared NIC by NIC, because the totals can match by chance. */
   readonly problem: SyncProblem | undefined;
 }
 

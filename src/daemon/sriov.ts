@@ -43,8 +43,8 @@ import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
 import { countFunctions, sriovMetrics } from "./sriov-metrics.ts";
 
 /**
- * Runs only the config controller, which deploys the operands. The upstream operator does the rest, with its templates
- * masked.
+ * Runs only the config controller, which deploys the operands. The upstream operator runs the other controllers; its
+ * templates are hidden by an empty volume, so that it deploys no operands.
  */
 export function buildSriovConfig(settings: Settings, shared: SharedPorts): RunnableController {
   const config = buildConfig(settings, shared);
@@ -83,7 +83,10 @@ export function buildSriov(settings: Settings, shared: SharedPorts): RunnableCon
   };
 }
 
-/** One leader election for all controllers. It never leads while an upstream operator Pod would do the same work. */
+/**
+ * A manager with one leader election for all controllers. This instance never leads while a Pod of the upstream operator
+ * would do the same work.
+ */
 function buildManager(settings: Settings, shared: SharedPorts, isRival: (pod: OriginalPod) => boolean): Manager {
   const { client, watchdog, io } = shared;
   const elector = sriovElector(settings, shared, isRival);

@@ -2,20 +2,20 @@ import type { StatusReport } from "../controllers/addon/index.ts";
 
 /** Options of `keelson sandbox`. */
 export interface SandboxOptions {
-  /** A directory of manifests, or a snapshot file; undefined: an empty cluster. */
+  /** A directory of manifests or a snapshot file to load. If undefined, the cluster starts empty. */
   readonly load?: string | undefined;
-  /** Where the state is written at the end, and on `io.onRescan`. */
+  /** The file to which the cluster's state is saved on shutdown and on `io.onRescan` (SIGHUP). */
   readonly save?: string | undefined;
-  /** On 127.0.0.1; 0: any free one. */
+  /** The port on 127.0.0.1; 0 for any free port. */
   readonly port: number;
-  /** Where the kubeconfig appears once the server is ready; undefined: in a temporary directory. */
+  /** The path at which the kubeconfig is written once the server is ready. Defaults to a temporary directory. */
   readonly kubeconfigOut?: string | undefined;
   readonly simulateWorkloads: boolean;
   /** The number of simulated nodes with SR-IOV NICs and a config daemon. */
   readonly sriovNodes: number;
-  /** Holder of the kube-controller-manager Lease; undefined: there is none. */
+  /** The holder of the kube-controller-manager Lease. If undefined, no such Lease is created. */
   readonly leaseHost?: string | undefined;
-  /** Called once it serves, with the path of the kubeconfig. */
+  /** Called with the path of the kubeconfig once the server is ready. */
   readonly onReady: (kubeconfig: string) => void;
 }
 

@@ -70,7 +70,7 @@ async function fill(server: ApiServer, directory: string, io: OperationIo): Prom
   }
 }
 
-/** Only logs a failure, because the save at shutdown may still succeed. */
+/** Saves a snapshot. A failure is only logged, because the save at shutdown may still succeed. */
 async function saveAndLog(server: ApiServer, path: string, io: OperationIo): Promise<void> {
   try {
     await saveSnapshot(path, server.snapshot());

@@ -7,7 +7,7 @@ import type { Source } from "../source/index.ts";
 import { type DirectorySourceOptions, isArtifactPath, openArtifact, parseReference } from "../source/index.ts";
 import type { Environment } from "./io.ts";
 
-/** The source for `--addon-path oci://…`. Only a daemon keeps the artifact between runs. */
+/** The source for `--addon-path oci://…`. Only the daemon caches the artifact between runs. */
 export function artifactSource(
   settings: Settings,
   files: Omit<DirectorySourceOptions, "root">,
@@ -20,7 +20,7 @@ export function artifactSource(
     keys: settings.verifyKeys,
     config: settings.registryConfig,
     environment,
-    // A daemon reports the failure and checks again later. A command cannot, so it waits longer.
+    // The daemon can report a failure and check again later. A one-shot command cannot, so it waits longer.
     maxWaitMs: isCached ? 5_000 : 60_000,
     isPlainHttp: settings.registryPlainHttp,
     dial: dialAny(environment, settings.registryCa, clock),
@@ -32,7 +32,7 @@ export function artifactSource(
   });
 }
 
-/** The name under which a source is remembered. An artifact's is its repository, whatever the tag. */
+/** The name under which the source is recorded. For an artifact, the name is its repository, without the tag. */
 export function sourceName({ source, addonPath }: Settings): string {
   if (source !== undefined || !isArtifactPath(addonPath)) return source ?? resolve(addonPath);
   const { host, repository } = parseReference(addonPath);

@@ -6,8 +6,9 @@ import { KeelsonError } from "../errors/index.ts";
 const TEMPLATES = "templates/sriov";
 
 /**
- * Finds a folder that ships with the program: `path` in the nearest parent folder of the module URL `from` that has it.
- * That is the package root, both for the bundle and for the sources. Undefined if the installation lacks it.
+ * Finds a folder that ships with the program, by searching for `path` in each parent folder of the module URL `from`. The
+ * search ends at the package root, both in the bundle and when running from source. Undefined if the installation lacks the
+ * folder.
  */
 function findBundled(path: string, from: string): string | undefined {
   let folder = dirname(fileURLToPath(from));

@@ -7,7 +7,7 @@ import { writeWhole } from "./own-file.ts";
 /** Identifies a snapshot file. Increment the number when the format changes. */
 const FORMAT = "keelson.dev/cluster-snapshot-1";
 
-/** `configmaps`, `deployments.apps`. */
+/** Matches a resource name such as `configmaps` or `deployments.apps`. */
 const TABLE_NAME = /^[a-z0-9-]+(\.[a-z0-9-]+)*$/;
 
 /** Saves the state of a cluster to a file. */

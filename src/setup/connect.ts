@@ -64,16 +64,16 @@ export interface RequestListeners {
 export interface ConnectOptions extends RequestListeners {
   /** An earlier result of {@link loadCluster}. A kubeconfig may be a pipe, which can be read only once. */
   readonly config?: ClusterConfig;
-  /** Default: a login plugin runs unattended. */
+  /** Options for the kubeconfig's login plugin. By default, the plugin runs non-interactively. */
   readonly login?: LoginOptions;
 }
 
-/** The cluster that the settings and the environment name. */
+/** Loads the configuration of the cluster that the settings and the environment select. */
 export function loadCluster(settings: Settings, { environment: env }: OperationIo): Promise<ClusterConfig> {
   return loadKubeconfig({ flags: settings.kubectl, env, home: env.HOME ?? "/" });
 }
 
-/** Connects to that cluster. Makes no request, except in Keelson's own Pod ({@link withDefaultNamespace}). */
+/** Creates a client for the selected cluster. Sends no request, except in Keelson's own Pod ({@link withDefaultNamespace}). */
 export async function connect(
   settings: Settings,
   io: OperationIo,
@@ -104,7 +104,7 @@ export async function connect(
   });
 }
 
-/** Reloads the kubeconfig, and logs why a renewed one cannot be used. */
+/** Reloads the kubeconfig. Logs a warning if it cannot be loaded, or if it now names another API server. */
 async function readAgain(
   load: () => Promise<ClusterConfig>,
   { server }: ClusterConfig,

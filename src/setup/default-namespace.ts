@@ -7,8 +7,9 @@ import { type ClusterConfig, createClient, IN_CLUSTER, type KubeClient } from ".
 /**
  * Chooses the namespace for manifests that name none, if Keelson runs in a Pod in keelson-system without `--namespace`.
  *
- * kubectl would use the Pod's namespace, but uninstalling Keelson deletes that. So a new set uses `default`, and an existing
- * set keeps the namespace that its saved state records: an upgrade moves no object. Rejects if the state cannot be read.
+ * kubectl would use the Pod's namespace, but uninstalling Keelson deletes that namespace. So a new set uses `default`. An
+ * existing set keeps the namespace recorded in its saved state, so that an upgrade moves no object. Rejects if the state
+ * cannot be read.
  */
 export async function withDefaultNamespace(
   config: ClusterConfig,
@@ -25,14 +26,17 @@ export async function withDefaultNamespace(
     if (saved === undefined && (await hasFormerState(client, name, signal))) return config;
     const source = saved === undefined ? "" : decodeState(saved)?.source?.source;
     if (source === "") return { ...config, namespace: "default" };
-    // Imported state records no namespace. Earlier releases used the Pod's.
+    // Imported state records no namespace, so fall back to the Pod's namespace, which earlier releases used.
     return { ...config, namespace: /\(([a-z0-9-]+)\)$/.exec(source ?? "")?.[1] ?? config.namespace };
   } finally {
     client.close();
   }
 }
 
-/** The first release kept its state in kube-system. Others can write there, so only its existence counts. */
+/**
+ * Whether kube-system has a status ConfigMap, where the first release kept its state. Its content is ignored, because other
+ * users can write to that namespace.
+ */
 async function hasFormerState(client: KubeClient, name: string, signal: AbortSignal): Promise<boolean> {
   try {
     return (await readOwn(client, `kube-system/${name}`, signal)) !== undefined;

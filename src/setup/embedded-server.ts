@@ -1,4 +1,4 @@
-// Types only: the server is loaded on demand, so that other commands do not pay for it.
+// Import only types here. The server is loaded on demand, so that other commands do not have to load it.
 import type { ApiServer, ApiServerOptions } from "../apiserver/index.ts";
 import { systemClock } from "../async/index.ts";
 import { ERROR_CODES, type ErrorCode, KeelsonError, messageOf } from "../errors/index.ts";
@@ -19,7 +19,10 @@ export function clientOfServer(server: ApiServer, namespace = "default"): KubeCl
   return createPlainClient({ server: server.url, namespace, origin: "the embedded API server", clock: systemClock });
 }
 
-/** In the built program the server is a separate bundle, with its own copy of the error class. */
+/**
+ * Converts the server's error to this bundle's KeelsonError. In the built program, the server is a separate bundle with its
+ * own copy of that class.
+ */
 function ownError(error: unknown): unknown {
   if (error instanceof KeelsonError || !(error instanceof Error) || !("code" in error)) return error;
   const { code } = error;

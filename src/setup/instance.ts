@@ -10,8 +10,8 @@ export function instanceName(settings: Pick<Settings, "hostname">): string {
 }
 
 /**
- * Whether the process with this {@link instanceName} has certainly exited. A killed process releases nothing, and this
- * saves waiting for its expiry. Only true for processes in the same boot and PID namespace.
+ * Whether the process with this {@link instanceName} has certainly exited. A killed process cannot release its Lease, and
+ * this check avoids waiting for the Lease to expire. Can be true only for a process of the same boot and PID namespace.
  */
 export function isInstanceGone(name: string): boolean {
   const [, pid = "", place = ""] = /_(\d+)_([0-9a-f]+)_[0-9a-z]+$/.exec(name) ?? [];

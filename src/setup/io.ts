@@ -1,6 +1,6 @@
 import type { Logger } from "../log/index.ts";
 
-/** Environment variables, as the process was given them. */
+/** The environment variables of the process. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The parts of the process that an operation may use. */
@@ -11,7 +11,7 @@ export interface OperationIo {
   readonly log: Logger;
   /** Used for the kubeconfig, proxies and credential plugins. */
   readonly environment: Environment;
-  /** Shows a progress line on stderr, which the next one overwrites. Silent if stderr is not a terminal. */
+  /** Shows a progress line on stderr, overwriting the previous one. Does nothing if stderr is not a terminal. */
   progress(message: string): void;
   /** Calls `listener` when a reload is requested (SIGHUP). Returns a function that unsubscribes. */
   onRescan(listener: () => void): () => void;

@@ -3,7 +3,10 @@ import type { Settings } from "../config/index.ts";
 import { Journal } from "../history/index.ts";
 import { ChangeLog, type Logger } from "../log/index.ts";
 
-/** The audit journal of a process that writes; the caller must `close` it. No file is opened before the first line. */
+/**
+ * Opens the audit journal for a process that changes the cluster; the caller must `close` it. No file is opened until the
+ * first line is written.
+ */
 export function openJournal(settings: Settings, log: Logger, instance: string): Journal {
   const changeLog = new ChangeLog(log);
   return new Journal({

@@ -32,7 +32,7 @@ export function setOptions(
   };
 }
 
-/** An instance that follows its host's controller manager reads that host's own directory. */
+/** The node whose local directory is the source. Defined only if this instance follows its host's kube-controller-manager. */
 function nodeOf({ leaderElect, hostname: name }: Settings): string | undefined {
   if (leaderElect !== "follow") return undefined;
   return name === "" ? hostname() : name;

@@ -22,7 +22,10 @@ import type { OperationIo } from "./io.ts";
 
 type SourceIo = Pick<OperationIo, "environment"> & Pick<SopsOptions, "onPlaceholders">;
 
-/** Removing an override waits like a prune, but a long `--prune-settle` must not delay every edit that shortens a file. */
+/**
+ * The longest wait before a shortened or removed override takes effect. The wait is `--prune-settle`, capped so that a
+ * large value does not delay every edit that shortens a file.
+ */
 const MAX_SHRINK_SETTLE_MS = 5_000;
 
 /** The daemon's directory or artifact of add-ons, with its overrides. */
@@ -80,7 +83,7 @@ function sopsOf({ sops: program }: Settings, { environment, onPlaceholders }: So
   return { program, environment, onPlaceholders };
 }
 
-/** Whether a command was given one file instead of the directory. */
+/** Whether the add-on path is a single file or a single package, instead of a directory of add-ons. */
 export function isSingleFile({ addonPath }: Settings): boolean {
   try {
     return statSync(addonPath).isFile() || isPackagePath(addonPath);
@@ -110,7 +113,9 @@ export function commandSource(settings: Settings, io: SourceIo): Source {
   return sourceOf(settings, { root, fileSystem: { ...nodeFileSystem, list } }, use);
 }
 
-/** A package's folder is treated as its descriptor: it is one add-on, not a whole set. */
+/**
+ * The file that `path` stands for. A package's folder stands for its descriptor, because it is one add-on, not a whole set.
+ */
 function fileAt(path: string): string {
   return resolve(path, statSync(path).isDirectory() ? DESCRIPTOR_FILE : "");
 }

@@ -7,8 +7,9 @@ import type { Environment } from "./io.ts";
 const REVIEW = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
 
 /**
- * Names the caller for the journal, history and status: the API server's user name and the local user, as in
- * `kubernetes-admin (alice@cp-1)`. Just `alice@cp-1` if the server does not report one (before 1.28, or forbidden).
+ * Names the caller for the journal, history and status: the Kubernetes user name and the local user, as in
+ * `kubernetes-admin (alice@cp-1)`. Just `alice@cp-1` if the API server does not report the user name (before 1.28, or if
+ * the request is forbidden).
  */
 export async function whoAsks(client: KubeClient, environment: Environment, signal: AbortSignal): Promise<string> {
   const here = `${localUser(environment)}@${hostname()}`;

@@ -7,7 +7,7 @@ import { withoutCredentials } from "../log/index.ts";
 import { connect, loadCluster } from "./connect.ts";
 import type { OperationIo } from "./io.ts";
 
-/** Short enough for a user at a terminal, but long enough to retry while a server restarts. */
+/** How long to wait for the API server: short enough for a user at a terminal, but long enough for a server restart. */
 const ANSWER_WITHIN_MS = 5_000;
 const AGAIN_AFTER_MS = 500;
 /** After this long without a response, a progress message is shown. */

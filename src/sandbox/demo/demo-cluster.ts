@@ -25,7 +25,7 @@ export class DemoCluster {
     this.#signal = signal;
   }
 
-  /** The same cluster, seen from another namespace. */
+  /** A client of the same cluster that works in another namespace. */
   in(namespace: string): DemoCluster {
     return new DemoCluster(this.#client, namespace, this.#signal);
   }
@@ -40,7 +40,7 @@ export class DemoCluster {
     }
   }
 
-  /** A merge patch by a field manager of that name. */
+  /** Sends a merge patch as the field manager `manager`. */
   async patch(ref: DemoRef, manager: string, change: object): Promise<void> {
     const patch = { type: "merge", body: JSON.stringify(change) } as const;
     const options = { fieldManager: manager, signal: this.#signal };

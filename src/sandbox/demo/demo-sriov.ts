@@ -50,7 +50,7 @@ export async function sriovEnvironment(): Promise<Readonly<Record<string, string
   return Object.fromEntries(lines.map((line) => line.split("=", 2)));
 }
 
-/** Demonstrates the operator, from a config to a network. */
+/** Demonstrates the operator, from creating its config to defining a network. */
 export async function guideSriovTour(ports: SriovTourPorts): Promise<void> {
   for (const step of [install, configureNics, defineNetwork, repair]) await step(ports);
 }
@@ -91,7 +91,7 @@ async function configureNics(ports: SriovTourPorts): Promise<void> {
   }
 }
 
-/** Announces each drained node. It watches, because a simulated drain can be over between two polls. */
+/** Prints a line for each drained node. Uses a watch, because a simulated drain can finish between two polls. */
 async function followDrains(
   { client, cluster, print }: SriovTourPorts,
   signal: AbortSignal,

@@ -31,7 +31,7 @@ export interface TourHistory {
 
 /** The field manager of the tour's manual changes. */
 const OTHER_MANAGER = "somebody";
-/** How long to wait to show that something does not happen. */
+/** How long the tour waits in order to show that the daemon leaves an object unchanged. */
 const WATCHED_MS = 500;
 
 const BANNER: DemoRef = { apiVersion: "v1", kind: "ConfigMap", name: "banner" };

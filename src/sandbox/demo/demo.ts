@@ -18,14 +18,14 @@ import { DemoCluster } from "./demo-cluster.ts";
 import { DEMO_NODES, guideSriovTour, prepareSriov, sriovEnvironment } from "./demo-sriov.ts";
 import { guideTour, printTitle, type TourHistory } from "./demo-tour.ts";
 
-/** Workloads become ready by simulation, because no node runs them. */
+/** The delay after which the embedded API server marks workloads as ready. No node really runs them. */
 const READY_AFTER_MS = 100;
 
 /** The state that the parts of the demo share. */
 interface Stage {
   readonly options: DemoOptions;
   readonly io: OperationIo;
-  /** Everything that the demo writes is in here. */
+  /** The temporary folder for all files that the demo writes. */
   readonly folder: string;
   readonly server: ApiServer;
   readonly client: KubeClient;
@@ -155,7 +155,7 @@ function settingsFor({ folder, server }: Stage, flags: Tour["flags"]): Settings 
   });
 }
 
-/** The daemon's log, between the lines of the tour. */
+/** A logger that prints the daemon's log between the lines of the tour. */
 function logInto({ print }: DemoOptions): Logger {
   const write = (line: string): boolean => {
     print(`  keelson | ${line.trimEnd()}`);
