@@ -1,6 +1,6 @@
 import { KeelsonError } from "../errors/index.ts";
 
-/** The error for work that `signal` cancelled. If the abort reason is a KeelsonError, returns that. */
+/** The error to throw for work that `signal` cancelled: the abort reason if it is a KeelsonError, otherwise `Aborted`. */
 export function abortError(signal?: AbortSignal): KeelsonError {
   const reason: unknown = signal?.reason;
   return reason instanceof KeelsonError ? reason : new KeelsonError("Aborted", "stopped", { cause: reason });
@@ -30,8 +30,8 @@ export function linkedController(parent: AbortSignal | undefined): {
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 
 /**
- * Fires when `signal` does, or after `ms`. Avoids `AbortSignal.timeout` inside `AbortSignal.any`: Node.js may
- * garbage-collect that timeout before it fires, and the caller would wait forever.
+ * Returns a signal that fires when `signal` does, or after `ms`. Avoids `AbortSignal.timeout` inside `AbortSignal.any`:
+ * Node.js may garbage-collect that timeout before it fires, and the caller would wait forever.
  */
 export function withTimeout(signal: AbortSignal, ms: number): AbortSignal {
   const late = new AbortController();

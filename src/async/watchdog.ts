@@ -23,7 +23,7 @@ interface Pulse {
   readonly name: string;
   readonly detail: string;
   doing: string;
-  /** The tick after which it is stuck; Infinity if it has no deadline. */
+  /** The last tick before the loop counts as stuck; Infinity if the loop has no deadline. */
   due: number;
 }
 
@@ -48,7 +48,7 @@ export class Watchdog {
     this.#onStuck = onStuck;
   }
 
-  /** Watches until `signal` fires; rejects with `Aborted` then. */
+  /** Checks the loops at every tick until `signal` fires, then rejects with `Aborted`. */
   async run(signal: AbortSignal): Promise<never> {
     for (;;) {
       await this.#clock.sleep(TICK_MS, signal);

@@ -29,7 +29,7 @@ interface Item {
   running: { readonly phase: number; readonly since: number } | undefined;
   /** When to process it next (monotonic); undefined if it is running and has not been added again. */
   at: number | undefined;
-  /** The phase under which it is listed in `#ready`. */
+  /** The phase under which this item is listed in `#ready`. */
   phase: number;
 }
 
@@ -61,8 +61,8 @@ export class WorkQueue {
   }
 
   /**
-   * Queues `key` for the monotonic time `at` (default: now). The earlier of two requests wins. It takes a time instead
-   * of a delay so that keys with the same due time start together, in phase order.
+   * Queues `key` for the monotonic time `at` (default: now). If the key is already queued, the earlier time wins. `at` is a
+   * time instead of a delay so that keys with the same due time start together, in phase order.
    */
   add(key: string, at: number = Number.NEGATIVE_INFINITY): void {
     if (this.#isClosed) return;
@@ -144,7 +144,7 @@ export class WorkQueue {
     for (const item of waiting) this.#place(item, item.at ?? 0);
   }
 
-  /** Deferred to a microtask so that keys added together start in phase order, not in insertion order. */
+  /** Starts the due keys in a microtask, so that keys added together start in phase order, not in insertion order. */
   #pumpSoon(): void {
     if (this.#isPumpDue) return;
     this.#isPumpDue = true;

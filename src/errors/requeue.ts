@@ -2,18 +2,18 @@ import type { KeelsonError } from "./keelson-error.ts";
 
 /** When to retry failed work. */
 export type Requeue =
-  /** After its own back-off. */
+  /** Retry with exponential back-off. */
   | { readonly kind: "back-off"; readonly atLeastMs: number }
-  /** When its manifest, kind or live object changes. Also periodically, because an admission policy may change. */
+  /** Retry when the manifest, kind or live object changes, and periodically, because an admission policy may change. */
   | { readonly kind: "on-change" }
-  /** Immediately after reading the live object again. */
+  /** Read the live object again, then retry immediately. */
   | { readonly kind: "look-again" }
-  /** As soon as the API server responds again. If the error then repeats, after a back-off. */
+  /** Retry as soon as the API server responds again. If the error then repeats, retry with back-off. */
   | { readonly kind: "when-reachable" }
   /** No retry: the work was cancelled. */
   | { readonly kind: "stopped" };
 
-/** Maps an error to its retry policy. The only other mapping of errors is the one to exit codes. */
+/** Maps an error to its retry policy. The only other place that maps errors to actions chooses the exit code. */
 export function requeueAfter(error: KeelsonError): Requeue {
   switch (error.code) {
     case "Aborted":

@@ -17,7 +17,7 @@ export type Permit =
 
 /** Authorizes requests to protected routes. */
 export interface AccessControl {
-  /** The caller of open routes: `local`, or anonymous (""). */
+  /** The identity used for routes that need no authentication: `local`, or anonymous (""). */
   readonly anyone: Caller;
   /** Never throws: if the check fails, the request is rejected. */
   permit(request: IncomingMessage, asked: { readonly method: RouteMethod; readonly path: string }): Promise<Permit>;

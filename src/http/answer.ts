@@ -36,7 +36,7 @@ export class Answerer {
     this.#options = options;
   }
 
-  /** Never rejects. */
+  /** Handles one request. Never rejects. */
   async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const gone = new AbortController();
     response.once("close", () => gone.abort(new KeelsonError("Aborted", "the client disconnected")));

@@ -2,7 +2,7 @@ import type { Clock } from "../async/index.ts";
 
 interface Entry<V> {
   readonly value: V;
-  /** Monotonic milliseconds. */
+  /** The expiry time, in monotonic milliseconds. */
   readonly until: number;
 }
 

@@ -10,7 +10,7 @@ export interface CertificateSource {
   current(): KeyPair;
 }
 
-/** Certificate files that another process renews. They are reread on every call, and used if the pair matches. */
+/** Certificate files that another process renews. They are reread on every call, and used if certificate and key match. */
 export class CertificateFiles implements CertificateSource {
   readonly #certFile: string;
   readonly #keyFile: string;

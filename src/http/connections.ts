@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 
 interface Connection {
   readonly socket: Socket;
-  /** The number of its requests in progress. */
+  /** The number of requests in progress on this connection. */
   answering: number;
 }
 
@@ -12,7 +12,7 @@ interface Connection {
  */
 export class Connections {
   readonly #max: number;
-  /** By {@link peerOf}, in order of arrival. */
+  /** The open connections, keyed by {@link peerOf}, oldest first. */
   readonly #open: Map<string, Connection> = new Map();
 
   constructor(max: number) {
@@ -53,7 +53,10 @@ export class Connections {
   }
 }
 
-/** A TLS socket does not expose its TCP socket, but both have the peer's address and port. */
+/**
+ * Identifies a connection by the peer's address and port. A TLS socket does not expose its TCP socket, but both have the
+ * same peer.
+ */
 function peerOf({ remoteAddress = "", remotePort = 0 }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }

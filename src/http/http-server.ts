@@ -23,7 +23,7 @@ export interface HttpServerOptions {
   readonly certificate?: CertificateSource | undefined;
   /** Authorizes requests to protected routes; by default all are allowed, as `local`. */
   readonly access?: AccessControl;
-  /** Default the system clock. */
+  /** Defaults to the system clock. */
   readonly clock?: Clock;
   /** How long a client may take to send its request, or stay idle; default 5000 ms. */
   readonly clientTimeoutMs?: number;
@@ -43,7 +43,7 @@ const CERTIFICATE_MS = 10_000;
 const MAX_CONNECTIONS = 64;
 const MAX_HEADER_BYTES = 8 * 1024;
 const MAX_STREAM_MS = 10 * 60_000;
-/** The time limit for reading a whole reply, as a multiple of the client timeout. */
+/** The time limit for a client to read a whole reply, as a multiple of `clientTimeoutMs`. */
 const LONGEST_REPLY = 12;
 
 /**
@@ -101,7 +101,7 @@ export class HttpServer {
     return isAddressInfo(address) ? hostPort(address.address, address.port) : undefined;
   }
 
-  /** Returns the error if no certificate is available. */
+  /** Creates the server. Returns the error, instead of throwing it, if no certificate is available. */
   #create(): Server | TlsServer | KeelsonError {
     const timeout = this.#timeoutMs;
     const { certificate, maxConnections = MAX_CONNECTIONS } = this.#options;
@@ -122,7 +122,7 @@ export class HttpServer {
           : this.#createTls(certificate, { ...limits, handshakeTimeout: timeout }, onRequest);
       server.maxRequestsPerSocket = 1000;
       server.on("connection", (socket: Socket) => connections.add(socket));
-      // Also disconnects a client that does not read its response.
+      // This idle timeout also disconnects a client that does not read its response.
       server.setTimeout(timeout * 2, (socket: Socket) => socket.destroy());
       return server;
     } catch (error) {
@@ -172,7 +172,7 @@ export class HttpServer {
   }
 }
 
-/** The error that kept the server from listening; undefined once it listens. */
+/** Starts listening. Resolves to undefined on success, and to the error on failure. */
 function listen(
   server: Server | TlsServer,
   where: { readonly host: string; readonly port: number },
@@ -181,7 +181,7 @@ function listen(
     server.once("error", resolve);
     server.listen({ host: where.host, port: where.port }, () => {
       server.off("error", resolve);
-      server.on("error", () => {}); // accept errors (EMFILE): the next connection may work
+      server.on("error", () => {}); // Ignore accept errors (EMFILE): the next connection may work.
       resolve(undefined);
     });
   });

@@ -16,7 +16,7 @@ export interface ReviewAccessOptions {
   readonly log: Logger;
 }
 
-/** Cache lifetimes of a valid token, an allow and a deny, as in controller-runtime's metrics filter. */
+/** How long to cache a valid token, an allowed request and a denied request, as in controller-runtime's metrics filter. */
 const TOKEN_MS = 60_000;
 const ALLOWED_MS = 5 * 60_000;
 const DENIED_MS = 30_000;

@@ -73,7 +73,7 @@ async function ask(
   try {
     return fieldOf(JSON.parse(body), "status");
   } catch {
-    // The response is not quoted, because it contains the token.
+    // Do not put the response in the error message, because it contains the token.
     throw new KeelsonError("ServerError", `POST ${path}: the response is not JSON`);
   }
 }

@@ -3,14 +3,14 @@ export type RouteMethod = "GET" | "POST";
 
 /**
  * `open` routes need no authentication: probes, and static files without cluster data. `protected` routes need RBAC
- * permission for the method and path, unless the server is bound only to loopback.
+ * permission for the method and path. If the daemon listens only on loopback, only POST requests need that permission.
  */
 export type Access = "open" | "protected";
 
 /** A request that has passed every guard. */
 export interface RouteRequest {
   readonly method: RouteMethod;
-  /** As the client sent it, without the query; not decoded. */
+  /** The path as the client sent it, without the query and not URL-decoded. */
   readonly path: string;
   readonly query: URLSearchParams;
   /** A POST's JSON body, at most {@link Route.maxBodyBytes}; undefined if it has none. Untrusted: validate it. */
@@ -33,7 +33,10 @@ export interface ReplyStream {
    * @throws KeelsonError Aborted if the client disconnects or stops reading, or the server stops
    */
   write(part: string | Uint8Array): Promise<void>;
-  /** Fires when the client disconnects, the server stops, or the stream reaches its time limit. Return when it does. */
+  /**
+   * Fires when the client disconnects, the server stops, or the stream reaches its time limit. The streaming function must
+   * then return.
+   */
   readonly signal: AbortSignal;
 }
 
@@ -42,11 +45,11 @@ export interface Reply {
   readonly status: number;
   /** Default `text/plain; charset=utf-8`. */
   readonly contentType?: string;
-  /** Add to or override the headers of every reply (`security-headers.ts`). Names must be in lower case. */
+  /** Headers that add to or override the default headers (`security-headers.ts`). Names must be in lower case. */
   readonly headers?: Readonly<Record<string, string>>;
   /**
-   * The whole body, or a function that streams it and returns when done (server-sent events, a long list). The number
-   * of concurrent streams is limited; beyond it, the client gets a 503.
+   * The whole body, or a function that streams it and returns when done (server-sent events, a long list). If too many
+   * streams are open, the client gets a 503.
    */
   readonly body: string | Uint8Array | ((out: ReplyStream) => Promise<void>);
 }

@@ -22,7 +22,7 @@ export class Router {
     this.#folders = [...folders].sort(([a], [b]) => b.length - a.length);
   }
 
-  /** `method` as the client sent it; HEAD finds the route of GET. */
+  /** Looks up a route. `method` is the client's method; HEAD matches the GET route. */
   find(method: string, path: string): RouteMatch {
     const routes = this.#exact.get(path) ?? this.#folders.find(([folder]) => path.startsWith(folder))?.[1];
     if (routes === undefined) return { kind: "no-path" };

@@ -9,17 +9,17 @@ export interface KeyPair {
 
 /** Options of {@link selfSigned}. */
 export interface SelfSignedOptions {
-  /** The DNS names and IP addresses that it is valid for. */
+  /** The DNS names and IP addresses that the certificate is valid for. */
   readonly names: readonly string[];
-  /** Wall clock, milliseconds. */
+  /** The start of the validity period. `from` and `until` are in milliseconds since the epoch. */
   readonly from: number;
   readonly until: number;
 }
 
 /**
- * Creates a self-signed certificate for a server that has none configured. It protects against passive eavesdropping,
- * which is also all that controller-runtime does. node:crypto can sign but cannot encode X.509, so this file has the
- * few RFC 5280 structures needed.
+ * Creates a self-signed certificate for a server that has none configured. Like controller-runtime's, it protects only
+ * against passive eavesdropping. node:crypto can sign but cannot encode X.509, so this file encodes the few RFC 5280
+ * structures that are needed.
  */
 export function selfSigned({ names, from, until }: SelfSignedOptions): KeyPair {
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
@@ -61,7 +61,10 @@ const ECDSA_WITH_SHA256: Buffer = sequence(
   element(OBJECT_IDENTIFIER, [0x2a, 0x86, 0x48, 0xce, 0x3d, 0x04, 0x03, 0x02]),
 );
 
-/** Critical basic constraints (no authority), server authentication, subject alternative names. */
+/**
+ * The X.509 extensions: basic constraints (critical, not a CA), extended key usage (serverAuth), and subject
+ * alternative names.
+ */
 function extensions(names: readonly string[]): readonly Buffer[] {
   const serverAuth = element(OBJECT_IDENTIFIER, [0x2b, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x01]);
   return [
@@ -71,7 +74,7 @@ function extensions(names: readonly string[]): readonly Buffer[] {
   ];
 }
 
-/** 2.5.29.N */
+/** The OID of a standard extension: 2.5.29.`last`. */
 function extensionId(last: number): Buffer {
   return element(OBJECT_IDENTIFIER, [0x55, 0x1d, last]);
 }
@@ -101,7 +104,7 @@ function commonName(name: string): Buffer {
   return sequence(element(SET, attribute));
 }
 
-/** UTCTime until 2049, as RFC 5280 has it. */
+/** Encodes a time as RFC 5280 requires: UTCTime through 2049, GeneralizedTime afterwards. */
 function time(ms: number): Buffer {
   const digits = new Date(ms).toISOString().replace(/\D/g, "").slice(0, 14);
   const isShort = Number(digits.slice(0, 4)) < 2050;

@@ -25,7 +25,7 @@ export interface Ask {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** Servers and sockets of one test file; `close` after each test. */
+/** The servers and sockets of one test file. Call `close` after each test. */
 export class ServerFixture {
   readonly #stops: (() => Promise<void> | void)[] = [];
 

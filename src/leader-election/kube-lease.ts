@@ -25,7 +25,7 @@ export interface KubeLeaseOptions {
   readonly fieldManager?: string;
 }
 
-/** Reads, writes and watches one Lease. The watch costs one request, instead of polling. */
+/** Reads, writes and watches one Lease. Watching needs only one request, unlike polling. */
 export function kubeLease(options: KubeLeaseOptions): LeaseStore & LeaseWatch {
   const { client, clock, name, namespace = LEASE_NAMESPACE, fieldManager = "keelson" } = options;
   const target: Target = { namespace, name };
@@ -49,7 +49,8 @@ export function kubeLease(options: KubeLeaseOptions): LeaseStore & LeaseWatch {
       return storedLease((await client.create(LEASES, target, body, { signal, fieldManager })).object);
     },
     async update(lease, resourceVersion, signal) {
-      // A merge patch preserves other writers' labels and owner references. The resourceVersion is the lock.
+      // A merge patch preserves other writers' labels and owner references. The resourceVersion provides optimistic
+      // locking.
       const body = JSON.stringify({ metadata: { resourceVersion }, spec: specOf(lease) });
       return storedLease(
         (await client.patch(LEASES, target, { type: "merge", body }, { signal, fieldManager })).object,

@@ -15,8 +15,9 @@ export interface LeaseFollowerOptions {
   readonly clock: Clock;
   readonly log: Logger;
   /**
-   * Returns undefined if this host is provably the only control-plane node, otherwise the reason why not. Called if
-   * there is no Lease, because a single controller manager may run without one, as in k3s. Default: never proven.
+   * Returns undefined if this host is provably the only control-plane node, otherwise the reason why not. Called if there
+   * is no Lease, because a single controller manager may run without one, as in k3s. If this option is absent, the host
+   * never leads without a Lease.
    */
   readonly obstacleToActingAlone?: (signal: AbortSignal) => Promise<string | undefined>;
   /** The Lease's name in messages; default `kube-system/kube-controller-manager`. */
@@ -24,12 +25,15 @@ export interface LeaseFollowerOptions {
 }
 
 /**
- * A healthy holder renews every 2 s. After this much silence the leader reads the Lease directly. Otherwise a watch on
- * a dead connection could keep it leading after another controller manager acquires the Lease, which is possible 15 s
- * after the last renewal.
+ * If the watch delivers no event for this long, the leader reads the Lease directly; a healthy holder renews every 2 s.
+ * Otherwise, with a watch on a dead connection, this instance could keep leading after another controller manager acquires
+ * the Lease, which is possible 15 s after the last renewal.
  */
 const SILENCE_MS = 10_000;
-/** Interval of further reads while the controller manager is down. It is long because the watch reports changes. */
+/**
+ * The interval of further direct reads while the controller manager is down. It can be long, because the watch reports
+ * changes.
+ */
 const IDLE_SILENCE_MS = 60_000;
 const READ_TIMEOUT_MS = 4000;
 /** How long the Lease must be missing before a host may lead alone. A controller manager creates it within seconds. */
@@ -40,8 +44,8 @@ const OVERDUE_SLACK_MS = 1000;
 const NOT_LEADER = "Not the leader: {reason}";
 
 /**
- * Leads if this host's kube-controller-manager leads. Like kube-addon-manager, it only checks holderIdentity, so an
- * expired Lease still counts for its holder. Reconciliation then continues while the controller manager restarts, and
+ * Leads if this host's kube-controller-manager leads. Like kube-addon-manager, it only checks holderIdentity, so the
+ * holder of an expired Lease still leads. Reconciliation then continues while the controller manager restarts, and
  * there cannot be two leaders because all instances read the same identity.
  *
  * Without a Lease, it leads only if none was seen for 30 s and this host is the only control-plane node.
@@ -147,14 +151,20 @@ export class LeaseFollower implements LeaderElector {
     this.#changeLog.report({ key: "lead", level: "info", message, fields });
   }
 
-  /** An overdue read means that the process was suspended, and another host may have acquired the Lease meanwhile. */
+  /**
+   * Gives up leadership if the scheduled read is overdue. That means the process was suspended, and another host may have
+   * acquired the Lease meanwhile.
+   */
   #stepDownIfOverdue(): void {
     const overdueAt = this.#nextReadAt + READ_TIMEOUT_MS + OVERDUE_SLACK_MS;
     if (this.#cell.state.kind !== "leading" || this.#options.clock.monotonic() <= overdueAt) return;
     this.#cell.set({ kind: "unknown", reason: "this process was stopped for a while: the Lease has to be read again" });
   }
 
-  /** Reads the Lease at `at` (monotonic) unless an event arrives first. Followers of an existing Lease only watch. */
+  /**
+   * Reads the Lease at `at` (monotonic) unless an event arrives first. If the Lease exists and this instance is on standby,
+   * it relies on the watch and schedules no read.
+   */
   #readAt(at: number, signal: AbortSignal): void {
     this.#cancelRead();
     this.#nextReadAt = at;

@@ -144,7 +144,7 @@ describe("LeaseHolder", () => {
       return answer;
     };
 
-    // Sent at 2 s, answered at 5 s; the next ones fail.
+    // The renewal is sent at 2 s and its response arrives at 5 s. Later renewals fail.
     await clock.advance(11_999);
     expect(elector.state.kind).toBe("leading");
     await clock.advance(1);

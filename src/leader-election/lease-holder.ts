@@ -10,7 +10,10 @@ export interface LeaseHolderOptions {
   readonly store: LeaseStore;
   /** Must be unique among all instances, including earlier ones on this host. */
   readonly identity: string;
-  /** Whether an instance has certainly exited, so that its Lease can be taken before it expires. Default: unknown. */
+  /**
+   * Whether an instance has certainly exited, so that its Lease can be taken before it expires. By default, no instance is
+   * assumed to have exited.
+   */
   readonly isGone?: ((identity: string) => boolean) | undefined;
   readonly clock: Clock;
   readonly log: Logger;
@@ -90,7 +93,10 @@ export class LeaseHolder implements LeaderElector {
     }
   }
 
-  /** Renews with one request, based on our last write. If the Lease has changed since, reads it first. */
+  /**
+   * Acquires or renews the Lease. The leader renews with one request, based on its last write, and reads the Lease only if
+   * it has changed since that write.
+   */
   async #acquireOrRenew(limit: AbortSignal): Promise<StoredLease> {
     const known = this.state.kind === "leading" ? this.#observed?.lease : undefined;
     try {
@@ -187,7 +193,10 @@ export class LeaseHolder implements LeaderElector {
     this.#cell.set(state);
   }
 
-  /** Releases the Lease so that the next leader need not wait for it to expire. A failure only causes that wait. */
+  /**
+   * Releases the Lease so that the next leader need not wait for it to expire. If the release fails, the next leader simply
+   * waits.
+   */
   async #release(): Promise<void> {
     const held = this.state.kind === "leading" ? this.#observed?.lease : undefined;
     this.#stepDown({ kind: "unknown", reason: "stopped" });
@@ -230,7 +239,7 @@ export class LeaseHolder implements LeaderElector {
   }
 }
 
-/** Time as `metav1.MicroTime` writes it. */
+/** Formats a time like `metav1.MicroTime`. */
 function microTime(ms: number): string {
   return new Date(ms).toISOString().replace("Z", "000Z");
 }

@@ -4,7 +4,7 @@ import type { LeaderElector, LeaderState } from "./leader-elector.ts";
 
 /** One period of leadership. */
 export interface LeadingTerm {
-  /** Differs whenever another instance may have led in between. */
+  /** Changes whenever another instance may have been the leader since the previous term. */
   readonly id: string;
   /** Fires as soon as the loss of leadership is detected (reason: `NotLeader`), or on shutdown. */
   readonly signal: AbortSignal;
@@ -51,7 +51,10 @@ export async function runWhileLeading(options: RunWhileLeadingOptions): Promise<
   }
 }
 
-/** The first state other than "unknown", for one-shot runs that do not wait to be elected. Needs a running elector. */
+/**
+ * Waits for the first state other than "unknown". For one-shot runs, which do not wait to be elected. The elector must be
+ * running.
+ */
 export async function waitUntilDecided(elector: LeaderElector, signal: AbortSignal): Promise<LeaderState> {
   return waitForState(elector, (state) => state.kind !== "unknown", signal);
 }

@@ -38,7 +38,7 @@ export class ChangeLog {
     return true;
   }
 
-  /** Marks the problem of `key` as resolved, so that its next report is logged. Returns whether there was one. */
+  /** Marks the problem of `key` as resolved, so that its next report is logged. Returns whether `key` had a problem. */
   clear(key: string): boolean {
     return this.#lastMessages.delete(key);
   }

@@ -34,7 +34,7 @@ describe("cleanText", () => {
   it("does not cut a character in two", () => {
     const text = cleanText(`${"x".repeat(4095)}🔑${"y".repeat(100)}`);
 
-    // Throws on half a surrogate pair.
+    // encodeURIComponent throws if the text contains half a surrogate pair.
     expect(() => encodeURIComponent(text)).not.toThrow();
   });
 });

@@ -6,7 +6,7 @@ import { errorCode, type LineSink } from "./sink.ts";
 const MAX_WAITING = 1 << 20;
 /** The interval at which buffered lines are retried while no new line arrives. */
 const OFFER_MS = 50;
-/** The retries on close, which give a slow reader a last chance. */
+/** On close, buffered lines are retried this many times, to give a slow reader a last chance. */
 const LAST_OFFERS = 20;
 const LAST_OFFER_MS = 5;
 

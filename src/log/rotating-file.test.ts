@@ -84,7 +84,7 @@ describe("rotatingFileSink", () => {
 
   it("keeps writing to the same file if it cannot be renamed", () => {
     const sink = rotatingFileSink({ path, maxBytes: 10 });
-    // A directory in the place of keelson.log.1 makes the rename fail, as a mount point does.
+    // A directory named keelson.log.1 makes the rename fail, just as it fails if the log file is a mount point.
     mkdirSync(join(directory, "keelson.log.1/x"), { recursive: true });
     mkdirSync(join(directory, "keelson.log.2/x"), { recursive: true });
 

@@ -124,7 +124,7 @@ class RotatingFile implements LineSink {
     try {
       closeSync(descriptor);
     } catch {
-      // The descriptor is gone either way.
+      // The descriptor is unusable even if closing it failed.
     }
   }
 }

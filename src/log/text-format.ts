@@ -36,7 +36,7 @@ export function startMessage(startedMs: number, intervalMs: number): string {
   return `Kubernetes addon manager started at ${time} with ADDON_CHECK_INTERVAL_SEC=${intervalMs / 1000}`;
 }
 
-/** An error is shown as its message, whether or not it has been cleaned. */
+/** Formats a field value as text. An error, raw or already cleaned, is shown as its message. */
 function textOf(value: unknown): string {
   if (typeof value === "string") return value;
   const message = typeof value === "object" && value !== null && "message" in value ? value.message : undefined;

@@ -2,8 +2,8 @@ const OTHER = "other";
 const MAX_LENGTH = 64;
 
 /**
- * Limits a label with externally chosen values: after `max` distinct values, new ones become `other`. Otherwise,
- * creating many field managers or kinds could exhaust our memory or that of Prometheus.
+ * Limits the cardinality of a label whose values Keelson does not control: after `max` distinct values, new ones become
+ * `other`. Otherwise, creating many field managers or kinds could exhaust the memory of Keelson or Prometheus.
  */
 export class BoundedLabel {
   readonly #max: number;

@@ -8,7 +8,7 @@ export interface Count<L extends string> {
 export interface HistoryMetrics {
   /** Number of the latest revision; undefined before there is one. */
   readonly revision: number | undefined;
-  /** Recorded by this instance since its start. */
+  /** The number of revisions that this instance has recorded since it started. */
   readonly recorded: number;
   /** The pinned revision; undefined if the source is active. */
   readonly heldRevision: number | undefined;
@@ -17,14 +17,14 @@ export interface HistoryMetrics {
   /** Active pauses. */
   readonly pauses: number;
   readonly isJournalWritable: boolean;
-  /** Since the start. */
+  /** The number of gaps in the journal since this instance started. */
   readonly journalGaps: number;
   readonly journalLostLines: number;
 }
 
 /** Metrics of the SR-IOV operator's nodes. */
 export interface SriovMetrics {
-  /** `idle`, `waiting` for its turn, `draining`, `drained`. */
+  /** Nodes by drain state: `idle`, `waiting` (for their turn to drain), `draining` or `drained`. */
   readonly nodes: readonly Count<"drain">[];
   /** Virtual functions: requested (`asked`) and created (`made`). */
   readonly functions: readonly Count<"status">[];
@@ -39,7 +39,7 @@ export interface PackageMetrics {
   readonly name: string;
   readonly state: string;
   readonly chart?: { readonly name: string; readonly version: string; readonly appVersion?: string } | undefined;
-  /** When its first certificate expires, in milliseconds since the epoch. */
+  /** The earliest expiry of the package's certificates, in milliseconds since the epoch. */
   readonly expiresAt?: number | undefined;
 }
 
@@ -54,11 +54,11 @@ export interface SetMetrics {
   readonly objects: readonly Count<"mode" | "readiness">[];
   readonly converged: number;
   readonly blocked: number;
-  /** By error code. */
+  /** Failed objects, by error code. */
   readonly failed: readonly Count<"code">[];
-  /** By the kind of step. */
+  /** Planned steps, by action. */
   readonly steps: readonly Count<"action">[];
-  /** Held prunes that a user can confirm, by the filter that holds them. */
+  /** Held prunes that a user can confirm, by the prune rule that holds them. */
   readonly held: readonly Count<"reason">[];
   /** Objects that were removed from the source but stay until a user deletes them. */
   readonly leftOver: number;
@@ -68,7 +68,7 @@ export interface SetMetrics {
 
 /** The metrics of one controller, computed from memory at each scrape. */
 export interface ControllerMetrics extends SetMetrics {
-  /** `addon`, `sriov-operator-config`. */
+  /** The controller's name, such as `addon` or `sriov-operator-config`. */
   readonly controller: string;
   readonly isLeading: boolean;
   readonly problems: number;

@@ -9,7 +9,7 @@ import { MetricStore, type MetricsPage } from "./registry.ts";
 /** Options of {@link Metrics}. */
 export interface MetricsOptions {
   readonly version: string;
-  /** If not empty, every series has it as the label `cluster`. */
+  /** If not empty, the value of the label `cluster` on every series. */
   readonly cluster?: string;
   /** Returns the current values; called at each scrape. */
   readonly metricValues: () => MetricValues;

@@ -21,7 +21,7 @@ const rules: unknown = load(read("keelson.rules.yaml"));
 const dashboard: unknown = JSON.parse(read("keelson.dashboard.json"));
 const expressions = [...expressionsIn(rules), ...expressionsIn(dashboard)];
 
-/** Metric names as they are in the table, without what a histogram adds. */
+/** The metric names in an expression, without the histogram suffixes `_bucket`, `_sum` and `_count`. */
 function metricsIn(expression: string): readonly string[] {
   const names = expression.match(/\b(?:keelson|process|nodejs)_[a-z_]+\b/g) ?? [];
   return names.map((name) => (Object.hasOwn(METRICS, name) ? name : name.replace(/_(?:bucket|sum|count)$/, "")));
@@ -35,7 +35,7 @@ const ALL_LABELS = new Set([
   ...Object.values(METRICS).flatMap(({ labels }) => labels),
 ]);
 
-/** Labels in braces that their metric does not have. */
+/** The labels that a selector uses although its metric does not have them. */
 function wrongSelectors(expression: string): readonly string[] {
   const selectors = [...expression.matchAll(/\b((?:keelson|process|nodejs)_[a-z_]+)\{([^}]*)\}/g)];
   return selectors.flatMap(([, name = "", selector = ""]) => {
@@ -46,7 +46,7 @@ function wrongSelectors(expression: string): readonly string[] {
   });
 }
 
-/** Labels that are grouped or matched by and that no metric has. */
+/** The labels in `by (…)` and `on (…)` clauses that no metric has. */
 function wrongGroupings(expression: string): readonly string[] {
   const lists = [...expression.matchAll(/\b(?:by|on) \(([^)]*)\)/g)];
   return lists

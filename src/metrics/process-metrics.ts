@@ -21,7 +21,7 @@ export function processMetrics(): readonly (readonly [MetricName, number])[] {
   ];
 }
 
-/** Empty if there is no /proc. */
+/** The numbers of open and allowed file descriptors. Empty if there is no /proc. */
 function descriptors(): readonly (readonly [MetricName, number])[] {
   try {
     // Listing the directory uses one descriptor itself.

@@ -69,7 +69,7 @@ export class MetricStore {
     this.#metrics.get(name)?.reset();
   }
 
-  /** All metrics as text. `refresh` is called right before. */
+  /** Calls `refresh`, then renders all metrics as text. */
   page(format: Exposition, refresh: () => void): Promise<MetricsPage> {
     const page = this.#turn.then(() => this.#render(format, refresh));
     this.#turn = page.catch(() => {});

@@ -2,7 +2,7 @@ import type { KubeObject } from "../object/index.ts";
 import { conditionOf, pathOf, textOf, wordsOf } from "./fields.ts";
 import { current, failed, inProgress, type Readiness } from "./verdict.ts";
 
-/** Service: one of type LoadBalancer needs its cluster IP. Whether the load balancer exists is not checked. */
+/** Service: ready, unless it is a LoadBalancer without a cluster IP. Whether the load balancer exists is not checked. */
 export function serviceReadiness(object: KubeObject): Readiness {
   const isBalanced = textOf(object, "spec", "type") === "LoadBalancer";
   return isBalanced && textOf(object, "spec", "clusterIP") === ""
@@ -10,7 +10,7 @@ export function serviceReadiness(object: KubeObject): Readiness {
     : current("the service is ready");
 }
 
-/** PersistentVolumeClaim: bound. A claim that waits for its first consumer is in progress. */
+/** PersistentVolumeClaim: ready if it is Bound. A claim that waits for its first consumer is in progress. */
 export function claimReadiness(object: KubeObject): Readiness {
   const phase = textOf(object, "status", "phase");
   if (phase === "Bound") return current("the claim is bound");
@@ -28,7 +28,7 @@ export function volumeReadiness(object: KubeObject): Readiness {
     : inProgress("the volume is not available yet");
 }
 
-/** CustomResourceDefinition: established, so that its resources can be written. */
+/** CustomResourceDefinition: ready if it is Established, so that its custom resources can be written. */
 export function definitionReadiness(object: KubeObject): Readiness {
   const names = conditionOf(object, "NamesAccepted");
   if (names.status === "False") return failed(wordsOf(names, "the names are taken"));
@@ -53,7 +53,9 @@ export function budgetReadiness(object: KubeObject): Readiness {
     : inProgress("the allowed disruptions are not computed yet");
 }
 
-/** Namespace: ready unless it is terminating. The phase shows that even if a snapshot lacks the deletionTimestamp. */
+/**
+ * Namespace: ready unless its phase is Terminating. The phase is checked because a snapshot may lack the deletionTimestamp.
+ */
 export function namespaceReadiness(object: KubeObject): Readiness {
   return textOf(object, "status", "phase") === "Terminating"
     ? { kind: "Terminating", message: "the namespace is being deleted" }

@@ -6,7 +6,7 @@ export function section(object: KubeObject, name: "spec" | "status"): JsonObject
   return isJsonObject(value) ? value : {};
 }
 
-/** A nested field by its names. */
+/** The nested field at the path `names`. */
 export function pathOf(value: unknown, ...names: readonly string[]): unknown {
   return names.reduce<unknown>(fieldOf, value);
 }

@@ -8,9 +8,12 @@ export interface PodCounts {
   /** Milliseconds since the epoch. */
   readonly createdAt: number;
   readonly ready: number;
-  /** Pods of an earlier template. */
+  /** The number of Pods that were created from an earlier Pod template. */
   readonly outdated: number;
-  /** Only a StatefulSet has these: the revision of its template, and the last one that was rolled out completely. */
+  /**
+   * From a StatefulSet's status: `updateRevision` is the revision of its Pod template, and `currentRevision` is the last
+   * revision that was rolled out completely.
+   */
   readonly updateRevision: string;
   readonly currentRevision: string;
 }
@@ -20,17 +23,17 @@ export interface PodFacts {
   readonly name: string;
   readonly uid: string;
   readonly resourceVersion: string;
-  /** Its `controller-revision-hash`; "" for a Deployment's. */
+  /** The Pod's `controller-revision-hash` label; "" for a Deployment's Pod. */
   readonly revision: string;
-  /** The node that it is bound to, or that a DaemonSet created it for; otherwise "". */
+  /** The node that the Pod is bound to, or that its DaemonSet created it for; otherwise "". */
   readonly node: string;
   readonly isReady: boolean;
   readonly createdAt: number;
-  /** Its status shows that it has been unready since it was started. */
+  /** Whether the Pod's status shows that it has been unready ever since it started. */
   readonly wasNeverReady: boolean;
   /** If it is terminating: the end of its grace period. */
   readonly deletedAt?: number;
-  /** A container of it is in a crash loop. `startedAt` is the start of its last run, if the status has it. */
+  /** Set if a container is in a crash loop. `startedAt` is the start of the container's last run, if the status has it. */
   readonly crash?: { readonly message: string; readonly startedAt: number | undefined };
 }
 
@@ -38,7 +41,7 @@ export interface PodFacts {
 export interface WorkloadFacts extends PodCounts {
   readonly kind: string;
   readonly wanted: number;
-  /** The Pods that its status counts, and those of them that have been ready for `minReadySeconds`. */
+  /** `scheduled` is the number of Pods in the status; `available` counts those that have been ready for `minReadySeconds`. */
   readonly scheduled: number;
   readonly available: number;
   readonly isOnDelete: boolean;
@@ -52,7 +55,7 @@ const REVISION_LABEL = "controller-revision-hash";
 /** The kubelet sets a Pod's start time and its first conditions together, in whole seconds. */
 const SAME_MOMENT_MS = 1_000;
 
-/** Undefined for other kinds, and while the status is that of an older generation. */
+/** Reads a workload's Pod counts. Undefined for other kinds, and while the status describes an older generation. */
 export function podCounts(object: KubeObject): PodCounts | undefined {
   if (object.apiVersion !== "apps/v1" || !KINDS.includes(object.kind)) return undefined;
   const status = section(object, "status");
@@ -69,9 +72,9 @@ export function podCounts(object: KubeObject): PodCounts | undefined {
 }
 
 /**
- * Undefined if {@link podCounts} is.
+ * Combines a workload with its Pods. Undefined if {@link podCounts} returns undefined for the workload.
  *
- * @param revisions the ControllerRevisions of a DaemonSet, whose status does not name its newest
+ * @param revisions a DaemonSet's ControllerRevisions, needed because its status does not name the newest revision
  */
 export function workloadFacts(
   workload: KubeObject,
@@ -122,12 +125,18 @@ export function podFacts(pod: KubeObject): PodFacts {
   };
 }
 
-/** When a Node's `Ready` became `Unknown`, or 0 if its status has no time for that. Undefined if its kubelet is reporting. */
+/**
+ * When a Node's `Ready` condition became `Unknown`, or 0 if the status has no such time. Undefined if the Node's kubelet is
+ * still reporting.
+ */
 export function lostSince(node: KubeObject): number | undefined {
   return conditionOf(node, "Ready").status === "Unknown" ? (readyChangedAt(node) ?? 0) : undefined;
 }
 
-/** The DaemonSet controller leaves binding to the scheduler, and names the node in the Pod's affinity. */
+/**
+ * The node that an unscheduled DaemonSet Pod is meant for. The DaemonSet controller names it in the Pod's node affinity,
+ * and leaves binding to the scheduler.
+ */
 function intendedNode(pod: KubeObject): string {
   const required = pathOf(pod, "spec", "affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution");
   const names = listOf(pathOf(required, "nodeSelectorTerms"))
@@ -137,7 +146,10 @@ function intendedNode(pod: KubeObject): string {
   return new Set(names).size === 1 ? String(names[0]) : "";
 }
 
-/** During much of a back-off, the kubelet reports the container's second consecutive exit instead of `CrashLoopBackOff`. */
+/**
+ * Detects a crash loop: `CrashLoopBackOff`, or two consecutive failed exits. During much of a back-off, the kubelet reports
+ * the second exit instead of `CrashLoopBackOff`.
+ */
 function crashOf(container: unknown): PodFacts["crash"] {
   const [now, before] = [pathOf(container, "state", "terminated"), pathOf(container, "lastState", "terminated")];
   const hasFailed = (end: unknown): boolean => isJsonObject(end) && numberOf(end, "exitCode") !== 0;

@@ -4,7 +4,7 @@ import { conditionOf, numberOf, pathOf, textOf } from "./fields.ts";
 /** A container that has run, so its log may explain the problem. */
 export interface FailingContainer {
   readonly name: string;
-  /** If false, it is running but not ready. */
+  /** If false, the container is running but not ready. */
   readonly hasEnded: boolean;
   /** Whether the relevant output is in the log of the previous run. */
   readonly isPrevious: boolean;
@@ -14,7 +14,7 @@ export interface FailingContainer {
 
 /** Why a Pod is not running normally. */
 export interface PodProblem {
-  /** One word, as `kubectl get pods` has it: `ImagePullBackOff`, `Unschedulable`, `CrashLoopBackOff`. */
+  /** One word, as `kubectl get pods` prints it: `ImagePullBackOff`, `Unschedulable`, `CrashLoopBackOff`. */
   readonly reason: string;
   /** The message of the kubelet or scheduler. "" if the status has none, so that only Events can explain it. */
   readonly message: string;
@@ -25,8 +25,8 @@ export interface PodProblem {
 const STARTING: ReadonlySet<string> = new Set(["ContainerCreating", "PodInitializing"]);
 
 /**
- * The first problem that blocks a Pod, in startup order: scheduling, then each container. Undefined if it is ready, has
- * completed, or is being deleted (unless `isAfterwards`). Pure.
+ * The first problem that blocks a Pod, in startup order: scheduling, then each container. Undefined if the Pod is ready,
+ * has completed, or is being deleted. With `isAfterwards`, a Pod that is being deleted is examined too. Pure.
  */
 export function podProblem(
   pod: KubeObject,
@@ -44,7 +44,7 @@ export function podProblem(
     const list = pathOf(pod, "status", name);
     return Array.isArray(list) ? list : [];
   });
-  // The containers of a Job are meant to exit, and the kubelet reports that before the Pod's phase.
+  // A Job's containers are meant to exit, and the kubelet reports their exit before it updates the Pod's phase.
   const isServer = ["", "Always"].includes(textOf(pod, "spec", "restartPolicy"));
   const failures = [
     ...(init ?? []).map((each) => waitingProblem(each) ?? endProblem(each, hasFailed)),
@@ -53,7 +53,8 @@ export function podProblem(
   ];
   const problem = failures.find((each) => each !== undefined);
   if (problem !== undefined || (!isServer && phase === "Running")) return problem;
-  // For example a readiness gate. Before the containers run, the condition adds no information.
+  // Fall back to the Ready condition, which names causes such as a readiness gate. It adds no information before the
+  // containers run.
   const { reason: why, message } = conditionOf(pod, "Ready");
   return phase === "Running" ? { reason: why || phase, message } : { reason: phase || "Pending", message: "" };
 }
@@ -62,7 +63,7 @@ function waitingProblem(container: unknown): PodProblem | undefined {
   const reason = textOf(container, "state", "waiting", "reason");
   if (reason === "" || STARTING.has(reason)) return undefined;
   const before = pathOf(container, "lastState", "terminated");
-  // "back-off 5m0s restarting failed container" does not say why it failed.
+  // Report the last exit, because "back-off 5m0s restarting failed container" does not say why the container failed.
   if (reason === "CrashLoopBackOff" && isJsonObject(before)) return endedAs(container, before, reason);
   const message = textOf(container, "state", "waiting", "message");
   return { reason, message: `container ${textOf(container, "name")}${message === "" ? "" : `: ${message}`}` };

@@ -5,8 +5,8 @@ import { numberOf, section } from "./fields.ts";
 const MANY = 1_000_000;
 
 /**
- * A number that grows as a rollout advances: with each updated Pod, and with each of those that becomes available or succeeds.
- * Undefined while the status is that of an older generation.
+ * A number that grows as a rollout advances: whenever a Pod is updated, and whenever an updated Pod becomes available or
+ * succeeds. Undefined while the status describes an older generation.
  */
 export function rolloutProgress(object: KubeObject): number | undefined {
   const status = section(object, "status");

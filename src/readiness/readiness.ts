@@ -43,7 +43,8 @@ const RULES: ReadonlyMap<string, (object: KubeObject) => Readiness> = new Map([
  * The readiness of a live object by the rules of kstatus; `NotFound` for undefined. The checks run in this order:
  * deletion; a controller that has not observed the current generation; the conditions `Reconciling` and `Stalled`; the
  * rules of the kind; the condition `Ready`. If none applies, the object is Current. The annotation
- * `keelson.dev/ready-when` replaces all but the first check, unless it is not met and the object has failed.
+ * `keelson.dev/ready-when` replaces all checks except deletion. But if its rule is not met and the other checks report
+ * Failed, the result is Failed.
  *
  * It differs from kstatus in rules that need a clock (an unschedulable Pod stays InProgress), for Jobs (InProgress
  * until complete), and in cases that kstatus omits (APIService, PersistentVolume, a Lost claim, a DaemonSet with the

@@ -2,7 +2,7 @@ import { fieldOf, type KubeObject, parseReadyWhen, READY_WHEN_ANNOTATION, type R
 import { generationIn, pathOf, textOf } from "./fields.ts";
 import { current, failed, inProgress, type Readiness } from "./verdict.ts";
 
-/** The readiness by the annotation `keelson.dev/ready-when`, as `kubectl wait` judges it; undefined without one. */
+/** Evaluates the annotation `keelson.dev/ready-when` like `kubectl wait`. Undefined if the object has no such annotation. */
 export function declaredReadiness(object: KubeObject): Readiness | undefined {
   const text = object.metadata.annotations?.[READY_WHEN_ANNOTATION];
   if (text === undefined) return undefined;
@@ -20,7 +20,7 @@ function lackOf(object: KubeObject, rule: ReadyWhen & { readonly kind: "conditio
     const stale = staleness(object, observedNear(object, rule.parents(object)));
     if (rule.value === undefined) return stale;
     if (typeof found === "object") return "the field is not a string, number or boolean";
-    // The status may repeat a confidential value, so only a state such as Pending is quoted.
+    // The status may contain a confidential value, so show the value only if it looks like a state, such as Pending.
     const state = /^(?:[A-Z][a-z]+)+$/.test(String(found)) ? `it is ${found}` : "it has another value";
     return String(found).trim() === rule.value ? stale : state;
   }
@@ -34,7 +34,7 @@ function lackOf(object: KubeObject, rule: ReadyWhen & { readonly kind: "conditio
   return stale ?? (equals(status, rule.status) ? undefined : `it is ${status}${why && `: ${why}`}`);
 }
 
-/** The `observedGeneration` of the nearest of these parts that has one, else that of the status. */
+/** The first `observedGeneration` found in `parts`, or else `status.observedGeneration`. */
 function observedNear(object: KubeObject, parts: readonly unknown[]): unknown {
   return [...parts, object.status]
     .map((part) => fieldOf(part, "observedGeneration"))

@@ -28,7 +28,7 @@ export function failed(message: string): Readiness {
   return { kind: "Failed", message };
 }
 
-/** The first result of a list of checks. A check that finds nothing yields false. */
+/** Returns the first argument that is not false. A check that does not apply passes false. */
 export function firstOf(...answers: readonly (Readiness | false)[]): Readiness | undefined {
   return answers.find((answer) => answer !== false);
 }

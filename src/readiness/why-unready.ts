@@ -40,7 +40,7 @@ export function whyUnready({
   if (failing === undefined) return warning === undefined ? undefined : oneLine(warning, workload);
   const { pod, problem } = failing;
   const { reason, message, container } = problem;
-  // For a terminated container, Events only say that it is restarted.
+  // For a terminated container, show its output, because Events say only that it is being restarted.
   const output = container?.hasEnded ? (hidesOutput ? "" : container.terminationMessage) || lastLine(log) : warning;
   const words = [
     `Pod ${pod.metadata.name}${isOfOtherRevision(workload, pod) ? " (of an earlier revision)" : ""}`,
@@ -63,7 +63,7 @@ export function nextEvidence({ workload, pods }: UnreadyEvidence): NextEvidence 
   return { kind: "log", pod, container: container.name, isPrevious: container.isPrevious };
 }
 
-/** A Deployment or ReplicaSet reports in a condition that it cannot create Pods. */
+/** Why a Deployment or ReplicaSet cannot create Pods, from its `ReplicaFailure` condition. */
 function refusalOf(workload: KubeObject): string | undefined {
   const { status, reason, message } = conditionOf(workload, "ReplicaFailure");
   return status === "True" ? `${reason}: ${message}` : undefined;
@@ -75,8 +75,8 @@ function isOfOtherRevision(workload: KubeObject, { metadata }: KubeObject): bool
 }
 
 /**
- * The most informative Pod. One whose status names a cause is preferred to one that is only starting or unready; then
- * one of the workload's current revision; then the newest.
+ * The Pod that best explains the problem. Prefers a Pod whose status names a cause to one that is only starting or unready,
+ * then a Pod of the workload's current revision, then the newest Pod.
  */
 function worstPod(
   workload: KubeObject,

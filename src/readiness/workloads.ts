@@ -5,7 +5,10 @@ import { current, failed, firstOf, inProgress, type Readiness } from "./verdict.
 /** A Deployment without a progress deadline never fails. kstatus treats the largest int32 as "no deadline". */
 const NO_DEADLINE = 2_147_483_647;
 
-/** Deployment: all replicas updated, available and ready, none left over, within the progress deadline. */
+/**
+ * Deployment: ready if all replicas are updated, available and ready, and no old Pods remain. Failed if it has exceeded its
+ * progress deadline.
+ */
 export function deploymentReadiness(object: KubeObject): Readiness {
   const [spec, status] = [section(object, "spec"), section(object, "status")];
   const progressing = conditionOf(object, "Progressing");
@@ -32,7 +35,7 @@ export function deploymentReadiness(object: KubeObject): Readiness {
   );
 }
 
-/** ReplicaSet: all replicas labelled, available and ready, none left over. */
+/** ReplicaSet: ready if all replicas are fully labelled, available and ready, and there are no extra Pods. */
 export function replicaSetReadiness(object: KubeObject): Readiness {
   const [spec, status] = [section(object, "spec"), section(object, "status")];
   const failure = conditionOf(object, "ReplicaFailure");
@@ -50,7 +53,7 @@ export function replicaSetReadiness(object: KubeObject): Readiness {
   );
 }
 
-/** StatefulSet: all replicas ready and at the updated revision, or as many as the partition allows. */
+/** StatefulSet: ready if all replicas are ready, and all that the partition allows are at the updated revision. */
 export function statefulSetReadiness(object: KubeObject): Readiness {
   const [spec, status] = [section(object, "spec"), section(object, "status")];
   if (textOf(spec, "updateStrategy", "type") === "OnDelete") return current("updated on delete only");
@@ -138,7 +141,7 @@ function containersWaiting(object: KubeObject, reason: string): readonly string[
     .map((status: unknown) => textOf(status, "name"));
 }
 
-/** Job: complete. A running one is in progress (kstatus calls it current as soon as it has started). */
+/** Job: ready if it is complete. A running Job is in progress, whereas kstatus reports it as Current once it has started. */
 export function jobReadiness(object: KubeObject): Readiness {
   const status = section(object, "status");
   const failure = conditionOf(object, "Failed");
