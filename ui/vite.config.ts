@@ -4,7 +4,7 @@ import { mockApi } from "./mock/plugin.ts";
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
-// The strict content security policy of the daemon forbids inline scripts and styles and data URLs: nothing is inlined.
+// Inline nothing, because the daemon's content security policy forbids inline scripts, inline styles and data URLs.
 const config: UserConfig = defineConfig({
   root: here("."),
   publicDir: here("./public"),

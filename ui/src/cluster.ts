@@ -13,7 +13,10 @@ export interface ClusterLabel {
   readonly more: readonly string[];
 }
 
-/** The title is the configured cluster name, else a context, else the API server's host. */
+/**
+ * Builds the cluster's label. The title is the configured cluster name, else the kubeconfig context, else the API server's
+ * host.
+ */
 export function clusterLabel(cluster: ClusterName, given: string): ClusterLabel {
   const host = cluster.server.replace(/^https?:\/\//, "");
   const context = given === "" ? cluster.context : given;

@@ -54,14 +54,14 @@ export function fullTime(at: string): string {
 const ISO_TIME = /\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g;
 
 /**
- * Adapts a daemon message for the UI: shows times in the user's time zone, and drops the journal's mark for unverified
- * names.
+ * Adapts a daemon message for the UI: shows times in the user's time zone, and removes ", as claimed", with which the
+ * journal marks unverified user names.
  */
 export function readable(message: string): string {
   return message.replace(ISO_TIME, fullTime).replaceAll(", as claimed", "");
 }
 
-/** Removes the edit time from a drift reason, because the entry already shows it. The user's values are not changed. */
+/** Removes the edit time from a drift reason, because the timeline entry already shows it. Field values are not changed. */
 export function withoutTime(reason: string): string {
   return reason.replace(new RegExp(` at ${ISO_TIME.source}`, "g"), "");
 }

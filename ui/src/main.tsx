@@ -19,8 +19,8 @@ if (root !== null) {
 }
 
 /**
- * `keelson dashboard` passes the token in the URL fragment, which is never sent to a server. Remove it before
- * rendering.
+ * Stores the token that `keelson dashboard` passes in the URL fragment, and removes it from the URL before rendering.
+ * Browsers never send the fragment to a server.
  */
 function takeToken(): void {
   const token = new URLSearchParams(location.hash.slice(1)).get("token");

@@ -206,7 +206,7 @@ export class Store {
     this.#askWho();
   }
 
-  /** Debounced, so that a burst of events causes only one refetch. */
+  /** Increments `version` after a short delay, so that a burst of events causes only one refetch. */
   #bumpVersion(): void {
     if (this.#versionDue) return;
     this.#versionDue = true;

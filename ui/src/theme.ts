@@ -9,7 +9,7 @@ export function storedTheme(): Theme {
   return text === "light" || text === "dark" ? text : "system";
 }
 
-/** Shows a theme, and remembers it. */
+/** Applies a theme and stores the choice in the browser. */
 export function applyTheme(theme: Theme): void {
   if (theme === "system") {
     delete document.documentElement.dataset.theme;

@@ -18,7 +18,7 @@ export function Dialog({
     const open = element.current;
     if (open !== null && !open.open) open.showModal();
     return () => {
-      // Another dialog may have replaced this one, and this one's close event must not close it.
+      // Ignore this dialog's close event from now on, so that it does not close a dialog that has replaced this one.
       isGone.current = true;
       open?.close();
     };

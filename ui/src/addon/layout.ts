@@ -7,7 +7,8 @@ export interface Placed extends DependencyNode {
 }
 
 /**
- * Places each add-on to the right of all its dependencies. A cycle, which is an error in the files, is cut at one edge.
+ * Places each add-on to the right of all its dependencies. If the files contain a dependency cycle, which is an error, one
+ * of its edges is ignored.
  */
 export function layOut(nodes: readonly DependencyNode[]): readonly Placed[] {
   const columns = new Map<string, number>();

@@ -46,7 +46,7 @@ export function ObjectTree({ addon }: { readonly addon: AddonDetail }): JSX.Elem
   );
 }
 
-/** Objects that need attention, then workloads, then the rest. */
+/** The sort order: objects that need attention first, then workloads, then the rest. */
 function rankOf(row: Row): number {
   return lookOfRow(row).tone !== "good" ? 0 : row.hasPods ? 1 : 2;
 }

@@ -2,7 +2,7 @@ import type { AddonStatusView } from "../../../src/dashboard/api/addon-types.ts"
 import { shortVersion } from "../../../src/dashboard/api/states.ts";
 import { oneLine } from "../format.ts";
 
-/** The column VERSION of `keelson status`; "" if the add-on has none. */
+/** The text of the VERSION column of `keelson status`; "" if the add-on has no version. */
 export function versionOf(status: AddonStatusView): string {
   return oneLine(shortVersion(status), 60);
 }

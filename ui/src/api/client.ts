@@ -68,7 +68,7 @@ export class Api {
   pods(key: string): Promise<WorkloadPods> {
     return this.#get("/pods", { key });
   }
-  /** The kept log lines of an add-on's failed Pods. Requires a token. */
+  /** The saved log lines of an add-on's failed Pods. Requires a token. */
   keptPods(addon: string): Promise<KeptPods> {
     return this.#get("/kept-pods", { addon });
   }

@@ -8,7 +8,7 @@ export interface Filter {
   /** `Deployment.apps`. */
   readonly kind: string;
   readonly namespace: string;
-  /** A state, or `trouble`, or `not-ready`. */
+  /** An object state, or one of the special filter values `trouble` and `not-ready`. */
   readonly state: string;
   /** An add-on, a file, or a folder (`dns/`). */
   readonly file: string;
@@ -22,7 +22,7 @@ export function rankOf(state: ObjectState): number {
   return RANK.get(state) ?? 0;
 }
 
-/** `Deployment.apps`, as the kind filter names it. */
+/** An object's value for the kind filter, such as `Deployment.apps`. */
 export function kindKey({ kind, group }: Pick<ObjectRowView, "kind" | "group">): string {
   return group === "" ? kind : `${kind}.${group}`;
 }

@@ -83,8 +83,8 @@ const DECLARED: readonly Part[] = [
 const HEALTHY: readonly Part[] = [["notReady", "warn", "not ready", "not-ready"]];
 
 /**
- * One yes-or-no field of the status, with its object counts. All objects may match while an add-on's new version fails
- * or waits.
+ * One boolean field of the status, with its object counts. The field can be false although every object is counted, for
+ * example while an add-on's new version fails or waits.
  */
 function Fact(props: {
   readonly label: string;

@@ -1,6 +1,9 @@
 import type { HeldObjectView } from "../../../src/dashboard/api/held-types.ts";
 
-/** Whether a prune waits for a user. A leftover object can be confirmed too, but does not need attention. */
+/**
+ * Whether a prune waits for a user's confirmation. False for a leftover object, which can be confirmed but needs no
+ * attention.
+ */
 export function isHeld({ confirmable, leftOver }: HeldObjectView): boolean {
   return confirmable && leftOver !== true;
 }

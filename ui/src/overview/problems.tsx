@@ -14,7 +14,7 @@ import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 import { HeldPrunes } from "./held-prunes.tsx";
 
-/** The number of workloads whose cause is fetched for the overview. The others show it on their own page. */
+/** The overview fetches the cause of the problem for this many workloads. Other workloads show the cause on their own page. */
 const ASKED = 5;
 const AGAIN_MS = 30_000;
 const SHOWN = 100;

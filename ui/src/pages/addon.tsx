@@ -96,7 +96,7 @@ const SOURCES: Readonly<Record<SourceView["kind"], string>> = {
   file: "Manifest file",
 };
 
-/** Why the source's version is not active, by stage. */
+/** For each stage, why the version in the source is not active. */
 const PENDING: Readonly<Record<string, string>> = {
   "control-error": "waits for a valid control entry",
   pinned: "waits for a resume",

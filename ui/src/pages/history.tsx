@@ -63,7 +63,10 @@ function useAddon(): string {
   return params.get(page === "addon" ? "name" : "addon") ?? "";
 }
 
-/** Reading revisions queries the cluster, so refetch them only when the newest revision or a pin changes. */
+/**
+ * A number that changes only when the newest revision or a pin changes. The revisions are refetched only then, because
+ * reading them queries the cluster.
+ */
 function versionOf(overview: Loaded<Overview>): number {
   if (overview.kind !== "ready") return 0;
   const { revision, hold, pins = [] } = overview.value;
@@ -88,8 +91,8 @@ function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
   const asked = Number(store.route.value.params.get("revision") ?? newest.revision);
   const chosen = revisions.find(({ revision }) => revision === asked) ?? newest;
   const active = newest.revision;
-  // For the active revision, the button rolls back to the server's default target. Otherwise it uses the selected
-  // revision.
+  // If the active revision is selected, the button rolls back to the server's default target. Otherwise it rolls back to
+  // the selected revision.
   const back = chosen === newest ? history.previous : chosen.revision;
   const before = revisions[revisions.indexOf(chosen) + 1];
   return (
@@ -154,7 +157,7 @@ function deltaOf({ added, changed, removed, objects }: RevisionView): string {
 function RevisionPanel(props: {
   readonly revision: RevisionView;
   readonly before: RevisionView | undefined;
-  /** The revision that its button rolls back to. */
+  /** The revision that the panel's button rolls back to. */
   readonly back: number | undefined;
 }): JSX.Element {
   const store = useStore();

@@ -29,7 +29,7 @@ export function PodList({ subject }: { readonly subject: string }): JSX.Element 
   );
 }
 
-/** The exits and last log lines that were kept of an add-on's failed Pods, which may be gone. */
+/** The saved exit messages and last log lines of an add-on's failed Pods. The Pods themselves may no longer exist. */
 export function KeptLogs({ addon }: { readonly addon: string }): JSX.Element {
   return (
     <Panel title="Logs of failed Pods">
@@ -42,7 +42,7 @@ export function KeptLogs({ addon }: { readonly addon: string }): JSX.Element {
 
 function AsViewer({ what, children }: { readonly what: string; readonly children: JSX.Element }): JSX.Element {
   const { api, dialog, me } = useStore();
-  // Another user has other permissions, so the content is read again.
+  // Key the content by user, so that it is fetched again if a user with other permissions signs in.
   const user = me.value?.user;
   return (
     <div class="pod-list">

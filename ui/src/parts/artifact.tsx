@@ -3,8 +3,8 @@ import type { ArtifactView } from "../../../src/dashboard/api/history-types.ts";
 import { oneLine } from "../format.ts";
 
 /**
- * An OCI artifact on one line, with the full digest as a tooltip. The other texts come from its publisher, so they are
- * not links.
+ * An OCI artifact on one line, with the full digest as a tooltip. The revision and source are supplied by the artifact's
+ * publisher, so they are not rendered as links.
  */
 export function Artifact({ artifact }: { readonly artifact: ArtifactView }): JSX.Element {
   const { digest, revision, source } = artifact;

@@ -6,7 +6,7 @@ import { useStore } from "../store.ts";
 import { Icon } from "./icon.tsx";
 import { Ago } from "./time.tsx";
 
-/** The active rollbacks, which explain why a changed file has no effect. */
+/** A banner for each active pin. It explains why a changed file has no effect. */
 export function HoldBanners({ hold, pins = [] }: Pick<Overview, "hold" | "pins">): JSX.Element {
   return (
     <>
