@@ -64,7 +64,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          # `kubectl describe` shows why a start failed.
+          # Lets `kubectl describe` show why the container failed to start.
           terminationMessagePolicy: FallbackToLogsOnError
           livenessProbe:
             httpGet: { path: /livez, port: http, scheme: HTTPS }
@@ -84,8 +84,8 @@ spec:
               mountPath: /tmp
       volumes:
         - name: addons
-          # Created by `keelson configmaps DIR`. If they are missing, Keelson waits for the directory and deletes
-          # nothing.
+          # `keelson configmaps DIR` creates these ConfigMaps. If they are missing, Keelson waits for them and
+          # deletes nothing.
           projected:
             sources:
               - configMap: { name: keelson-addons, optional: true }
@@ -98,7 +98,7 @@ spec:
               - configMap: { name: keelson-addons-8, optional: true }
         - name: state
           emptyDir: {}
-        # Charts are rendered here, and their output may contain Secrets.
+        # In memory, because charts are rendered here and their output may contain Secrets.
         - name: tmp
           emptyDir: { medium: Memory, sizeLimit: 128Mi }
 ---

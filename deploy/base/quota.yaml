@@ -1,4 +1,5 @@
-# GKE admits Pods of a critical priority class only in namespaces that have a quota for that class. It limits nothing.
+# GKE admits Pods of a critical priority class only in namespaces that have a quota for that class.
+# This quota is not meant to limit anything.
 apiVersion: v1
 kind: ResourceQuota
 metadata:

@@ -67,7 +67,7 @@ spec:
           annotations:
             summary: "Objects that cannot be applied: {{ $value }}, {{ $labels.code }} ({{ $labels.controller }})"
             description: "`keelson status` names them. Error codes: docs/reference/errors.md."
-        # Deprecated in favour of KeelsonNotHealthy; kept for routes and silences that name it.
+        # Deprecated in favour of KeelsonNotHealthy; kept for Alertmanager routes and silences that name it.
         - alert: KeelsonObjectsNotReady
           expr: sum by (cluster, job, instance, controller, readiness) (keelson_objects{readiness=~"Failed|NotFound|InProgress|Terminating"}) > 0 and on (job, instance, controller) keelson_leader == 1
           for: 30m

@@ -34,7 +34,7 @@ data:
         scheme: https
         authorization:
           credentials_file: /var/run/secrets/kubernetes.io/serviceaccount/token
-        # If --http-tls-cert is set, configure its CA here instead.
+        # If --http-tls-cert is set, configure that certificate's CA here instead of skipping verification.
         tls_config:
           insecure_skip_verify: true
         kubernetes_sd_configs:

@@ -1,4 +1,4 @@
-# ServiceAccount and roles of the config daemon. Keelson creates its DaemonSet, but not these.
+# ServiceAccount and roles of the config daemon. Keelson creates the daemon's DaemonSet, but not these objects.
 # If the upstream operator is installed, they already exist.
 apiVersion: v1
 kind: ServiceAccount

@@ -98,7 +98,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          # `kubectl describe` shows why a start failed.
+          # Lets `kubectl describe` show why the container failed to start.
           terminationMessagePolicy: FallbackToLogsOnError
           livenessProbe:
             httpGet: { path: /livez, port: http, scheme: HTTPS }

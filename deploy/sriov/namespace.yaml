@@ -1,4 +1,4 @@
-# The config daemon and the device plugin are privileged.
+# Allows privileged Pods, because the config daemon and the device plugin are privileged.
 apiVersion: v1
 kind: Namespace
 metadata:

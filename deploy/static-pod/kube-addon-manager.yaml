@@ -45,7 +45,7 @@ spec:
         readOnlyRootFilesystem: true
         capabilities:
           drop: [ALL]
-      # `kubectl describe` shows why a start failed.
+      # Lets `kubectl describe` show why the container failed to start.
       terminationMessagePolicy: FallbackToLogsOnError
       livenessProbe:
         httpGet: { host: 127.0.0.1, port: 10270, path: /livez }
@@ -70,7 +70,7 @@ spec:
           mountPath: /var/lib/keelson
         - name: tmp
           mountPath: /tmp
-  # Files created after the Pod starts are found within a second.
+  # Keelson detects files that are created in these directories after the Pod starts, within a second.
   volumes:
     - name: kubeconfig
       hostPath: { path: /etc/kubernetes/addon-manager, type: DirectoryOrCreate }
@@ -80,6 +80,6 @@ spec:
       hostPath: { path: /etc/kubernetes/admission-controls, type: DirectoryOrCreate }
     - name: state
       hostPath: { path: /var/lib/keelson, type: DirectoryOrCreate }
-    # Charts are rendered here, and their output may contain Secrets.
+    # In memory, because charts are rendered here and their output may contain Secrets.
     - name: tmp
       emptyDir: { medium: Memory, sizeLimit: 128Mi }

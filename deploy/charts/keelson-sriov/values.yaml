@@ -46,7 +46,7 @@ environment:
   SRIOV_INFINIBAND_CNI_IMAGE: "ghcr.io/k8snetworkplumbingwg/ib-sriov-cni:v1.1.1"
   SRIOV_NETWORK_CONFIG_DAEMON_IMAGE: "ghcr.io/k8snetworkplumbingwg/sriov-network-operator-config-daemon:v1.6.0"
   SRIOV_NETWORK_WEBHOOK_IMAGE: '{{ include "keelson.image" . }}'
-# -- More variables, as in a container's `env` (valueFrom is allowed). They replace those of `environment`.
+# -- More variables, as in a container's `env` (valueFrom is allowed). They override variables of the same name in `environment`.
 extraEnv: []
 envFrom: []
 # -- A Service for metrics and dashboard.

@@ -3,7 +3,7 @@
 # -- Name of the Deployment, the roles and the ServiceAccount.
 name: keelson
 image:
-  # -- The default is the name of the release's archive when imported on a node. Set it to pull from a registry.
+  # -- The default is the image's name after importing the release archive on a node. Change it to pull from a registry.
   repository: localhost/keelson
   # -- Default: the chart's appVersion.
   tag: ""
@@ -18,7 +18,7 @@ env: []
 # -- Add-ons: file name to manifest. They are stored in the ConfigMap `addonsConfigMap`. If empty, create that ConfigMap yourself.
 addons: {}
 addonsConfigMap: keelson-addons
-# -- Follow an OCI artifact instead of that ConfigMap (docs/guides/delivery.md).
+# -- Follow an OCI artifact instead of `addonsConfigMap` (docs/guides/delivery.md).
 artifact:
   # -- oci://HOST/REPOSITORY:TAG, or oci://HOST/REPOSITORY@sha256:DIGEST.
   reference: ""
@@ -30,20 +30,20 @@ artifact:
   ca: ""
   plainHttp: false
 sops:
-  # -- A Secret with the age keys for encrypted files, and its key. Use the image keelson-sops. For a KMS, use `serviceAccount.annotations` or `env`.
+  # -- The Secret with the age keys for encrypted files, and the data key that contains them. Use the image keelson-sops. For a KMS, use `serviceAccount.annotations` or `env`.
   ageKeySecret: ""
   ageKeySecretKey: age.agekey
-# -- Folders of `_environments` to apply, separated by commas (docs/guides/environments.md). Empty: the one that the cluster remembers.
+# -- Folders of `_environments` to apply, separated by commas (docs/guides/environments.md). Empty: the environment stored in the cluster.
 environment: ""
 # -- Overrides: file name to partial objects (docs/guides/overrides.md). The chart puts them in a ConfigMap.
 overrides: {}
-# -- The name of that ConfigMap; default NAME-overrides. If `overrides` is empty, name one that you maintain yourself.
+# -- The name of the overrides ConfigMap; default NAME-overrides. If `overrides` is empty, name a ConfigMap that you maintain yourself.
 overridesConfigMap: ""
 # -- Namespace of manifests that name none. Empty: `default` for a new installation; an existing one keeps its namespace.
 defaultNamespace: ""
 # -- Manage another cluster: a Secret in the release's namespace with its kubeconfig (docs/guides/many-clusters.md).
 kubeconfigSecret: ""
-# -- Cluster API: value. Kamaji: admin.svc or admin.conf.
+# -- The Secret key that contains the kubeconfig: `value` for Cluster API, `admin.svc` or `admin.conf` for Kamaji.
 kubeconfigSecretKey: value
 # -- The `cluster` label on metrics. Default: kubeconfigSecret without -kubeconfig or -admin-kubeconfig.
 clusterName: ""
@@ -58,11 +58,11 @@ rbac:
       verbs: ["*"]
 serviceAccount:
   create: true
-  # -- For example a cloud identity, for a KMS or a credential helper (docs/guides/delivery.md).
+  # -- Annotations of the ServiceAccount, for example a cloud identity for a KMS or a credential helper (docs/guides/delivery.md).
   annotations: {}
 podLabels: {}
 podAnnotations: {}
-# -- For example to copy a Docker credential helper into a volume. They run as the Pod's user, 65532.
+# -- Init containers, for example to copy a Docker credential helper into a volume. They run as the Pod's user, 65532.
 initContainers: []
 extraVolumes: []
 # -- Volume mounts for the keelson container.
@@ -74,7 +74,7 @@ service: true
 # to match Prometheus's podMonitorSelector.
 podMonitor: false
 podMonitorLabels: {}
-# -- With kubeconfigSecret: a Secret whose key `token` is a token of the workload cluster that may get /metrics.
+# -- With kubeconfigSecret: a Secret whose key `token` contains a workload cluster token with permission to get /metrics.
 podMonitorTokenSecret: ""
 priorityClassName: system-cluster-critical
 # -- A ResourceQuota for a system priority class. Without one, GKE rejects the Pods.

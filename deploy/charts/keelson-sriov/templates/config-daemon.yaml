@@ -1,5 +1,5 @@
 {{- if .Values.configDaemon.create }}
-# ServiceAccount and roles of the config daemon. Keelson creates its DaemonSet, but not these.
+# ServiceAccount and roles of the config daemon. Keelson creates the daemon's DaemonSet, but not these objects.
 # If the upstream operator is installed, they already exist.
 apiVersion: v1
 kind: ServiceAccount

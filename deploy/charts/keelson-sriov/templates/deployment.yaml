@@ -102,7 +102,7 @@ spec:
               mountPath: /manifests
               readOnly: true
           {{- end }}
-          # `kubectl describe` shows why a start failed.
+          # Lets `kubectl describe` show why the container failed to start.
           terminationMessagePolicy: FallbackToLogsOnError
           livenessProbe:
             httpGet: {path: /livez, port: http, scheme: HTTPS}

@@ -85,7 +85,7 @@ metadata:
   labels:
     app.kubernetes.io/part-of: keelson
 rules:
-  # Networks in other namespaces are reconciled with SRIOV_COMPATIBILITY=post-1.6, and reported otherwise.
+  # Networks in other namespaces are reconciled if SRIOV_COMPATIBILITY=post-1.6, and otherwise only reported.
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworks, sriovibnetworks, ovsnetworks]
     verbs: [list, watch, patch]

@@ -1,7 +1,7 @@
 {{- with .Values.supportedNics }}
 # The NICs that policies may select, by PCI ids: vendor, physical function, virtual function. The config daemon and
-# the admission webhook do not start without it; add a line for any other NIC. If the upstream operator is installed,
-# this ConfigMap already exists.
+# the admission webhook do not start without this ConfigMap. Add a line for any other NIC. If the upstream operator is
+# installed, this ConfigMap already exists.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -120,7 +120,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          # `kubectl describe` shows why a start failed.
+          # Lets `kubectl describe` show why the container failed to start.
           terminationMessagePolicy: FallbackToLogsOnError
           livenessProbe:
             httpGet: {path: /livez, port: http, scheme: HTTPS}
@@ -200,7 +200,7 @@ spec:
         {{- end }}
         - name: state
           emptyDir: {}
-        # Charts are rendered here, and their output may contain Secrets.
+        # In memory, because charts are rendered here and their output may contain Secrets.
         - name: tmp
           emptyDir: { medium: Memory, sizeLimit: 128Mi }
         {{- with .Values.extraVolumes }}
