@@ -3,15 +3,15 @@
 #   docker build --file image/Dockerfile --target keelson --platform linux/arm64 \
 #     --build-arg SOURCE_DATE_EPOCH=$(git log -1 --format=%ct) --tag keelson .
 #
-# `make build` needs no engine: buildah takes the same last stages, with the folders that image/roots made in place of
-# the stage "roots".
+# `make build` needs no container engine. It runs the same final stages with buildah, and replaces the stage "roots" with
+# the folders that image/roots created.
 ARG BASE=debian:trixie-slim
 
 FROM --platform=$BUILDPLATFORM ${BASE} AS roots
 ARG TARGETARCH
 ARG SOURCE_DATE_EPOCH
 ARG KEELSON_IMAGE_PROGRAMS
-# npm has the Node.js of amd64 and arm64. Go builds Helm, kustomize and sops.
+# npm fetches the Node.js builds for amd64 and arm64. Go builds Helm, kustomize and sops.
 RUN apt-get update && apt-get install --yes --no-install-recommends nodejs \
   $(case "$TARGETARCH" in amd64 | arm64) echo npm ;; esac) \
   $([ "$KEELSON_IMAGE_PROGRAMS" = none ] || echo golang-go ca-certificates)
@@ -40,7 +40,7 @@ COPY --from=roots /programs /
 FROM programs AS sops
 COPY --from=roots /sops /
 
-# The keelson image with sops. It is not built on that image, so that the layer of sops is the same in every version.
+# The keelson image plus sops. It is not built FROM keelson, so that the sops layer is the same in every Keelson version.
 FROM sops AS keelson-sops
 COPY --from=roots /keelson /
 ARG VERSION
@@ -51,7 +51,7 @@ USER 65532:65532
 ENTRYPOINT ["/usr/bin/node", "--max-semi-space-size=1", "/usr/lib/keelson/dist/keelson.js"]
 CMD ["run"]
 
-# No shell, no root. `webhook` is on the path, for SRIOV_NETWORK_WEBHOOK_IMAGE.
+# Has no shell and runs as non-root. `webhook` is on the PATH, so this image can serve as SRIOV_NETWORK_WEBHOOK_IMAGE.
 FROM programs AS keelson
 COPY --from=roots /keelson /
 ARG VERSION

@@ -3,7 +3,7 @@
 // writes usr/share/sbom/IMAGE.spdx.json into the layers sbom (keelson), sbom-sops (keelson-sops) and shell
 // (kube-addon-manager) in FOLDER, and FOLDER/images.spdx.json for the three images together.
 //   node image/sbom.mjs --executable ARCH NODE_PACKAGE FILE
-// writes that of a single executable.
+// writes the SBOM of a single executable.
 // SOURCE_DATE_EPOCH is the SBOM's date, so that the same packages give the same SBOM.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -57,7 +57,7 @@ function debianPackage(file) {
   });
 }
 
-/** An npm package with the official Node.js build. Scanners match advisories by the second reference. */
+/** An npm package with the official Node.js build. Scanners match advisories by its CPE reference. */
 function nodePackage(file) {
   const { name, version } = JSON.parse(
     execFileSync("tar", ["--extract", "--gzip", "--to-stdout", "--file", file, "package/package.json"]).toString(),
@@ -85,7 +85,7 @@ function bundledPackages() {
   });
 }
 
-/** The programs of a layer, as image/programs laid them out. */
+/** The SPDX packages of the programs that image/programs installed in a layer. */
 function programPackages(layer) {
   return readdirSync(join(layer, "usr/bin")).map((name) => {
     const about = (file) => readFileSync(join(layer, "usr/share/doc", name, file), "utf8").trim();
