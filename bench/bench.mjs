@@ -21,7 +21,8 @@ await build({
   },
   // The benchmark uses the tests' support files, and some of them import vitest.
   external: ["vitest"],
-  // The bundle is outside the checkout, so give it a source URL from which the fixture can find the checkout.
+  // The bundle is written outside the checkout. Point `import.meta.url` into the checkout, because the fixture derives the
+  // repository root from that URL.
   define: { "import.meta.url": JSON.stringify(pathToFileURL(join(root, "test/control-plane/binaries.ts"))) },
 });
 process.once("exit", () => rmSync(bundle, { force: true }));

@@ -61,7 +61,7 @@ export async function measureBesideKubectl(load: Workload, rounds: number, setti
 }
 
 async function costOfPass(command: Command): Promise<Cost> {
-  // Before and after a pass, the control plane's processes are the only busy children.
+  // The control plane's CPU time, measured as that of all child processes. Before and after a pass, no other child is busy.
   const serverCpu = (): number => {
     const { user, system } = process.cpuUsage();
     return cpuSecondsOf(process.pid) - (user + system) / 1e6;
@@ -71,7 +71,7 @@ async function costOfPass(command: Command): Promise<Cost> {
   return { ...cost, serverCpuSeconds: serverCpu() - before };
 }
 
-/** The method, and where the CPU time of a first apply goes. */
+/** Describes the method, and how a first apply's CPU time is split between the control plane and the client. */
 export function describeRounds({ keelson, kubectl }: Outcome, rounds: number): string {
   const cpu = ({ first }: Passes): string => `${first.serverCpuSeconds.toFixed(1)} and ${first.cpuSeconds.toFixed(1)}`;
   return `\`keelson apply\` and \`kubectl apply --server-side\` alternate on ${rounds} new control planes each.
@@ -121,7 +121,7 @@ export const seconds = ({ wallSeconds }: Cost): string => `${wallSeconds.toFixed
 export const size = (megabytes: number): string => `${megabytes.toFixed(0)} MB`;
 export const peakOf = ({ first, unchanged }: Passes): number => Math.max(first.peakMegabytes, unchanged.peakMegabytes);
 
-/** The memory targets are in MiB, as container limits are. */
+/** MB per MiB. The memory targets are in MiB, like container limits. */
 const MIB = 2 ** 20 / 1e6;
 
 export function mainFigures({ keelson, kubectl }: Outcome): readonly Figure[] {

@@ -1,4 +1,4 @@
-// Keelson's results next to its peers', for RESULTS.md. Every such result is a cost, so lower is better.
+// Tables for RESULTS.md that compare Keelson with other tools (peers). Every compared value is a cost, so lower is better.
 import type { Figure, Section, Table } from "./results.ts";
 
 interface Beside {
@@ -54,7 +54,7 @@ function lossesIn({ columns, rows }: Omit<Table, "title">): readonly (readonly s
   );
 }
 
-/** False if either was not measured. */
+/** Compares two measurements as numbers. False if one or both are missing. */
 function isLess(a = "", b = ""): boolean {
   return Number.parseFloat(a) < Number.parseFloat(b);
 }

@@ -10,7 +10,7 @@ export type PeerModule = "floor" | "flux" | "helm";
 
 export type Program =
   | { readonly kind: "ready"; readonly path: string }
-  /** It cannot run on this machine, for the given reason. */
+  /** The program cannot run on this machine; `why` has the reason. */
   | { readonly kind: "missing"; readonly why: string };
 
 const PACKAGES: Readonly<Record<PeerModule, string>> = { floor: ".", flux: ".", helm: "helm.sh/helm/v4/cmd/helm" };

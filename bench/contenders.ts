@@ -16,7 +16,7 @@ export interface Input {
 
 /** A tool that applies a directory. */
 export interface Contender {
-  /** For `--peers`. */
+  /** The name that `--peers` accepts. */
   readonly id: string;
   readonly name: string;
   readonly program: Program;

@@ -12,9 +12,9 @@ export interface CrdLoad {
   readonly megabytes: number;
 }
 
-/** The number of fields of each CRD in a file. */
+/** The number of schema fields of each of the 20 CRDs in a generated file. */
 const FIELDS = [10_000, 2000, 700, 500, 300, ...Array.from({ length: 15 }, () => 50)];
-/** As in Argo CD, the largest schema has no descriptions. */
+/** Larger schemas get no descriptions, like the largest schema of Argo CD. */
 const MAX_DESCRIBED_FIELDS = 2000;
 const WORDS = "name port route source target policy selector secret backend filter header value path timeout".split(
   " ",

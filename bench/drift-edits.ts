@@ -11,7 +11,7 @@ export interface DriftEdit {
 
 interface Change {
   readonly patch: unknown;
-  /** Default: a JSON merge patch. */
+  /** Whether to send a strategic merge patch. Default: a JSON merge patch. */
   readonly isStrategic?: boolean;
   /** A path into the live object, and its desired value. */
   readonly path: readonly (string | number)[];

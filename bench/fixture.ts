@@ -24,8 +24,8 @@ export type Access = Pick<Fixture, "home" | "kubeconfigPath">;
 export async function withFixture<T>(measure: (fixture: Fixture) => Promise<T>): Promise<T> {
   const plane = await startControlPlane({
     auditLog: true,
-    // New Deployments and Services create work for the controller manager. At its default limit of 20 requests a
-    // second, that work would last well into the next measurement.
+    // Raise the controller manager's rate limit. At the default of 20 requests a second, its work on new Deployments and
+    // Services would last well into the next measurement.
     controllerManagerFlags: ["--kube-api-qps=500", "--kube-api-burst=1000"],
   });
   const home = mkdtempSync(join(tmpdir(), "keelson-bench-"));

@@ -41,7 +41,7 @@ export interface DaemonOptions {
   readonly intervalSeconds?: number;
   /** Added to the environment that all benchmark daemons have. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Whether it serves HTTP; default true. {@link Daemon.untilReady} needs that. */
+  /** Whether the daemon serves HTTP, which {@link Daemon.untilReady} needs. Default: true. */
   readonly isServing?: boolean;
 }
 
@@ -49,7 +49,7 @@ export interface DaemonOptions {
 export class Daemon {
   /** When the process was started, on `performance.now()`'s clock. */
   readonly startedAt: number;
-  /** The same moment on the wall clock, in ms. */
+  /** `startedAt` on the wall clock, in ms. */
   readonly startedOn: number;
   readonly pid: number;
   readonly #process: ChildProcess;
@@ -81,7 +81,7 @@ export class Daemon {
     this.startedOn = Date.now();
     this.#process = spawn(program, ["run"], { env: environment, stdio: ["ignore", log, log] });
     closeSync(log);
-    // A failed part may leave it running.
+    // Kill the daemon on exit, because a failed benchmark part may leave it running.
     const kill = (): boolean => this.#process.kill("SIGKILL");
     process.once("exit", kill);
     this.#process.once("exit", () => process.off("exit", kill));

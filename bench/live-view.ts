@@ -3,14 +3,14 @@ import type { ApiClient, Live, WatchEvent } from "./api-client.ts";
 import { BenchError } from "./errors.ts";
 import { collections, type LoadObject } from "./load.ts";
 
-/** The state that must follow another client's change. */
+/** The state that an object is expected to reach after another client's change. */
 export interface Expectation {
   readonly object: LoadObject;
   readonly isRestored: (live: Live) => boolean;
 }
 
 interface Pending extends Expectation {
-  /** Whether the drift itself has been seen. A matching state before it is not a repair. */
+  /** Whether the watch has reported the drift. Until then, a matching state does not count as a repair. */
   hasDrifted: boolean;
   readonly resolve: (seenAt: number) => void;
 }

@@ -12,7 +12,10 @@ export function describeMachine(): string {
   return `${cpus().length} cores (${model}, ${machine()}), ${Math.round(totalmem() / 2 ** 30)} GiB of memory, Node.js ${process.versions.node}`;
 }
 
-/** Call it between parts. Unlike the load average, the CPU time of the next second includes none of our own past work. */
+/**
+ * Whether other processes are using the CPU. Call it between benchmark parts. Samples the next second, because the load
+ * average would include the benchmark's own earlier work.
+ */
 export async function isMachineBusy(): Promise<boolean> {
   const used = (): number => cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys, 0);
   const before = used();

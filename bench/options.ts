@@ -8,11 +8,11 @@ import { OTHER_PARTS, PAGE_PARTS, type PartName } from "./results.ts";
 /** The parts to measure, and their sizes and durations. */
 export interface Settings {
   readonly parts: readonly PartName[];
-  /** Contenders by id. */
+  /** The ids of the contenders to measure. */
   readonly peers: readonly string[];
   /** The commit of the earlier release that some parts use as their baseline. */
   readonly earlier: string;
-  /** Object counts of the passes. All contenders and rounds run at `mainSize`. */
+  /** The workload sizes, in objects, for the part "apply". Only `mainSize` is measured with all contenders and rounds. */
   readonly passSizes: readonly number[];
   readonly mainSize: number;
   /** How often Keelson and the baseline are measured, each time on a new control plane. */
@@ -27,7 +27,7 @@ export interface Settings {
   readonly drifts: number;
   readonly fileChanges: number;
   readonly restarts: number;
-  /** The number of passes, a second apart, over which memory is measured. 60 correspond to an hour. */
+  /** The number of passes, a second apart, over which memory is measured. 60 passes equal an hour at the default interval. */
   readonly memoryPasses: number;
   /** How many of the injected faults to run. */
   readonly disruptions: number;

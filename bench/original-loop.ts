@@ -13,7 +13,7 @@ export interface RunningSubject extends Subject {
   stop(): Promise<void>;
 }
 
-/** A pass each minute, even if the last one failed. It ignores SIGHUP, as a container's first process does. */
+/** Runs a pass each minute, even if the last pass failed. The loop ignores SIGHUP, like PID 1 in a container. */
 const LOOP = `trap "" HUP
 sleep "$1"
 while true; do

@@ -1,4 +1,4 @@
-// RESULTS.md and its data, results.json, which lets a single part be measured again.
+// Writes RESULTS.md. Its data is kept in results.json, so that a single part can be measured again without the others.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { tableBesidePeers, tableOfLosses } from "./beside-peers.ts";
@@ -8,7 +8,7 @@ import { PAGE_PARTS, type PartName, paragraphs, renderTable, type Section } from
 export interface Run {
   readonly date: string;
   readonly machine: string;
-  /** Other processes used the CPU just before or after it. */
+  /** Whether other processes used the CPU just before or after the measurement. */
   readonly isBusy: boolean;
 }
 

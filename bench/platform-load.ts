@@ -1,4 +1,4 @@
-// Generated charts in the proportions of a platform of public add-ons: most of their size is CRDs.
+// Generates charts that resemble a platform built from public add-ons: CRDs make up most of their size.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { dump } from "js-yaml";
@@ -8,7 +8,10 @@ import { seededRandom } from "./statistics.ts";
 /** The number of CRDs of each chart. The first chart is like kube-prometheus-stack: ten large CRDs and many objects. */
 const DEFINITIONS = [10, 50, 0, 22, 20, 0, 19, 15, 0, 14, 12, 0, 10, 8, 0, 6, 40, 30, 0, 6, 4, 0, 3, 3];
 const LARGEST = { fields: 1200, components: 15 };
-/** Helm stores a chart's own files in a Secret, which has no room for more CRDs. It does not store subcharts. */
+/**
+ * A chart with more CRDs has them in a subchart. Helm stores a chart's own files, but not its subcharts, in a Secret, which
+ * has no room for more.
+ */
 const MAX_OWN_DEFINITIONS = 25;
 
 /** Which charts to write. */
@@ -61,7 +64,7 @@ function filesOf(name: string, at: number, { scale, version = 0 }: PlatformOptio
     const random = seededRandom(100 * at + kind);
     const fields = at === 0 ? LARGEST.fields : 20 + 600 * random() ** 3;
     const changes = Math.floor((version + (kind % 5)) / 5);
-    // A few real schemas have a character beyond Latin-1, with which a JavaScript string takes twice the memory.
+    // Like real schemas, a few get a character outside Latin-1, which doubles the memory of a JavaScript string.
     const description = `Revision ${changes} of the operator${kind % 4 === 0 ? "\u2019" : "'"}s schema.`;
     const spec = { ...schemaOf(Math.ceil(fields * scale), random, true), description };
     const definition = definitionOf(`Kind${kind}`, `${name}.example.com`, spec);
@@ -78,7 +81,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 `;
 
-/** Like a ServiceMonitor, it exists only if the cluster serves an API of the first chart. */
+/** A template that, like a ServiceMonitor, is rendered only if the cluster serves an API that the first chart defines. */
 const MONITOR = `{{- if .Capabilities.APIVersions.Has "addon-00.example.com/v1" }}
 apiVersion: addon-00.example.com/v1
 kind: Kind0

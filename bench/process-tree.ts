@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-/** CPU seconds that a process and its descendants have used, also those that have ended. From /proc, in steps of 10 ms. */
+/** CPU seconds used by a process and its descendants, including exited ones. Read from /proc, with 10 ms resolution. */
 export function cpuSecondsOf(pid: number): number {
   return sum(treeOf(pid), (member) => sum([11, 12, 13, 14], (field) => ticksOf(member, field))) / TICKS_PER_SECOND;
 }
@@ -10,7 +10,7 @@ export function residentMegabytesOf(pid: number): number {
   return sum(treeOf(pid), (member) => statusKilobytes(member, "VmRSS")) * 1.024e-3;
 }
 
-/** The most memory that a process and its descendants have had resident, in MB. */
+/** Peak resident memory of a process and its descendants, in MB. */
 export function peakMegabytesOf(pid: number): number {
   return sum(treeOf(pid), (member) => statusKilobytes(member, "VmHWM")) * 1.024e-3;
 }

@@ -2,7 +2,7 @@ import type { AuditedRequest } from "../test/control-plane/audit-log.ts";
 
 /** One user's API requests, by type. Keelson's own Lease, ConfigMaps, revisions and Events are counted separately. */
 export interface RequestCounts {
-  /** Without `own`. */
+  /** All requests except those counted in `own`. */
   readonly total: number;
   readonly gets: number;
   /** Lists, and watches with initial events. */
@@ -32,7 +32,7 @@ export function countRequests(requests: readonly AuditedRequest[]): RequestCount
   };
 }
 
-/** `123: 100 gets, 23 writes`. */
+/** Formats the counts, such as `123: 100 gets, 23 writes`. */
 export function describeRequests(counts: RequestCounts): string {
   const parts = (["gets", "lists", "watches", "writes", "dryRuns", "discovery"] as const)
     .filter((sort) => counts[sort] > 0)
@@ -94,7 +94,7 @@ function sortOf(request: AuditedRequest): Sort {
 
 function isOwn({ resource, name, uri }: AuditedRequest): boolean {
   if (resource === "leases" || resource === "events") return true;
-  // Revisions, by name or by their label.
+  // Revision Secrets, requested by name or by label selector.
   if (resource === "secrets" && (name.startsWith("keelson-") || uri.includes("keelson.dev"))) return true;
   return resource === "configmaps" && (name.startsWith("keelson-") || /metadata\.name(=|%3D)keelson-/.test(uri));
 }

@@ -35,7 +35,7 @@ export interface Figure {
   /** With a peer: `5.33 s; kubectl 9.11 s`, both in one unit. The page shows the peer in a column of its own. */
   readonly measured: string;
   readonly isMet: boolean;
-  /** The page omits it. */
+  /** Whether RESULTS.md omits this figure. */
   readonly isMinor?: boolean;
 }
 
@@ -52,7 +52,7 @@ export interface Section {
   readonly title: string;
   /** How it was measured, in a sentence or two. */
   readonly method: string;
-  /** Keelson beside its peers. */
+  /** A table that compares Keelson with its peers. */
   readonly comparison?: Omit<Table, "title">;
   readonly figures: readonly Figure[];
   /** Details, for the terminal only. */

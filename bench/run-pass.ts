@@ -32,7 +32,7 @@ export async function runPass(commands: readonly Command[]): Promise<PassCost> {
   };
 }
 
-/** @returns its peak memory, sampled every 50 ms. */
+/** @returns the command's peak memory, sampled every 50 ms. */
 function runCommand({ program, args, environment, mayFail }: Command): Promise<number> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {

@@ -86,7 +86,7 @@ export class SriovBenchFixture {
   }
 }
 
-/** Wall clock, in milliseconds with their fraction. */
+/** When the API server received the request, in fractional milliseconds since the epoch. */
 export function at({ receivedAt }: AuditedRequest): number {
   return Date.parse(receivedAt) + Number(receivedAt.slice(23, 26) || 0) / 1000;
 }

@@ -8,7 +8,7 @@ import { keelsonApply } from "../keelson.ts";
 import type { Settings } from "../options.ts";
 import type { Command } from "../run-pass.ts";
 
-/** Shows when an edit of the values has been applied. */
+/** A ConfigMap template that renders the value `benchProbe`, to show when an edit of the values has been applied. */
 const PROBE =
   "{apiVersion: v1, kind: ConfigMap, metadata: {name: 'probe-{{ .Release.Name }}'}, data: {v: 'v{{ .Values.benchProbe }}'}}";
 
@@ -20,7 +20,7 @@ export interface Charts {
   readonly charts: ReadonlyMap<string, string>;
   /** The smallest and the largest chart. Each has a ConfigMap `probe-NAME` with its value `benchProbe`. */
   readonly probed: readonly string[];
-  /** The add-on directory that has them as packages. */
+  /** The add-on directory that contains the charts as packages. */
   readonly directory: string;
   readonly settings: Settings;
 }
@@ -66,7 +66,7 @@ function findHelm(): string {
   return execFileSync(join(repositoryRoot, "tools/programs"), ["helm"], { encoding: "utf8" }).trim();
 }
 
-/** Makes an archive of each chart folder, beside it. */
+/** Creates a .tgz archive next to each chart folder. */
 export function packageCharts(folders: Found): Found {
   return folders.map(([name, folder]) => {
     execFileSync("tar", ["-czf", `${folder}.tgz`, "-C", dirname(folder), basename(folder)]);
@@ -139,7 +139,10 @@ function withProbe(helm: string, path: string, folder: string): string {
   return join(folder, readdirSync(folder).find((file) => file.endsWith(".tgz")) ?? "");
 }
 
-/** Without a kubelet such a webhook has no backend, and would reject the Services of every chart that follows. */
+/**
+ * Whether the chart has an admission webhook for Services. Without a kubelet, the webhook has no backend and would reject
+ * the Services of every chart that is installed later.
+ */
 function guardsServices(helm: string, path: string): boolean {
   const output = execFileSync(helm, ["template", path], { encoding: "utf8", maxBuffer: 2 ** 26, stdio: "pipe" });
   return output

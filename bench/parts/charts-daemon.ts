@@ -1,4 +1,4 @@
-// "charts-daemon": what charts cost a running daemon, beside the same objects as plain files.
+// "charts-daemon": the cost of charts in a running daemon, compared with the same objects as plain files.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

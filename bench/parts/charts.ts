@@ -1,4 +1,4 @@
-// "charts": charts as packages, beside `helm upgrade --install`.
+// "charts": charts as packages, compared with `helm upgrade --install`.
 import { eventually } from "../../test/control-plane/eventually.ts";
 import { type Fixture, markRequests, untilQuiet, withFixture } from "../fixture.ts";
 import { Daemon, keelsonApply, keelsonEnvironment, keelsonProgram } from "../keelson.ts";
@@ -78,7 +78,8 @@ export async function measureCharts(settings: Settings): Promise<readonly Sectio
 async function measureHelm(fixture: Fixture, load: Charts): Promise<Times> {
   const loop = [...load.charts.keys()].map((name) => helmUpgrade(fixture, load, [name, 0]));
   const first = await runPass(loop);
-  // Helm writes every object again, which a webhook without a backend rejects. The pass recreates the webhooks.
+  // Delete the validating webhooks: they have no backend, and would reject Helm's rewrite of every object. The next Helm
+  // pass recreates them.
   await fixture.client.send({
     method: "DELETE",
     path: "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",

@@ -1,4 +1,4 @@
-// "steady", "drift", "file" and "restart": one running daemon after the other, at each size.
+// "steady", "drift", "file" and "restart": measurements of a running daemon, with a new daemon for each workload size.
 import { join } from "node:path";
 import { untilQuiet, withFixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";

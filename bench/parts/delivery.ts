@@ -1,4 +1,4 @@
-// "delivery": a daemon that follows a signed artifact, beside one that reads the same directory from disk.
+// "delivery": a daemon that follows a signed artifact, compared with a daemon that reads the same directory from disk.
 import { mkdtempSync, readdirSync, writeFileSync } from "node:fs";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -16,7 +16,7 @@ import { median } from "../statistics.ts";
 import { withModeLabel } from "./releases.ts";
 
 const CHANGES = 3;
-/** In seconds, which are also intervals. */
+/** How long an idle daemon is observed, in seconds. The daemon's interval is one second. */
 const IDLE = 10;
 const FLEET = 10_000;
 

@@ -19,13 +19,13 @@ export interface DriftSample {
   /** The baseline in milliseconds, from {@link measureFloor}. It is measured between the repairs. */
   readonly floor: readonly number[];
   readonly requests: RequestCounts;
-  /** Workload objects that were not written exactly once. */
+  /** Edited objects for which the daemon's number of writes was not exactly one. */
   readonly notOnce: readonly string[];
 }
 
 const TARGET_MEDIAN = 4;
 const TARGET_P99 = 15;
-/** A ratio, so that the machine's speed cancels out. */
+/** The target for the repair time, as a multiple of the baseline, so that the machine's speed cancels out. */
 const TARGET_FLOOR = 1.5;
 
 /** Edits and deletes objects one at a time, as another client would, and waits for each repair. */
@@ -46,7 +46,7 @@ export async function measureDrift(session: Session): Promise<DriftSample> {
     const beside = spared[index % spared.length];
     const bare = beside === undefined ? undefined : await measureFloor(session, beside);
     if (bare !== undefined) floor.push(bare);
-    // Edits come at any time, not in step with the daemon or the controller manager.
+    // Pause for a random time, so that the edits are not synchronized with the daemon or the controller manager.
     await pause(20 + random() * 40);
   }
   // Wait, so that a duplicate write of the last object is counted too.

@@ -1,4 +1,4 @@
-// "earlier": the default workload beside an earlier release.
+// "earlier": this build compared with an earlier release, on the default workload.
 import { join } from "node:path";
 import { alternate } from "../earlier-release.ts";
 import { BenchError } from "../errors.ts";
@@ -34,7 +34,7 @@ export async function measureEarlier(given: Settings): Promise<readonly Section[
   const load = writeLoad(join(settings.workspace, "earlier"), settings.mainSize);
   const samples = await withFixture(async (fixture) => {
     const view = await LiveView.open(fixture.client);
-    // The first writes of each kind are slow in a new API server.
+    // Warm up the API server: its first writes of each kind are slow.
     await runPass([keelsonApply(fixture, load.directory)]);
     return alternate(settings, (program) => measure({ fixture, view, load, settings }, program));
   });

@@ -1,4 +1,4 @@
-// "fleet": what a running Keelson costs while hundreds of nodes start the Pods of an add-on.
+// "fleet": the cost of a running daemon while hundreds of nodes start the Pods of an add-on.
 import { buildNode, startCluster } from "../../test/node/cluster.ts";
 import { type Cost, podsOn, prepareFleet, rollOut } from "../../test/node/fleet.ts";
 import type { Settings } from "../options.ts";

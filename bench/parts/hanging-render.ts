@@ -44,7 +44,7 @@ export async function measureHangingRender(settings: Settings): Promise<readonly
   ];
 }
 
-/** Helm hangs for the first probed chart while the file `.hold` exists, and shows that with the file `.hangs`. */
+/** Makes Helm hang on the first probed chart while the `.hold` file exists. A hanging Helm creates the `.hangs` file. */
 function withHangingHelm(load: Charts): Charts {
   const countedHelm = `${load.countedHelm}-hanging`;
   const script = `#!/bin/sh

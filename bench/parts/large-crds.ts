@@ -1,4 +1,4 @@
-// "large-crds": apply and the daemon on a directory with large CRDs, beside kubectl, and at ten times the size.
+// "large-crds": apply and the daemon on a directory with large CRDs, compared with kubectl. Also at ten times the size.
 import { join } from "node:path";
 import {
   costTables,

@@ -1,4 +1,4 @@
-// "rss": the memory of a daemon that has converged by itself, over as many passes as an hour has.
+// "rss": the memory of a daemon after its first convergence, over as many passes as it normally runs in an hour.
 import { join } from "node:path";
 import { pause } from "../../test/control-plane/eventually.ts";
 import { untilQuiet, withFixture } from "../fixture.ts";
@@ -19,7 +19,10 @@ interface MemorySample {
 }
 
 const TARGETS_MEGABYTES: Readonly<Record<number, number>> = { 500: 65, 5000: 85, 20000: 150, 50000: 250 };
-/** Growth from the first third to the last that still counts as flat: the effect of one garbage collection. */
+/**
+ * Memory counts as flat if it grows by at most this much between the first and the last third of the samples. One garbage
+ * collection can make this difference.
+ */
 const FLAT_MEGABYTES = 5;
 
 export async function measureMemory(settings: Settings): Promise<readonly Section[]> {

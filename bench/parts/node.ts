@@ -16,11 +16,11 @@ interface Keeper {
   readonly start: string;
   /** A command that succeeds once it is ready; "" if it has no readiness check. */
   readonly isReady: string;
-  /** Kills it. `start` includes the restart. */
+  /** A command that kills the manager. The `start` command must arrange for its restart. */
   readonly kill: string;
 }
 
-/** What was measured of one of them, in seconds. */
+/** The measurements of one add-on manager, in seconds. */
 interface Times {
   readonly ready: number | undefined;
   readonly addons: number;

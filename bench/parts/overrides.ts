@@ -47,7 +47,7 @@ export function measureOverrides(settings: Settings): Promise<readonly Section[]
   });
 }
 
-/** One file for every second Deployment, with a list item that merges by key. */
+/** Writes an override file for every second Deployment. Each override has a list item that merges by key. */
 export function writeOverrides(directory: string, { objects }: Load): OverridesSession["overrides"] {
   mkdirSync(directory, { recursive: true });
   const targets = objects.filter(({ kind, index }) => kind === "Deployment" && index % 2 === 0);
@@ -105,7 +105,7 @@ export async function requireOverridden({ client }: Fixture, expected: number): 
 
 function sectionOf(samples: Samples, { size, requests, listing }: SteadySample, count: number): Section {
   const wall = (of: readonly Sample[]): readonly number[] => of.map(({ wallSeconds }) => wallSeconds);
-  // Pair by pair, so that a change in the machine's speed cancels out.
+  // Compute a ratio for each pair, so that a change in the machine's speed cancels out.
   const ratios = wall(samples.with).map((seconds, at) => seconds / (samples.without[at]?.wallSeconds ?? Number.NaN));
   const percent = (median(ratios) - 1) * 100;
   return {

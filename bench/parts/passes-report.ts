@@ -14,7 +14,7 @@ export interface Outcome {
   readonly isKeelson: boolean;
   readonly first: PassSample[];
   readonly unchanged: PassSample[];
-  /** Why it has no samples, or fewer. */
+  /** The reason why some or all samples are missing. */
   failure: string | undefined;
 }
 

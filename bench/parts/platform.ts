@@ -1,4 +1,4 @@
-// "platform": charts with many CRDs. The first installation beside Helm, and the daemon beside an earlier release.
+// "platform": charts with many CRDs. Compares the first installation with Helm, and the daemon with an earlier release.
 import { join } from "node:path";
 import { alternate } from "../earlier-release.ts";
 import { kubectl, withEmbeddedServer } from "../embedded-fixture.ts";

@@ -1,4 +1,4 @@
-// "version": the program alone.
+// "version": the program's start-up time and bundle size.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { keelsonProgram } from "../keelson.ts";

@@ -9,14 +9,14 @@ import { type RunningSubject, startOriginal } from "../original-loop.ts";
 import type { Section } from "../results.ts";
 import { median, spread } from "../statistics.ts";
 
-/** Instances of each program. All experience a fault together, so each fault gives this many samples. */
+/** The number of instances of each program. Each fault hits all instances at once, and so gives this many samples. */
 const EACH = 5;
 const MINUTE_S = 60;
 /** How long a fault lasts after Keelson first encounters it. */
 const LASTS_MS = 5_000;
 /** kube-addon-manager runs each minute. A program that has not recovered after two passes never will. */
 const GIVE_UP_MS = 150_000;
-/** The program as users run it, not with the short pauses of the tests. */
+/** Unsets the short timings that the test fixture uses, so that Keelson runs with its defaults. */
 const DEFAULTS = {
   KEELSON_SETTLE: undefined,
   KEELSON_PRUNE_SETTLE: undefined,

@@ -1,4 +1,4 @@
-// "releases": the release manifests in KEELSON_BENCH_RELEASES, beside kubectl.
+// "releases": applies the release manifests in KEELSON_BENCH_RELEASES, compared with kubectl.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, parse } from "node:path";

@@ -1,4 +1,4 @@
-// "removal": a daemon deletes 20 add-ons at once, beside an earlier release.
+// "removal": a daemon deletes 20 add-ons at once, compared with an earlier release.
 import { mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { alternate } from "../earlier-release.ts";

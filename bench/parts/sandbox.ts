@@ -1,4 +1,4 @@
-// "sandbox": the built-in API server beside the real one.
+// "sandbox": the embedded API server compared with the real one.
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

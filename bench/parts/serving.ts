@@ -1,4 +1,4 @@
-// "serving": what probes, metrics and pages cost a daemon, beside one that serves nothing.
+// "serving": the cost of serving probes, metrics and pages, compared with a daemon that has HTTP disabled.
 import { get } from "node:http";
 import { join } from "node:path";
 import { pause } from "../../test/control-plane/eventually.ts";
@@ -24,7 +24,7 @@ interface ServingSample {
 }
 
 const TARGET_MEGABYTES = 8;
-/** Prometheus' default is a minute; this is what busy sites choose. */
+/** A scrape interval that busy sites use. Prometheus' default is a minute. */
 const SCRAPE_EVERY_MS = 5_000;
 const SETTLE_MS = 10_000;
 /** The two configurations alternate, so that a machine that becomes busy slows both. */

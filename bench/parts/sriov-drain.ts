@@ -30,7 +30,7 @@ const POOL = {
 /** Nodes that all need a drain, ten at a time. */
 export async function measureSriovDrain({ progress, nodes }: Settings): Promise<readonly Section[]> {
   progress(`drains of ${nodes} nodes`);
-  // Without kubelets, the controller manager would mark the nodes as dead.
+  // Disable the controller manager: there are no kubelets, so it would mark the nodes as unreachable.
   const plane = await startControlPlane({ auditLog: true, suite: "bench-sriov-drain", controllerManager: false });
   const admin = await Admin.of(plane);
   const bench = new DrainBench(plane, admin, nodes);
@@ -46,7 +46,7 @@ export async function measureSriovDrain({ progress, nodes }: Settings): Promise<
 interface Outcome {
   /** Milliseconds from a drain request to its completion, with no other request pending. */
   readonly single: readonly number[];
-  /** Requests during a period in which all nodes but the first are waiting. */
+  /** The operator's requests while the first ten nodes stay drained and all others wait. */
   readonly waiting: readonly string[];
   /** Until all nodes are drained and uncordoned, ten at a time. */
   readonly seconds: number;
@@ -92,7 +92,7 @@ class DrainBench {
   readonly #over: AbortController = new AbortController();
   readonly #answers: Map<string, string | undefined> = new Map();
   readonly #done: Set<string> = new Set();
-  /** Whether the simulated config daemons proceed as soon as they may, or stall. */
+  /** If true, the simulated config daemons finish as soon as their node is drained. If false, they leave it drained. */
   #isPlaying = false;
   #most = 0;
 
@@ -190,7 +190,7 @@ class DrainBench {
     return ms;
   }
 
-  /** Counts requests after every waiting node's reason has been written. */
+  /** Waits until the operator has written why each node is waiting, then returns its requests over QUIET_SECONDS. */
   async #requestsWhileWaiting(): Promise<readonly string[]> {
     for (let before = -1, now = 0; now !== before; ) {
       before = now;

@@ -18,7 +18,7 @@ const WRITES = ["create", "update", "patch", "delete"];
 const WORKER = { "kubernetes.io/os": "linux", "node-role.kubernetes.io/worker": "" };
 
 interface Edits {
-  /** Median time from an edit to the last node state that it changes. */
+  /** Median time from an edit until the last affected node state is written. */
   readonly ms: number;
   /** Per edit. */
   readonly cpuMs: number;

@@ -1,4 +1,4 @@
-// "storage": what Keelson keeps in the cluster for charts and their upgrades, beside Helm.
+// "storage": how much data Keelson stores in the cluster for charts and their upgrades, compared with Helm.
 
 import { join } from "node:path";
 import { kubectl, withEmbeddedServer } from "../embedded-fixture.ts";
@@ -11,7 +11,7 @@ import { type Command, runPass } from "../run-pass.ts";
 import { applyCharts, type Charts, helmUpgrade, packageCharts, writeCharts } from "./chart-load.ts";
 
 const UPGRADES = 5;
-/** Smaller schemas than in the part "platform", because Helm sends each CRD of a template again in each upgrade. */
+/** Schemas are smaller than in the part "platform", because every Helm upgrade resends the CRDs in a chart's templates. */
 const SCALE = 0.1;
 
 export async function measureStorage(settings: Settings): Promise<readonly Section[]> {
@@ -59,7 +59,7 @@ interface Stored {
   readonly data?: Readonly<Record<string, string>>;
 }
 
-/** A Secret's values count as etcd stores them, without the API's base64. */
+/** The size of the objects in these collections. Secret values are counted without base64, as etcd stores them. */
 async function megabytesIn(access: Access, collections: readonly string[]): Promise<number> {
   let bytes = 0;
   for (const collection of collections) {
