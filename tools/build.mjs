@@ -3,7 +3,7 @@
 //   program.cjs       every command
 //   operator.cjs      only `run` and `sriov-webhook`
 //   daemon.cjs        only `run`, without the SR-IOV controllers
-//   APART, below      code that those three load on demand
+//   APART, below      code that the three bundles above load on demand
 //   library.js        what other programs import
 //   ui/               the dashboard
 //   third-party.json  the bundled npm packages and their licences
@@ -29,8 +29,8 @@ const APART = {
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 
-// Avoids esbuild's code splitting, which creates a file for every import(). A running daemon must not load a file that
-// an upgrade has replaced meanwhile.
+// A plugin that splits off only the APART modules. esbuild's own code splitting would create a file for every import(), and
+// a running daemon must not load a file that an upgrade has since replaced.
 const apart = {
   name: "apart",
   setup({ onResolve }) {
@@ -43,7 +43,7 @@ const apart = {
   },
 };
 
-/** Options for the command line, with the text of some modules replaced in order to leave code out. */
+/** The esbuild options for a CLI bundle. `replaced` maps module paths to replacement text, to leave their code out. */
 function commandLine(replaced = {}) {
   const replace = {
     name: "replace",
@@ -86,7 +86,7 @@ const commonJs = {
   format: "cjs",
   supported: { "dynamic-import": false },
   define: { ...common.define, "import.meta.url": "__moduleUrl" },
-  // Strict mode by a directive, which must come first.
+  // The "use strict" directive must come first in the file.
   banner: { js: '"use strict";var __moduleUrl=require("node:url").pathToFileURL(__filename).href;' },
 };
 
@@ -123,7 +123,7 @@ for (const [name, options] of Object.entries(outputs)) {
   process.stdout.write(`dist/${name}: ${Math.ceil(bytes / 1024)} KiB, version ${version}\n`);
   const limit = MAX_KIB[name] ?? MAX_KIB.other;
   if (bytes > limit * 1024) tooLarge.push(`${name} is larger than ${limit} KiB`);
-  // A single such character makes V8 store the whole source with two bytes per character.
+  // Check for non-ASCII characters: a single wide character makes V8 store the whole source with two bytes per character.
   if (/[^\0-\x7f]/.test(readFileSync(outfile, "utf8"))) wide.push(name);
 }
 copyFileSync(join(root, "src/apiserver/data/builtin.json"), join(root, "dist/builtin.json"));

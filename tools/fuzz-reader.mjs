@@ -78,7 +78,7 @@ function outcomeOf({ objects, problems }) {
   return [Math.min(objects.length, 4), ...new Set([...faults, ...remarks])].join("|");
 }
 
-/** Measures three times, so that a busy machine is not mistaken for a slow loader. */
+/** Whether loading is slow three times in a row, so that a busy machine is not mistaken for a slow loader. */
 function isSlow(input) {
   return [1, 2, 3].every(() => {
     const started = performance.now();

@@ -16,7 +16,7 @@ export function hasGo(): boolean {
   }
 }
 
-/** Builds the Go module `tools/NAME` once per state of its sources, outside the checkout, and returns the binary's path. */
+/** Builds the Go module `tools/NAME` into a cache outside the checkout, keyed by its sources. Returns the binary's path. */
 export function buildGoProgram(name: string): string {
   const module = join(import.meta.dirname, name);
   const hash = createHash("sha256");
@@ -28,14 +28,14 @@ export function buildGoProgram(name: string): string {
     mkdirSync(folder, { recursive: true });
     const partial = `${binary}.${process.pid}`;
     runGo(module, "build", "-trimpath", "-o", partial, ".");
-    // Renamed when complete, because another test run may look for it at the same time.
+    // Rename the binary only when it is complete, because a concurrent test run may look for it.
     renameSync(partial, binary);
   }
   return binary;
 }
 
 function runGo(cwd: string, ...args: readonly string[]): void {
-  // Go's own installer puts it there, and does not extend PATH.
+  // Go's installer uses this folder, but does not add it to PATH.
   const path = `${process.env.PATH ?? ""}:/usr/local/go/bin`;
   execFileSync("go", args, { cwd, env: { ...process.env, PATH: path }, stdio: "pipe" });
 }

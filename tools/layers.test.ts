@@ -17,7 +17,7 @@ interface Verdict {
   readonly totalCruised: number;
 }
 
-/** Cruises the src/ of a directory with the project's own rules. */
+/** Runs dependency-cruiser with the project's rules on the src/ of a directory. */
 async function cruise(directory: string): Promise<Verdict> {
   const program = join(root, "node_modules/dependency-cruiser/bin/dependency-cruise.mjs");
   const args = [program, "--config", join(root, ".dependency-cruiser.cjs"), "--output-type", "json", "src"];
@@ -114,7 +114,7 @@ describe("the layer rules", () => {
     else expect(broken).toContain(rule);
   });
 
-  // It repeats the work of `npm run layers`.
+  // Nightly only, because this test repeats the work of `npm run layers`.
   if (IS_NIGHTLY)
     it("see every source file of the project", { timeout: 60_000 }, async () => {
       const sources = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" });

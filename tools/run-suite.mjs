@@ -1,5 +1,5 @@
 // Usage: node tools/run-suite.mjs VITEST_ARGUMENT...
-// Runs vitest, then runs each failed file of a suite with servers once more; its report is OUTPUT_FILE.retry.
+// Runs vitest. In suites that start servers, each failed file is run once more, with its report in OUTPUT_FILE.retry.
 // vitest's own retry repeats a test on the same API server, where the objects of its first attempt make it fail again.
 // OUTPUT_FILE.times lists how long each file took. vitest's report leaves out hooks, which start the servers.
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";

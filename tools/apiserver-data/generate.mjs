@@ -88,7 +88,7 @@ function structOf(model) {
   const all = new Map(own);
   for (const key of own.keys()) {
     const embedded = key.startsWith("<") ? structs.get(key.slice(1, -1)) : undefined;
-    // An embedded struct is a message of its own on the wire.
+    // In protobuf, an embedded struct is a nested message, so prefix its field numbers with the outer field's number.
     const outer = own.get(key).number;
     for (const [field, tag] of embedded ?? []) {
       all.set(field, { ...tag, number: outer === "" || tag.number === "" ? tag.number : `${outer}.${tag.number}` });
@@ -112,7 +112,7 @@ function listTypeOf(schema) {
   const mergeKey = schema["x-kubernetes-patch-merge-key"];
   if (kind === "map") list.k = schema["x-kubernetes-list-map-keys"];
   if (kind === "set") list.k = [];
-  // Without a list type the old patch strategy decides (kube-openapi's schema conversion).
+  // Without a list type, derive the keys from the older patch strategy, as kube-openapi's schema conversion does.
   if (kind === undefined && strategy?.startsWith("merge")) list.k = mergeKey === undefined ? [] : [mergeKey];
   if (strategy !== undefined) list.p = strategy;
   if (mergeKey !== undefined) list.pk = mergeKey;
@@ -135,7 +135,10 @@ const SCALARS = {
   object: mapTypeOf,
 };
 
-/** A type: a scalar letter, `@name`, or an object for lists (`l`), maps (`m`) and refs with an own map type. */
+/**
+ * Encodes a type: a letter for a scalar, `@name` for a reference, or an object for a list (`l`), a map (`m`), or a
+ * reference that overrides the map type.
+ */
 function typeOf(schema) {
   const ref = refOf(schema);
   if (ref !== undefined) return schema[MAP_TYPE] === undefined ? `@${ref}` : { r: ref, a: schema[MAP_TYPE] };
@@ -145,8 +148,8 @@ function typeOf(schema) {
 }
 
 /**
- * `p` pointer, `e` omitempty, `z` omitzero, `!` required, then the protobuf number. Guessed if the Go struct is
- * unknown.
+ * Encodes a field's flags: `p` pointer, `e` omitempty, `z` omitzero, `!` required, then the protobuf number. They are
+ * guessed if the Go struct is unknown.
  */
 function flagsOf(name, required, struct) {
   const tag = struct?.get(name) ?? { pointer: true, omitEmpty: true, omitZero: false, number: "" };

@@ -1,5 +1,5 @@
-// Reads what encoding depends on from the Go structs of Kubernetes' API packages: which fields are pointers, which have
-// `omitempty` or `omitzero`, and their protobuf numbers. OpenAPI has none of this.
+// Reads the encoding details of fields from the Go structs of Kubernetes' API packages: which fields are pointers, which
+// have `omitempty` or `omitzero`, and their protobuf numbers. OpenAPI has none of this.
 import { readFileSync } from "node:fs";
 
 const STRUCT = /^type (\w+) struct \{/;

@@ -74,7 +74,8 @@ func answer(req request) response {
 	return response{Out: out}
 }
 
-// render turns a panic into an error with a text that no template engine has: such templates are not comparable.
+// render turns a panic into an error that starts with "PANIC", which no template engine produces. Such templates cannot be
+// compared.
 func render(req request, data any) (out string, err error) {
 	defer func() {
 		if r := recover(); r != nil {

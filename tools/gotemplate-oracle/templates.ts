@@ -6,7 +6,7 @@ import { BUILTIN_CALLS, isKind, type Kind, MADE, RIGHT, SPRIG_CALLS, WRONG } fro
 
 /**
  * Generates templates from a grammar: careful ones, which mostly render, and sloppy ones with unknown fields and
- * arguments of the wrong type or number. One in ten has a missing or extra character.
+ * arguments of the wrong type or number. One in ten sloppy templates has a missing character or an extra token.
  *
  * It omits what is not deterministic in Go: the order of `keys` and `values`, addresses (`%p`), and the functions that
  * Keelson disables. Counts stay small, because Go would really repeat a string a billion times.
@@ -250,7 +250,7 @@ function withWrongCount(args: readonly string[], luck: number): readonly string[
   return luck === 0 ? args.slice(1) : luck === 1 ? [...args, "1"] : args;
 }
 
-/** Two variables and two templates to use, then the body. */
+/** The start of every generated template. It defines two variables and two named templates for the body to use. */
 export const PRELUDE: string =
   '{{$x := 1}}{{$y := "why"}}{{define "one"}}<{{.}}{{$}}>{{end}}{{define "two"}}[{{.}}]{{end}}';
 

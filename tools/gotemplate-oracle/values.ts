@@ -8,7 +8,7 @@ const PRINTERS: readonly string[] = readFileSync(join(import.meta.dirname, "prin
   .trimEnd()
   .split("\n");
 
-/** Text that YAML, JSON, numbers or letter case make awkward. */
+/** Strings that are edge cases for YAML, JSON, number parsing or case conversion. */
 const AWKWARD: readonly string[] = [
   ...["", " ", "~", "null", "true", "y", "No", "on", "1", "-1", "1.5", "1e3", "0x1f", "0o7", "017", "1_000", ".5", "."],
   ...["+.inf", ".NaN", "1:30", "12:30:45.5", "2001-01-01", "2001-02-30", "2001-1-1T1:1:1Z", "2001-12-14 21:59:43.10"],
@@ -48,9 +48,10 @@ export function valueRequests(): fc.Arbitrary<OracleRequest> {
     fc.array(fc.oneof(awkward, fc.lorem({ maxCount: 12 })), { maxLength: 4 }).map((parts) => parts.join(" ")),
     fc.array(fc.oneof(awkward, fc.lorem({ maxCount: 3 })), { maxLength: 4 }).map((parts) => parts.join("\n")),
   );
-  // The library behind the word functions treats U+FFFD as invalid text, and moves it around.
+  // Remove U+FFFD: the library behind the word functions treats it as invalid text and moves it within the string.
   const text = drawnText.map((drawn) => drawn.replaceAll("\ufffd", ""));
-  // go-yaml's key order is not transitive if digits and letters mix (7 < 12 < 1e < 7), so its result is random.
+  // Avoid keys such as `1e`. For keys that mix digits and letters, go-yaml's order is not transitive (7 < 12 < 1e < 7), so
+  // its output is random.
   const key = fc.oneof(
     text.map((drawn) => drawn.replaceAll(/[0-9]/g, "")),
     fc.nat({ max: 120 }).map((drawn) => `x${drawn}`),

@@ -155,7 +155,7 @@ export const BUILTIN_CALLS: readonly string[] = words(`
   urlquery text  html any any  html any
 `);
 
-/** sprig's, and the manifest functions. */
+/** Like {@link BUILTIN_CALLS}, for sprig's functions and the manifest functions. */
 export const SPRIG_CALLS: readonly string[] = words(`
   trim text  upper text  lower text  title text  untitle text  substr count count text  repeat count text
   trimAll text text  trimSuffix text text  trimPrefix text text  nospace text  initials text  swapcase text

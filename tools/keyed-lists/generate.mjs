@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
  * Writes src/manifest/keyed-lists.json from the OpenAPI documents of the API server that kubectl is pointed at
- * (KUBECONFIG). Use one of the version in tools/control-plane/go.mod with nothing installed in it:
+ * (KUBECONFIG). Use an empty API server of the version in tools/control-plane/go.mod:
  *
  *   node tools/keyed-lists/generate.mjs
  */

@@ -4,9 +4,9 @@
  * `kinds` maps `apiVersion/kind` to a type; `types` maps a type to those of its fields that lead to a keyed list:
  *   "T"               an object of type T
  *   ["T"]             a list or map of T without keys
- *   ["T", "k", "k=d"] a list keyed by k; d is what the server puts where the key is missing
+ *   ["T", "k", "k=d"] a list keyed by k; d is the server's default for a missing key
  *   ["", "*"]         a list that is a set of scalars
- * Types that lead to none are left out, and so is `status`, which is never applied.
+ * Types that lead to no keyed list are left out, and so is `status`, which is never applied.
  */
 const REF = "#/components/schemas/";
 

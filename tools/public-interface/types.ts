@@ -67,7 +67,8 @@ class Walk {
       this.#named.add(symbol);
       this.#expand(this.#checker.getDeclaredTypeOfSymbol(symbol), symbol.name);
     } else if (!this.#open.has(type)) {
-      // In the library, recursion always passes through a name.
+      // Only JSON types need cycle detection. A recursive library type always passes through a named type, which is listed
+      // once.
       if (this.#section === "json") this.#open.add(type);
       this.#expand(type, path);
       this.#open.delete(type);

@@ -25,7 +25,7 @@ async function shoot(browser, { name, at, colorScheme, width, prepare }) {
   writeFileSync(join(folder, `${name}.webp`), await packed(browser, png));
 }
 
-/** The dashboard's content security policy restricts data URLs, so an empty page compresses the picture. */
+/** Converts a screenshot to WebP. Uses an empty page, because the dashboard's content security policy restricts data URLs. */
 async function packed(browser, png) {
   const packer = await browser.newPage();
   const webp = await packer.evaluate(async (text) => {
@@ -64,7 +64,7 @@ try {
     ["action", "object?key=Deployment.apps%2Fkube-system%2Fcoredns", 1280, openPause],
     ["overview-narrow", "", 360],
   ];
-  // Page by page: the failed hook is retried after a minute.
+  // Take both color schemes of a page before the next page, because the failed hook is retried after a minute.
   for (const [page, path, width, prepare] of pages)
     for (const colorScheme of ["light", "dark"]) {
       const at = `${cluster.origin}/#/${path}`;

@@ -1,4 +1,4 @@
-// The packages of the cluster in the pictures: charts that are upgraded badly, and others that stay healthy.
+// The packages of the cluster in the screenshots: charts whose upgrades fail, and charts that stay healthy.
 
 const json = (...objects) => objects.map((each) => JSON.stringify(each, undefined, 2)).join("\n---\n");
 const podSpec = (name, version) => ({ containers: [{ name, image: `registry.example/${name}:${version}` }] });
@@ -33,7 +33,7 @@ function release(name, after) {
   };
 }
 
-/** Suspended, or the sandbox would complete it at once. */
+/** A hook Job. It is suspended, because the sandbox would otherwise complete it at once. */
 const MIGRATION = json({
   apiVersion: "batch/v1",
   kind: "Job",

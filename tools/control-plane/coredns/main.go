@@ -12,7 +12,7 @@ import (
 )
 
 func main() {
-	// In the order in which a query passes through them.
+	// The plugins, in the order in which a query passes through them.
 	dnsserver.Directives = []string{"health", "ready", "errors", "cache", "kubernetes"}
 	coremain.Run()
 }
