@@ -460,7 +460,7 @@ describeWithApiServer(
         .filter(({ uri }) => !uri.includes("keelson-status"));
       expect(lists.map(({ verb, uri }) => `${verb} ${uri}`)).toEqual([]);
 
-      // The audit log lists a write when it ends, so those that the leader sent must end before the count.
+      // The audit log records a write only when it completes, so wait for the leader's writes to finish before counting.
       const writes = async () => (await requests()).filter(({ verb }) => WRITES.includes(verb)).length;
       await daemon.converged();
       await daemon.recorder.flush();
@@ -551,7 +551,7 @@ describeWithApiServer(
         set: "leftover",
         files: { "a.yaml": file(reconciled(configMap("leftover"))) },
       });
-      // The status update for this write is still pending.
+      // Kill the daemon right after the create, while its status update is still pending.
       await eventually("it is created", () => admin.get(pathOf(configMap("leftover"))));
       await daemon.kill();
       const timers = vi.spyOn(systemClock, "after");

@@ -213,8 +213,8 @@ describeWithApiServer(
         await daemon.converged();
         const live = await admin.find(pathOf(configMap("y-a")));
         expect(live.metadata).toMatchObject({ uid, labels: { [MODE]: "Reconcile" } });
-        // A field that Keelson created and the file no longer has is removed, because its Update entry was migrated
-        // first.
+        // The field that Keelson created and the file no longer declares is removed, because Keelson's Update entry in
+        // managedFields was migrated first.
         expect(live.data).toEqual({ a: "1" });
         expect(managersOf(live)).toContain("keelson.y Apply");
 
@@ -335,7 +335,7 @@ describeWithApiServer(
       });
       const setUid = (await admin.list("/apis/apps/v1/namespaces/default/replicasets?labelSelector=app%3Dcopy"))[0];
 
-      // They match the label selector and are not declared, so the engine must see them and still not prune them.
+      // These derived objects match the label selector but are not declared. The engine must see them and not prune them.
       await eventually("they are seen", () => {
         const seen = [...daemon.engine.objects].flatMap(({ live }) => live?.ref.kind ?? []);
         return seen.includes("Endpoints") && seen.includes("ReplicaSet") && seen.includes("EndpointSlice");

@@ -271,10 +271,10 @@ describeWithApiServer(
       await stays(second, a, "source-was-empty");
       await second.declare(a, b);
       await second.converged();
-      // One object was seen before it was declared again, so an apply that changes nothing verifies it.
+      // Allow `unchanged`: an object that the engine saw before it was declared again is verified with a no-op apply.
       expect(second.changes.filter(({ outcome }) => outcome !== "unchanged")).toEqual([]);
 
-      // Once it has been declared again, it can be pruned.
+      // Now that `a` has been declared again, removing it prunes it.
       await second.declare(b);
       await gone(a);
     });

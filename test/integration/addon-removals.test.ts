@@ -41,7 +41,7 @@ describeWithApiServer("an object that is missing from the directory", (plane) =>
     const { held } = await daemon.statusWhere("one object is held", ({ summary }) => summary.held === 1);
     expect(held.objects[0]?.reason).toContain(reason);
   };
-  /** Waits until `count` objects are desired. It asks the engine, because the status is written a second later. */
+  /** Waits until `count` objects are desired. Reads the engine's state, because the status is written a second later. */
   const desires = (daemon: Daemon, count: number): Promise<unknown> =>
     eventually(`${count} desired`, () => daemon.controller.view()?.engine.desired.objects.size === count);
   const deletes = ({ journal }: Daemon): readonly string[] =>

@@ -99,7 +99,7 @@ const FOREIGN: readonly Foreign[] = [
 const withContainers = (name: string, ...containers: readonly object[]): KubeObject =>
   deployment(name, {}, { pod: { containers } });
 
-/** File changes that a forced apply cannot make either, because of a server default or another manager's field. */
+/** File changes that the API server rejects even in a forced apply, because of a server default or another manager's field. */
 const FILE_CHANGES: readonly {
   readonly name: string;
   readonly before: (name: string) => KubeObject;

@@ -14,10 +14,10 @@ const SLOW = { timeoutMs: 60_000 };
 const VALUE = configMap("a", "{{ .Values.v }}");
 const GENERATED = configMap("generated", "{{ randAlphaNum 16 }}");
 const when = (condition: string, text: string) => `{{ if ${condition} }}\n${text}{{ end }}\n`;
-/** A hook that ends at once, and has a new value after each render. */
+/** A hook ConfigMap, which completes immediately. Each render gives it a new random value. */
 const mark = (name: string, event: string, more = "") =>
   configMap(name, "{{ randAlphaNum 8 }}", `helm.sh/hook: '${event}', ${more}`);
-/** The Job controller leaves it alone, so the test decides how it ends. */
+/** A hook Job. Its `managedBy` makes the Job controller ignore it, so the test decides how it ends. */
 const job = (name: string, event: string, spec = "") => `---
 apiVersion: batch/v1
 kind: Job
@@ -25,7 +25,7 @@ metadata: {name: ${name}, annotations: {helm.sh/hook: '${event}', helm.sh/hook-w
 spec: {${spec} managedBy: example.test/test, template: {spec: {restartPolicy: Never, containers: [{name: c, image: example.test/a}]}}}
 `;
 
-// Each test has a set, a package and a namespace of one name.
+// Each test uses the same name for its set, its package and its namespace.
 describeWithApiServer("the life cycle of a chart", (plane) => {
   let admin: Admin;
   beforeAll(async () => {
@@ -189,7 +189,10 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
   it("runs a Job that its post hook deletes once for each installation and upgrade", async () => {
     const init = job("init", "").replace(/, annotations: .*/, "}");
     const chart = await install("cleanup", VALUE + init + job("cleanup", "post-install,post-upgrade"));
-    /** As in Consul's chart. A foreground deletion shows the Job as terminating first. */
+    /**
+     * Acts as a post hook that deletes the Job `init`, as in Consul's chart. With foreground propagation, the Job is first
+     * seen as terminating.
+     */
     const cleanUp = async (before: string | undefined, propagation: string): Promise<string> => {
       const hook = await chart.hook("cleanup", before);
       await chart.finish("init");

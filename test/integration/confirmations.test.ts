@@ -19,7 +19,7 @@ const PLAIN = { warned: String } as unknown as Paint;
 const LISTED = ["ConfigMap", "Namespace", "PersistentVolumeClaim"].map((kind) => ({ group: "", version: "v1", kind }));
 const CRD = { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition", namespace: "" };
 
-/** The prune rules over objects that were all removed from the source. */
+/** Runs the prune rules on objects that have all been removed from the source. */
 class Removed {
   left: readonly LiveRecord[];
   #judge: RemovalJudge;
@@ -40,7 +40,7 @@ class Removed {
     this.#judge.confirm(confirmedBy(digest, { ...this.#plan(), failures: new Map() }));
   }
 
-  /** Deletes all that the rules allow, with a restart after each round. Returns the objects that are gone. */
+  /** Deletes every object that the rules allow, and simulates a restart after each round. Returns the deleted objects. */
   prune(): readonly LiveRecord[] {
     const before = this.left;
     for (let steps = this.#plan().steps; steps.length > 0; steps = this.#plan().steps) {

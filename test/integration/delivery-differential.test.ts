@@ -47,7 +47,8 @@ describe.skipIf(!hasPrograms("crane", "flux", "cosign", "cosign2"))("beside cran
     const [image, config] = [`${front.host}/${repository}:v1`, join(folder, "config.json")];
     mkdirSync(folder, { recursive: true });
     writeFileSync(config, JSON.stringify(dockerConfig(habits, front.host, repository)));
-    // The proxy refuses every host, so cosign 2 cannot look for Sigstore's roots. Loopback bypasses it.
+    // HTTPS_PROXY rejects every host, which keeps cosign 2 from fetching Sigstore's roots. Loopback requests bypass the
+    // proxy.
     const variables = {
       PATH: `${station.home}:${process.env.PATH}`,
       DOCKER_CONFIG: folder,

@@ -136,7 +136,7 @@ describe.skipIf(!hasPrograms("crane", "flux", "oras", "cosign", "cosign2"))("art
     await station.sign(signed, "ours");
     expect(filesOf(await verified(image, "ours"))).toEqual(Object.keys(FILES));
     expect(await cosignAccepts("cosign", image, "ours")).toBe(true);
-    // Without the API, cosign would have pushed an index under a tag.
+    // Without the referrers API, cosign would have pushed an index under an extra tag.
     expect(await station.run("crane", ["ls", `${host}/addons`])).toBe("v1\n");
   });
 

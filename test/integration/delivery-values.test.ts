@@ -5,7 +5,7 @@ import type { KubeObject } from "../../src/object/index.ts";
 import { chartOf, descriptor, folderOf, LACKS_PROGRAMS, PROGRAMS, writeFiles } from "../../src/render/packages.case.ts";
 import { repositoryRoot } from "../control-plane/index.ts";
 
-// A daemon that follows these objects is tested in test/faults/delivery.test.ts.
+// test/faults/delivery.test.ts tests a daemon that watches the ConfigMaps and Secrets in `valuesFrom`.
 
 it.skipIf(LACKS_PROGRAMS)("keelson rbac allows watching the objects of valuesFrom", () => {
   const root = folderOf();
@@ -15,7 +15,7 @@ it.skipIf(LACKS_PROGRAMS)("keelson rbac allows watching the objects of valuesFro
   ];
   const chart = chartOf("{apiVersion: v1, kind: ServiceAccount, metadata: {name: a}}");
   writeFiles(join(root, "addons/p"), { ...chart, "keelson.yaml": descriptor({ chart: "chart", valuesFrom }) });
-  // The default prune list would allow watching all ConfigMaps and Secrets.
+  // Override the prune list, because the default list would already grant watching all ConfigMaps and Secrets.
   const pruned = { KUBECTL_PRUNE_ALLOWLIST_OVERRIDE: "core/v1/ServiceAccount" };
   const env = { PATH: process.env.PATH, HOME: root, KEELSON_HELM: PROGRAMS.helm, ...pruned };
 

@@ -70,7 +70,7 @@ describe("deploy", () => {
     if (!path.startsWith("static-pod")) expect(flags.length).toBeGreaterThan(0);
     expect(flags.filter((flag) => !known.includes(flag))).toEqual([]);
     expect([...text.matchAll(/path: (\/(?:livez|readyz))/g)].map(([, probe]) => probe)).toEqual(["/livez", "/readyz"]);
-    // Beyond loopback everything is served with TLS.
+    // The probes must use HTTPS if the daemon listens on more than loopback, because it then serves only TLS.
     const isExposed = text.includes("--http-address=:");
     expect([...text.matchAll(/scheme: HTTPS/g)]).toHaveLength(isExposed ? 2 : 0);
   });
@@ -106,7 +106,7 @@ describe("deploy", () => {
     expect(images.filter((image) => !/^(?:ghcr|quay)\.io\//.test(image))).toEqual([`localhost/keelson:v${version}`]);
   });
 
-  // Copies, not a link: archives and some checkouts lose links.
+  // The chart has copies of the CRDs instead of a symlink, because archives and some checkouts lose symlinks.
   it("has the same CRDs in the chart as in deploy/crds", () => {
     const definitions = (folder: string): readonly (readonly [string, string])[] =>
       readdirSync(deploy(folder)).map((name) => [name, read(`${folder}/${name}`)]);
@@ -158,11 +158,11 @@ describeWithControlPlane("deploy on an API server", (plane) => {
     const kustomize = async (path: string): Promise<string> =>
       (await plane().kubectl("kustomize", deploy(path))).stdout;
     rendered = { base: await kustomize("base"), sriov: await kustomize("sriov") };
-    // cert-manager's kinds, as the certificates of the webhooks need them.
+    // Install cert-manager's CRDs, which the webhooks' certificates need.
     const input = [ISSUER, CERTIFICATE].map((kind) => JSON.stringify(definitionOf(kind))).join("\n---\n");
     await plane().kubectl("create", "-f", "-", { input });
     await plane().kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=30s");
-    // The API server then warns of any violation of the restricted Pod Security Standard.
+    // Label the namespaces, so that the API server warns of any violation of the restricted Pod Security Standard.
     for (const namespace of ["keelson-system", "sriov-network-operator"])
       await plane().kubectl("create", "namespace", namespace);
     for (const namespace of ["kube-system", "keelson-system", "sriov-network-operator"])

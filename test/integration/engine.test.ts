@@ -76,7 +76,7 @@ describeWithControlPlane(
       await daemon.declare(a);
       await daemon.converged();
       let decisions = 0;
-      // Each decision calls this function, so it counts them.
+      // The engine calls this function once per decision, so it can count the decisions.
       daemon.engine.setPauses(() => {
         decisions += 1;
         return undefined;
@@ -121,7 +121,7 @@ describeWithControlPlane(
       await second.declare(...objects);
       await second.converged();
 
-      // The saved state also covers a quantity that the API server rewrites.
+      // With the saved state, nothing is written, not even the object with a quantity that the API server normalises.
       expect(await writesSince(before)).toEqual([]);
       expect(second.outcomesOf("s-a")).toEqual([]);
     });

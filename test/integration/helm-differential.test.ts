@@ -61,14 +61,14 @@ describeWithApiServer("a chart beside Helm", (plane) => {
       ]);
       if (at + 1 === scenario.helmSteps && values.fail === "") await subject.byKeelson(values);
       subject.touch();
-      // Prunes follow the post hooks.
+      // Keelson prunes only after the post hooks succeed. If one fails, compare only the objects that Helm still has.
       await agree(JSON.stringify(values), (_, isInHelm) => isInHelm || !values.fail.startsWith("post-"));
       const heir = HEIRS[seed % HEIRS.length];
       if (heir !== undefined && at === scenario.unmanagedAfter) await handBack(values, heir);
     }
     await Promise.all([oracle.remove(), subject.remove()]);
 
-    // Hook objects are deleted with the package.
+    // Unlike Helm, Keelson deletes hook objects with the package.
     await agree("the removal", (key) => !key.includes("/hook-"));
     expect(Object.keys(await subject.objects()).filter((key) => key.includes("/hook-"))).toEqual([]);
   });

@@ -29,7 +29,7 @@ export function deployment(name: string, container: Fields = {}, spec: Fields = 
   };
 }
 
-/** A version of a CRD; `spec` are the properties of the objects' `spec`. */
+/** A version of a CRD. `spec` lists the schema properties of the custom resource's `spec`. */
 export interface CrdVersion {
   readonly name: string;
   readonly storage: boolean;

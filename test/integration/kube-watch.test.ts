@@ -202,8 +202,8 @@ describeWithControlPlane(
         );
 
         const after = story().slice(before);
-        // After an outage etcd may have been restored, so the relist reports unchanged objects too. Depending on when it
-        // runs, those include the ones that are changed afterwards.
+        // After an outage, etcd may have been restored, so the relist also reports unchanged objects. Depending on its
+        // timing, it may report the old values of the objects that this test then changes.
         const relisted = ["synced", "upsert same=1", "upsert changed=1", "upsert gone=1"];
         expect(after.filter((event) => !relisted.includes(event)).sort()).toEqual([
           "delete gone=1",

@@ -92,7 +92,7 @@ describeWithControlPlane("packages of release manifests", (plane) => {
 
     await admin.delete(pathOf(definition));
     await gone(definition);
-    // The watch of its kind fails when it is opened again.
+    // Wait until the daemon reopens the watch of the deleted kind, which fails.
     await pause(3_000);
     for (const [name, text] of Object.entries(files)) daemon.write(name, text);
 

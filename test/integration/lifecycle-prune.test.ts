@@ -34,7 +34,7 @@ function workload(name: string, pod = {}) {
   return object("apps/v1", "Deployment", name, { spec: { replicas: 0, selector: { matchLabels: labels }, template } });
 }
 
-/** It has no rules, so the API server never calls it. */
+/** A webhook without rules, which the API server therefore never calls. */
 function webhook(name: string) {
   const clientConfig = { service: { namespace: "default", name } };
   return clusterObject("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", name, {
@@ -344,7 +344,7 @@ describeWithControlPlane("the precedence rules of prune", (plane) => {
     expect(stored.map(({ spec }) => spec.retention)).toEqual([undefined, undefined, 30]);
   });
 
-  // Last, because every set sees the provider's object.
+  // This test must run last, because every set would see the ConfigMap `provider` that it creates.
   it("confirms another addon manager's objects separately, and follows --legacy-prune after a first start", async () => {
     const theirs = reconciled(configMap("provider"));
     await plane().kubectl("apply", "-f", "-", { input: JSON.stringify(theirs) });

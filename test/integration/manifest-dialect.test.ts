@@ -219,7 +219,7 @@ const documents = fc.gen().map((draw) => {
 
 const SLIPS = [..." \n\t:-#[}\"'!?,%\u0085\u2028\u0001", "- ", "&a", "*anchor", "..."];
 
-/** The same documents with typos. */
+/** Generated `documents`, each with a typo. */
 const mangled = fc.gen().map((draw) => {
   const characters = [...draw(() => documents)];
   const head = characters.join("").indexOf("q: yes}") + 8;

@@ -111,7 +111,7 @@ export function releaseCases(admin: () => Admin, fixture: Fixture): void {
       };
 
       const before = await install("old");
-      // Without nodes these Jobs never finish. In a cluster, their TTL has removed them.
+      // Delete these Jobs, which never finish without nodes. In a real cluster, their TTL would have removed them by now.
       for (const job of ["create", "patch"])
         await admin().delete(
           `/apis/batch/v1/namespaces/ingress-nginx/jobs/ingress-nginx-admission-${job}?propagationPolicy=Background`,

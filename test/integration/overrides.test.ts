@@ -83,7 +83,7 @@ describeWithControlPlane("overrides", (plane) => {
       async () => expect(JSON.stringify(await daemon.status())).toContain(text),
       SLOW,
     );
-  /** The value that drift is reverted to. */
+  /** Causes drift in a ConfigMap, and returns the value that the daemon reverts it to. */
   async function repaired(name: string): Promise<string> {
     await admin.patch(`${CONFIG_MAPS}/${name}`, { data: { v: "drift" } });
     await eventually("drift is reverted", async () => (await dataOf(name)).v !== "drift", SLOW);

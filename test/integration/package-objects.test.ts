@@ -26,7 +26,7 @@ const packaged = (name: string, ...objects: KubeObject[]) => ({
   [`${name}/keelson.yaml`]: descriptor(name),
 });
 
-/** Its rule matches nothing, so the API server never calls it. */
+/** A webhook whose rule matches nothing, so the API server never calls it. */
 const webhook = (name: string, timeoutSeconds: number) =>
   clusterObject("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", name, {
     webhooks: [

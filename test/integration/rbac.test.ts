@@ -117,7 +117,7 @@ class World {
   }
 }
 
-/** Host name of the controller manager's Lease. */
+/** The host name of the holder of the controller manager's Lease. */
 let leader = "";
 const PRUNED = "core/v1/ConfigMap core/v1/Service core/v1/Namespace apps/v1/Deployment";
 const neverStopped = (): AbortSignal => new AbortController().signal;

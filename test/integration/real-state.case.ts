@@ -53,7 +53,7 @@ const immutables = (n: number): readonly KubeObject[] => [
   pod("gates", { schedulingGates: [{ name: `g${n}` }] }),
 ];
 
-/** Changes that the API server does not make in place, and states that look healthier than they are. */
+/** Tests changes to immutable fields, and objects whose status looks healthier than they are. */
 export function realStateCases(plane: () => Plane, admin: () => Admin): void {
   const podOf = (selector: string) =>
     eventually(

@@ -433,8 +433,8 @@ describeWithControlPlane(
       await ended(operator);
     });
   },
-  // The webhooks have no backend here. If the API server called them, none of the operator's resources could be
-  // written.
+  // Disable admission webhooks: they have no backend here, so calling them would fail every write of the operator's
+  // resources.
   {
     auditLog: true,
     apiServerFlags: ["--disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook"],

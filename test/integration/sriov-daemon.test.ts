@@ -47,7 +47,7 @@ async function configured() {
   const edit = (spec: object): Promise<void> => cluster.apply(POLICIES, "a", policy(spec));
   await edit({});
   await settled(4);
-  /** An edit whose drain a Pod blocks on one node, while the other node waits for the slot. */
+  /** Makes an edit that needs a drain. A Pod blocks the drain on one node, while the other node waits for the drain slot. */
   const block = async (): Promise<{ readonly blocked: string; readonly waiting: string }> => {
     for (const name of ["n1", "n2"]) await cluster.addVfPod(name, ["example.test/hold"]);
     await edit({ numVfs: 2 });

@@ -138,7 +138,7 @@ describeWithControlPlane("drains for config daemons", (plane) => {
     await first.finish();
     await second.answered("DrainComplete");
 
-    // The requests up to the end of the first drain, which is the controller's first work.
+    // Apart from Events, the first request must be for the first node, to end its drain. Waiting caused no request.
     const paths = proxy.requests().map(({ path }) => path);
     expect(paths.find((path) => !path.includes("/events"))).toBe(first.path);
   });

@@ -26,7 +26,7 @@ import { Replica } from "./sriov-nodes/replica.ts";
 const SEQUENCES = Number(process.env.KEELSON_SRIOV_SEQUENCES ?? 3);
 const ROUNDS = 10;
 
-/** `NIC#FIRST-LAST` by policy. */
+/** The NIC and VF range of each policy in a node state, as `NIC#FIRST-LAST`. */
 function groupsOf(state: Live | undefined): Map<string, string> {
   const nics: Live[] = state?.spec?.interfaces ?? [];
   return new Map(
@@ -80,8 +80,8 @@ class Run {
   }
 
   /**
-   * Waits until the operator has seen every edit and the cluster matches the model. A policy for the probe node shows
-   * when it has.
+   * Waits until the operator has seen every edit and the cluster matches the model. To detect that the operator has caught
+   * up, it changes a policy for the node `probe` and waits for the result.
    */
   async converge(isOver: () => boolean = () => false): Promise<void> {
     this.#probes += 1;

@@ -46,7 +46,10 @@ function named(apiVersion: string, kind: string, content: object): KubeObject {
 const deployment = named("apps/v1", "Deployment", { spec: workload });
 const admissionPolicy = named(ADMISSION, "ValidatingAdmissionPolicy", { spec: policy });
 
-/** Manifests that the API server stores in another form, which must cost no write after a restart and hide no drift. */
+/**
+ * Tests manifests that the API server stores in a normalised form. The difference must not cause a write after a restart,
+ * and must not hide drift.
+ */
 export function storedFormCases(plane: () => Plane): void {
   const isInSync = async (desired: KubeObject, applied: string): Promise<boolean> => {
     const flags = ["--server-side", "--field-manager=keelson", "--show-managed-fields", "--output=json"];
@@ -71,7 +74,7 @@ export function storedFormCases(plane: () => Plane): void {
     expect(await isInSync(desired, JSON.stringify(desired))).toBe(true);
   });
 
-  // Under Keelson's own field manager, so that only the values can show the drift.
+  // Each change is applied under Keelson's own field manager, so that only the values reveal the drift, not the ownership.
   it.each([
     ['"hostNetwork":false', '"hostNetwork":true', deployment],
     ['"value":""', '"value":"a"', deployment],

@@ -15,7 +15,7 @@ import {
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { Admin } from "./addon-fixture/index.ts";
 
-// Each test has a set, a package and a namespace of one name.
+// Each test uses the same name for its set, its package and its namespace.
 const VALUE = configMap("a", "{{ .Values.v }}");
 const GENERATED = configMap("generated", "{{ randAlphaNum 16 }}");
 const hook = (name: string, event: string) => `---
@@ -154,7 +154,7 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
     await plane().kubectl("apply", "-f", "-", {
       input: "{apiVersion: v1, kind: Namespace, metadata: {name: keelson-system}}",
     });
-    // The type of a Secret is immutable.
+    // Make the backup fail: create its Secret in advance with another type, which is immutable.
     await admin.create(backups, { metadata: { name: "keelson-helm-backup.midway.midway.v1" } });
 
     for (const _ of ["at first", "after a restart"]) {

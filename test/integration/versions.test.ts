@@ -29,7 +29,7 @@ describeWithControlPlane("the active version of an add-on", (plane) => {
       }),
       "kubectl",
     );
-  /** The value that drift is reverted to. */
+  /** Causes drift in a ConfigMap, and returns the value that the daemon reverts it to. */
   async function repaired(name: string) {
     await cluster.admin.patch(pathOf(configMap(name)), { data: { a: "drift" } });
     await eventually("drift is reverted", async () => (await cluster.value(name)) !== "drift", PATIENT);

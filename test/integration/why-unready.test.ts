@@ -4,7 +4,7 @@ import { explainUnready } from "../../src/operations/status/why-unready.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import { Admin, clientOf, deployment, file, namespace, object } from "./addon-fixture/index.ts";
 
-// There is no kubelet or scheduler, so the test writes the Pod statuses that they would.
+// There is no kubelet or scheduler, so the test writes the Pod statuses itself.
 
 const waiting = (reason: string, message: string) => ({ state: { waiting: { reason, message } } });
 const AS_KUBELET = {
@@ -56,7 +56,7 @@ describeWithControlPlane(
   "why Pods do not start",
   (plane) => {
     let admin: Admin;
-    /** The causes that a user gets, by workload name. */
+    /** The causes of unreadiness that are reported to this user, by workload name. */
     const reasons = async (
       user: "admin" | "someone",
       about: StatusReport = REPORT,

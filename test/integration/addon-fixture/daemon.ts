@@ -31,7 +31,7 @@ import { PRUNE } from "./policy.ts";
 export interface DaemonOptions {
   readonly set: string;
   readonly files?: Readonly<Record<string, string>>;
-  /** A directory that is shared with another daemon, or does not exist. */
+  /** A directory to use instead of creating one. It may be shared with another daemon, or not exist. */
   readonly directory?: string;
   readonly admission?: Readonly<Record<string, string>>;
   readonly prune?: Partial<PrunePolicy>;
@@ -51,7 +51,7 @@ export interface DaemonOptions {
   readonly environment?: readonly string[];
   /** `--source`. */
   readonly sourceName?: string;
-  /** The control-plane node whose directory it is. */
+  /** The name of the control-plane node that the directory is on. */
   readonly node?: string;
   readonly render?: AddonOptions["render"];
   /** The number of revisions to keep. Default: none are stored. */
@@ -219,7 +219,7 @@ const state: JournalState = {
   tail: undefined,
 };
 
-/** Starts one that ends with the test. */
+/** Starts a daemon that stops when the test ends. */
 export async function startDaemon(plane: Plane, options: DaemonOptions): Promise<Daemon> {
   const health = new ApiHealth();
   const client = await clientOf(plane, "keelson", options.kubeconfig, health);

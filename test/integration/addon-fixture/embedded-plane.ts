@@ -50,7 +50,7 @@ export function describeWithApiServer(
   });
 }
 
-/** Skips a test, or those of a `beforeEach`, on the embedded API server. `why` names the missing feature. */
+/** Skips the current test on the embedded API server. Also works in `beforeEach`. `why` names the missing feature. */
 export function skipWhereEmbedded(context: TestContext, plane: Plane, why: string): void {
   if (plane instanceof EmbeddedPlane) context.skip(`the embedded API server ${why}`);
 }

@@ -59,7 +59,10 @@ export function deployment(
 
 export const namespace = (name: string): KubeObject => clusterObject("v1", "Namespace", name);
 
-/** A namespaced kind of the group example.dev; each version's `spec` are its properties. */
+/**
+ * A CRD for a namespaced kind in the group example.dev. `versions` maps each version to the schema properties of its
+ * `spec`.
+ */
 export function crd(
   singular: string,
   versions: Readonly<Record<string, Fields>>,

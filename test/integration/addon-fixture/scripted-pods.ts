@@ -15,8 +15,8 @@ export function workloadOf(kind: string, name: string, tag: string, spec: object
 }
 
 /**
- * Reports two Nodes and the status of all Pods as kubelets do, for the real controllers. A tag that begins with `bad` cannot be pulled.
- * Pods stay unbound, so a deletion takes no time.
+ * Stands in for kubelets: writes the status of two Nodes and of all Pods, for the real controllers to act on. An image tag
+ * that begins with `bad` cannot be pulled. Pods stay unbound, so they are deleted immediately.
  */
 export class ScriptedPods {
   /** The images whose containers are in a crash loop, and when their last run began. */
@@ -38,7 +38,7 @@ export class ScriptedPods {
     return this.#ended;
   }
 
-  /** The tags of a workload's Pods, by name. */
+  /** The comma-separated image tags of the named workload's Pods. */
   async tags(name: string): Promise<string> {
     const pods = await this.#admin.list(`${PODS}?labelSelector=app=${name}`);
     return pods.map(({ spec }) => spec.containers[0].image.split(":")[1]).join();
@@ -58,7 +58,7 @@ export class ScriptedPods {
         };
         await this.#report(`${NODES}/${name}`, name, { conditions: [ready] });
       }
-      // A Pod may be deleted at any moment.
+      // Ignore failed writes, because a Pod may be deleted at any moment.
       const pods = await this.#admin.list(PODS);
       await Promise.allSettled(
         pods.map((pod) =>

@@ -12,7 +12,7 @@ import { clusterObject, file } from "./manifests.ts";
 const SET = "serving";
 const MODE = "addonmanager.kubernetes.io/mode";
 
-/** A loopback address that Keelson does not recognise as one, so it is served like any other address. */
+/** A loopback address that Keelson does not recognise as loopback, so that Keelson serves it like an external address. */
 const ADDRESS = "[::ffff:127.0.0.1]:0";
 
 function manifest(name: string, mode: string): string {

@@ -45,7 +45,7 @@ export class SimulatedNode {
     await this.#admin.create("/api/v1/nodes", { metadata: { name: "simulated" } });
     for (let round = 0; !this.#isStopped; round += 1) {
       if (round % 10 === 0) await this.heartbeat();
-      // A Pod may be deleted at any moment.
+      // Ignore failed writes, because a Pod may be deleted at any moment.
       await Promise.allSettled(
         (await this.#admin.list(`${PODS}?fieldSelector=status.phase=Pending`)).map((pod) => this.#start(pod)),
       );

@@ -108,7 +108,7 @@ export class TestEngine {
   }
 }
 
-/** Starts one that ends with the test. */
+/** Starts an engine that stops when the test ends. */
 export async function startEngine(plane: Plane, options: TestEngineOptions): Promise<TestEngine> {
   const client = await clientOf(plane, options.user ?? "keelson", options.kubeconfig);
   const made = new TestEngine(client, options);

@@ -13,7 +13,7 @@ export interface Values {
 
 /** A chart and what happens to it. It is removed at the end. */
 export interface Scenario {
-  /** The chart's files. `GROUP` stands for an API group of the release's own. */
+  /** The chart's files. `GROUP` is a placeholder for an API group that is unique to the release. */
   readonly files: Readonly<Record<string, string>>;
   readonly steps: readonly Values[];
   /** How many steps Helm runs before Keelson takes over. */
@@ -78,7 +78,7 @@ function hookOf(random: Random, at: number): { readonly failing: readonly string
   const events = [...new Set([random.pick(EVENTS), ...random.some(EVENTS, 0.25)])];
   const isJob = random.chance(0.5);
   const chosen = random.some(POLICIES, 0.4);
-  // Helm cannot get past a failed Job that it does not delete.
+  // Add `hook-failed`, because Helm cannot rerun a hook whose failed Job it has not deleted.
   const policies = isJob && chosen.join() === "hook-succeeded" ? [...chosen, "hook-failed"] : chosen;
   const annotations = [
     `helm.sh/hook: '${[...events, ...random.some(["test", "pre-rollback"], 0.15)].join(random.pick([",", ", "]))}'`,
@@ -130,7 +130,8 @@ export function scenarioOf(random: Random): Scenario {
     steps.push({ ...values, step: `s${steps.length}`, fail: "" });
   }
   const chosen = random.chance(0.4) ? 1 + random.below(steps.length - 1) : 0;
-  // A release that was never deployed would be installed again, which Helm cannot do while its objects exist.
+  // After a failed post-install hook, let Helm run one more step. Otherwise the release was never deployed and would be
+  // installed again, which Helm cannot do while its objects exist.
   const helmSteps = steps[chosen - 1]?.fail === "post-install" ? chosen + 1 : chosen;
   const upgrades = steps.flatMap(({ fail }, at) => (fail === "" ? [at] : [])).slice(1);
   return { files, steps, helmSteps, unmanagedAfter: random.pick(upgrades.filter((at) => at + 1 >= helmSteps)) };

@@ -18,7 +18,7 @@ const SLOW = { timeoutMs: 90_000 };
 const JOBS = defineResource("batch/v1", "Job", "jobs");
 const CONFIG_MAPS = defineResource("v1", "ConfigMap", "configmaps");
 
-/** The release `r` in a namespace of its own, handled by Helm or by Keelson. It stands in for the Job controller. */
+/** The release `r` in its own namespace, managed by Helm or by Keelson. This class also stands in for the Job controller. */
 export class Release {
   readonly #plane: Plane;
   readonly #client: KubeClient;
@@ -72,7 +72,8 @@ export class Release {
 
   /** `helm upgrade --install` */
   async byHelm(values: Values, ...more: readonly string[]): Promise<void> {
-    // Keelson retries a failed pre-install hook; Helm would go on with the upgrade hooks.
+    // After a failed pre-install hook, uninstall so that Helm retries the hook, as Keelson does. Otherwise Helm would
+    // continue with the upgrade hooks.
     if (this.#values?.fail === "pre-install") await this.#helm("uninstall", "r", "--no-hooks");
     this.#values = values;
     const folder = folderOf({ ...this.#files, "values.json": JSON.stringify(values) });
@@ -119,7 +120,7 @@ export class Release {
     await this.#waitForFiles();
   }
 
-  /** Leaves the objects without a manager: `mode: Unmanaged`, or the loss of Helm's release. */
+  /** Leaves the objects without a manager: sets `mode: Unmanaged` for Keelson, or deletes Helm's release Secrets. */
   async unmanage(): Promise<void> {
     if (this.#daemon === undefined) {
       await this.#admin.delete(`/api/v1/namespaces/${this.#namespace}/secrets?labelSelector=owner=helm`);
@@ -167,7 +168,8 @@ export class Release {
   }
 
   /**
-   * The chart's objects by kind and name, without Keelson's own metadata. A generated value is replaced by its number.
+   * The chart's objects by kind and name, without Keelson's own metadata. Each randomly generated value is replaced by its
+   * sequence number.
    */
   async objects(): Promise<Record<string, unknown>> {
     const kinds = [
@@ -202,8 +204,8 @@ export class Release {
   }
 
   /**
-   * Ends a Job, and fails it if it runs for the step's failing event. It is a pre hook if the marker does not have this
-   * step yet.
+   * Marks a hook Job as complete, or as failed if it runs for the step's `fail` event. The Job counts as a pre hook if the
+   * ConfigMap `marker` does not have the current step's label yet.
    */
   async #finish(name: string): Promise<void> {
     const path = `/apis/batch/v1/namespaces/${this.#namespace}/jobs/${name}`;

@@ -29,7 +29,9 @@ export function idToken(exp: number): string {
   return `e30.${Buffer.from(JSON.stringify({ exp })).toString("base64url")}.x`;
 }
 
-/** An OIDC issuer that exchanges the refresh token `first`, and wants the client secret in the form. Returns its URL. */
+/**
+ * An OIDC issuer that exchanges the refresh token `first`, and expects the client secret in the form body. Returns its URL.
+ */
 export async function startIssuer({ certificate, key }: Certificate): Promise<string> {
   const { url } = await startServer(
     ({ path, body, headers }, response) => {

@@ -15,7 +15,7 @@ export interface EditContext {
 /** One kind of write by another client. Returns undefined if it does not apply to this object. */
 export type Edit = (context: EditContext) => Promise<ApiAnswer | undefined>;
 
-/** Other managers' names, and ours, because another tool may use it. */
+/** The field manager names that edits use. `keelson` is included, because another tool may use that name too. */
 const UPDATE_MANAGERS = ["kubectl-edit", "other-controller", "helm", "keelson"];
 const APPLY_MANAGERS = ["flux", "argocd"];
 
@@ -55,7 +55,7 @@ const mergePatch: Edit = ({ api, random, scenario, path, live }) => {
   });
 };
 
-/** The merge patch (RFC 7386) from one value to the other; undefined where they are equal. */
+/** The merge patch (RFC 7386) that turns `before` into `after`; undefined if they are equal. */
 function mergeDiff(before: Loose, after: Loose): Loose {
   if (JSON.stringify(before) === JSON.stringify(after)) return undefined;
   const isMap = (value: Loose) => typeof value === "object" && value !== null && !Array.isArray(value);
@@ -95,7 +95,7 @@ function jsonDiff(before: Loose, after: Loose, pointer: string, operations: Loos
   }
 }
 
-/** Strategic merge patches: an item by its merge key, directives, and a new order. */
+/** Sends a strategic merge patch that changes a list item by its merge key, uses a directive, or reorders a list. */
 const strategicPatch: Edit = ({ api, random, scenario, path, live }) => {
   if (scenario.isCustom) return Promise.resolve(undefined);
   const body = strategicBody(random, live);
@@ -188,7 +188,7 @@ const wipe: Edit = ({ api, random, path }) => {
   return api.send({ method: "PATCH", path, ...random.pick(patches), query: { fieldManager: "cleaner" } });
 };
 
-/** A change and its revert: the value is ours again, but the ownership is not. */
+/** Changes an object and reverts the change. The values match the manifest again, but another manager now owns them. */
 const thereAndBack: Edit = async ({ api, random, scenario, path, live }) => {
   const query = { fieldManager: random.pick(UPDATE_MANAGERS) };
   const there = mutate(live, random, scenario);
@@ -201,7 +201,7 @@ const thereAndBack: Edit = async ({ api, random, scenario, path, live }) => {
   return api.send({ method: "PUT", path, body: back, query });
 };
 
-/** What may happen to an object, by name, with its weight. */
+/** All edits that the fuzzer can make, with their relative frequencies. */
 export const EDITS: readonly { readonly name: string; readonly weight: number; readonly edit: Edit }[] = [
   { name: "put", weight: 4, edit: put(() => {}) },
   { name: "put, managedFields absent", weight: 2, edit: put((object) => delete object.metadata.managedFields) },
@@ -220,7 +220,7 @@ export const EDITS: readonly { readonly name: string; readonly weight: number; r
   { name: "there and back", weight: 1, edit: thereAndBack },
 ];
 
-/** An edit by weight. */
+/** Picks a random edit according to the weights. */
 export function pickEdit(random: Random): (typeof EDITS)[number] {
   return random.pick(EDITS.flatMap((each) => Array.from({ length: each.weight }, () => each)));
 }

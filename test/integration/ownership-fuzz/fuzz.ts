@@ -54,7 +54,7 @@ export interface FuzzResult {
   drifts: number;
   /** Drifts that an apply alone cannot repair (422). */
   refusedRepairs: number;
-  /** Of those, the ones that the second step did not repair either. */
+  /** Drifts that neither the apply nor {@link replaceParents} repaired. */
   readonly stuck: Stuck[];
   objects: number;
   readonly byEdit: Record<string, number>;
@@ -73,7 +73,10 @@ interface Subject {
   readonly desired: Loose;
 }
 
-/** Edits objects at random until `edits` are accepted or `until` (ms since the epoch) has come, in parallel. */
+/**
+ * Edits random objects in parallel, until the server has accepted `edits` edits or the deadline `until` (ms since the
+ * epoch) has passed.
+ */
 export async function fuzz(api: Api, options: { seed: number; edits: number; until: number }): Promise<FuzzResult> {
   const result: FuzzResult = {
     verdicts: [],

@@ -1,11 +1,11 @@
 import type { Random } from "../../random.ts";
 import type { Loose, Scenario } from "./scenarios.ts";
 
-/** A place in an object: the container that holds it and the name or index there. */
+/** A location in an object: its parent map or list, and its key or index in that parent. */
 interface Place {
   readonly parent: Loose;
   readonly name: string | number;
-  /** Names down to it, without indices. */
+  /** The field names from the root to this location, without list indices. */
   readonly path: readonly string[];
 }
 
@@ -150,7 +150,10 @@ function changeLabel(random: Random, _: readonly Place[], object: Loose): void {
   else object.metadata[map][name] = "foreign";
 }
 
-/** A part of an object as another applier would send it: identity, and some fields; items keep their keys. */
+/**
+ * A partial object, as another client would apply it: the identity and a random subset of the fields. List items keep their
+ * keys.
+ */
 export function partOf(object: Loose, random: Random, scenario: Scenario): Loose {
   const content = structuredClone(object);
   delete content.status;

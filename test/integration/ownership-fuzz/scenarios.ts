@@ -1,6 +1,6 @@
 import type { Random } from "../../random.ts";
 
-// biome-ignore lint/suspicious/noExplicitAny: objects are cut up freely by the fuzz
+// biome-ignore lint/suspicious/noExplicitAny: the fuzzer edits objects of any shape
 export type Loose = any;
 
 /** A kind to fuzz: its API path, its desired object, and the keys of its lists according to the API's schema. */
@@ -370,7 +370,7 @@ const custom: Scenario = {
 
 const text = { type: "string" };
 
-/** The custom resource: every sort of list and map, and defaults inside. */
+/** A CRD whose schema has every list and map type, and nested defaults. */
 export const WIDGET_CRD: Loose = {
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",

@@ -71,7 +71,7 @@ export class DrainedNode {
     await this.require(request);
   }
 
-  /** Requests Idle, as a daemon does that has finished or no longer needs the drain. */
+  /** Requests Idle, as a config daemon does when it has finished or no longer needs the drain. */
   async finish(): Promise<void> {
     await this.require("Idle");
   }

@@ -148,7 +148,7 @@ export class Operator {
     return found.filter(([object]) => object === undefined).map(([, kind, name]) => `${kind} ${name}`);
   }
 
-  /** Reasons of the Events about the config. */
+  /** The reasons and messages of the Events about the config. */
   async events(): Promise<readonly { readonly reason: string; readonly message: string }[]> {
     const events = await this.#admin.list(collection("Event", this.namespace));
     return events
@@ -215,7 +215,7 @@ export async function installDefinitions(plane: ControlPlane, others: readonly o
   const own = readdirSync(folder).map((file) => readFileSync(join(folder, file), "utf8"));
   const input = [...own, ...others.map((each) => JSON.stringify(each))].join("\n---\n");
   await plane.kubectl("apply", "-f", "-", { input });
-  // kubectl wait fails on a CRD that has no status yet.
+  // Retry, because `kubectl wait` fails on a CRD that has no status yet.
   await eventually(
     "the CRDs are established",
     () => plane.kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=30s"),

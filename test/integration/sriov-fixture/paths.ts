@@ -1,4 +1,4 @@
-/** The API path of an operand. Cluster-scoped kinds ignore `namespace`. */
+/** The API path of an operand. The functions below ignore `namespace` for cluster-scoped kinds. */
 export type Path = string;
 
 const COLLECTIONS = {

@@ -78,7 +78,7 @@ export class SriovCluster {
     await this.apply(PODS, `vf-${nodeName}`, { metadata: { finalizers }, spec });
   }
 
-  /** Whether that Pod exists and was not evicted. */
+  /** Whether the Pod from {@link addVfPod} exists and has not been evicted. */
   async hasVfPod(nodeName: string): Promise<boolean> {
     const pod = await this.get(PODS, `vf-${nodeName}`);
     return pod !== undefined && pod.metadata.deletionTimestamp === undefined;

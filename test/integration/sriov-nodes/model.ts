@@ -165,7 +165,7 @@ export class Model {
       this.nodes.delete(name);
       return { title: `delete node ${name}`, run: (cluster) => cluster.delete(NODES, name) };
     }
-    // A new node state gets no configuration from an invalid input.
+    // Add no node or node state while a policy or the pool is invalid: a new node state would get no configuration.
     if (this.#invalidPolicies.size > 0 || this.#isPoolInvalid) return undefined;
     if (this.nodes.has(name)) return { title: "delete the node states", run: deleteNodeStates };
     this.nodes.add(name);

@@ -119,7 +119,7 @@ export class Replica {
     this.controllers = startControllers({ client: limited, namespace, elector: this.#elector });
   }
 
-  /** It has attempted more writes than it was allowed. */
+  /** Whether the replica has attempted more writes than it was allowed. */
   get isCutOff(): boolean {
     return this.#writesLeft < 0;
   }

@@ -73,7 +73,7 @@ export class SteppedCluster {
     startControllers(this.#served, { controllers: false });
   }
 
-  /** The content of a cluster with the operator's CRDs, to start others from. */
+  /** A snapshot of a cluster with the operator's CRDs installed, from which other clusters can start. */
   static install(): StoreSnapshot {
     const cluster = new SteppedCluster();
     for (const file of readdirSync(CRDS).filter((name) => /node|pool|operator/.test(name))) {

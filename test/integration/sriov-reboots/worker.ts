@@ -1,4 +1,5 @@
-// One node of the model: its hardware, config daemon, kubelet and Pods. It judges each disruption by what is on the node.
+// One node of the model: its hardware, config daemon, kubelet and Pods. At each disruption, it checks which Pods are still
+// on the node.
 import {
   CONFIGS,
   CURRENT_ANNOTATION,
@@ -18,13 +19,14 @@ import { MELLANOX_NICS, NICS, SimulatedHost } from "../../../src/controllers/sri
 import { RESOURCE_PREFIX } from "../sriov-nodes/replica.ts";
 import type { Loose, Step, SteppedCluster } from "./stepped-cluster.ts";
 
-/** A reboot, or a change of VFs that exist. */
+/** A reboot, or a change to existing VFs. */
 export interface Incident {
   readonly kind: Disruption;
-  /** The Pods that a drain had to evict first, and that are still there. */
+  /** The Pods that are still on the node although a drain should have evicted them. */
   readonly victims: readonly string[];
   /**
-   * The user has set `disableDrain`, or the daemon has reused the DrainComplete of a real drain that it had just ended.
+   * Whether the incident is allowed: the user has set `disableDrain`, or the config daemon has reused the DrainComplete of
+   * a real drain that it had just ended.
    */
   readonly isExcused: boolean;
 }
@@ -34,10 +36,10 @@ export class Worker {
   readonly host: SimulatedHost = new SimulatedHost([...NICS, ...MELLANOX_NICS], { hasIommu: false, rdmaMode: "" });
   /** A PodDisruptionBudget protects its Pods. */
   isProtected = false;
-  /** It does not come back from a reboot. */
+  /** Whether the node stays down after a reboot. */
   staysDown = false;
   isDown = false;
-  /** From a disruption that needs a slot until the daemon has finished. */
+  /** True from a disruption that needs a drain slot until the config daemon has finished. */
   isDisrupted = false;
   onIncident: (incident: Incident) => void = () => {};
   readonly #cluster: SteppedCluster;
@@ -101,8 +103,8 @@ export class Worker {
   }
 
   /**
-   * Kills the daemon, unless it is between its two annotations. The real daemon does not recover from that with any
-   * operator.
+   * Kills the config daemon, unless it has written only the first of its two annotations. The real daemon cannot recover
+   * from a kill at that point, whichever operator runs.
    */
   killDaemon(): boolean {
     if (this.#isAnnotating) return false;
@@ -208,7 +210,8 @@ export class Worker {
       annotations[DESIRED_ANNOTATION] === "Idle" &&
       annotations[CURRENT_ANNOTATION] === "DrainComplete" &&
       generation <= this.#finishedGeneration;
-    // A daemon cannot change its request during a drain, so it reboots with the Pods that it did not ask to have evicted.
+    // Pods without VFs count only if the daemon requested a reboot. It cannot change its request during a drain, so after a
+    // plain drain request it may reboot with those Pods still running.
     const victims = this.#pods.filter(
       (pod) => pod.startsWith("vf-") || (kind === "reboot" && request === "Reboot_Required"),
     );

@@ -32,7 +32,7 @@ export class World {
   readonly seen: Map<string, number> = new Map();
   readonly #random: () => number;
   readonly #limit: number;
-  /** Nodes whose removal from the config's selector the operator has had time to see. */
+  /** Nodes that no longer match the config's selector, and whose removal the operator has had time to see. */
   readonly #left: Set<string> = new Set();
   #slowActor = "";
   #killOperator: () => void = () => {};
@@ -76,7 +76,7 @@ export class World {
     };
   }
 
-  /** Ends the operator. Its shutdown needs steps too. */
+  /** Stops the operator, and runs the steps that its shutdown needs. */
   async stop(): Promise<void> {
     this.#killOperator();
     do {
