@@ -54,7 +54,7 @@ type Verb = "apply" | "create" | "delete" | "take over";
 /** How each verb of ConfigMap NAME is recognised on the wire. */
 const VERBS: Readonly<Record<Verb, (name: string) => { method: string; path: RegExp; query?: RegExp }>> = {
   apply: (name) => ({ method: "PATCH", path: pathOf(name) }),
-  // POSTs do not name their object: each such object has a namespace of its own.
+  // A POST has no object name in its path, so each created object has its own namespace to match on.
   create: (name) => ({ method: "POST", path: new RegExp(`/namespaces/${name}/configmaps$`) }),
   delete: (name) => ({ method: "DELETE", path: pathOf(name) }),
   // The JSON patch that takes over a client-side apply, guarded by resourceVersion.
@@ -142,7 +142,7 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
       files: { "a.yaml": file(...cells.map(({ name }) => configMap(name)), ...others) },
       // Long enough for every request that gets a response, even on a busy machine.
       kubectlOptions: "--request-timeout=6s",
-      // The interval limits back-off. With one second, the retries would overload a busy machine.
+      // The interval caps the retry back-off. With a one-second interval, the retries would overload a busy machine.
       env: { TEST_ADDON_CHECK_INTERVAL_SEC: "20" },
     });
 
@@ -156,7 +156,7 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
     const reported = status.objects.filter(({ state }) => state === "failed").map(({ object }) => object.name);
     expect(reported.sort()).toEqual([...failing].sort());
     expect(status.phase).toBe("degraded");
-    // An object whose connections break may be mistaken for a server outage only once.
+    // Each object whose connections break may cause at most one false report of an API server outage.
     expect(keelson.countInLog(/WRN: == The API server cannot be reached/)).toBeLessThanOrEqual(cells.length);
     through.restore();
     await keelson.converged(admin(), cells.length + others.length);
@@ -169,7 +169,7 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
       { method: "PATCH", path: pathOf(set) },
       { kind: "respond", status: 429, headers: { "retry-after": "4" } },
     );
-    // No retry waits longer than the interval.
+    // Use a long interval, because the interval caps the delay before a retry.
     const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "60" };
     const keelson = start(context, through, { set, env, files: { "a.yaml": file(configMap(set)) } });
     // Measure from the last moment before the rejection, so that a late poll cannot shorten the measured wait.

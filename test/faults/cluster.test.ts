@@ -23,7 +23,7 @@ import {
 
 const CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
-/** The race is rare: it once blocked two of fifteen releases. */
+/** Many releases are needed because the race is rare: it once blocked only two of fifteen. */
 const RELEASES = 15;
 const namespace = (name: string): Manifest => reconciled(manifest("v1", "Namespace", { name }, {}));
 
@@ -39,7 +39,7 @@ describeWithControlPlane("a cluster whose APIs, webhooks or namespaces are not r
 
   it.concurrent("delays only the custom resource whose CRD is not established", async (context) => {
     const set = fresh("crd");
-    // Its short name is already in use, so the API server stores the CRD but does not serve it.
+    // Another CRD already uses the same short name, so the API server stores the new CRD but does not serve it.
     const [rival, widget] = [`rival${set.slice(4)}`, `widget${set.slice(4)}`];
     await admin.create(CRDS, crd(rival, { shortNames: [`s${set.slice(4)}`] }));
     const definition = reconciled(crd(widget, { shortNames: [`s${set.slice(4)}`] }));

@@ -1,4 +1,4 @@
-// The permissions that the chart's values and the delivery guide describe, as they are printed there.
+// Tests the RBAC permissions exactly as the chart's values and the delivery guide document them.
 
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";

@@ -30,7 +30,9 @@ describeWithControlPlane(
     });
     afterAll(() => admin?.close());
 
-    /** A registry, a key and a set of its own. Each file of a release has one ConfigMap, `SET-FILE`. */
+    /**
+     * Creates a registry, a signing key and a set for one test. Each file of a release has one ConfigMap, named `SET-FILE`.
+     */
     async function open(context: TestContext, set: string) {
       const registry = await new TestRegistry().listen();
       context.onTestFinished(() => registry.remove());
@@ -61,7 +63,10 @@ describeWithControlPlane(
             ...options,
           });
         },
-        /** Checks that the daemon is the leader, and which value it applies. */
+        /**
+         * Causes drift and waits for `value` to be restored, which shows that the daemon is the leader and applies that
+         * value.
+         */
         async repairs(name: string, value: string): Promise<void> {
           await admin.patch(configMapPath(`${set}-${name}`), { data: { a: "drift" } });
           await becomes(name, value);
@@ -189,7 +194,7 @@ describeWithControlPlane(
         );
 
         let blobs = 0;
-        // The first blob is the signature.
+        // Stall the second blob download, which is the artifact. The first blob is the signature.
         registry.intercept = (request, response) =>
           request.url?.includes("blobs") && ++blobs === 2 && (response.write("x") || true);
         release({ a: "3" });

@@ -112,7 +112,8 @@ export function directoryCases({ admin, start, deleted }: LocalFixture): void {
     await eventually("the cut file has been read", async () => (await read(`${set}-a`)) === "2", PATIENT);
     keelson.write("cut.yaml", all("3"));
     keelson.remove("witness.yaml");
-    // The other file was removed later. So once its object is pruned, the truncated file's settle time has passed too.
+    // witness.yaml was removed after the truncation. Once its object is pruned, the truncated file's settle time has passed
+    // too.
     await eventually(
       "the witness is deleted",
       async () => !(await admin().get(configMapPath(`${set}-witness`))),
@@ -215,7 +216,7 @@ export function directoryCases({ admin, start, deleted }: LocalFixture): void {
 }
 
 const DEEP = `${Array.from({ length: 100 }, (_, level) => `${" ".repeat(level)}a:`).join("\n")} 1\n`;
-/** Without a label that makes it an add-on. */
+/** An object without the mode label, so not an add-on. */
 const OTHER = { apiVersion: "v1", kind: "ConfigMap" };
 const HEAD = (name: string): string =>
   `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${name}\n  namespace: default\n  labels: {addonmanager.kubernetes.io/mode: Reconcile}\n`;
@@ -259,7 +260,7 @@ const HOSTILE: readonly (readonly [string, boolean, (name: string) => string | U
     },
   ],
   [
-    // Like kubectl, Keelson reads it as a string and ignores the tag.
+    // Like kubectl, Keelson ignores the tag and reads the value as a string.
     "a tag that would execute code",
     false,
     (name) => `${HEAD(name)}data: {a: !!js/function "function () { process.exit(1) }"}\n`,

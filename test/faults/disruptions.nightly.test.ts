@@ -3,7 +3,7 @@ import { describeWithControlPlane } from "../control-plane/index.ts";
 import { DISRUPTIONS, type Program, startAddons, startSriov, untilInSync } from "./disruptions/index.ts";
 import { type Admin, adminOf } from "./fixture/index.ts";
 
-// Both programs go through all faults without a restart.
+// The add-on controller and the SR-IOV operator both go through all faults without a restart.
 describeWithControlPlane(
   "everything is in sync again within an interval after",
   (plane) => {

@@ -65,7 +65,7 @@ describeWithControlPlane(
       const theirs = (await ledgerOf(plane(), { user: "controller-manager", namespace: set })).writes;
       expect(mine.length).toBeLessThan(COUNT);
       expect(theirs.length).toBeGreaterThan(0);
-      // A request that was in flight at that moment may reach the server a little later.
+      // A request that was in flight when leadership was lost may reach the server a little later.
       expect(mine.filter(({ receivedAt }) => Date.parse(receivedAt) > lost + 500)).toEqual([]);
       const since = (await requestsOf("controller-manager")).slice(before);
       const lists = since.filter(({ verb, uri }) => verb === "list" || uri.includes("sendInitialEvents"));

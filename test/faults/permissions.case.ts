@@ -88,7 +88,7 @@ export function permissionCases({ admin, proxy, start }: ProxiedFixture): void {
     const files = { ...filesOf(set), "s.yaml": file(account, job) };
     const keelson = start(context, through, { set, files, kubectlOptions: "--request-timeout=60s" });
 
-    // Both ConfigMaps, and a Service, which is of a later phase than the ServiceAccount.
+    // The three are both ConfigMaps and the Service, although Services are applied in a later phase than ServiceAccounts.
     await keelson.statusWhere(admin(), "three converged", ({ summary }) => summary.converged === 3);
     keelson.write("a.yaml", file(configMap(`${set}-a`, "2")));
     await eventually("a change is applied meanwhile", async () => (await value(`${set}-a`)) === "2", PATIENT);

@@ -28,7 +28,7 @@ interface Credentials {
   revoke(): Promise<void>;
 }
 
-/** The user of the client certificates. `TRUSTED` has those that the API server trusts, and it reloads that file. */
+/** The user name in the client certificates. `TRUSTED` is the file of certificates that the API server trusts and reloads. */
 const CLIENT = "renewed";
 const [OLD, NEW] = [createLoopbackCertificate(CLIENT), createLoopbackCertificate(CLIENT)];
 const TRUSTED = join(tmpdir(), `${fresh("clients")}.pem`);

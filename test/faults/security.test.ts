@@ -159,13 +159,14 @@ describeWithControlPlane(
       await operator.declared.disturb();
       await operator.declared.change();
 
-      // In the operator's namespace the same metadata does cause a prune, which proves that pruning has run.
+      // Inside the operator's namespace, an object with the same forged metadata is pruned, which proves that pruning has
+      // run.
       await eventually("the operator has pruned the witness", async () => !(await admin.get(witness)), PATIENT);
       await untilInSync(operator);
       await expectSurvival(admin, before);
     });
 
-    /** Any user who may patch an object can forge its labels and field manager. */
+    /** Creates an object with an operand's label and field manager. Any user who may patch an object can forge both. */
     async function looksLikeOperand({ metadata, ...rest }: Manifest): Promise<void> {
       const labels = { "keelson.dev/set": "sriov-operator-config" };
       const input = JSON.stringify({ ...rest, metadata: { ...metadata, labels } });

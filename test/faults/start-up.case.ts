@@ -53,7 +53,7 @@ export function startUpCases({ admin, proxy, start }: ProxiedFixture): void {
         env: { TEST_ADDON_CHECK_INTERVAL_SEC: "600" },
       });
       await keelson.statusWhere(admin(), "both ConfigMaps converged", ({ summary }) => summary.converged === 2);
-      // The last one, a lookup by name, is not sent if the watch recovers first.
+      // Ignore the last request, a lookup by name: it is not sent if the watch recovers first.
       expect(REQUESTS.slice(0, -1).filter((_request, at) => faults[at]!.hits === 0)).toEqual([]);
 
       await admin().create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", crd(kind));

@@ -29,7 +29,7 @@ const OBSTACLES: Readonly<Record<string, FaultAction>> = {
   "no answer": { kind: "hang", when: "before" },
 };
 
-/** Matches the two watches by label. Watches of single objects have a namespace in their path. */
+/** Matches the two ConfigMap watches that select by label. Watches of single objects have a namespace in their path. */
 const WATCH = { path: /^\/api\/v1\/configmaps$/, query: /(^|&)watch=true(&|$)/ };
 
 /** Watches that are cut, rejected or silent. Changes in the meantime must still be detected. */
@@ -120,7 +120,8 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
     const files = { "a.yaml": file(...names.map((name) => configMap(name))) };
     const keelson = start(context, through, { set, env, files, kubectlOptions: "--request-timeout=120s" });
     await keelson.converged(admin(), 2);
-    // An object that has drifted before is read when a list lacks it, instead of being applied at once.
+    // Cause drift first. If a list lacks an object that has drifted before, the daemon reads the object instead of applying
+    // it at once.
     for (const name of names) {
       await admin().patch(configMapPath(name), { data: { a: "drift" } });
       await keelson.untilLogged(new RegExp(`${name} configured: drift`));
@@ -164,7 +165,8 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
         "a.yaml": file(...names.slice(0, 2).map((name) => configMap(name))),
         "b.yaml": file(configMap(`${set}-left`)),
       };
-      // The interval limits back-off. With one second, retries keep a busy machine from ever meeting the short timeout.
+      // The interval caps the retry back-off. At one second, retries would overload a busy machine, and every request would
+      // exceed the short timeout.
       const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "5" };
       const keelson = start(context, through, { set, files, env, kubectlOptions: "--request-timeout=2s" });
       await keelson.converged(admin(), 3);
@@ -202,7 +204,8 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
       { kind: "stall", bytes: 0 },
     );
     const files = { "a.yaml": file(configMap(`${set}-a`)) };
-    // Ten real seconds, so that the silence timeout expires, but no request times out on a busy machine.
+    // The request timeout equals ten real seconds: a silent watch times out during the test, but normal requests do not,
+    // even on a busy machine.
     const keelson = start(context, through, { set, files, env, kubectlOptions: "--request-timeout=200s" });
     await keelson.converged(admin(), 1);
     expect(stalled.hits).toBeGreaterThan(0);

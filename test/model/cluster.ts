@@ -61,7 +61,7 @@ export class Cluster {
 
   /** Copies an object with Keelson's metadata to another name, like a backup that is restored elsewhere. */
   async copy(from: string, to: string): Promise<void> {
-    // The CRD can have no other name.
+    // Skip the CRD, which cannot be copied to another name.
     if (to === DEFINITION) return;
     const original = await this.#find(from);
     if (original === undefined || from.split("/")[0] !== to.split("/")[0]) return;
@@ -110,7 +110,7 @@ export class Cluster {
     return live?.metadata.deletionTimestamp === undefined ? live : undefined;
   }
 
-  /** A write to an object that is being deleted at that moment counts as not done. */
+  /** Awaits a write. Returns undefined if the object is being deleted or is gone, because the write then does not count. */
   async #inTime(key: string, work: Promise<Live>): Promise<Live | undefined> {
     try {
       const live = await work;

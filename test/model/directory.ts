@@ -56,7 +56,10 @@ export class Directory {
     return { kind: "unclear", wasSeen: documents.some(({ wasSeen }) => wasSeen) };
   }
 
-  /** Writes atomically, as editors and configuration management do. An empty file removes nothing. */
+  /**
+   * Writes a file atomically, as editors and configuration management do. An empty file counts as corrupted, so it removes
+   * no object.
+   */
   write(path: string, addons: readonly Addon[]): void {
     if (addons.length === 0) {
       this.spoil(path, "empty");

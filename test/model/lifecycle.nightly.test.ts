@@ -34,7 +34,7 @@ class Addon {
   readonly live = new Map<string, string | undefined>();
   /** Objects that must not exist. */
   readonly gone = new Set<string>();
-  /** Objects whose removal was held before: a later error in another add-on may hold it too. */
+  /** Objects whose prune was held before. It may be held again while any add-on is invalid. */
   readonly wasHeld = new Set<string>();
   #release = 0;
 

@@ -6,7 +6,10 @@ import { TEST_SEED } from "../seed.ts";
 import { run } from "./sequence.ts";
 import { stepsOf } from "./steps.ts";
 
-/** Plain files get a quarter of the sequences. Packages, pins, overrides and dependencies have the other files of this folder. */
+/**
+ * This file tests plain files, with a quarter of the sequences. Other files in this folder test packages, pins, overrides
+ * and dependencies.
+ */
 const COUNT = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 4);
 /** The number of concurrent sequences, which mostly wait. Lower it on a shared machine. */
 const LANES = Number(process.env.KEELSON_MODEL_LANES ?? "12");

@@ -150,7 +150,7 @@ export class Model {
     return key === DEFINITION && KEYS.some((each) => isWidget(each) && this.#directory.about(each).kind === "declared");
   }
 
-  /** Whether it may be deleted. */
+  /** Whether the model allows the object to be deleted. */
   #isFree(key: string): boolean {
     const known = this.#objects.get(key);
     return known !== undefined && ["goes", "either"].includes(this.#demandOn(key, known).kind);

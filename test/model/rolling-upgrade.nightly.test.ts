@@ -7,8 +7,8 @@ import { ROUNDS_MS, sideBySide } from "./side-by-side.ts";
 import { stepsOf } from "./steps.ts";
 
 /**
- * The steps while all nodes have the same files, those that make one node's release, those while the lagging node
- * leads, and the final ones.
+ * The random steps of each phase. `before`: all nodes have the same files. `release`: only the first node gets the changes.
+ * `lagging`: the node with the older files leads. `after`: the final steps.
  */
 const parts = fc.record({
   before: stepsOf(4),

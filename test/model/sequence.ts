@@ -43,7 +43,7 @@ export class Sequence {
   readonly #root: string;
   readonly #model: Model;
   readonly #admin: Admin;
-  /** All nodes share the first one's log. */
+  /** The daemons, one per node. All write to the first daemon's log. */
   readonly #nodes: KeelsonProcess[];
   #hands: Targets;
   #takeBack: () => void = () => {};
@@ -86,8 +86,8 @@ export class Sequence {
   }
 
   /**
-   * Fixes the files, and adds a node with a copy of them. Later changes of the files are a release that this node
-   * lacks.
+   * Fixes any corrupted files, and adds a node with a copy of the directory. Later file changes form a release that the new
+   * node lacks.
    */
   async addNode(name: string): Promise<void> {
     const { daemon, directory } = this.#hands;
@@ -108,8 +108,8 @@ export class Sequence {
   }
 
   /**
-   * Breaks one file of the current node, and returns a function that fixes it. The only file is never broken, because
-   * after a directory that declared nothing, prunes need a confirmation.
+   * Breaks one file of the current node, and returns a function that fixes it. Does nothing if there is only one file: once
+   * a directory has declared nothing, later prunes need a confirmation.
    */
   breakFile(seed: number): () => void {
     const { directory } = this.#hands.daemon;
@@ -219,7 +219,7 @@ function environmentOf(name: string): Readonly<Record<string, string>> {
   return { KUBECTL_EXTRA_PRUNE_WHITELIST: kinds.join(" ") };
 }
 
-/** Restarts the daemon, as a kubelet does. Only a SIGHUP early in its startup may have ended it. */
+/** Restarts the daemon if it has exited, as a kubelet does. Throws unless a SIGHUP early in its startup ended it. */
 async function supervise(daemon: KeelsonProcess): Promise<void> {
   daemon.signal("SIGCONT");
   if (daemon.isRunning) return;

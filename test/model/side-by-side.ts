@@ -7,7 +7,7 @@ export type Each<Parts> = (run: (sequence: Sequence, parts: Parts) => Promise<vo
 
 /** The number of sequences that go through each cluster-wide event together. */
 const WIDTH = 8;
-/** A run of a single seed, which is used for shrinking, has one round. */
+/** The number of rounds. A run of a single seed, which is used for shrinking, has only one. */
 const ROUNDS = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 50);
 const ROUND_MS = 90_000;
 const SHRINKING_MS = 600_000;

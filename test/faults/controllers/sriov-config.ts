@@ -4,7 +4,8 @@ import type { Subject } from "./subject.ts";
 /** Cluster-scoped operands have fixed names: all cases share one namespace and one config. */
 const NAMESPACE = "frame-sriov";
 /**
- * The injector's webhook fails closed. The operator's is disabled: without a backend it would reject config changes.
+ * The injector's webhook fails closed. The operator's webhook is disabled: without a backend, it would reject config
+ * changes.
  */
 const SPEC = {
   enableInjector: true,

@@ -70,7 +70,7 @@ const pools = subject("sriov-offload", async (cluster, name) => {
   let newest = "first";
   return {
     kept: `/apis/${MACHINE_CONFIGS.group}/v1/machineconfigs/${machineConfig}`,
-    // MachineConfigs are not watched: a label stands in for the resync.
+    // MachineConfigs are not watched, so label the pool config to trigger a reconcile without waiting for the resync.
     disturb: async () => {
       await cluster.delete(MACHINE_CONFIGS, machineConfig);
       await cluster.patch(POOLS, "first", { metadata: { labels: { resync: "now" } } });

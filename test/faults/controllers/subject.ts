@@ -10,7 +10,7 @@ export interface Subject {
 }
 
 export interface SubjectFixture {
-  /** Names its objects. A controller started with the same name finds the previous one's state. */
+  /** Used to name the controller's objects. A controller started with the same name finds its predecessor's state. */
   readonly name: string;
   readonly plane: ControlPlane;
   readonly admin: Admin;
@@ -19,22 +19,22 @@ export interface SubjectFixture {
 }
 
 export interface RunningSubject {
-  /** The path of an object that it manages, and recreates if it is deleted. */
+  /** The path of an object that the controller manages, and recreates after a deletion. */
   readonly kept: string;
-  /** Makes a write of {@link kept} necessary; default: deletes it. */
+  /** Causes drift in {@link kept}. Default: deletes the object. */
   disturb?(): Promise<void>;
-  /** Whether that write is done; default: the object exists. */
+  /** Whether the drift is reverted. Default: whether the object exists. */
   isRepaired?(): Promise<boolean>;
   /** Requests that write {@link kept}. */
   readonly keeping: FaultMatch;
   /** Requests that record the result of {@link change}. */
   readonly reportRequest: FaultMatch;
-  /** Makes a change whose result it must record. */
+  /** Makes a change whose result the controller must record. */
   change(): Promise<void>;
-  /** Whether it has recorded that result. */
+  /** Whether the controller has recorded the result of {@link change}. */
   hasReported(): Promise<boolean>;
   /** Requests a graceful shutdown, and resolves when it has exited. */
   stop(): Promise<void>;
-  /** Whether its final write at shutdown happened; absent if it makes none. */
+  /** Whether the controller made its final write at shutdown. Absent if the controller has no final write. */
   hasReportedStop?(): Promise<boolean>;
 }

@@ -6,8 +6,8 @@ import type { Declared } from "./disruption.ts";
 import { type Program, type ProgramOptions, startProgram } from "./program.ts";
 
 /**
- * Starts the add-on controller on a directory of ten files. Its interval is an hour, so a quick repair proves that it
- * detected the drift.
+ * Starts the add-on controller on a directory of ten files. The interval defaults to an hour, so a quick repair cannot come
+ * from a periodic pass.
  */
 export function startAddons(
   plane: ControlPlane,

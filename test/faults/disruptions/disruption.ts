@@ -33,7 +33,10 @@ export interface Subject {
   readonly stateDirectory: string;
   /** The file with its wall clock's offset in milliseconds; undefined if its clock cannot be shifted. */
   readonly clockFile?: string;
-  /** Whether it uses watches. A fault waits until such a program has hit it, but not for one that polls. */
+  /**
+   * Whether the program uses watches. If so, `begin` waits until the program has hit the fault. It does not wait for a
+   * program that polls.
+   */
   readonly isWatching: boolean;
   /** Its private proxy to the API server, as user `keelson`. */
   readonly proxy: FaultProxy;
@@ -92,12 +95,12 @@ export async function untilInSync({ name, declared }: Subject): Promise<string |
   return last;
 }
 
-/** Waits until a program that uses watches has applied all changes. */
+/** Waits until the program has applied all changes. Returns at once for a program that polls. */
 export async function untilFollowed(subject: Subject): Promise<void> {
   if (subject.isWatching) await untilInSync(subject);
 }
 
-/** Changes the desired state during a fault that must not prevent it from being applied. */
+/** Changes the desired state and waits until it is applied. For faults that must not stop the program from applying. */
 export async function followsChange(subject: Subject): Promise<void> {
   await subject.declared.change();
   await untilFollowed(subject);

@@ -25,7 +25,7 @@ export const networkDisruptions: readonly Disruption[] = [
       const silence = proxy.addFault({}, { kind: "hang", when: "before" });
       await untilMet(subject, () => silence.hits);
       return async () => {
-        // A server that comes back does not know the old connections.
+        // Cut the old connections, as a restarted server would.
         proxy.dropAll();
         proxy.restore();
       };

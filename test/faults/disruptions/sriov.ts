@@ -24,7 +24,7 @@ const SRIOV = `/apis/sriovnetwork.openshift.io/v1/namespaces/${NAMESPACE}`;
 const POLICY = `${SRIOV}/sriovnetworknodepolicies/intel-workers`;
 const NETWORK = `${SRIOV}/sriovnetworks/fast`;
 const DEFINITION = "/apis/k8s.cni.cncf.io/v1/namespaces/default/network-attachment-definitions/fast";
-/** There is no kubelet that would run the operator's webhook. */
+/** The operands except the operator's webhook, which cannot run without a kubelet. */
 const OPERANDS = [...DEFAULT_OPERANDS, ...METRICS_OPERANDS].filter(([, name]) => !name.includes("operator-webhook"));
 const NODES = 2;
 const CONFIG = {
@@ -82,7 +82,7 @@ class DeclaredNetworks implements Declared {
     await this.#admin.patch(NETWORK, { spec: { vlan: this.#changes } });
   }
 
-  /** A different operand each time, because deleting the same one repeatedly counts as a conflict. */
+  /** Deletes a different operand each time, because repeated deletions of one operand count as a conflict. */
   async disturb(): Promise<void> {
     const [kind, name] = OPERANDS[this.#disturbances % OPERANDS.length] ?? ["DaemonSet", "sriov-device-plugin"];
     this.#disturbances += 1;
