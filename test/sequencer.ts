@@ -1,6 +1,9 @@
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
-/** In a fresh clone vitest knows no durations and starts large files first. These take long for their size. */
+/**
+ * Test files that are slow for their size. In a fresh clone, vitest has no recorded durations and starts the largest files
+ * first.
+ */
 const LONG_FILES = [
   "images/images",
   "simulation/laws",

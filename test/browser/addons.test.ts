@@ -166,7 +166,7 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       expect(await pages.close()).toEqual([]);
     });
 
-    // These two come first, because the hook is retried after a minute.
+    // The next two tests must run first, because the failed hook is retried after a minute.
     it("show a failed hook, and its log only to a user who may read it", async () => {
       const { page, cause } = await open("database");
       const hooks = page.getByRole("region", { name: "Hooks" });
@@ -211,7 +211,8 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
           const { addons = [] } = JSON.parse(daemon.run("status", "-o", "json")) as StatusReport;
 
           expect([shown.length, addons.length]).toEqual([25, 25]);
-          // Only the command adds the kept log lines, which it reads with the user's permissions.
+          // Ignore `failedPods`: only the command reports these stored log lines, which it reads with the user's
+          // permissions.
           const stored = addons.map((addon) => ({ ...addon, failedPods: undefined }));
           expect(shown.map(({ status }) => status)).toEqual(expect.arrayContaining(stored));
           expect(shown.find(({ path }) => path === "ingress")?.state).toBe("failed");

@@ -99,7 +99,7 @@ if (chromium.kind === "missing") {
         await eventually("five seconds are over", () => performance.now() - since > 5_000);
 
         const made = (await plane().requests({ user: "keelson" })).slice(before);
-        // The status and the Event of the previous test's drift may still be written, as without a dashboard.
+        // Ignore late status and Event writes for the previous test's drift. The dashboard does not cause them.
         const others = made.filter(
           ({ uri, resource, verb }) =>
             !uri.includes("/configmaps/keelson-") && !(resource === "events" && verb === "create"),

@@ -58,7 +58,7 @@ function observe(reply: Reply, live: Json | undefined, before: string | undefine
   };
 }
 
-/** Managers with equal names are listed in no order. */
+/** Sorts a conflict message's lines, because managers with equal names are listed in arbitrary order. */
 function sortedLines(message: string): string {
   return message.split("\n").sort().join("\n");
 }

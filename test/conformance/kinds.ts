@@ -831,7 +831,7 @@ function customKind(
   };
 }
 
-/** Custom kinds: a list of each type, maps and structs granular and atomic, two versions. */
+/** Custom kinds that cover every list type, granular and atomic maps and structs, and two versions. */
 export const CUSTOM_KINDS: readonly KindSpec[] = [
   customKind(`${GROUP}/v1`, "Widget", "widgets", true, true),
   customKind(`${GROUP}/v1beta1`, "Widget", "widgets", true, false),

@@ -256,7 +256,7 @@ describeWithControlPlane(
       await holdFollowed(admin, "master-1_9c1e");
       await becomes(() => values("dns"), ["file"]);
 
-      // The holder's name only starts with this host's name.
+      // A holder on another host (master-10) must not match just because its name starts with this host's (master-1).
       const notLeader = /^INFO: Not elected leader, going back to sleep\.$/;
       const earlier = manager.process.countInLog(notLeader);
       await holdFollowed(admin, "master-10_4f2a");

@@ -1,5 +1,5 @@
-// Keelson starts in a cluster that the upstream operator has left, with CRDs like upstream's. The tests write that state
-// themselves: whatever Keelson changes in it can drain or reboot a node.
+// Keelson starts in a cluster that the upstream operator used to manage, with CRDs like upstream's. The tests create that
+// state themselves. Any change that Keelson makes to the state could drain or reboot a node.
 import { beforeAll, expect, it } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { becomes } from "./fixture/becomes.ts";
@@ -41,7 +41,10 @@ const NODE_OBJECTS: readonly Ref[] = [
 
 type Ref = readonly [Kind, string];
 
-/** The objects without the fields that nothing acts on. Their generations show a change that was reverted. */
+/**
+ * The objects without managedFields and resourceVersion, which nothing acts on. `generation` is kept, because it reveals a
+ * change that was later reverted.
+ */
 function contentOf(cluster: Cluster, refs: readonly Ref[]): Promise<unknown> {
   return Promise.all(
     refs.map(async (ref) => {

@@ -78,7 +78,7 @@ describe.concurrent("a pool config for hardware offload", () => {
 
       await cluster.create("SriovNetworkPoolConfig", "offload", { spec: OFFLOAD.poolConfig });
       await becomes(() => finalizers("offload"), [POOL_FINALIZER]);
-      // Pool configs are reconciled one at a time, so this one's finalizer shows that the first is done.
+      // Add a marker config. Pool configs are reconciled one at a time, so its finalizer shows that `offload` is done.
       const marker = { ovsHardwareOffloadConfig: { name: "absent" } };
       await cluster.create("SriovNetworkPoolConfig", "marker", { spec: marker });
       await becomes(() => finalizers("marker"), [POOL_FINALIZER]);

@@ -14,7 +14,7 @@ import { openSriov, type SriovFixture } from "./fixture/sriov-operator.ts";
 
 interface Case {
   readonly name: string;
-  /** By name; the fields that differ from six VFs of eno1. */
+  /** The policies by name. Each has only the fields that differ from the default (six VFs of eno1). */
   readonly policies: Readonly<Record<string, Fields>>;
   readonly spec: Fields;
   readonly resources: readonly Fields[];

@@ -78,7 +78,7 @@ export class AuditLog {
     try {
       const buffer = Buffer.alloc(fstatSync(file).size - this.#offset);
       const length = readSync(file, buffer, 0, buffer.length, this.#offset);
-      // Up to the last whole line only: the rest may end within a character.
+      // Consume only complete lines: the remainder may end in the middle of a UTF-8 character.
       const end = buffer.subarray(0, length).lastIndexOf(0x0a) + 1;
       this.#offset += end;
       return buffer.toString("utf8", 0, end);

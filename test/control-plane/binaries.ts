@@ -55,7 +55,7 @@ function findKubectl(directory: string, environment: NodeJS.ProcessEnv): string 
   return isExecutable(built) ? built : "kubectl";
 }
 
-// The same rule as in tools/control-plane/build: the go.mod files are the only place that states the versions.
+// Must match the path in tools/control-plane/build. Both read the versions from the go.mod files, their only source.
 function cacheDirectory(environment: NodeJS.ProcessEnv): string {
   const modules = join(repositoryRoot, "tools/control-plane");
   const kubernetes = requiredVersion(join(modules, "go.mod"), "k8s.io/kubernetes");

@@ -23,7 +23,7 @@ export interface ControlPlaneOptions {
   readonly apiServerFlags?: readonly string[];
   readonly etcdFlags?: readonly string[];
   readonly controllerManagerFlags?: readonly string[];
-  /** Name of the folder of the logs under test-logs/, unique among planes that run at one time. */
+  /** The name of the log folder under test-logs/. Must be unique among control planes that run at the same time. */
   readonly suite?: string;
 }
 
@@ -35,7 +35,7 @@ export type User = (typeof users)[number];
 
 const users = ["admin", "keelson", "controller-manager", "someone"] as const;
 
-/** A live object as JSON; only what every object has is typed. */
+/** A live object as JSON. Only the fields common to all kinds are typed. */
 export interface ApiObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -213,7 +213,7 @@ export class ControlPlane {
     return all.filter(({ user, uri }) => !uri.startsWith("/version?marker=") && (filter.user ?? user) === user);
   }
 
-  /** Starts a proxy that injects faults between its own kubeconfigs and this API server; ends with the plane. */
+  /** Starts a fault-injecting proxy in front of this API server. The proxy stops with the control plane. */
   async startFaultProxy(options: Pick<FaultProxyOptions, "name"> = {}): Promise<FaultProxy> {
     const upstreamCa = readFileSync(this.caPath, "utf8");
     const proxy = await startFaultProxy({ ...options, upstream: this.serverUrl, upstreamCa });
@@ -275,8 +275,8 @@ export class ControlPlane {
   }
 
   /**
-   * Waits until it leads. After a kill, the old Lease must expire first: 15 s, unless `controllerManagerFlags` shorten
-   * it.
+   * Starts kube-controller-manager and waits until it is the leader. After a kill, the old Lease must expire first, which
+   * takes 15 s unless `controllerManagerFlags` set a shorter duration.
    */
   async startControllerManager(): Promise<void> {
     this.kubeconfigFor("controller-manager");
@@ -288,7 +288,7 @@ export class ControlPlane {
     await this.#controllerManager.stop(signal);
   }
 
-  /** Ends everything and removes the plane's folder, and its logs unless they are to be kept. */
+  /** Stops all processes and proxies, and removes the temporary folder. Also removes the logs, unless `keepLogs` is set. */
   async stop(options: { readonly keepLogs?: boolean } = {}): Promise<void> {
     for (const proxy of this.#proxies) await proxy.stop();
     for (const component of [this.#controllerManager, this.#apiServer, this.#etcd]) await component.stop();
@@ -386,7 +386,7 @@ function apiServerArguments({ directory, logs, ports, options }: Setting): reado
     "--authorization-mode=RBAC",
     "--service-cluster-ip-range=10.96.0.0/16",
     "--allow-privileged=true",
-    // Without it the server dials the Service IPs of webhooks and APIServices, and that traffic leaves loopback.
+    // Without this flag, the API server dials the Service IPs of webhooks and APIServices, which are not on loopback.
     "--enable-aggregator-routing=true",
     ...(options.auditLog ? audit : []),
     ...(options.apiServerFlags ?? []),

@@ -3,7 +3,7 @@ import { findBinaries } from "./binaries.ts";
 import { type ControlPlane, type ControlPlaneOptions, startControlPlane } from "./control-plane.ts";
 import { FixtureError } from "./errors.ts";
 
-/** Gives the suite's plane; only within hooks and tests, not while tests are being declared. */
+/** Returns the suite's control plane. Call it only in hooks and tests, not while tests are being declared. */
 export type GetControlPlane = () => ControlPlane;
 
 /**

@@ -12,7 +12,7 @@ export interface FaultProxyOptions {
   readonly upstream: string;
   /** PEM of the CA that verifies an https upstream. */
   readonly upstreamCa?: string;
-  /** The host in its URL; default 127.0.0.1. Use `localhost` if its address will change. */
+  /** The host in the proxy's URL; default 127.0.0.1. Use `localhost` if the test calls `moveTo`. */
   readonly name?: "localhost";
 }
 
@@ -43,7 +43,7 @@ export class FaultProxy {
   readonly #agent: HttpAgent;
   /** All client sockets, including those still in the TLS handshake. */
   readonly #callers = new Set<Socket>();
-  /** The number of each connection that requests come over. */
+  /** The sequence number of each client connection. */
   readonly #sockets = new Map<Socket, number>();
   readonly #watches = new Set<ServerResponse>();
   #faults: readonly Fault[] = [];
@@ -109,14 +109,14 @@ export class FaultProxy {
     return this.#attempts;
   }
 
-  /** Watches that stream at this moment. */
+  /** The number of watches that are currently open. */
   get openWatches(): number {
     return this.#watches.size;
   }
 
   /** Called by `startFaultProxy`. */
   async start(): Promise<void> {
-    // Use a port outside the ephemeral range, so that it is still free when the proxy returns to an address.
+    // Use a port outside the ephemeral range, so that it is still free when `moveTo` listens on it again.
     const [port = 0] = this.#options.name === undefined ? [] : await findFreePorts(1);
     await this.#listen(port, "127.0.0.1");
   }
@@ -254,7 +254,7 @@ export class FaultProxy {
       headers: { ...withoutHopByHop(incoming.headers), host: upstream.host },
     });
     forwarded.once("response", receive);
-    // The upstream broke the connection, or the client left: either way the other side sees the same.
+    // If the upstream or the client breaks its connection, break the connection on the other side too.
     forwarded.once("error", () => outgoing.destroy());
     outgoing.once("close", () => forwarded.destroy());
     incoming.pipe(forwarded);
@@ -282,7 +282,7 @@ function respond(action: FaultAction & { readonly kind: "respond" }, outgoing: S
   outgoing.end(typeof body === "string" ? body : JSON.stringify(body));
 }
 
-/** The body that the API server's own failures have: a Status of apimachinery. */
+/** A response body in the format of the API server's own errors: a `Status` object. */
 function statusObject(code: number): Readonly<Record<string, unknown>> {
   return {
     kind: "Status",

@@ -5,7 +5,7 @@ export interface FaultMatch {
   readonly path?: RegExp;
   /** Tested against the query without its question mark; "" if there is none. */
   readonly query?: RegExp;
-  /** Tested against the number of the connection, from 1: a balancer sends each to one of several servers. */
+  /** Selects connections by their number, from 1. Simulates a load balancer that sends some of them to a broken server. */
   readonly connection?: (number: number) => boolean;
   /** The first matching request that is affected, counted from 1; default 1. */
   readonly nth?: number;
@@ -29,7 +29,7 @@ export type FaultAction =
   | { readonly kind: "late"; readonly until: Promise<unknown> }
   /** Sends the response headers and this many bytes of the body, then cuts the connection. */
   | { readonly kind: "truncate"; readonly bytes: number }
-  /** The same, but then the connection stays open and silent. */
+  /** Like `truncate`, but the connection then stays open and silent. */
   | { readonly kind: "stall"; readonly bytes: number };
 
 /** One request that reached the proxy. */

@@ -24,7 +24,7 @@ export type KubectlArguments = readonly [...string[], string | KubectlOptions];
 export interface KubectlSetting {
   readonly program: string;
   readonly kubeconfigPath: string;
-  /** Where it keeps its discovery cache, which must not be shared between clusters on one port. */
+  /** kubectl's discovery cache. Clusters that reuse a port must not share it. */
   readonly cacheDirectory: string;
 }
 

@@ -1,7 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 
-// Reads "add PID" and "remove PID". Its input ends when the test process closes it or dies in any way; it then kills
-// the remaining process groups and removes the folder. It is a shell script because one runs for every control plane.
+// The watchdog script reads "add PID" and "remove PID" lines. When the test process closes the pipe or dies, the script
+// kills the remaining process groups and removes the folder. It is written in shell because every control plane has its own
+// watchdog.
 const script = `
 groups=
 while read -r action pid; do

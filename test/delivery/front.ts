@@ -11,7 +11,9 @@ export interface Asked {
   readonly body: string;
 }
 
-/** Its response. `reset` closes the connection without one, and `isCut` in the middle of the body. */
+/**
+ * A {@link Front}'s response. `reset` closes the connection without responding; `isCut` closes it halfway through the body.
+ */
 export type Answer =
   | "reset"
   | {

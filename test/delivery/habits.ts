@@ -73,7 +73,7 @@ export function registryWith(habits: Habits, hosts: Hosts): (asked: Asked) => Pr
   return async (asked) => {
     const { transient } = habits;
     const request = `${asked.method} ${asked.url.pathname}`;
-    // One request of each sort fails, so that the real programs' pauses stay short.
+    // Fail only one token, manifest and blob request each, so that the real programs' retry delays stay short.
     const sort = /token|manifests|blobs/.exec(request)?.[0];
     if (transient !== "none" && sort !== undefined && !failed.has(sort)) {
       failed.add(sort);
@@ -131,7 +131,7 @@ async function content(habits: Habits, { method, url }: Asked, { real, storage }
     const location = blobs === "relative" ? "?moved" : `http://${storage}${path}?sig=a%2Bb`;
     return { status: redirect, headers: { location } };
   }
-  // A registry with the referrers API has no such tag.
+  // A registry with the referrers API has no `sha256-…` fallback tag.
   if (String(habits.referrers).startsWith("served") && /\/sha256-\w+$/.test(path)) return { status: 404 };
   const answer = await passOn(real, path);
   if (method !== "HEAD" || head === 200) return answer;

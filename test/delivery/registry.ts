@@ -17,7 +17,7 @@ export function startCrane(): Promise<RealRegistry> {
   return start("crane", (host) => ["registry", "serve", "--address", host]);
 }
 
-/** The same registry with the referrers API. Needs Go. */
+/** crane's registry with the referrers API enabled. Needs Go. */
 export function startReferrersRegistry(): Promise<RealRegistry> {
   return start(buildGoProgram("referrers-registry"), (host) => [host]);
 }

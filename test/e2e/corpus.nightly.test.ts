@@ -115,7 +115,10 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     await Promise.all(Array.from({ length: PARALLEL }, applyNext));
   }
 
-  /** The directory declares some objects twice: the addon manager applies the last Reconcile one, else the first. */
+  /**
+   * Whether this is the first document seen for its object. The directory declares some objects twice, and the addon
+   * manager then applies the last Reconcile document, or the first document if none is Reconcile.
+   */
   function isFirst(text: string, seen: Set<string>): boolean {
     const kind = /^kind: (.+)$/m.exec(text)?.[1];
     const name = /^metadata:\n(?: {2}.*\n)*? {2}name: (.+)$/m.exec(text)?.[1];
@@ -198,7 +201,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     const second = (await keelson("apply", [])) as Report;
 
     const after = await live(ours);
-    // An apply that only verifies that differently written values are equal changes nothing, so the plan omits it.
+    // The plan omits an apply that only checks whether two notations of a value are equal, because it changes nothing.
     expect(second.steps.filter(({ action }) => action === "apply")).toEqual([]);
     expect(moved(before, after)).toEqual([]);
     const made = (await ours.requests({ user: "keelson" })).slice(from);
@@ -293,7 +296,6 @@ function content(object: ApiObject | undefined): unknown {
     for (const field of ["clusterIP", "clusterIPs", "healthCheckNodePort"]) delete copy.spec[field];
     for (const port of (copy.spec.ports ?? []) as Record<string, unknown>[]) delete port.nodePort;
   }
-  // The API server fills in its own CA.
   return sorted(copy);
 }
 
@@ -307,7 +309,10 @@ function sorted(value: unknown): unknown {
   );
 }
 
-/** Keelson's objects whose resourceVersion changed, unless a controller wrote their status. */
+/**
+ * Keelson's objects that changed between the snapshots. A new resourceVersion alone counts too, except for the kinds whose
+ * controllers write their status.
+ */
 function moved(before: ReadonlyMap<string, ApiObject>, after: ReadonlyMap<string, ApiObject>): readonly string[] {
   const keys = [];
   for (const [key, was] of before) {

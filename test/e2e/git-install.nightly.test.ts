@@ -66,7 +66,7 @@ it("npm installs the program, the library and its types from a git URL", { timeo
   expect(await run(project, "node", "main.js")).toMatch(/200/);
 });
 
-// npm passes --global on to the installation in its clone, which then gets no build tools.
+// A global install is a special case: npm passes --global on to the install in its clone, so the clone gets no build tools.
 it("npm installs the program globally from a git URL", { timeout: 600_000 }, async () => {
   const { url, project } = await fixture();
 

@@ -203,7 +203,7 @@ describeWithControlPlane(
         `keelson-revision-${set}.2`,
         `keelson-revision-${set}.3`,
       ]);
-      // One pack has the first revision's unchanged objects, and each retained change has another.
+      // One pack contains the unchanged objects of the first revision, and each retained change has a pack of its own.
       expect(names.filter((name) => name.startsWith("keelson-objects"))).toHaveLength(3);
       expect((await fixture.history()).map(({ revision }) => revision)).toEqual([2, 3]);
     });

@@ -6,8 +6,8 @@ import { describeWithControlPlane, eventually } from "../control-plane/index.ts"
 import { configMap, RECONCILE, useFixture } from "./operate/fixture.ts";
 
 /**
- * Tests the first commands of a new user. The migration of a real directory is in corpus.nightly.test.ts, which already
- * has such a directory and kubectl's result.
+ * Tests the first commands of a new user. Migrating a real add-on directory is tested in corpus.nightly.test.ts, which
+ * already has the directory and kubectl's result for it.
  */
 
 const web = (replicas: number): string => `apiVersion: apps/v1
@@ -24,7 +24,7 @@ spec:
     spec: {containers: [{name: server, image: "localhost/web:v1"}]}
 `;
 
-// As on a single-server k3s, whose controller manager takes part in no election.
+// The controller manager runs without leader election, as on a single-server k3s.
 describeWithControlPlane(
   "a new user",
   (plane) => {
@@ -55,7 +55,7 @@ describeWithControlPlane(
       const file = join(path, "greeting.yaml");
       const text = async () => (await plane().kubectlJson<{ data: { key: string } }>("get", "cm", "first")).data.key;
 
-      // diff, apply
+      // The equivalents of `kubectl diff` and `kubectl apply`.
       const planned = fixture.inSet("first", "plan", path);
       expect(planned).toMatchObject({ code: 1, out: expect.stringMatching(/Deployment default\/web/) });
       expect(fixture.apply("first", path).code).toBe(0);
@@ -76,7 +76,7 @@ describeWithControlPlane(
       expect(fixture.keelson("unpause", "deploy/web", "--set", "first").code).toBe(0);
       await eventually("the scale is reverted after the pause", async () => (await replicas()) === 0);
 
-      // rollout undo, for the whole set
+      // The equivalent of `kubectl rollout undo`, for the whole set.
       writeFileSync(file, configMap("first", "two"));
       await eventually("the change is applied", async () => (await text()) === "two");
       const revisions = () => fixture.keelson("history", "--set", "first").out;
@@ -86,7 +86,7 @@ describeWithControlPlane(
       expect(fixture.keelson("resume", "--set", "first").code).toBe(0);
       await eventually("the directory is applied again", async () => (await text()) === "two");
 
-      // delete -f
+      // The equivalent of `kubectl delete -f`.
       rmSync(file);
       const gone = async () => (await fixture.kubectl("get", "cm", "first", "--ignore-not-found")).stdout === "";
       await eventually("the object of the removed file is deleted", gone);

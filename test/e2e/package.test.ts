@@ -56,7 +56,7 @@ describe("the package", () => {
     project = join(work, "project");
     mkdirSync(project);
     writeFileSync(join(project, "package.json"), '{"name": "empty", "private": true, "type": "module"}');
-    // Without prepack, which builds: other suites are using dist/.
+    // Skip the prepack script: it would rebuild dist/, which other suites are using.
     mustRun("node", ["tools/build-types.mjs"], root);
     [packed] = JSON.parse(mustRun("npm", ["pack", "--json", "--ignore-scripts", "--pack-destination", work], root));
     mustRun("npm", ["install", "--no-audit", "--no-fund", join(work, packed.filename)]);

@@ -70,7 +70,7 @@ describeWithControlPlane(
       await soon(async () => expect(await admin.get(VALIDATING)).toBeUndefined());
       await reader.follow("Stop or remove Keelson");
       await stop();
-      // The garbage collector takes up to 30 seconds to learn of a new CRD.
+      // Delete the operands explicitly, because the garbage collector takes up to 30 seconds to discover a new CRD.
       await reader.sh(
         `kubectl delete ds,svc,sa,cm,netpol,role,rolebinding -n ${NAMESPACE} -l keelson.dev/set --ignore-not-found --wait=false`,
       );

@@ -193,7 +193,8 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
   );
 
   /**
-   * The API server picks up the webhook configuration a moment later. From then on it rejects a config of another name.
+   * Waits until the API server rejects a config that is not named `default`. The webhook configuration takes a moment to
+   * become active.
    */
   async function expectDenied(config: object): Promise<void> {
     const reported = await eventually(
@@ -241,7 +242,7 @@ function registration(port: string, ca: string): object {
   };
 }
 
-/** The fingerprint of the served certificate. Verifying it is the API server's job, so this does not. */
+/** The fingerprint of the served certificate. The certificate is not verified here: that is the API server's job. */
 function fingerprintOf(port: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect({ port: Number(port), host: "127.0.0.1", rejectUnauthorized: false }, () => {

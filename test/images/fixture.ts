@@ -32,7 +32,7 @@ export const ARCHITECTURES: readonly Architecture[] = ALL_ARCHITECTURES.filter((
   (process.env.KEELSON_ARCHITECTURES || name).split(" ").includes(name),
 );
 
-/** Runs a program to its end; a failure is a result too. */
+/** Runs a program until it exits. A non-zero exit code is returned, not thrown. */
 export async function run(
   program: string,
   args: readonly string[],
@@ -41,7 +41,7 @@ export async function run(
     timeoutMs = 600_000,
   }: { readonly env?: Readonly<Record<string, string>>; readonly timeoutMs?: number } = {},
 ): Promise<Finished> {
-  // The flags of a make that runs the tests must not affect the makes that the tests run.
+  // If make runs the tests, do not pass its flags on to the make commands that the tests run.
   const { MAKEFLAGS, MFLAGS, MAKELEVEL, ...inherited } = process.env;
   const options = { env: { ...inherited, ...env }, timeout: timeoutMs, maxBuffer: 64 * 1024 * 1024 };
   try {
@@ -212,9 +212,9 @@ export interface DockerfileBuild {
   readonly architecture: Architecture;
   /** The timestamp of all files in the image, in seconds since 1970. */
   readonly date: string;
-  /** An empty folder for some hundred megabytes. */
+  /** An empty folder with room for a few hundred megabytes. */
   readonly work: string;
-  /** Where the image goes. */
+  /** The output path of the image, as an OCI layout. */
   readonly layout: string;
 }
 

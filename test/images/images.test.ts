@@ -54,7 +54,7 @@ const version = (await mustRun("make", ["-s", "print-version"])).trim();
 const date = (await mustRun("git", ["log", "-1", "--format=%ct"])).trim();
 const MAX_SIZE = 60e6;
 const MAX_PROGRAMS_SIZE = 35e6;
-// Building Helm for the other architectures takes minutes each: only a release does that.
+// Bundle the programs only for amd64. Building Helm takes minutes for each other architecture, so only a release does it.
 const KEELSON_IMAGE_PROGRAMS = "amd64";
 const PROGRAMS_OF: Readonly<Record<string, readonly string[]>> = {
   keelson: ["helm", "kustomize"],
@@ -245,7 +245,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
     expect(image.image.config).toEqual({ ...config, Labels: expect.anything() });
   });
 
-  // Each of these builds an image again.
+  // Nightly only, because each of these tests rebuilds an image.
   if (IS_NIGHTLY && ARCHITECTURES.some(({ name }) => name === "arm")) {
     it("have the same digest when they are built again, elsewhere and under another umask", async () => {
       const again = mkdtempSync(join(work, "again-"));

@@ -12,7 +12,7 @@ export interface Published {
   /** The output of tools/release. */
   readonly folder: string;
   readonly repository: string;
-  /** With a `v`. */
+  /** The version, with a leading `v`. */
   readonly version: string;
   /** The environment of tools/push-release. */
   readonly env: Readonly<Record<string, string>>;

@@ -13,7 +13,7 @@ import { ARCHITECTURES, mustRun } from "./fixture.ts";
 
 export interface ReleaseUnderTest {
   readonly folder: string;
-  /** With a `v`. */
+  /** The version, with a leading `v`. */
   readonly version: string;
   /** The architectures whose packages are unavailable. */
   readonly missing: readonly string[];
@@ -77,7 +77,7 @@ export function describeRelease(under: () => ReleaseUnderTest): void {
       const applied = await keelson("apply", join(home, "examples/addons"), "--kubeconfig", kubeconfig);
 
       expect(applied).toContain("ConfigMap intranet/banner");
-      // Unpacked once for all commands.
+      // The executable unpacks its files once, and all commands share them.
       expect(readdirSync(join(home, ".cache/keelson/programs"))).toHaveLength(1);
     });
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { repositoryRoot } from "../control-plane/binaries.ts";
 import type { Cluster } from "./cluster.ts";
 
-// Not relative to this file, because the benchmark runs it from a bundle elsewhere.
+// Resolved from the repository root, because the benchmark runs this code from a bundle in another folder.
 const HERE = join(repositoryRoot, "test/node");
 export const ADDONS: string = join(HERE, "addons");
 /** The tag of the images that tools/node/build makes. */

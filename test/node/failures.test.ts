@@ -8,7 +8,7 @@ import { eventually, repositoryRoot } from "../control-plane/index.ts";
 import { describeWithNodes } from "./describe-with-nodes.ts";
 
 const KEELSON = `KEELSON_HELM=${PROGRAMS.helm} ${join(repositoryRoot, "bin/keelson")}`;
-/** The script of a container does not contain what it prints. */
+/** The script computes its output, so that the log line cannot be found in the manifest itself. */
 const [FAIL, LOG_LINE] = ["echo no table $((6 * 7)); exit 3", "no table 42"];
 const DAEMON_SET = { kind: "DaemonSet", spec: { updateStrategy: { rollingUpdate: { maxUnavailable: 2 } } } };
 const STATEFUL_SET = { kind: "StatefulSet", spec: { replicas: 2 } };
@@ -80,7 +80,8 @@ describeWithNodes("releases that fail on real kubelets", 2, (cluster) => {
 
     await until("all is ready", async () => (await status()).phase === "converged");
     for (const name of ["db", "late", "net"]) await until(`${name} is healthy`, () => healthy(name));
-    // The controllers take about a minute to notice. Those of node-1 take over first.
+    // Disconnect node-2 now, because the controllers take about a minute to notice. First wait until node-1 holds all
+    // Leases.
     await cluster().connect("node-2", false);
     await until("node-1 leads", async () => {
       const path = "jsonpath={.items[*].spec.holderIdentity}";

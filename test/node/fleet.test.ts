@@ -2,7 +2,7 @@ import { beforeAll, expect, it } from "vitest";
 import { describeWithNodes } from "./describe-with-nodes.ts";
 import { podsOn, prepareFleet, rollOut } from "./fleet.ts";
 
-/** `npm run bench -- --only fleet` has 300. */
+/** The number of simulated nodes. `npm run bench -- --only fleet` uses 300. */
 const NODES = 10;
 
 describeWithNodes(`Keelson beside ${NODES} simulated nodes`, 1, (cluster) => {

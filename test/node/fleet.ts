@@ -11,7 +11,7 @@ export interface Cost {
   readonly megabytes: number;
 }
 
-/** Pods of the add-on that {@link rollOut} places on so many nodes. */
+/** The number of Pods that {@link rollOut} creates for this many nodes. */
 export function podsOn(nodes: number): number {
   return Math.ceil((nodes * 20) / 3);
 }
@@ -45,7 +45,7 @@ export async function rollOut(cluster: Cluster, nodes: number): Promise<Cost> {
   };
 }
 
-/** Scheduler and controller manager create and bind some 20 Pods a second. */
+/** The timeout for a rollout. The controller manager and the scheduler create and bind about 20 Pods a second. */
 function patience(nodes: number): { readonly timeoutMs: number; readonly intervalMs: number } {
   return { timeoutMs: 60_000 + podsOn(nodes) * 150, intervalMs: 500 };
 }

@@ -78,7 +78,7 @@ describeWithNodes("Keelson as a static pod on a real node", 1, (cluster) => {
     for (const signal of ["TERM", "KILL"]) await isRestartedAfter(signal);
     await cluster().sh("node-1", `rm ${PLACED}`);
     await eventually("its Pod is gone", async () => !(await pods(cluster())).includes("kube-addon-manager"), PATIENT);
-    // The kubelet waits 90 seconds before it kills a container that hangs.
+    // Shorten the probe period and the grace period. Otherwise the kubelet takes 90 seconds to kill a container that hangs.
     const soon = "s/^( *)periodSeconds: 10/\\1periodSeconds: 1\\n\\1terminationGracePeriodSeconds: 1/";
     await cluster().sh("node-1", `sed -E '${soon}' ${STATIC_POD} >${PLACED}`);
     await eventually("Keelson is back with its manifest", isReady, PATIENT);

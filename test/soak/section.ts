@@ -4,7 +4,7 @@ import { median } from "../../bench/statistics.ts";
 /** One injected fault, and its result. */
 export interface Round {
   readonly what: string;
-  /** From its end until everything was in sync. */
+  /** The time from the end of the fault until everything was in sync. */
   readonly seconds: number;
   /** Resident memory of each program afterwards. */
   readonly megabytes: readonly number[];

@@ -22,7 +22,10 @@ const CHURN_MS = 1_000;
 const LONGEST_MS = 15_000;
 /** The number of objects that only Keelson writes. They must keep their uids throughout. */
 const STILL = 50;
-/** The allowed growth of memory over the first half. Garbage collection alone varies by this much. */
+/**
+ * The allowed ratio of peak memory in the second half of the run to that in the first. Garbage collection alone causes this
+ * much variation.
+ */
 const MORE_MEMORY = 1.2;
 
 describeWithControlPlane(

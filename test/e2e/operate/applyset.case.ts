@@ -65,7 +65,7 @@ export function applySetCases({ directory, apply, inSet, daemon, kubectl }: Fixt
 
     const id = (await parent()).metadata.labels["applyset.kubernetes.io/id"] ?? "";
     const running = daemon("as", path, "--applyset");
-    // kubectl's field is removed, because we took over its fields and the manifests do not have it.
+    // The field that kubectl set is removed: Keelson took over kubectl's fields, and the manifests do not declare this one.
     await eventually("the members are in sync", async () => {
       expect((await get("cm", "as-a")).data).toEqual({ key: "x" });
       expect((await get("cm", "as-b")).data).toEqual({ key: "x" });

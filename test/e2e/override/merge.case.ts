@@ -22,7 +22,10 @@ export function contentOf(object: JsonObject): JsonObject {
   );
 }
 
-/** Compares the merge with the API server's. The first patch of a kind goes through kubectl; the others are the same request. */
+/**
+ * Compares Keelson's merge with the API server's. The first patch of each kind goes through kubectl; the others are sent
+ * directly, as the request that kubectl would send.
+ */
 export function mergeCases(plane: GetControlPlane, admin: () => Admin): void {
   it.each(KINDS)(
     `merges a $kind as kubectl patch does (seed ${TEST_SEED})`,

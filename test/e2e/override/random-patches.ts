@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../src/object/index.ts";
 import type { Random } from "../../random.ts";
 
-/** Generates a valid patch for a value, which may be absent. It includes the API server's defaults. */
+/** Generates a valid patch for the `present` value, which may be undefined. The patch includes the API server's defaults. */
 type Patcher = (random: Random, present: unknown) => unknown;
 type Fields = Readonly<Record<string, Patcher>>;
 
@@ -21,7 +21,7 @@ const optional =
   (random, present) =>
     present !== undefined && random.chance(0.15) ? null : patcher(random, present);
 
-/** A new mapping gets every field. */
+/** Patches a random subset of a mapping's fields, or sets all of them if the mapping does not exist yet. */
 const mapping =
   (fields: Fields) =>
   (random: Random, present: unknown): JsonObject =>

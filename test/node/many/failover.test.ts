@@ -18,7 +18,7 @@ describeWithNodes("Keelson on three control-plane nodes", 3, (cluster) => {
     await eventually("names are answered", async () => (await lookups(cluster())).answered > 0, PATIENT);
   });
 
-  /** The node whose controller manager leads, and with it Keelson. */
+  /** The node whose controller manager holds the Lease. Keelson on that node is the leader too. */
   async function leader(): Promise<string> {
     const lease = ["get", "lease", "-n", "kube-system", "kube-controller-manager"];
     return (await cluster().kubectl(...lease, "-o", "jsonpath={.spec.holderIdentity}")).split("_")[0] ?? "";

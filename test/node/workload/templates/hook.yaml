@@ -10,7 +10,7 @@ spec:
   template:
     spec:
       nodeName: node-1
-      # The Job controller deletes such a Pod when the Job fails.
+      # With this restart policy, the Job controller deletes the Pod when the Job fails.
       restartPolicy: OnFailure
       containers:
         - name: hook
