@@ -1,4 +1,4 @@
-// The health of whole add-ons, from the engine's rows. Nothing here costs a request.
+// Computes the health of whole add-ons from the engine's rows. Makes no API requests.
 
 import type { Clock } from "../../../async/index.ts";
 import type { DesiredObject, DesiredSet, ObjectRow } from "../../../engine/index.ts";
@@ -65,7 +65,8 @@ export function partlyHiddenAddons(
   engine: Pick<Engine, "plan">,
   { snapshot, packages }: AddonSnapshot,
 ): Pick<ReadonlySet<string>, "has"> {
-  // A plan runs all prune rules, so it is made only when a caller asks about an add-on with such a file.
+  // Computing the engine's plan runs all prune rules, so do it only when a caller asks about an add-on with an invalid or
+  // empty file.
   let hidden: ReadonlySet<string | undefined> | undefined;
   const faulty = [
     ...snapshot.problems.map(({ file, addon }) => addon ?? addonAt(file, packages)),

@@ -29,7 +29,7 @@ export interface AutomaticRollbackPorts
   readonly revisionOf: (desired: DesiredSet) => number | undefined;
   /** Set if this process must not roll anything back, with the reason. */
   readonly refusal?: string | undefined;
-  /** By add-on. It is part of the saved state, and its revisions are not deleted. */
+  /** The last healthy version of each add-on. Part of the saved state; retention keeps these revisions. */
   readonly healthy: Map<string, HealthyVersion>;
   /** Whether the API server responded to the last request. */
   readonly isAnswering: () => boolean;
@@ -119,7 +119,7 @@ export class AutomaticRollback {
     return this.#reports;
   }
 
-  /** The add-ons whose next upgrade is not protected, or only in part. */
+  /** Warnings for add-ons whose next upgrade is not fully protected by automatic rollback. */
   get warnings(): readonly (readonly [addon: string, message: string])[] {
     return this.#warnings;
   }
@@ -142,7 +142,10 @@ export class AutomaticRollback {
     if (wasUnstored) this.#ports.onChange();
   }
 
-  /** Objects that an upgrade has removed stay until it is stored as healthy. `undefined` stands for any add-on that is not a package. */
+  /**
+   * Delays pruning the objects that an upgrade removed until the upgrade is stored as healthy. If `of` is undefined, checks
+   * every add-on that is not a package.
+   */
   waitOf(of: string | undefined): RemovalWait | undefined {
     const { pipeline, healthy } = this.#ports;
     const isPlain = (addon: string): boolean => pipeline.current?.packages.some(({ name }) => name === addon) !== true;

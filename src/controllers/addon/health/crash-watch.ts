@@ -43,7 +43,7 @@ export class CrashWatch {
     return rows.flatMap((row) => this.#templateOf(row) ?? []).sort();
   }
 
-  /** Whether an object has a Pod template that is not among these. False if they are not known. */
+  /** Whether an object has a Pod template whose digest is not in `templates`. False if `templates` is undefined. */
   isChanged(row: DesiredRow, templates: readonly string[] | undefined): boolean {
     const template = this.#templateOf(row);
     return template !== undefined && templates?.includes(template) === false;
@@ -55,8 +55,8 @@ export class CrashWatch {
   }
 
   /**
-   * The cause, for each add-on whose changed Pods crash and no outage explains it. Makes no request while all workloads
-   * are ready.
+   * Describes the crash for each add-on whose changed Pods crash without an outage to explain it. Makes no request while
+   * all workloads are ready.
    */
   async crashes(rows: ReadonlyMap<string, readonly DesiredRow[]>): Promise<ReadonlyMap<string, string>> {
     const { pods } = this.#ports;
@@ -91,7 +91,7 @@ export class CrashWatch {
     return new Map([...healthy].filter(([, { previous }]) => previous !== undefined && clock.now() < previous.until));
   }
 
-  /** When the last outage since an upgrade ended. An outage counts until its end is observed. */
+  /** When the last outage ended; undefined if there was none since the upgrade. An outage lasts until its end is observed. */
   #lastOutage(addon: string, isOut: boolean, upgradedAt: number): number | undefined {
     if (isOut || this.#outages.get(addon)?.isOver === false)
       this.#outages.set(addon, { at: this.#ports.clock.now(), isOver: !isOut });

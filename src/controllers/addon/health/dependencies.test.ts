@@ -14,7 +14,7 @@ interface Row {
   readonly decision?: Partial<Decision>;
   readonly files?: Record<string, string>;
   readonly isChanging?: true;
-  /** The nodes without which the object is ready. */
+  /** The lost nodes that are the only reason why the object is not ready. */
   readonly lostNodes?: readonly string[];
   readonly after?: string;
   readonly error?: string;

@@ -31,7 +31,7 @@ export interface DependencyReport {
   /** Absent if a whole package waits. */
   readonly object?: ObjectRef;
   readonly after: readonly string[];
-  /** Why they do not count as in sync and ready. */
+  /** Why the add-ons in `after` do not count as in sync and ready. */
   readonly reason: string;
   /** RFC 3339. */
   readonly since: string;
@@ -48,7 +48,7 @@ interface Waiter {
 
 type Wait = Waiter & { readonly why: Unready };
 
-/** A node may be lost, or return, without a change in the status of the workloads that run on it. */
+/** How often nodes are polled. A node can be lost, or return, without a change in the status of its workloads. */
 const NODES_EVERY_MS = 15_000;
 
 const UNSETTLED: Unready = { reason: "the directory has only just changed", isTemporary: true };
@@ -221,8 +221,8 @@ function describeError(view: AddonSnapshot["packages"][number] | undefined): str
 }
 
 /**
- * Returns a lookup of why an add-on is not in sync and ready. Its prunes are ignored, because they may wait for the
- * dependent.
+ * Returns a lookup of why an add-on is not in sync and ready. Pending prunes are ignored, because they may be waiting for
+ * the dependent add-on.
  */
 function readinessOfAddons(
   { engine, pods }: Pick<DependenciesPorts, "engine" | "pods">,

@@ -85,7 +85,7 @@ export class DependencyMemory implements RemovalOrder {
     return !this.#present.has(addon) && leadsTo(dependent, addon) && !leadsTo(addon, dependent);
   }
 
-  /** A short name may mean an add-on that was just removed. */
+  /** The dependencies that a directory declares. Short names also resolve to add-ons that were just removed. */
   #declaredBy(directory: AddonSnapshot): ReadonlyMap<string, readonly string[]> {
     const known = new Set([...this.#present, ...this.#addons.keys()]);
     const edges = new Map<string, readonly string[]>();

@@ -30,7 +30,7 @@ export interface HookAttempt extends Pick<Failure, "addon" | "id"> {
 
 /** Records the container exits of a hook's Pods while it runs. */
 export interface ExitWatch {
-  /** Ends the watch. After a failure it reads the Pods once more, and resolves to the last exit that it has kept. */
+  /** Ends the watch, and resolves to the last recorded exit. If the hook has failed, reads the Pods once more first. */
   end(hasFailed: boolean): Promise<PodFailure | undefined>;
 }
 
@@ -40,7 +40,7 @@ interface FailingPod {
 }
 
 const LIMIT = { workloads: 10, pods: 3, lines: 20, characters: 4_000 } as const;
-/** The longest time for which this may delay a rollback. */
+/** Timeout for collecting and storing failures, because they delay a rollback. */
 const WITHIN_MS = 3_000;
 /** The kubelet responds with this text, and status 200, if the container was removed. */
 const NO_LOG = /^unable to retrieve container logs for \S+\s*$/;
@@ -70,7 +70,7 @@ export class FailureKeeper {
       if (pin === undefined || !isNew) return;
       const workloads = rows.filter(({ desired }) => workloadResource(desired.ref) !== undefined);
       const unready = workloads.filter(({ live }) => live !== undefined && live.readiness !== "Current");
-      // A Pod in a crash loop is ready from time to time.
+      // A Pod in a crash loop is ready from time to time, so an automatic rollback checks all workloads if none is unready.
       const suspects = unready.length === 0 && pin.rejected !== undefined ? workloads : unready;
       const found = await Promise.all(suspects.slice(0, LIMIT.workloads).map((row) => failingPodOf(row, soon)));
       const failing = found.flatMap((each) => each.slice(0, 1));
@@ -79,7 +79,10 @@ export class FailureKeeper {
     await Promise.all([...rowsByAddon(this.#ports.engine)].map(keep));
   }
 
-  /** The Job controller deletes a Pod that restarts on failure as soon as the Job has failed, so its exits are kept as they occur. */
+  /**
+   * Records a hook's container exits as they occur. With `restartPolicy: OnFailure`, the Job controller deletes the Pod as
+   * soon as the Job has failed.
+   */
   watchHook({ object, ...attempt }: HookAttempt, term: Term): ExitWatch {
     const { namespace, name, uid } = object.metadata;
     const selection: Selection =
@@ -117,13 +120,13 @@ export class FailureKeeper {
         if (!hasFailed) return last;
         seen = "";
         keep((await ifAllowed(listPods(term, selection))) ?? []);
-        // Ignore the failure of an earlier attempt.
+        // If no exit was seen, save an empty list. That drops an earlier attempt's failure, but keeps this attempt's.
         return (await last) ?? (await this.#keep(attempt, [], term))[0];
       },
     };
   }
 
-  /** Returns the stored failures, or else the exits without their logs. Never rejects. */
+  /** Stores the Pods' failures and returns them. If they cannot be stored, returns them without their logs. Never rejects. */
   async #keep(
     failure: Pick<Failure, "addon" | "id" | "hook">,
     failing: readonly FailingPod[],
@@ -175,7 +178,7 @@ async function listPods({ client, signal }: Term, selection: Selection): Promise
   return [];
 }
 
-/** Newest first, since an older Pod may be another version's. The exit of a Pod that is being deleted counts too. */
+/** The failing Pods, including terminating ones. Newest first, because an older Pod may belong to another version. */
 function failingPodsAmong(pods: readonly KubeObject[]): readonly FailingPod[] {
   const createdAt = ({ metadata }: KubeObject): number => Date.parse(metadata.creationTimestamp ?? "") || 0;
   return pods

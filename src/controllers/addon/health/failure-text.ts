@@ -40,12 +40,15 @@ function withoutSubject(ref: ObjectRef, message: string): string {
   return detail.replace(INVALID, "");
 }
 
-/** The API server quotes a rejected value in full. A Pod template has kilobytes, and hides the reason that follows it. */
+/**
+ * Shortens long values in a message. The API server quotes a rejected value in full, and kilobytes of Pod template would
+ * bury the reason that follows.
+ */
 function withoutLongValues(message: string): string {
   return message.replace(STRUCTURED_VALUE, (whole) => (whole.length > MAX_VALUE ? "Invalid value: {…}: " : whole));
 }
 
-/** JSON, or Go syntax in older versions. */
+/** Matches a rejected object or array. The API server prints it as JSON, or in Go syntax in older versions. */
 const STRUCTURED_VALUE = /Invalid value: [\w.*[\]]*[{[].*?[}\])]: /g;
 const MAX_VALUE = 300;
 const ASKED = /^(?:apply|create|delete|get|patch|update): /;

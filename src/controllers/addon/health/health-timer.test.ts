@@ -3,7 +3,7 @@ import { rolloutProgress } from "../../../readiness/index.ts";
 import type { DesiredRow } from "./addon-rows.ts";
 import { HealthTimer } from "./health-timer.ts";
 
-/** Whether a limit of 25 expires while a workload has these statuses, one every 10. */
+/** Whether a 25 ms limit expires while a workload goes through these statuses, one every 10 ms. */
 function expires(statuses: readonly object[]): boolean {
   const timer = new HealthTimer("v", 0);
   return statuses.some((status, at) => {

@@ -15,11 +15,11 @@ export interface ObjectGatePorts {
   readonly store: Pick<RevisionStore, "list" | "load"> | undefined;
 }
 
-/** Finds an object in the newest revision: with this digest, or with any. */
+/** Finds an object in the newest revision. If `digest` is set, the object must have that digest. */
 type FindStored = (key: string, digest: Digest | undefined) => Promise<Declared | undefined>;
 
 const PARALLEL_READS = 8;
-/** The rest of the set waits for these reads. */
+/** Timeout for reading the applied versions, because the rest of the set waits for these reads. */
 const READS_WITHIN_MS = 10_000;
 
 /**
@@ -42,7 +42,7 @@ export class ObjectGate {
     return this.#isIncomplete;
   }
 
-  /** Another leader may have applied other versions. */
+  /** Stops trusting the previous desired set, because another leader may have applied other versions. */
   reset(): void {
     this.#isPreviousApplied = false;
   }
@@ -71,7 +71,7 @@ export class ObjectGate {
       ...desired,
       delayed,
       objects: new Map([...[...desired.objects].filter(([key]) => !delayed.has(key)), ...kept.objects]),
-      // The dependency may be what installs its CRD.
+      // Do not report an unserved kind for a delayed object: the dependency may install its CRD.
       remarks: desired.remarks.filter(({ code, key }) => code !== "NoMatch" || !delayed.has(key)),
     };
   }
@@ -138,7 +138,8 @@ export class ObjectGate {
 }
 
 /**
- * Only versions from the source wait. A rollback never does, nor does the revision that replaces a lagging directory.
+ * The objects that may have to wait for a dependency. Only versions from the source wait: a rollback does not, nor does the
+ * revision that replaces a lagging directory.
  */
 function gatedIn({ objects, isHeld, snapshot, policies }: DesiredSet): readonly DesiredObject[] {
   if (isHeld || snapshot === undefined) return [];

@@ -36,7 +36,7 @@ interface Reading {
 
 const WITHIN_MS = 10_000;
 const PARALLEL_READS = 4;
-/** The pause after a read is at least this long, and this many times as long as the read. */
+/** The pause after a read: `factor` times the duration of the read, between `minMs` and `maxMs`. */
 const PAUSE = { minMs: 500, factor: 10, maxMs: 15_000 } as const;
 const AFTER_ERROR_MS = { forbidden: 60_000, other: 5_000 } as const;
 /** Up to this many nodes are read by name. For more, one list is cheaper. */
@@ -52,7 +52,7 @@ export class PodReader {
     this.#ports = ports;
   }
 
-  /** Reads the workloads that have changed since their last read, or whose read is older than `maxAgeMs`; with 0, all of them. */
+  /** Reads the workloads that have changed, or were last read more than `maxAgeMs` ago. If `maxAgeMs` is 0, reads them all. */
   async read(rows: readonly DesiredRow[], maxAgeMs: number = Number.POSITIVE_INFINITY): Promise<void> {
     const { engine, clock, signal } = this.#ports;
     for (const key of this.#readings.keys()) {
@@ -113,7 +113,7 @@ export class PodReader {
 /**
  * Reads a workload's Pods, and the nodes of those that are unready. Undefined while the workload's status is outdated.
  *
- * @param before the lost nodes of an earlier read, which keep their time
+ * @param before the lost nodes of an earlier read. Each keeps the earliest time known for its loss.
  */
 async function readWorkloadPods(
   client: KubeClient,

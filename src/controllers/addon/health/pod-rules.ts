@@ -15,7 +15,7 @@ export type Hindrance =
   /** Pods on lost nodes count as unavailable, so the controller replaces no further Pod. */
   | { readonly kind: "lost-nodes"; readonly nodes: readonly string[] };
 
-/** What is known about the revisions of a StatefulSet. A revision is in one list at most. */
+/** Which revisions of a StatefulSet are known to be healthy or failed. No revision is in both lists. */
 export interface RevisionHealth {
   readonly healthy: readonly string[];
   /** Revisions that were rejected, or that were watched from their start and have not become healthy. */
@@ -24,7 +24,7 @@ export interface RevisionHealth {
 
 /** The time that a kubelet gets to remove a Pod after its grace period. */
 const OVERDUE_MS = 30_000;
-/** A Pod that was created this soon after its StatefulSet is one of the first. */
+/** A Pod that was created within this time of its StatefulSet counts as one of the initial Pods. */
 const FIRST_POD_MS = 30_000;
 
 /**
@@ -39,7 +39,10 @@ export function ignoredNodes(workload: WorkloadPods, lostBy: number): readonly s
   return living.length > 0 && living.every(isServing) && isRolledOut && isComplete ? nodes : [];
 }
 
-/** Undefined if a Pod of the workload's own revision is unready, or if nothing explains why it is not ready. */
+/**
+ * Why a rollout is blocked through no fault of the new version. Undefined if a Pod of the new revision is unready, or if no
+ * cause is found.
+ */
 export function hindranceOf(workload: WorkloadPods, lostBy: number, now: number): Hindrance | undefined {
   // A Deployment starts its new Pods regardless of the old ones.
   if (workload.kind === "Deployment") return undefined;
@@ -56,7 +59,7 @@ export function hindranceOf(workload: WorkloadPods, lostBy: number, now: number)
 /**
  * A Pod with the workload's current template whose crash loop no outage explains.
  *
- * @param outageAt when something that it needs was last unavailable. Only a container that started later counts.
+ * @param outageAt when the API server or a dependency was last unavailable. Only a container that started later counts.
  */
 export function crashingPod(workload: WorkloadPods, outageAt: number | undefined): PodFacts | undefined {
   return workload.pods.find(
@@ -71,8 +74,8 @@ export function crashingPod(workload: WorkloadPods, outageAt: number | undefined
 }
 
 /**
- * The Pod that keeps a StatefulSet from rolling out its template, and that Kubernetes never replaces: the first unready one, if it has
- * another revision. Undefined while an earlier replacement is under way or is not ready.
+ * The Pod that blocks a StatefulSet's rollout and that Kubernetes never replaces: the first unready Pod, if its revision is
+ * outdated. Undefined while a Pod is terminating, or an updated Pod is not ready.
  */
 export function stuckPod(workload: WorkloadFacts): PodFacts | undefined {
   if (workload.kind !== "StatefulSet" || workload.updateRevision === "") return undefined;
@@ -99,7 +102,7 @@ export function hasFailedRevision(workload: WorkloadFacts, pod: PodFacts, known:
   return pod.revision !== workload.currentRevision || isFirst;
 }
 
-/** The Pods that count, and the lost nodes of those that do not. */
+/** Separates the Pods on lost nodes from the rest. Returns the remaining Pods and the names of those nodes. */
 function withoutLost(
   { kind, pods, lost }: WorkloadPods,
   lostBy: number,
@@ -123,7 +126,7 @@ function isOutdated(workload: WorkloadFacts, pod: PodFacts): boolean {
   return workload.kind !== "StatefulSet" || indexOf(workload, pod) >= workload.partition;
 }
 
-/** `partition` counts from the first ordinal. */
+/** A Pod's ordinal relative to the StatefulSet's first ordinal, which is how `partition` counts. */
 function indexOf({ firstOrdinal }: WorkloadFacts, { name }: PodFacts): number {
   return Number(name.slice(name.lastIndexOf("-") + 1)) - firstOrdinal;
 }

@@ -18,7 +18,7 @@ export interface RenamesPorts {
 
 const MAX_FORMER_NAMES = 5;
 
-/** Gives a new add-on the healthy version of the one that it replaces. */
+/** Passes the healthy version of a removed add-on to the new add-on that replaces it. */
 export class Renames {
   readonly #ports: RenamesPorts;
   readonly #versionOf: (addon: string) => Digest | undefined;
@@ -30,7 +30,7 @@ export class Renames {
     this.#versionOf = versionOf;
   }
 
-  /** Carries a healthy version over to its new name, once a revision has it under that name. */
+  /** Handles a rename without other changes: copies the healthy version to the new name, once a revision has that name. */
   followUnchanged(rows: ReadonlyMap<string, unknown>): void {
     const { engine, healthy, revisionOf } = this.#ports;
     const [revision, ended] = [revisionOf(engine.desired), [...healthy].filter(([addon]) => !rows.has(addon))];
@@ -42,8 +42,8 @@ export class Renames {
   }
 
   /**
-   * Treats a new add-on as the upgrade of a removed one if it has most of that one's objects. Reads a revision only if
-   * one add-on was added and one removed.
+   * Treats a new add-on as the upgrade of a removed add-on if it has most of the removed add-on's objects. Reads revisions
+   * only if add-ons were both added and removed.
    */
   async followUpgraded(signal: AbortSignal): Promise<void> {
     const { engine, store, healthy } = this.#ports;

@@ -15,7 +15,7 @@ const NEW_MS = 30_000;
 export class RevisionMemory {
   readonly #isWatching: boolean;
   #known: Map<string, StatefulSetState> = new Map();
-  /** Since when each one has been ready in a revision that is not known as healthy. Monotonic. */
+  /** By StatefulSet: since when (monotonic) it has been ready in a revision that is not yet known to be healthy. */
   readonly #ready: Map<string, { readonly revision: string; readonly since: number }> = new Map();
 
   /** @param isWatching whether this process runs for long enough to see a new revision become healthy */

@@ -8,7 +8,7 @@ import type { Term } from "../../../runtime/index.ts";
 import { readUnreadyCause } from "./unready-cause.ts";
 import { NODES } from "./workload-pods.ts";
 
-/** Small, because the first page usually has a ready node. */
+/** The page size is small, because the first page usually has a ready node. */
 const NODES_PER_PAGE = 10;
 const WITHIN_MS = 10_000;
 

@@ -13,9 +13,9 @@ export interface Excuse {
 const SHOWN_NODES = 3;
 
 /**
- * Why an unhealthy version is not at fault. If a workload waits for another version's Pod, that may be why the others
- * are unready, so it excuses the whole add-on. A workload that waits for lost nodes still serves, and excuses only
- * itself. `isOnlyUnready` is true if the add-on is healthy apart from these rows.
+ * Why an unhealthy version is not at fault. A workload that waits for another version's Pod excuses the whole add-on,
+ * because the other workloads may be unready as a result. A workload that waits for lost nodes still serves, so it excuses
+ * only itself. `isOnlyUnready` returns whether the add-on is healthy apart from the rows passed to it.
  */
 export function excuseOf(
   rows: readonly DesiredRow[],
@@ -53,7 +53,9 @@ export function excuseOf(
   };
 }
 
-/** A warning for each workload that is ready only without its lost nodes, or whose Pods may not be read. */
+/**
+ * A warning for each workload that counts as ready only by ignoring lost nodes, or whose Pods Keelson is forbidden to read.
+ */
 export function podWarnings(rows: readonly DesiredRow[], pods: PodReader, lostBy: number): readonly string[] {
   return rows.flatMap((row) => {
     if (hasUnreadyPods(row) && pods.errorOf(row)?.code === "Forbidden")

@@ -97,7 +97,7 @@ export class StuckPods {
     if (!equalJson(before, [this.#warnings, this.state])) onChange();
   }
 
-  /** For a plan: the Pods that are deleted first, if the StatefulSets get the templates that `isChanged` says are new. */
+  /** For a plan: the stuck Pods that would be deleted first. `isChanged` says whether a StatefulSet gets a new template. */
   async preview(
     isChanged: (row: DesiredRow) => boolean,
   ): Promise<readonly (readonly [addon: string, message: string])[]> {

@@ -10,7 +10,7 @@ interface Parts {
   readonly rollback: Pick<AutomaticRollback, "reports">;
 }
 
-/** A node can be lost, or return, without a change of the workload. */
+/** How often nodes are polled. A node can be lost, or return, without a change in the workload's status. */
 const NODES_EVERY_MS = 5_000;
 
 /** Reads the Pods and nodes that {@link unreadyAddons} needs. */
@@ -18,7 +18,10 @@ export function readLostNodes({ engine, pods }: Parts): Promise<void> {
   return pods.read([...engine.objects].filter(isDesired).filter(mayOnlyLackNodes), NODES_EVERY_MS);
 }
 
-/** Why each unready add-on is not ready. Pods on lost nodes do not count, unless automatic rollback counts them. */
+/**
+ * Why each unready add-on is not ready. Pods on lost nodes are ignored, unless automatic rollback reports the add-on as
+ * unhealthy.
+ */
 export function unreadyAddons({ engine, pods, rollback }: Parts): readonly Unready[] {
   const unhealthy = new Set(rollback.reports.flatMap(({ addon, reason }) => (reason === undefined ? [] : addon)));
   return [...rowsByAddon(engine)].flatMap(

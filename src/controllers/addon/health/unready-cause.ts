@@ -23,7 +23,7 @@ export async function readUnreadyCause(
   return whyUnready({ workload, pods, ...more, hidesOutput: !readsEventsAndLogs });
 }
 
-/** A request that is forbidden or fails only makes the explanation shorter. */
+/** Resolves to undefined if a request is forbidden or fails. The explanation is then merely less detailed. */
 export async function ifAllowed<T>(answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;

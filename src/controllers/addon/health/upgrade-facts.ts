@@ -30,7 +30,7 @@ export class UpgradeFacts {
     this.#ports = ports;
   }
 
-  /** Its rollback time in milliseconds; 0 if it is not rolled back. */
+  /** The add-on's rollback time in milliseconds; 0 if automatic rollback is off for it. */
   limitOf(addon: string): number {
     const {
       pipeline: { current },
@@ -55,14 +55,16 @@ export class UpgradeFacts {
     return version !== undefined && version.kind !== "source" && stage !== "lagging";
   }
 
-  /** Whether its desired version is not the healthy one, and would be rolled back. */
+  /** Whether automatic rollback applies to the add-on, and its desired version differs from its healthy version. */
   isUpgraded(addon: string): boolean {
     const healthy = this.#ports.healthy.get(addon);
     if (healthy === undefined || this.limitOf(addon) === 0 || this.isPinned(addon)) return false;
     return (this.versionOf(addon) ?? healthy.version) !== healthy.version;
   }
 
-  /** The key of the active input. If a revision is active, it is the key of the healthy version `same`, if there is one. */
+  /**
+   * The key of the add-on's active input. If a revision is active, returns the key of `same`, the matching healthy version.
+   */
   keyOf(addon: string, same?: HealthyVersion): Pick<HealthyVersion, "key"> {
     const { directory, decisions } = this.#ports.enforced() ?? {};
     const isSource = decisions?.of(addon).version.kind === "source";
@@ -90,13 +92,16 @@ export class UpgradeFacts {
       : undefined;
   }
 
-  /** Only nodes that were lost before the upgrade are ignored, because a broken network plugin can take nodes down. */
+  /**
+   * The time by which a node must have been lost to be ignored: the start of the upgrade. Later losses count, because a
+   * broken network plugin can take nodes down.
+   */
   lostBy(addon: string): number {
     const { healthy, clock } = this.#ports;
     return this.isUpgraded(addon) ? (healthy.get(addon)?.leftAt ?? clock.now()) : Number.POSITIVE_INFINITY;
   }
 
-  /** Why it is not healthy, apart from lost nodes and the workloads in `except`. */
+  /** Why the add-on is not healthy, ignoring lost nodes and the workloads in `except`. */
   unreadyIn(addon: string, rows: readonly DesiredRow[], except: readonly DesiredRow[] = []): Unready | undefined {
     const lostBy = this.lostBy(addon);
     return unreadyIn(rows, (row) => except.includes(row) || this.#ports.pods.ignoredNodes(row, lostBy).length > 0);
@@ -108,7 +113,7 @@ export class UpgradeFacts {
     return excuseOf(rows, { pods, lostBy: this.lostBy(addon), now: clock.now(), isOnlyUnready });
   }
 
-  /** The workloads whose Pods may explain why they are not ready. */
+  /** The unready workloads whose Pods should be read to find the cause. */
   suspectsIn(addon: string, rows: readonly DesiredRow[]): readonly DesiredRow[] {
     const isJudged = this.#ports.healthy.has(addon);
     return rows.filter((row) => mayOnlyLackNodes(row) || (isJudged && isRollingOut(row)));

@@ -105,7 +105,10 @@ export async function readLogEnd(client: KubeClient, of: LogEnd): Promise<string
   return withoutCredentials((await client.raw("GET", path, { signal, once: true })).body);
 }
 
-/** A workload without a selector selects nothing, but the API server would return every object. */
+/**
+ * Lists the objects that a workload selects and controls. Sends no request without a selector, because the API server would
+ * return every object.
+ */
 async function selected(
   client: KubeClient,
   resource: ApiResource,
@@ -117,7 +120,10 @@ async function selected(
   return found.filter((object) => isControlledBy(object, workload));
 }
 
-/** Selectors of two workloads can overlap. A Deployment names its ReplicaSets after itself and the template's hash. */
+/**
+ * Checks the owner, because the selectors of two workloads can overlap. A Deployment's Pods are matched by the name of
+ * their ReplicaSet: the Deployment's name plus the template's hash.
+ */
 function isControlledBy({ metadata }: KubeObject, workload: KubeObject): boolean {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
   if (owner === undefined) return false;

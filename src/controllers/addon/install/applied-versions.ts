@@ -25,9 +25,8 @@ import type { DryRunContext } from "./take-over-dry-run.ts";
 import { type Located, locate, mapInParallel } from "./take-over-managers.ts";
 
 /**
- * Whether a package's objects were applied from a version that its restored record does not have. Applying the record
- * would then downgrade them. Missing objects are not a contradiction: a backup may be restoring the passwords into an
- * empty cluster.
+ * Whether a package's live objects come from a version that is not in its restored record. Applying the record would then
+ * downgrade them. Missing objects do not count, because a backup may be restoring the passwords into an empty cluster.
  */
 export async function isContradicted(
   { name, active, next }: PackageRecord,
@@ -61,7 +60,7 @@ async function notYetReplaced(name: string, store: RevisionReader, signal: Abort
     for (const { revision, failed, unapplied } of (await store.list(signal)).toReversed()) {
       for (const entry of (await store.members(revision, signal)).values())
         if (addonOfEntry(entry) === name) digests.add(entry.digest);
-      // The newest revisions lack a package whose removal is held.
+      // Keep searching until the package is found: the newest revisions omit a package whose removal is held.
       if (digests.size > 0 && failed === 0 && unapplied?.includes(name) !== true) break;
     }
   } catch (error) {
@@ -71,8 +70,9 @@ async function notYetReplaced(name: string, store: RevisionReader, signal: Abort
 }
 
 /**
- * Whether the earlier render still runs, because the active one has not replaced its objects. The API server may have
- * rejected them, or the leader stopped. A render for another namespace, or with `mode: EnsureExists`, never replaces them.
+ * Whether the earlier render is still running, because the active render has not replaced its objects. That happens if the
+ * API server rejected the new objects or the leader stopped, and always if the active render has another namespace or
+ * `mode: EnsureExists`.
  */
 export async function stillRuns(earlier: Render, active: Render, context: DryRunContext): Promise<boolean> {
   const own = context.overridden(earlier.objects.map((each) => inMode(each, "Reconcile")));
@@ -93,7 +93,10 @@ export async function stillRuns(earlier: Render, active: Render, context: DryRun
   );
 }
 
-/** A render whose hooks create Secrets with the data that these have now. An upgrade generated other data, but did not apply it. */
+/**
+ * Copies the data of the live Secrets into a render's Secret hooks. An upgrade may have generated other data without
+ * applying it.
+ */
 export async function withLiveHookSecrets(render: Render, term: Term): Promise<Render> {
   const hooks = await mapInParallel(render.hooks, async (hook) => {
     if (hook.kind !== "Secret") return hook;
@@ -102,7 +105,7 @@ export async function withLiveHookSecrets(render: Render, term: Term): Promise<R
     const tree = { ...treeOf(hook), data: live.data };
     return { ...hook, body: stringifyJson(tree), digest: digestOf(tree) };
   });
-  // The store recognises a stored render by its array of objects.
+  // Copy the array of objects: the store uses its identity to detect a render that is already stored.
   return { ...render, objects: [...render.objects], hooks };
 }
 

@@ -20,13 +20,13 @@ export function isOutdated(rendered: Capabilities | undefined, current: Capabili
   return hasLostApis(rendered, current) || current.apis.split(" ").some((api) => !rendered.apis.includes(api));
 }
 
-/** Whether complete discovery lacks an API that was served at the render. */
+/** Whether an API that was served at render time is gone. False while discovery is incomplete. */
 export function hasLostApis({ apis, promised = "" }: Capabilities, current: Capabilities): boolean {
   const isLost = (api: string): boolean => !current.apis.includes(api) && !promised.includes(api);
   return current.unavailable.length === 0 && apis.split(" ").some(isLost);
 }
 
-/** Capabilities with more APIs. */
+/** Adds APIs that the chart's own CRDs will provide, and records them as `promised`. */
 export function withApis(capabilities: Capabilities, apis: readonly GroupVersionKind[]): Capabilities {
   const all = new Set([...capabilities.apis.split(" "), ...apis.map(hashOf)]);
   const promised = apis.map(hashOf).join(" ");
@@ -47,7 +47,7 @@ export class CapabilityReader {
     this.#clock = clock;
   }
 
-  /** The capabilities if they have not changed since the last {@link poll}: CRDs come in bursts. */
+  /** The capabilities, or undefined if they changed since the last {@link poll}. CRDs arrive in bursts, so more may follow. */
   get settled(): Capabilities | undefined {
     return equalJson(this.#polled, this.#last?.value) ? this.#polled : undefined;
   }
@@ -59,7 +59,7 @@ export class CapabilityReader {
     this.#polled = before;
   }
 
-  /** The API groups that had new kinds at the last {@link read}. */
+  /** The API groups that have gained kinds since these capabilities, as of the last {@link read}. */
   groupsAddedSince({ apis }: Capabilities): readonly string[] {
     const known = new Set(apis.split(" "));
     return [...new Set(this.#last?.resources.filter((each) => !known.has(hashOf(each))).map(({ group }) => group))];

@@ -3,18 +3,18 @@ import type { RenderDetails } from "../../../history/index.ts";
 import type { FoundPackage } from "../../../source/index.ts";
 
 interface Seen {
-  /** Changes with any of its files. */
+  /** Changes when any of the package's files changes. */
   readonly content: string;
   readonly files: number;
   /** When it has been unchanged for long enough, on the monotonic clock. */
   readonly settlesAt: number;
-  /** It was already like this when the process started. */
+  /** The package has not changed since the process started. */
   readonly isInitial: boolean;
 }
 
 /**
- * A chart or kustomization that has just changed may be half copied. A render of it would run hooks and replace generated
- * values twice, so it waits until the package has not changed for `settleMs`.
+ * Delays rendering until a package has been unchanged for `settleMs`. A chart or kustomization that has just changed may be
+ * half copied, and rendering it early would run hooks and replace generated values twice.
  */
 export class ChangingPackages {
   readonly #clock: Clock;
@@ -32,7 +32,7 @@ export class ChangingPackages {
     return times.length === 0 ? undefined : Math.min(...times);
   }
 
-  /** Takes the packages of the directory. */
+  /** Records the directory's current packages. */
   take(packages: readonly FoundPackage[]): void {
     this.#seen = new Map(packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, this.#next(each)]])));
   }

@@ -34,7 +34,7 @@ interface Resolved {
 
 const NOT_READ: ValuesObject = { kind: "unreadable", message: "the API server has not responded yet" };
 const MISSING: ValuesObject = { kind: "missing" };
-/** The other add-ons wait for the first response at most this long. */
+/** Timeout for the first read of an object, because the other add-ons wait for it. */
 const READ_WITHIN_MS = 10_000;
 
 /** The ConfigMaps and Secrets that packages name in `valuesFrom`, with one watch for each. */
@@ -80,8 +80,8 @@ export class ClusterValues {
   }
 
   /**
-   * For an object of the set, this is the content that will be applied. The live one may have drifted, or still be that of a
-   * rollback which has just ended.
+   * The content of a referenced object. If the set declares the object, returns the content that will be applied: the live
+   * object may have drifted, or may still come from a rollback that has just ended.
    */
   #objectOf(reference: ValuesReference): ValuesObject {
     const live = this.#followed.get(keyOf(reference))?.object ?? NOT_READ;
@@ -150,7 +150,7 @@ function valuesIn(object: KubeObject, reference: ValuesReference): ValuesObject 
   return { kind: "found", data: dataOf(object, reference) };
 }
 
-/** Loading a manifest has moved a Secret's `stringData` to `data`. */
+/** The decoded `data` of an object. A Secret's `stringData` was already moved to `data` when its manifest was loaded. */
 function dataOf({ data }: KubeObject, { kind }: ValuesReference): ReadonlyMap<string, string> {
   const entries = Object.entries(isJsonObject(data) ? data : {});
   const decoded = (text: unknown): string =>

@@ -11,7 +11,7 @@ const FILES = {
   "charts/postgres/Chart.yaml": "name: postgres\nversion: 2.1.0\n",
 };
 
-/** Helm stores a subchart under its alias, with its defaults among the chart's. */
+/** Helm stores a subchart under its alias, and merges the subchart's default values into the parent chart's. */
 const REVISION: HelmRevision = {
   namespace: "app",
   version: 1,

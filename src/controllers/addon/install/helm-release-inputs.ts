@@ -20,7 +20,7 @@ interface Inputs {
 const NOT_COMPARED =
   /^(?:charts\/|(?:Chart|requirements)\.(?:yaml|lock)$|values\.(?:yaml|schema\.json)$|\.helmignore$|[^/]+\.md$)/;
 
-/** The differences, without any value: `value image.tag`, `file templates/web.yaml`. */
+/** Lists the differences by name, without showing values: `value image.tag`, `file templates/web.yaml`. */
 export function inputDifferences(revision: HelmRevision, inputs: Inputs): readonly string[] {
   const [before, after] = [revision.chart.metadata, inputs.chart];
   // Flux appends the revision of its source as build metadata.
@@ -59,7 +59,10 @@ function changedFiles({ chart }: HelmRevision, files: Files): readonly string[] 
   });
 }
 
-/** A release stores only what its chart declares and locks. It lists the enabled subcharts, each under its alias. */
+/**
+ * The subcharts that differ. A release stores only its chart's declared and locked dependencies, and lists each enabled
+ * subchart under its alias.
+ */
 function changedSubcharts({ chart }: HelmRevision, files: Files): readonly string[] {
   const listedIn = (...paths: readonly string[]): readonly unknown[] =>
     paths.flatMap((path) => mappingOf(files.get(path)).dependencies ?? []);
@@ -83,7 +86,7 @@ function changedSubcharts({ chart }: HelmRevision, files: Files): readonly strin
   return [...new Set(changed.map(({ name }) => name))];
 }
 
-/** `null` removes a default, so it equals an absent value. */
+/** The paths at which two values differ. `null` removes a default, so it equals an absent value. */
 function changedPaths(before: unknown, after: unknown, path: readonly string[]): readonly string[] {
   if (!isJsonObject(before) || !isJsonObject(after))
     return equalJson(before ?? null, after ?? null) ? [] : [formatPath(path)];

@@ -97,7 +97,7 @@ interface ReleaseName {
   readonly namespace?: string | undefined;
 }
 
-/** Finds releases by the name and namespace that they record. One that is stored in its own namespace comes first. */
+/** Finds releases by the name and namespace that they record. A release that is stored in its own namespace comes first. */
 export async function findReleases({ name, namespace }: ReleaseName, term: Term): Promise<readonly StoredRelease[]> {
   const all = await listSecrets({ name }, term).catch((error: unknown) => {
     if (namespace === undefined || !isKeelsonError(error, "Forbidden")) throw error;
@@ -196,7 +196,10 @@ async function listSecrets({ name, namespace }: ReleaseName, { client, signal }:
   return secrets.sort((a, b) => Number(a.metadata.labels?.version) - Number(b.metadata.labels?.version));
 }
 
-/** A failed rollback leaves no revision `deployed`, but marks the last one `superseded`. */
+/**
+ * The Secret of the last deployed revision. Falls back to `superseded`, because a failed rollback leaves no revision
+ * `deployed`.
+ */
 function lastDeployed(secrets: readonly KubeObject[]): KubeObject | undefined {
   const statusOf = ({ metadata }: KubeObject): string => metadata.labels?.status ?? "";
   const current = secrets.slice(secrets.findLastIndex((each) => statusOf(each).startsWith("uninstall")) + 1);

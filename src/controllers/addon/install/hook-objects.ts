@@ -39,7 +39,7 @@ export interface HookContext extends HookWriter {
   /** The release namespace. */
   readonly namespace: string;
   readonly run: HookRun;
-  /** If true, no hook is started, and one that has no running Pod is deleted. */
+  /** If it returns true, no hook is started, and a started hook is deleted unless its Pod is running. */
   readonly isSuperseded: () => boolean;
 }
 
@@ -62,7 +62,7 @@ export async function runHook(
 ): Promise<HookOutcome> {
   const { run, isSuperseded } = context;
   const found = await find(hook, context).catch((error: unknown) => {
-    // The new inputs may be the fix for a hook that cannot even be read.
+    // If the run is superseded, ignore a hook that cannot even be read: the new inputs may fix it.
     if (isSuperseded() && isKeelsonError(error, "NoMatch", "Forbidden", "BadRequest")) return undefined;
     throw error;
   });
@@ -88,7 +88,7 @@ export async function runHook(
   return { ...outcome, why: keepsPod(hook) ? `${why}; see ${logs}` : why };
 }
 
-/** Whether a failed hook's Pod stays. The Job controller deletes those that still run. */
+/** Whether a failed hook's Pod remains. When a Job fails, the Job controller deletes its Pods that are still running. */
 function keepsPod(hook: ManifestObject): boolean {
   const { spec } = treeOf(hook);
   const restarts = fieldOf(fieldOf(fieldOf(spec, "template"), "spec"), "restartPolicy") === "OnFailure";
@@ -174,7 +174,7 @@ async function restore(earlier: readonly ManifestObject[], context: HookContext)
   }
 }
 
-/** As in Helm, a CRD is never deleted. */
+/** A hook's delete policies. Empty for a CRD, which Helm never deletes either. */
 function policiesOf(hook: ManifestObject): readonly string[] {
   if (hook.kind === "CustomResourceDefinition") return [];
   const written = treeOf(hook).metadata.annotations?.["helm.sh/hook-delete-policy"] ?? "before-hook-creation";

@@ -43,7 +43,7 @@ export interface HookPorts {
   readonly note: HookWriter["note"];
   readonly failures: Pick<FailureKeeper, "watchHook">;
   readonly situation: () => Situation;
-  /** Whether another package has a hook of this name too. */
+  /** Whether another package has a hook with the same name. */
   readonly isSharedHook: (ref: HookRef) => boolean;
 }
 

@@ -66,7 +66,7 @@ export class Installer {
 
   /** A save is in progress. It is not aborted, because an aborted write may still reach the server. */
   #isSaving = false;
-  /** A plan has previewed it. If that render is discarded, the next one must still match the plan. */
+  /** A plan has previewed this package. If the preview's render is discarded, the next render must still match the plan. */
   #isPlanned = false;
 
   constructor(record: PackageRecord, ports: InstallerPorts) {
@@ -155,7 +155,7 @@ export class Installer {
     return done;
   }
 
-  /** Stores the record again. A write that is under way does that anyway. */
+  /** Stores the record again, unless a save is already in progress. */
   async storeAgain(term: Term): Promise<void> {
     if (!this.#isSaving) await this.#ports.save(this.#record, term);
   }
@@ -225,8 +225,8 @@ export class Installer {
   }
 
   /**
-   * Checks a restored record against the live objects. If they contradict it, it counts as lost, and a take-over
-   * compares the files with the cluster.
+   * Checks a restored record against the live objects. If they come from another version, the record is discarded, and a
+   * take-over compares the files with the cluster.
    */
   async #verified(term: Term): Promise<PackageRecord> {
     const { situation, overridden, revisions, clock } = this.#ports;

@@ -15,7 +15,7 @@ export interface HistoryContext {
   readonly now: number;
 }
 
-/** Adds the render and the upgrade attempt that a change replaces to the history in a chart's record. */
+/** Updates the history in a chart's record: adds the render and the upgrade attempt that a change replaces. */
 export function withHistory(changed: PackageRecord, before: PackageRecord, context: HistoryContext): PackageRecord {
   const identified = (render: Render | undefined): Render | undefined =>
     render?.chart === undefined || render.id !== undefined ? render : { ...render, id: renderId(render) };
@@ -60,7 +60,7 @@ export function withInterrupted(record: PackageRecord, run: HookRun): PackageRec
   return { ...record, run: undefined, [slot]: record[slot] && { ...record[slot], progress } };
 }
 
-/** The record if the files are those of the render that waits for its pre hooks; undefined if its progress is not known. */
+/** Resumes the pre hooks of the pending render when the files match it again. Undefined if no hook progress is stored. */
 export function continuingNext(record: PackageRecord): PackageRecord | undefined {
   const { next } = record;
   return next?.progress && { ...record, next: { ...next, progress: undefined }, run: next.progress };
@@ -71,7 +71,7 @@ export function continuingNext(record: PackageRecord): PackageRecord | undefined
  * succeed.
  */
 export function continuingWith(record: PackageRecord, render: Render, runId: string): PackageRecord {
-  // An earlier release kept no progress.
+  // Earlier Keelson releases stored no hook progress, so fall back to `owesHooks`.
   const isOwed = render === record.active && record.owesHooks === true;
   const run =
     render.progress ?? (isOwed ? newRun(runId, render.isUpgrade ? "post-upgrade" : "post-install") : undefined);

@@ -16,7 +16,7 @@ import type { Decided } from "../versions/desired.ts";
 
 /** Queries about a package's objects. They read the engine's state and send no requests. */
 export interface LiveObjects {
-  /** Whether it has a live object of a kind that an uninstall would delete. */
+  /** Whether the package has a live object of a kind that an uninstall would delete. */
   isRunning(name: string): boolean;
   /** The kinds of its objects that exist and are not being deleted. */
   remainingKinds(name: string): readonly string[];
@@ -83,8 +83,7 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       [...engine.objects].every((row) => row.desired?.manifest.package?.name !== name || isDone(row, run, engine)),
     isRemovalConfirmed(name) {
       const all = statuses(name);
-      // A hold on a Namespace or CRD that is checked again later does not count, because it may be waiting for these
-      // hooks.
+      // Ignore a temporary hold on a Namespace or CRD, because it may be waiting for the delete hooks.
       const hasHolds = all.some(
         (each) => each.kind === "kept" && isHeld(each) && !(isData(each) && each.untilMs !== undefined),
       );

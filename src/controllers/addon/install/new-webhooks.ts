@@ -20,7 +20,7 @@ export class NewWebhooks {
   readonly #clock: Clock;
   /** By package. */
   readonly #withheld: Map<string, ReadonlySet<string>> = new Map();
-  /** When (monotonic) a package last got a render or finished a hook. Renders take turns, so any package's progress counts. */
+  /** When (monotonic) any package last finished a render or a hook. Renders are queued, so progress in any package counts. */
   #progressAt = 0;
 
   constructor(clock: Clock) {

@@ -15,14 +15,15 @@ export interface Situation {
   readonly found: FoundPackage | undefined;
   readonly isBeingWritten: boolean;
   /**
-   * The source has settled without it, no error could hide it, and pruning is on. Only then may its record be deleted.
+   * The package is missing from the settled source, no error could hide it, and pruning is on. Only then may its record be
+   * deleted.
    */
   readonly isRemoved?: boolean;
   /** The dependencies that have to be ready before new files are rendered. */
   readonly awaited?: string | undefined;
   /** It is not pinned, and this node does not lag behind the cluster. */
   readonly isFollowing: boolean;
-  /** The revision that is active in place of its render: after a rollback, until the source's version is ready. */
+  /** The revision that is active instead of the package's render. Set from a rollback until the source's version is ready. */
   readonly running?: Revision | undefined;
   /** A user chose that revision. */
   readonly isReviewed?: boolean;
@@ -79,7 +80,7 @@ function renderStep(record: PackageRecord, found: AliasedPackage, situation: Sit
   if (isBeingWritten || obstacleOf(record, situation) !== undefined) return undefined;
   if (needsRender(record, situation)) return { kind: "render", found };
   if (!isListed || latestOf(record)?.folder !== found.folder) return { kind: "sync", found };
-  // Do not render again while a revision runs instead: the result would be a new version, which would end the rollback.
+  // Do not render again during a rollback: the result would be a new version, which would end the rollback.
   if (run !== undefined || running !== undefined) return undefined;
   return isOutdated(active?.capabilities, capabilities) ? { kind: "rerender", found } : undefined;
 }
@@ -138,22 +139,25 @@ export function returnedTo(record: PackageRecord, { found, running }: Situation)
 }
 
 /**
- * Whether the files match the render that a user has rolled back to. It stays, even if a newer render has the same input, as
- * after a revert or a refresh.
+ * Whether the files match the render that a user has rolled back to. That render stays active even if a newer render has
+ * the same input, for example after a revert or a refresh.
  */
 export function returnsToChosen(record: PackageRecord, situation: Situation): boolean {
   return situation.isReviewed === true && returnedTo(record, situation) !== undefined;
 }
 
-/** Whether a revision's version of a chart was rendered from these files. An earlier release stored only their digest in its source. */
+/**
+ * Whether a revision's version of a chart was rendered from these files. Revisions from earlier Keelson releases have no
+ * `inputs`, so the digest in `source` is compared instead.
+ */
 export function hasInput({ inputs, source }: Revision, found: AliasedPackage): boolean {
   const key = inputs?.[found.name];
   return key === undefined ? source?.packages[found.name] === found.input : key === inputKey(mergedOf(found));
 }
 
 /**
- * Why an installation or upgrade cannot begin. Files that match a stored version that is running or has begun are never
- * blocked.
+ * Why an installation or upgrade cannot begin. Files that match a stored version, either running or partly installed, are
+ * never blocked.
  */
 export function obstacleOf(
   record: PackageRecord,
@@ -168,7 +172,7 @@ export function obstacleOf(
     situation.running?.inputs?.[record.name] === inputKey(mergedOf(found));
   if (!isKnown && !isRefresh && barred.includes(inputKey(mergedOf(found)))) return "rejected";
   if (!isKnown && awaited !== undefined) return "dependency";
-  // A chart's render would replace the generated values of the version that still runs.
+  // Do not render a paused chart: that would replace the generated values of the version that is still running.
   return isPaused && found.descriptor.spec.chart !== undefined && (!isKnown || isRefresh) ? "pause" : undefined;
 }
 
@@ -183,7 +187,7 @@ export function isUnmanaged(found: FoundPackage): boolean {
   return found.kind === "valid" && found.descriptor.spec.mode === "Unmanaged";
 }
 
-/** Whether its objects are orphaned instead of deleted. */
+/** Whether a package's objects are orphaned instead of deleted. */
 export function isOrphaned({ isOrphaning }: PackageRecord, { found }: Situation): boolean {
   return found === undefined ? isOrphaning === true : isUnmanaged(found);
 }
@@ -202,8 +206,8 @@ function removalStep(record: PackageRecord, situation: Situation, live: LiveObje
 }
 
 /**
- * Whether a password of an uninstalled package still exists. One that a hook created is not watched, so it is assumed
- * to exist while the claims do.
+ * Whether a password of an uninstalled package still exists. Secrets that hooks created are not watched, so they are
+ * assumed to exist as long as the package has PersistentVolumeClaims.
  */
 export function keepsRender(record: PackageRecord, live: LiveObjects): boolean {
   const passwords = [...passwordsOf(record)];

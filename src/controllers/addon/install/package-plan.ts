@@ -21,7 +21,7 @@ export interface PackagePlan {
   readonly hooks: readonly string[];
   /** The fields that get new generated values: `Secret db: data.password`. */
   readonly generated: readonly string[];
-  /** Those of `generated` that have a value now. Absent if there are none. */
+  /** The fields in `generated` whose current value is replaced. Absent if there are none. */
   readonly replaced?: readonly string[];
   /** Its render or a hook has failed: the plan lacks the changes that would follow. */
   readonly failed?: true;
@@ -66,7 +66,7 @@ function generatedIn({ objects }: Render, isMeant = (_object: ManifestObject, _f
   );
 }
 
-/** A list counts as one field. */
+/** Whether a render's version of an object has a field. A list counts as one field. */
 function hasField(render: Render | undefined, object: ManifestObject, field: string): boolean {
   const earlier = render?.objects.find((each) => identityOf(each) === identityOf(object));
   const paths = earlier === undefined ? [] : valueLeaves(treeOf(earlier)).map(({ keys }) => formatPath(keys));

@@ -7,7 +7,7 @@ import type { Packages } from "./packages.ts";
 /** How often the leader checks for retries that are due and for new APIs. That costs no request. */
 const CHECK_MS = 2_000;
 const STORE_RETRY_MS = 5_000;
-/** Often enough to warn of a certificate that expires. */
+/** The check interval when idle. Short enough to warn about an expiring certificate. */
 const IDLE_MS = 3_600_000;
 
 /**
@@ -23,7 +23,7 @@ export function packageSteps(
   return (term, followsApis) => {
     if (clock.monotonic() >= checkAt && !packages.isEmpty) {
       checkAt = clock.monotonic() + CHECK_MS;
-      // The engine reports an API server that does not respond.
+      // Ignore errors here: the engine already reports an API server that does not respond.
       pipeline.update(term.signal).catch(() => {});
       if (followsApis && packages.states.some(readsCluster)) packages.capabilities.poll(term).catch(() => {});
     }

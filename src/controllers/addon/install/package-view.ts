@@ -26,8 +26,8 @@ import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
 import { hooksOf, latestOf } from "./records.ts";
 
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
-/** After `SLOW_HOOK_MS` a hook is reported as slow, and drift is reverted again if its Pod has not started. */
 const AWAITING_HOOKS = "the pre-delete hooks run first";
+/** After this time a hook is reported as slow, and drift is reverted again if its Pod has not started. */
 const SLOW_HOOK_MS = 10 * 60_000;
 
 const ORPHANING = {
@@ -100,7 +100,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
   return { ...view, ...progressOf(found, state) };
 }
 
-/** A chart's render in a plan is not stored, so it has no id of its own. */
+/** A render's id. For a chart it is computed, because a plan's render is not stored and so has no id yet. */
 function idOf(render: Render | undefined): PackageView["renderId"] {
   return render?.chart === undefined ? render?.id : renderId(render);
 }
@@ -135,8 +135,8 @@ function startedHook(record: PackageRecord): ObjectRef | undefined {
 }
 
 /**
- * Until when drift is not reverted, because a pre hook may scale a workload down or delete it. The time is limited if
- * the hook's Pod has not started, because it may need an object that is missing.
+ * The time until which drift is not reverted, because a pre hook may scale a workload down or delete it. There is a limit
+ * if the hook's Pod has not started, because the Pod may need an object that is missing.
  */
 function yieldsUntil({ record: { run }, situation: { now, isFollowing }, error }: PackageState): number | undefined {
   if (run?.startedAt === undefined || !run.event.startsWith("pre-") || error !== undefined) return undefined;
@@ -222,7 +222,8 @@ function problemsOf(found: FoundPackage, { record, situation, error }: PackageSt
   const message = error ?? (needsRender(record, situation) ? undefined : record.run?.failure?.message);
   if (message === undefined) return [];
   const problem = packageProblem(found.folder, { message });
-  // The files are readable, so the failure concerns only this package and its change. If a hook fails, even the render is known.
+  // The files are readable, so the failure affects only this package. After a hook failure its objects are known too, so
+  // the problem holds no prune.
   return [
     { ...problem, ...(record.run !== undefined && { holds: false }), named: { kind: "Addon", name: record.name } },
   ];

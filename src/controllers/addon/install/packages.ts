@@ -49,7 +49,7 @@ export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "sign
   readonly isSinglePass: boolean;
   /** `--prune-settle` */
   readonly settleMs: number;
-  /** The limits that the package's pins and a lagging directory put on its version. */
+  /** How pins and a lagging directory restrict the package's version. */
   readonly versionOf: (name: string) => Pick<Situation, "isFollowing" | "running" | "isReviewed" | "barred">;
   /** See `Situation.isRemoved`. */
   readonly isRemoved: (name: string) => boolean;
@@ -134,7 +134,7 @@ export class Packages {
     for (const name of names) if (!this.#installers.has(name)) this.#add({ name, isInstalled: false });
   }
 
-  /** The packages of the directory, by folder. Of two with one name, only the first has objects. */
+  /** The packages of the directory, by folder. If two packages have the same name, only the first has objects. */
   get views(): readonly PackageView[] {
     return this.#found.map((found, at, all) => {
       const state = this.#stateOf(found.name ?? `${found.folder}/`);
@@ -225,7 +225,7 @@ export class Packages {
   /** Starts the due steps of the given kinds, or of all kinds. Returns a promise for each step; none rejects. */
   advance(term: Term, kinds?: readonly PackageStep["kind"][]): readonly Promise<void>[] {
     this.#term = term.signal;
-    // Each running step listens to it.
+    // Remove the listener limit, because each running step listens to this signal.
     setMaxListeners(0, term.signal);
     const chosen = this.#active.filter(({ step }) => step !== undefined && (kinds?.includes(step.kind) ?? true));
     return chosen.map((installer) => installer.advance(term));
@@ -259,7 +259,7 @@ export class Packages {
     return this.#isLoaded ? [...this.#installers.values()] : [];
   }
 
-  /** A package with its values from the cluster, and with the input digest by which its record knows it. */
+  /** Adds the values from the cluster to a package, and gives it the input digest that its record uses. */
   #aliased(written: FoundPackage): FoundPackage {
     const record = this.#installers.get(written.name ?? "")?.record;
     const { refresh = record?.refreshed } = this.#requests?.get(written.name ?? "") ?? {};

@@ -31,13 +31,16 @@ export function mayHavePasswords(render: Render): boolean {
   return render.objects.some(({ kind }) => kind === "PersistentVolumeClaim") || hasClaimTemplates(render);
 }
 
-/** The keys of the Secrets in which a second render of the same input differs. */
+/** The keys of the Secrets that differ between two renders of the same input. */
 export function generatedSecrets(render: Render, twin: Pick<Render, "objects" | "hooks">): readonly string[] {
   const bodies = new Set(secretsOf(twin).map(({ body }) => body));
   return secretsOf(render).flatMap((secret) => (bodies.has(secret.body) ? [] : secretKey(secret, render)));
 }
 
-/** The keys of the Secrets that an uninstall leaves with the package's volumes. If it is not known which are generated, all are. */
+/**
+ * The keys of the Secrets that an uninstall keeps, along with the package's volumes. If it is unknown which Secrets are
+ * generated, all are kept.
+ */
 export function passwordsOf(record: PackageRecord): ReadonlySet<string> {
   const render = record.active ?? latestOf(record);
   if (render === undefined || !mayHavePasswords(render)) return new Set();

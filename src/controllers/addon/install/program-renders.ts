@@ -95,7 +95,8 @@ export class ProgramRenders {
   /** A render in which the fields that depend on the package's secret values are masked. Nothing else changes. */
   async masked(render: Render, found: AliasedPackage, { client, signal }: Term): Promise<Render> {
     const { secrets, objects, hooks, isUpgrade = false } = render;
-    // An earlier release has masked it, and an upgrade of Keelson runs no program.
+    // If an earlier Keelson release masked this render, only search for the values: upgrading Keelson must not run Helm or
+    // kustomize.
     const isSearchOnly = secrets === undefined && [...objects, ...hooks].some(isMasked);
     const masked = await this.#renderer.masked(render, found, { client, isUpgrade, isSearchOnly, signal });
     return { ...masked, secrets: found.secrets };
@@ -132,7 +133,8 @@ export class ProgramRenders {
     const needsTwin = looksUp ? added.length > 0 : changed.length > 0;
     const twin = needsTwin ? await this.#again(found, isUpgrade, context) : render;
     const generated = differences(render.objects, twin.objects);
-    // An earlier release dropped the nulls of overrides, and applied a `targetPath` earlier. Both reach the objects only with the next upgrade.
+    // Earlier Keelson releases dropped nulls in overrides, and applied `targetPath` in list order. The resulting value
+    // changes must not reach the objects before the package's next upgrade.
     const hasOtherValues =
       (found.aliasOf !== undefined && found.descriptor.unsetValues !== undefined) || found.dueMerged !== undefined;
     if (changed.length > 0 && !looksUp && generated.length === 0 && !hasOtherValues) {
@@ -163,7 +165,7 @@ export class ProgramRenders {
       const twin = needsTwin
         ? (await this.#render(found, isUpgrade, { ...options, previous: render.objects })).render
         : undefined;
-      // With `lookup`, each render repeats a value that was generated earlier.
+      // With `lookup`, a second render would reuse the generated values, so compare with a render without cluster access.
       const fresh = hasPasswords ? (looksUp ? await this.#withoutCluster(found, options) : twin) : undefined;
       return {
         ...render,
@@ -179,7 +181,7 @@ export class ProgramRenders {
     return { renderer: this.#renderer, first, again: (isUpgrade) => this.#again(found, isUpgrade, options) };
   }
 
-  /** An installation for which `lookup` finds nothing. Undefined if the chart fails then. */
+  /** Renders an installation in which `lookup` finds nothing. Undefined if that render fails. */
   #withoutCluster(found: ValidPackage, { signal }: Term): Promise<Pick<Render, "objects" | "hooks"> | undefined> {
     return this.#renderer.render(found, {}, signal).catch((error: unknown): undefined => {
       if (!isKeelsonError(error) || error.code === "Aborted") throw error;

@@ -20,7 +20,10 @@ const MAX_ALIASES = 20;
 export interface AliasedPackage extends PackageWithValues, Pick<RenderDetails, "merged" | "secrets"> {
   /** The input digest that the alias stands for. */
   readonly aliasOf?: Digest;
-  /** The merged input of its next upgrade. Set if an earlier release rendered these files with other values. */
+  /**
+   * The merged input for the package's next upgrade. Set if an earlier Keelson release rendered these files with other
+   * values.
+   */
   readonly dueMerged?: Digest;
 }
 
@@ -42,9 +45,9 @@ export function mergedOf({ merged, input }: Pick<RenderDetails, "merged" | "inpu
 }
 
 /**
- * Gives a package the input digest that its record uses. If a stored render has the same merged input, its digest is
- * used. While a render of an earlier release is stored, the legacy digest is used, because that release's pins and
- * revisions refer to it. The next write stores the alias, which earlier releases understand too.
+ * Gives a package the input digest that its record uses. If a stored render has the same merged input, that render's digest
+ * is used. If a stored render comes from an earlier Keelson release, the legacy digest is used, because that release's pins
+ * and revisions refer to it. The next write stores the alias, which earlier releases understand too.
  */
 export function withAlias(found: AliasedPackage, record: PackageRecord): AliasedPackage {
   const { aliases, earlier = [], active, next } = record;
@@ -56,7 +59,7 @@ export function withAlias(found: AliasedPackage, record: PackageRecord): Aliased
   return alias === found.input ? found : { ...found, input: alias, aliasOf: found.input, merged };
 }
 
-/** Whether a record has a render that an earlier release has stored, and that no files have matched since. */
+/** Whether a record has a render that an earlier Keelson release stored, and that no files have matched since. */
 export function hasLegacyRender({ active, next }: PackageRecord): boolean {
   return [active, next].some((render) => render !== undefined && render.legacyInput === undefined);
 }
@@ -108,7 +111,10 @@ export function needsMasking(render: Render | undefined, { input, secrets }: Ali
   return render?.input === input && secrets !== undefined && render.secrets !== secrets;
 }
 
-/** A render with the folder and `hooks` of its package; if it was made from these inputs, also with their `mode` and line numbers. */
+/**
+ * Updates a render with its package's folder and `hooks` setting. If the render was made from the same inputs, also updates
+ * `mode` and line numbers.
+ */
 export function synced(render: Render | undefined, found: AliasedPackage): Render | undefined {
   if (render === undefined) return undefined;
   const details = detailsOf(found);
@@ -125,7 +131,7 @@ export function synced(render: Render | undefined, found: AliasedPackage): Rende
   };
 }
 
-/** An object of a package with the digest and labels for its body in this mode. */
+/** Recomputes the digest and labels of a package's object from its body, for this mode. */
 export function inMode(
   object: ManifestObject,
   mode: PackageRef["mode"] | undefined = object.package?.mode,

@@ -12,7 +12,7 @@ const KINDS = (
   "DaemonSet Pod ReplicationController ReplicaSet Deployment HorizontalPodAutoscaler StatefulSet Job CronJob IngressClass Ingress " +
   "APIService MutatingWebhookConfiguration ValidatingWebhookConfiguration"
 ).split(" ");
-/** A chart may put its version into the names of its hooks. */
+/** Maximum number of hook objects in a record. The list can grow, because a chart may put its version into hook names. */
 const MAX_HOOK_OBJECTS = 500;
 const FIRST_RETRY_MS = 60_000;
 const LAST_RETRY_MS = 3_600_000;
@@ -104,7 +104,10 @@ export function afterFailure(
   return { id, event, done, failures: failures + 1, failure: { message, retryAt, retry } };
 }
 
-/** The objects that a package's hooks may have left. An earlier release kept no list of them. */
+/**
+ * The objects that a package's hooks may have left. Includes the renders' hooks, because earlier Keelson releases stored no
+ * list.
+ */
 export function hookObjectsOf({ hookObjects = [], active, next }: PackageRecord): readonly HookRef[] {
   const all = [...hookObjects, ...hookRefs(active), ...hookRefs(next)];
   return [...new Map(all.map((each) => [hookKey(each), each])).values()];

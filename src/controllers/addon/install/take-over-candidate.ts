@@ -7,7 +7,7 @@ export interface Renders {
   readonly renderer: Renderer;
   /** Runs the program at most once for each value of `isUpgrade`. In a plan, objects have their `generated` fields. */
   first(isUpgrade: boolean): Promise<Render>;
-  /** Runs the program again, in another second than the last time, so that timestamps count as generated. */
+  /** Runs the program again, in a later clock second than the last run, so that timestamps are detected as generated. */
   again(isUpgrade: boolean): Promise<Render>;
 }
 
@@ -20,17 +20,17 @@ export interface TakeOverContext extends DryRunContext {
 
 /** The live objects or Helm release that a package would take over. */
 export interface Candidate {
-  /** The first render, if the take-over changes nothing. */
+  /** The render that the package starts with if the take-over changes nothing. */
   readonly render: Render;
   readonly runs: readonly DryRun[];
-  /** How a message names it. */
+  /** The candidate's description in messages. */
   readonly subject: string;
   /**
    * The reasons why it needs `keelson adopt`, other than the changes in its dry runs. Each continues the sentence that
    * `subject` starts.
    */
   readonly obstacles: readonly string[];
-  /** An installation of it has succeeded. */
+  /** The chart was installed successfully before. */
   readonly isInstalled: boolean;
   /** The package has to be rendered and applied, whatever the dry runs show. */
   readonly isUpgrade: boolean;

@@ -41,13 +41,13 @@ const TRACKING = /^(?:app\.kubernetes\.io\/instance$|argocd\.argoproj\.io\/|helm
 
 /** The dependencies of a dry run. */
 export interface DryRunContext extends Term {
-  /** Objects after their overrides, without those that an override disables. */
+  /** Applies the overrides to objects, and drops the objects that an override disables. */
   readonly overridden: (objects: readonly ManifestObject[]) => readonly ManifestObject[];
 }
 
 /** The result of one object's dry run. */
 export interface DryRun extends Located {
-  /** Without any value: `Deployment web: spec.replicas`. */
+  /** The changes by name, without values: `Deployment web: spec.replicas`. */
   readonly changes: readonly string[];
   /** The fields that Keelson would own or remove; undefined if the object would stay as it is. */
   readonly fields: FieldSet | undefined;
@@ -75,7 +75,10 @@ export function dryRun(
   });
 }
 
-/** The dry runs of a chart that was installed completely. A Job that is gone has run: its TTL or a hook has deleted it. */
+/**
+ * Marks missing Jobs as succeeded. For a chart that was installed completely, a missing Job has run, and its TTL or a hook
+ * has deleted it.
+ */
 export function withSucceededJobs(runs: readonly DryRun[]): readonly DryRun[] {
   return runs.map((run) => {
     const { object, live, changes } = run;
@@ -99,7 +102,7 @@ async function dryRunOf(
     changes: changes.map((change) => `${kind} ${name}: ${change}`),
     fields,
   });
-  // The engine holds a change of a CRD that can lose data, and applies any other.
+  // Report no change for a CRD: the engine holds CRD changes that can lose data, and applies all others.
   if (kind === "CustomResourceDefinition") return changing([]);
   if (manifest === undefined) return changing(live === undefined ? [] : ["an override disables it"]);
   if (resource === undefined) return changing([`${apiVersion} is not served`]);
@@ -127,7 +130,10 @@ async function dryRunOf(
   }
 }
 
-/** An object without its status, the marks of Keelson and Helm, and the tracking marks that `result` no longer has. */
+/**
+ * An object without its status, Keelson's and Helm's labels and annotations, and the tracking metadata that `result` no
+ * longer has.
+ */
 function contentOf({ status: _, ...object }: KubeObject, result: KubeObject): KubeObject {
   const [labels, annotations] = (["labels", "annotations"] as const).map((field) => {
     const isMark = (key: string): boolean =>

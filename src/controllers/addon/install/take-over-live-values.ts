@@ -21,7 +21,10 @@ import {
 /** Annotations that describe an apply, and are in no manifest. */
 const NOTES: readonly string[] = [APPLIED_ANNOTATION, ADOPTED_ANNOTATION, LAST_APPLIED_ANNOTATION];
 
-/** An object with the live value of each field in which two renders of the same input differ. */
+/**
+ * Replaces an object's generated fields with their live values. A field is generated if it differs between `twins`, two
+ * renders of the same input.
+ */
 export function withLiveGenerated(
   object: ManifestObject,
   twins: readonly [ManifestObject | undefined, ManifestObject | undefined],
@@ -32,7 +35,7 @@ export function withLiveGenerated(
   return withTree(object, fromLive(wholeOf(object), [wholeOf(a), wholeOf(b)], live));
 }
 
-/** An object that consists of some fields of the live one, so that applying it changes nothing. */
+/** Builds a manifest from these fields of the live object, so that applying it changes nothing. */
 export function asLive(object: ManifestObject, live: KubeObject, fields: FieldSet): ManifestObject {
   const { apiVersion, kind, name, namespace } = object;
   const { status: _, metadata, ...content } = (isLeaf(fields) ? {} : extract(live, fields)) as Partial<KubeObject>;
@@ -59,7 +62,10 @@ function fromLive(value: unknown, [a, b]: readonly [unknown, unknown], live: unk
   );
 }
 
-/** Matches by name before position, because a webhook may have added containers or variables. */
+/**
+ * Finds an item in the live list. Matches by name before position, because a webhook may have added containers or
+ * variables.
+ */
 function counterpart(item: unknown, at: number, list: unknown): unknown {
   if (!Array.isArray(list)) return undefined;
   const name = fieldOf(item, "name");

@@ -16,7 +16,7 @@ import {
 import type { Term } from "../../../runtime/index.ts";
 import { addonIdentity, namesOf } from "../state/identity.ts";
 
-/** One name for all entries that are merged into Keelson's. It is never stored. */
+/** A temporary field manager name for all managedFields entries that are merged into Keelson's entry. It is never stored. */
 export const FORMER_MANAGER = "keelson-former";
 
 /** The field managers of Helm's command line, which are named after its executable: `helm`, `Helm`, `helm3`, `helm.exe`. */
@@ -53,8 +53,8 @@ export function keelsonEntries(live: KubeObject): readonly ManagedFieldsEntry[] 
 }
 
 /**
- * The entries of the tool that installed an object. `writers` are the field managers of its release. If Helm or Keelson
- * installed it, the fields of kubectl are a user's own.
+ * The managedFields entries of the tool that installed an object. `writers` are the field managers of its release. If Helm
+ * or Keelson installed the object, kubectl's entries are a user's edits, and are left out.
  */
 export function installerEntries(live: KubeObject, writers: readonly string[]): readonly ManagedFieldsEntry[] {
   const entries = entriesOf(live);
@@ -65,7 +65,7 @@ export function installerEntries(live: KubeObject, writers: readonly string[]): 
   return entries.filter(({ manager = "" }) => APPLIER.test(manager));
 }
 
-/** An object with some of its entries under the name {@link FORMER_MANAGER}. */
+/** A copy of an object in which these managedFields entries have the manager {@link FORMER_MANAGER}. */
 export function asFormer(live: KubeObject, entries: readonly ManagedFieldsEntry[]): KubeObject {
   const managedFields = (live.metadata.managedFields ?? []).map((each) =>
     entries.includes(each) ? { ...each, manager: FORMER_MANAGER } : each,
@@ -85,7 +85,7 @@ export async function locate(object: ManifestObject, { client, signal }: Term): 
   }
 }
 
-/** Runs a task for each item, several at a time. Rejects only when no task is running. */
+/** Runs a task for each item, several at a time. If a task fails, waits for all others before rejecting. */
 export async function mapInParallel<T, R>(items: readonly T[], task: (item: T) => Promise<R>): Promise<readonly R[]> {
   const limiter = new Limiter(PARALLEL_REQUESTS);
   const results = items.map((item) => limiter.run(() => task(item)));

@@ -37,7 +37,7 @@ export async function fromObjects(
   const events = isInstalled ? (["pre-upgrade", "post-upgrade"] as const) : (["pre-install", "post-install"] as const);
   const isGenerating = twins.some(([a, b]) => differences(a, b).length > 0);
   const isHarmless = !isGenerating && !events.some((event) => hasHooks(render, event));
-  // Keelson's own objects would be rendered as an upgrade, which may differ from their installation.
+  // If Keelson installed the objects, compare them anyway: they would be rendered as an upgrade, which may differ.
   if (isHarmless && !isInstalled) return undefined;
 
   const first = await compared(render, twins, context);
@@ -88,8 +88,8 @@ async function existingObjects(
 }
 
 /**
- * Renders twice without `lookup`. A value that `lookup` finds now was generated at installation, and so was every
- * checksum of it.
+ * Renders twice without `lookup`, to detect generated fields. A value that `lookup` finds now was generated at
+ * installation, and so were its checksums.
  */
 async function twinsWithoutLookup(found: ValidPackage, context: TakeOverContext): Promise<readonly Twins[]> {
   const { renderer } = context.renders;
@@ -118,7 +118,8 @@ async function compared(
     return differing.reduce((each, pair) => withLiveGenerated(each, pair, live), object);
   });
   const runs = await dryRun(objects, [], context);
-  // Helm and Keelson create all objects together. `kubectl apply` of a part of the chart may never have had its Jobs.
+  // Assume that missing Jobs have run only after Helm or Keelson, which create all objects together. `kubectl apply` may
+  // have applied only a part of the chart, without its Jobs.
   const wasReleased = runs.some(({ live }) => live?.metadata.annotations?.["meta.helm.sh/release-name"] !== undefined);
   return { render: { ...render, objects }, runs: wasReleased ? withSucceededJobs(runs) : runs };
 }
@@ -127,7 +128,7 @@ function changesOf({ runs }: Pick<Candidate, "runs">): number {
   return runs.flatMap(({ changes }) => changes).length;
 }
 
-/** A chart may fail without a cluster, or as an installation over its own objects. */
+/** Ignores a failed render. A chart may fail without cluster access, or when it is installed over its own objects. */
 function unlessAborted(error: unknown): undefined {
   if (isAborted(error)) throw error;
   return undefined;

@@ -96,7 +96,7 @@ async function fromRelease(release: HelmRelease, found: ValidPackage, context: T
   };
 }
 
-/** A release's manifest names no files, and lacks `crds/`. */
+/** Adds source files and the objects of `crds/` from the render, because a release's manifest has neither. */
 function withOrigins(released: readonly ManifestObject[], { objects }: Render): readonly ManifestObject[] {
   const origins = new Map(objects.map((each) => [identityOf(each), each.origin]));
   const present = new Set(released.map(identityOf));
@@ -121,8 +121,9 @@ async function leftOver(
 }
 
 /**
- * The form in which an object is reconciled until the pre hooks of an accepted upgrade have run. It keeps its live
- * content, because a failed revision may have rolled it out, and the deployed revision may no longer fit its data.
+ * The manifest that is reconciled for an object until the pre hooks of an accepted upgrade have run. It uses the live
+ * content, because a failed Helm revision may have rolled that content out, and the last deployed revision may no longer
+ * work with the stored data.
  */
 function asItRuns({ object, live, fields }: DryRun): readonly ManifestObject[] {
   if (isFromCrds(object)) return [object];
