@@ -58,7 +58,7 @@ export class ActiveVersions {
   #stored: readonly ActiveRevision[] | undefined;
   #latest: (Decided & { readonly declared: Promise<void> }) | undefined;
   #enforced: Decided | undefined;
-  /** The active revisions were read again since the last decisions. */
+  /** True if the active revisions were read again after the last decisions were made. */
   #isStale = false;
   #cause: string | undefined;
   /** The objects of the last decisions. */
@@ -91,14 +91,15 @@ export class ActiveVersions {
   isFollowing(addon: string): boolean {
     const { records, lag } = this.#ports;
     const isKnown = this.#stored !== undefined && lag.isKnown && this.#directory !== undefined;
-    // Until the engine has the objects of the source, a chart would get the values of a revision.
+    // Wait until the engine has the source's objects. Before that, a chart would be rendered with a revision's values.
     const isOverruled = ["pinned", "lagging"].includes(this.#enforced?.decisions.of().stage ?? "");
     return isKnown && !isOverruled && overrule(records.recordOf(addon, true), lag) === undefined;
   }
 
   /** Called with a new state of the source. Resolves when the result is declared. */
   async onDirectory(directory: AddonSnapshot): Promise<void> {
-    // A pin also changes the package views, so it remains the cause until a revision has recorded it.
+    // A pin also changes the package views, which calls this method. Keep the pin as the cause until a revision has
+    // recorded it.
     const isRecorded = this.#enforced?.cause === this.#cause && this.#ports.isRecorded?.() !== false;
     if (isRecorded || directory.filesSequence !== this.#directory?.filesSequence) this.#cause = undefined;
     this.#directory = directory.isBlocked ? undefined : directory;
@@ -229,7 +230,7 @@ export class ActiveVersions {
     const all = [...names].map((addon) => [addon, records.recordOf(addon, packages.has(addon))] as const);
     // A rollback of the whole set already covers every object.
     const rolledBack = all.flatMap(([addon, { pin, active }]) => {
-      // The object list of a pin ends with it, even if its revision stays active for a while.
+      // Drop a pin's object list when the pin ends, even if its revision stays active for a while.
       const version =
         pin === undefined ? { ...active, covers: undefined } : pin.addon === addon ? pin.version : undefined;
       return addon !== "" && version?.kind === "revision" ? [[addon, version] as const] : [];
@@ -241,7 +242,7 @@ export class ActiveVersions {
     return { decisions: new Decisions(decided), moves };
   }
 
-  /** Every pass of the loop decides again, mostly with the same objects and rollbacks. */
+  /** Caches the moves, because every pass of the loop decides again, usually with the same objects and rollbacks. */
   #movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects: Objects): Moves {
     const rollbacks = [...versions].flatMap(([addon, { revision, covers }]) => [addon, revision, covers]);
     const [inputs, last] = [[objects.source, objects.running, ...rollbacks], this.#moves];

@@ -11,7 +11,7 @@ import type { PendingChange } from "./status/addon-details.ts";
 /**
  * The values of the source's version; undefined if the add-on is not a valid package with a chart.
  *
- * @param canReadFiles the reader has the files, so a value is not masked only because it has not been rendered
+ * @param canReadFiles the user can read the files anyway, so values are not masked merely for lack of a render
  */
 export function valuesOfAddon(
   { packages, pipeline }: SetParts,
@@ -21,7 +21,7 @@ export function valuesOfAddon(
   const state = packages.states.find(({ record }) => record.name === addon);
   const [found, render] = [state?.situation.found, state && latestOf(state.record)];
   if (found?.kind !== "valid" || found.descriptor.spec.chart === undefined) return undefined;
-  // A plan has its render only in the package's view.
+  // A plan does not store its render, so those objects are only in the package's view.
   const previewed = pipeline.current?.packages.find(({ name }) => name === addon)?.objects ?? [];
   const rendered = [...previewed, ...(render?.objects ?? []), ...(render?.hooks ?? [])];
   try {

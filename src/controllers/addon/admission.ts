@@ -18,7 +18,7 @@ import { type AdmissionResult, type AdmissionStep, admissionEntry, type Entry } 
 /** The retry limits for one file, the same as in kube-addon-manager. */
 const MAX_TRIES = 100;
 const RETRY_MS = 10_000;
-/** Admission controls are applied in this namespace. An object that names another one is an error in its file. */
+/** Admission controls are applied in this namespace. An object with another namespace is reported as an error in its file. */
 const NAMESPACE = "default";
 
 /** Prune never accepts this field manager as proof of ownership, so admission controls are never deleted. */
@@ -54,7 +54,7 @@ export function applyAdmissionControls(
 ): { readonly firstTry: Promise<readonly AdmissionFailure[]>; readonly done: Promise<readonly AdmissionFailure[]> } {
   const files = options.load(signal).then((snapshot) => [...filesOf(snapshot)].sort());
   const runs = files.then((names) => names.map((file) => tryFile(options, file, signal)));
-  // `files` reports an unreadable directory.
+  // Ignore the rejection here: an unreadable directory is reported through `files`.
   runs.catch(() => {});
   const all = async (
     pick: (run: FileRun) => Promise<KeelsonError | undefined>,

@@ -55,7 +55,7 @@ export interface LoopOptions extends SetOptions, Pick<EngineOptions, "admit"> {
 }
 
 const SELF_CHECK_MS = 5 * 60_000;
-/** Changes come in bursts. Dependencies and automatic rollback walk over all objects, so they wait longer. */
+/** Debounce times, because changes come in bursts. Health checks iterate over all objects, so they wait longer. */
 const TOGETHER_MS = { packages: 20, health: 100 } as const;
 /** How soon a step is repeated while it waits for time to pass. */
 const AGAIN_MS = 500;
@@ -110,7 +110,7 @@ export class AddonLoop {
       onChange: () => this.changed(),
     });
     this.#startSteps = packageSteps(this.parts, ports.clock);
-    // One file is only a part of the set: it must not replace the set's status.
+    // When a single file is applied, write no status: that file is only a part of the set.
     this.#writer = options.prune.isPartial === true ? undefined : this.#buildWriter();
   }
 
@@ -170,7 +170,7 @@ export class AddonLoop {
     await pipeline.update(term.signal);
     const active = activeRevisionsOf(this.#options.stored);
     await versions.onControl(records.control, active, wereIgnored(this.#options.stored) ? [] : active);
-    // The live objects were compared with other versions.
+    // Sync again, because the preview compared the live objects with other versions.
     if (dependencies.isUsed || !packages.isEmpty) await engine.sync(term.signal);
   }
 
@@ -186,7 +186,7 @@ export class AddonLoop {
     await engine.sync(term.signal);
   }
 
-  /** Waits for steps, but not for one that hangs. */
+  /** Waits for steps to end. Gives up if none ends within `RENDER_WITHIN_MS`. */
   async #whileProgressing(steps: readonly Promise<void>[]): Promise<void> {
     const open = new Set(steps);
     while (open.size > 0) {
@@ -246,7 +246,8 @@ export class AddonLoop {
   }
 
   /**
-   * Call this when anything in the status may have changed. The loop wakes only if the set uses one of its features.
+   * Call this when anything in the status may have changed. A daemon's loop wakes only if the set needs it, for example for
+   * packages, dependencies or pins.
    */
   changed(): void {
     const { revisions, applySet, packages, pipeline, dependencies, rollback, versions, records } = this.parts;

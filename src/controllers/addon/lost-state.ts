@@ -11,7 +11,7 @@ import { SYSTEM_NAMESPACE } from "./state/identity.ts";
 import { CONFIG_MAPS, type OwnConfigMap, readOwn, writeOwn } from "./state/own-config-map.ts";
 import type { SetClaim } from "./state/set-claim.ts";
 
-/** Deletions come in bursts, and a namespace takes a while to terminate. */
+/** Debounce time. Deletions come in bursts, and a namespace takes a while to terminate. */
 const TOGETHER_MS = 500;
 const RETRY = { baseMs: 1_000, maxMs: 2_000 } as const;
 
@@ -83,7 +83,7 @@ export class LostState {
     const term = this.#leading?.term;
     if (term === undefined || term.signal.aborted) return false;
     const isGone = await isNamespaceGone(term, this.#loop.parts.names.controlConfigMap);
-    // Any write of this leader may have created the namespace again.
+    // Also check for a lost status, because any write of this leader may have recreated the namespace already.
     if (!isGone && this.#loss?.isStatusLost !== true) return false;
     this.onDeleted("status");
     if (this.#loss !== undefined) this.#loss.control = control;
@@ -127,9 +127,9 @@ export class LostState {
       ([addon, revision, isAutomatic]) => [addon, renumbered ?? revision, isAutomatic] as const,
     );
     if (stored.length > 0) await writeActiveRevisions(term, names, stored);
-    // This leader still has the objects of those versions, and needs them for the revision.
+    // Until a new revision is stored, keep the active versions in memory: their objects are needed to create it.
     const active = renumbered === NO_REVISION ? undefined : stored;
-    // Users may have changed the entries since they were restored.
+    // Read the control ConfigMap again, because users may have changed its entries since they were restored.
     const control =
       loss.control ??
       (loss.awaitsRevision ? await readOwn(term.client, names.controlConfigMap, term.signal) : undefined);

@@ -49,7 +49,7 @@ export class SetParts {
   /** Undefined if the set is not an ApplySet. */
   readonly applySet: ApplySetKeeper | undefined;
   readonly identity: ReturnType<typeof addonIdentity>;
-  /** By add-on. It is part of the saved state, and its revisions are not deleted. */
+  /** The last healthy version of each add-on. Part of the saved state; retention keeps these revisions. */
   readonly healthy: Map<string, HealthyVersion>;
   readonly evidence: DirectoryEvidence;
   readonly engine: Engine;

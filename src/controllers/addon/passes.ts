@@ -3,7 +3,7 @@ import type { Engine } from "../../engine/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
 import type { Logger } from "../../log/index.ts";
 
-/** Far longer than a pass in which every lookup is retried until it times out. */
+/** The watchdog's limit for one pass. Far longer than a pass in which every lookup is retried until it times out. */
 const PASS_WITHIN_MS = 15 * 60_000;
 
 /** The dependencies and settings of periodic passes. */

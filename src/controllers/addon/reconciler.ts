@@ -51,9 +51,9 @@ export interface AddonPorts {
   readonly elector: LeaderElector;
   /** Whether the API server responded to the last request. Without this, only failing writes reveal an outage. */
   readonly health?: { readonly isAnswering: boolean; readonly unansweredAt?: number | undefined };
-  /** Records metrics, if given. */
+  /** Records metrics, if set. */
   readonly meter?: EngineMeter | undefined;
-  /** Receives heartbeats from the loops, if given. */
+  /** Receives heartbeats from the loops, if set. */
   readonly watchdog?: Watchdog | undefined;
   /** The audit journal. Without it, writes are not recorded. */
   readonly journal?: Pick<Journal, "append" | "flush" | "state">;
@@ -235,7 +235,7 @@ export class AddonController {
     };
   }
 
-  /** One term of leadership: guard, admission controls, then the loop. */
+  /** Runs one leadership term: claims the set, applies the admission controls, then runs the loop. */
   async #lead(term: ManagedTerm): Promise<void> {
     if (this.#running === undefined) return;
     const { loop, lost } = this.#running;
@@ -329,7 +329,7 @@ export class AddonController {
     await (this.#options.admissionWait ? done : firstTry);
   }
 
-  /** Logs that one of Keelson's own ConfigMaps cannot be watched. The watch retries by itself. */
+  /** Logs that one of Keelson's own ConfigMaps cannot be watched. The watch retries automatically. */
   #onUnwatched(name: string, error: KeelsonError): void {
     const fields = { configMap: `${SYSTEM_NAMESPACE}/${name}`, error: error.message };
     const message = "{configMap} cannot be watched: {error}";

@@ -34,15 +34,15 @@ export interface SetOptions {
   readonly usesStoredOverrides?: boolean | undefined;
   /** How Helm and kustomize are run. */
   readonly render?: RenderSettings;
-  /** No retry of an API request waits longer; default: a minute. */
+  /** The longest delay between retries of an API request; default: a minute. */
   readonly intervalMs?: number;
-  /** There is no leader election, so another running daemon is detected by a challenge. */
+  /** There is no leader election, so another running daemon is detected by a challenge: see `state/guard.ts`. */
   readonly isUnelected: boolean;
   /** Whether the add-ons wait until every admission-control file has succeeded. */
   readonly admissionWait: boolean;
   /** The namespace of revisions, and how many are kept; none are stored if it is omitted or 0. */
   readonly revisions?: { readonly namespace: string; readonly limit: number };
-  /** `--rollback-after`. Default 0: only for add-ons that ask for it. */
+  /** `--rollback-after`. Default 0: only add-ons with the annotation are rolled back. */
   readonly rollbackAfterMs?: number;
   /** The name and version of this program, if the set is an ApplySet too. */
   readonly tooling?: string | undefined;

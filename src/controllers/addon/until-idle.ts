@@ -24,7 +24,7 @@ export interface IdleOptions {
 const BRIEF_MS = 30_000;
 const PASS_EVERY_MS = 500;
 
-/** The `isDone` of a loop. Every limit counts from the last progress. */
+/** Builds the `isDone` callback for `AddonLoop.run`. Every time limit is measured from the last progress. */
 export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): () => Promise<boolean> {
   const { engine, packages, versions, confirmations } = parts;
   const { clock, limitMs } = options;
@@ -57,7 +57,7 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
     if (waitedMs < limitMs && isWorthWaiting(parts, options)) return false;
     if (hasReadApis || !options.followsApis || !packages.states.some(readsCluster)) return true;
     hasReadApis = true;
-    // Otherwise the next pass would find the kinds of new CRDs, and render for them.
+    // Refresh discovery now. Otherwise only the next `apply` would find the kinds of new CRDs, and render charts again.
     if (options.applied() > 0) term.client.discovery.invalidate();
     await packages.capabilities.read(term);
     await packages.capabilities.poll(term);

@@ -20,7 +20,7 @@ export interface EvidencePorts extends SourceIdentity {
   readonly pruneSettleMs: number;
   /** Scans the directory now, and resolves when the result is declared. */
   readonly scanNow: (signal: AbortSignal) => Promise<void>;
-  /** The objects of the newest revision, by key. Default: there is none. */
+  /** The objects of the newest revision, by key. If omitted, no revision is consulted. */
   readonly newestMembers?: (signal: AbortSignal) => Promise<ReadonlyMap<string, { readonly file: string }>>;
 }
 
@@ -44,7 +44,7 @@ export class DirectoryEvidence implements RemovalSource {
   #snapshot: ManifestSnapshot | undefined;
   /** When an error that held prunes last ended without a file change; monotonic milliseconds. */
   #endedAt = Number.NEGATIVE_INFINITY;
-  /** The start of the current run of changes that are less than the settle time apart. */
+  /** When the current burst of changes began. In a burst, changes are less than the settle time apart. */
   #changingSince = Number.NEGATIVE_INFINITY;
   /** Why all deletions are suspended, if they are. */
   #suspended: string | undefined;
@@ -91,8 +91,8 @@ export class DirectoryEvidence implements RemovalSource {
   }
 
   /**
-   * Looks up the objects' files in the newest revision. If that cannot be read, more rules hold the objects, so it is
-   * not an error.
+   * Looks up the objects' files in the newest revision. A failed read is ignored: without the files, prune only becomes
+   * more cautious.
    */
   async recall(keys: readonly string[], signal: AbortSignal): Promise<void> {
     const members = await this.#ports.newestMembers?.(signal).catch((error: unknown): undefined => {

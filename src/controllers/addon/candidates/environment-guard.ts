@@ -11,7 +11,7 @@ export interface EnvironmentPorts {
   readonly given: Environment | undefined;
   readonly source: Pick<Source, "select">;
   readonly write: (environment: Environment, signal: AbortSignal) => Promise<void>;
-  /** A plan shows what another environment would change, together with the conflict. */
+  /** True for a plan, which shows what another environment would change, and reports the conflict instead of rejecting it. */
   readonly isPreview: boolean;
 }
 
@@ -27,7 +27,7 @@ export class EnvironmentGuard {
   readonly #ports: EnvironmentPorts;
   #status: OwnConfigMap | undefined;
   #stored: Environment | undefined;
-  /** The last files that were admitted, with their environment. It is stored again if the control ConfigMap is deleted. */
+  /** The last admitted files and their environment. The environment is stored again if the control ConfigMap is deleted. */
   #last: { readonly files: ManifestSnapshot; readonly environment: Environment | undefined } | undefined;
   #storeError: string | undefined;
 
@@ -35,12 +35,15 @@ export class EnvironmentGuard {
     this.#ports = ports;
   }
 
-  /** The environment of the files that take effect, or else the cluster's. */
+  /**
+   * The cluster's stored environment, or else the environment of the last admitted files. In a plan, the selected
+   * environment.
+   */
   get active(): Environment {
     return (this.#ports.isPreview ? this.#selected : (this.#stored ?? this.#last?.environment)) ?? [];
   }
 
-  /** Why the given environment needs a confirmation. */
+  /** Why `--environment` needs a user's confirmation; undefined if it needs none. */
   get conflict(): string | undefined {
     return environmentConflict({
       given: this.#ports.given,

@@ -8,7 +8,7 @@ import type { OwnConfigMap } from "../state/own-config-map.ts";
 import { packageFoldersOf } from "../state/package-folders.ts";
 import { STATUS_KEY } from "../state/saved-state.ts";
 
-/** The environment that the user gave, and the one that the cluster has stored. */
+/** The environment that the user specified, and the environment that is stored in the cluster. */
 export interface EnvironmentFacts {
   /** `--environment` */
   readonly given: Environment | undefined;
@@ -27,7 +27,10 @@ const USAGE = v.pipe(
   }),
 );
 
-/** Whether a set has add-ons, or a daemon of a release that does not know environments. An unreadable status counts too. */
+/**
+ * Whether a set is in use: it has add-ons, its daemon is a release without environment support, or its status is
+ * unreadable.
+ */
 export function isInUse(status: OwnConfigMap | undefined): boolean {
   if (packageFoldersOf(status).size > 0) return true;
   if (status?.data[STATUS_KEY] === undefined) return false;
@@ -37,7 +40,7 @@ export function isInUse(status: OwnConfigMap | undefined): boolean {
   return summary.desired + summary.kept > 0 || (leader !== undefined && environment === undefined);
 }
 
-/** Why the given environment needs the user's confirmation; undefined if it needs none. */
+/** Why `--environment` needs the user's confirmation; undefined if it needs none. */
 export function environmentConflict({ given, stored, isInUse: hasAddons }: EnvironmentFacts): string | undefined {
   if (given === undefined) return undefined;
   const wanted = formatEnvironment(given);
@@ -51,7 +54,10 @@ export function environmentConflict({ given, stored, isInUse: hasAddons }: Envir
     : `this cluster's environment is ${formatEnvironment(stored)}, but --environment is ${wanted}: check the kubeconfig and the setting; ${confirm}`;
 }
 
-/** Why a source does not fit the environment that is selected, or needs one; undefined if it fits or cannot be read. */
+/**
+ * The error if a source does not match the selected environment, or needs an environment and none is selected. Undefined if
+ * the source matches or cannot be read.
+ */
 export function environmentError(
   { state, environments }: ManifestSnapshot,
   selected: Environment | undefined,

@@ -10,7 +10,7 @@ export type Treatment =
   /** No label selects it. `hint` is set if a label looks like a typo. */
   | { readonly kind: "omitted"; readonly hint: string | undefined };
 
-/** Reads an object's labels. Every combination has a treatment. */
+/** Determines an object's treatment from its labels. Every combination of labels has a result. */
 export function treatmentOf(labels: Readonly<Record<string, string>>): Treatment {
   const mode = labels[MODE_LABEL];
   if (labels[CLUSTER_SERVICE_LABEL] === "true") {

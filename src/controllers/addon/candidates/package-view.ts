@@ -9,8 +9,8 @@ export interface PackageView extends PackageContent {
   /** The input digest of its files. */
   readonly input: Digest;
   /**
-   * A digest of the files alone, which every node can compute. Present if `input` also covers values from the cluster,
-   * or if the render has failed, which only the leader knows.
+   * A digest of the files alone, which every node can compute. Set if `input` also covers values from the cluster, or if
+   * the render has failed (only the leader knows about that failure).
    */
   readonly filesInput?: Digest;
   /** The other digests under which a release of Keelson may have stored these files. */
@@ -21,12 +21,12 @@ export interface PackageView extends PackageContent {
   readonly renderId?: Digest | undefined;
   /** See `RenderDetails.succeededJobs`. */
   readonly succeededJobs?: readonly string[] | undefined;
-  /** The keys by which a rejection identifies the input of that render, and the input of the current files. */
+  /** The keys that an automatic rollback stores to reject an input: one for the active render, one for the current files. */
   readonly keys?: { readonly rendered: Digest | undefined; readonly files: Digest };
   /**
-   * - `current`: the active render is that of its files.
+   * - `current`: the active render matches its files.
    * - `rendering`: its files have changed, and a new render follows shortly.
-   * - `progressing`: it waits for something that can take long: a hook, or see `waitsFor`.
+   * - `progressing`: it waits for something that can take long: a hook, or the reason in `waitsFor`.
    * - `failed`: the last good render stays active.
    * - `unmanaged`: its objects are orphaned.
    */
@@ -47,11 +47,11 @@ export interface PackageView extends PackageContent {
   readonly isUninstalled?: boolean | undefined;
   /** Its objects exist, and still belong to another manager. */
   readonly isTakingOver?: boolean | undefined;
-  /** Names the hooks that start once these objects are applied. */
+  /** Identifies the hooks that start once these objects are applied. */
   readonly stage?: string | undefined;
   /** The object of the hook that has started. */
   readonly hook?: ObjectRef | undefined;
-  /** Until when drift is not reverted, because a pre hook is running. Milliseconds since the epoch. */
+  /** Drift is not reverted until this time, because a pre hook is running. Milliseconds since the epoch. */
   readonly yieldsUntil?: number | undefined;
   readonly chart?: ChartVersion | undefined;
   /** The chart of the render that waits for its pre hooks, or of files that are not rendered yet. */

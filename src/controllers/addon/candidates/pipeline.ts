@@ -42,14 +42,14 @@ export interface PipelinePorts {
 export interface AddonSnapshot {
   /** Its files, with the active render of each package in place of that package's files. */
   readonly snapshot: ManifestSnapshot;
-  /** Changes with the files, and not with a render or hook. */
+  /** Changes when the files change, but not when a render or hook finishes. */
   readonly filesSequence?: number;
   readonly addons: DesiredAddons;
   readonly packages: readonly PackageView[];
   readonly rules: UpgradeRules;
-  /** The overrides have an error and no last good version, so this must not be declared. */
+  /** The overrides have an error and no last good version, so this snapshot must not be passed to the engine. */
   readonly isBlocked: boolean;
-  /** The add-ons that have an override whose file has an error, so that its last good version is used. */
+  /** The add-ons that use the last good version of an override, because the override's file has an error. */
   readonly staleOverrides: ReadonlySet<string>;
   readonly heldOverrides?: HeldOverrides | undefined;
   /** The directories of overrides that take effect, environments included. */
@@ -65,7 +65,7 @@ export interface AddonSnapshot {
 
 /** Whether an add-on has an error in its files, or cannot be read at all. */
 export function hasInvalidFiles(addon: string, { snapshot, packages }: AddonSnapshot): boolean {
-  // A folder that cannot be listed is reported without its slash.
+  // A folder that cannot be listed is reported without the trailing slash that its add-on name has.
   return (
     snapshot.state.kind === "missing" ||
     packages.some(({ name, state }) => name === addon && state === "failed") ||
@@ -84,7 +84,7 @@ const USED_OVERRIDES = v.pipe(
   v.transform(({ overrides: { path, paths = [path], digest } }) => ({ paths, digest })),
 );
 
-/** Loads the code for overrides, which a set without them never needs. */
+/** Loads the overrides module on demand, because a set without overrides never needs it. */
 export function loadOverrides(): Promise<typeof import("../overrides/index.ts")> {
   return import("../overrides/index.ts");
 }
@@ -179,7 +179,7 @@ export class Pipeline {
     return this.#overrides?.overridesOf(addon) ?? [];
   }
 
-  /** Objects that are not declared yet, after the active overrides. */
+  /** Applies the active overrides to objects that are not declared yet. */
   overridden(objects: readonly ManifestObject[]): readonly ManifestObject[] {
     return this.#overrides?.mergeInto(objects) ?? objects;
   }
@@ -189,12 +189,12 @@ export class Pipeline {
     return (this.#overrides?.storeError ?? this.#environment.storeError) !== undefined;
   }
 
-  /** Tries again to read and write them. */
+  /** Retries reading and writing the stored overrides and the environment. */
   retryOverrides(signal: AbortSignal): Promise<void> {
     return this.#run(async () => this.#offered && this.#take(this.#offered, signal));
   }
 
-  /** Removes the overrides that are held. */
+  /** Confirms the held removal of the overrides, and carries it out. */
   removeOverrides(signal: AbortSignal): Promise<void> {
     this.#overrides?.confirmRemoval();
     return this.retryOverrides(signal);

@@ -88,7 +88,7 @@ export function addonsOfSnapshot(
   ]);
 }
 
-/** The shortest chain of dependencies from one add-on to another, with both; undefined if there is none. */
+/** The shortest chain of dependencies from one add-on to another, including both ends; undefined if there is none. */
 export function chainBetween(
   from: string,
   to: string,
@@ -102,7 +102,7 @@ export function chainBetween(
   return undefined;
 }
 
-/** The names that each add-on waits for, with any of its objects. */
+/** For each add-on, the names of the add-ons that it or any of its objects waits for. */
 export function edgesOf(dependencies: readonly Dependency[]): ReadonlyMap<string, ReadonlySet<string>> {
   const edges = new Map<string, ReadonlySet<string>>();
   for (const { addon, after } of dependencies) edges.set(addon, new Set([...(edges.get(addon) ?? []), ...after]));

@@ -4,7 +4,7 @@ import type { ObjectRef } from "../../../object/index.ts";
 import { SAME_SOURCE } from "../state/saved-state.ts";
 import { type SourceFacts, type Unresolved, unservedIn } from "./source-facts.ts";
 
-/** Maps each condition of the source to the number of the desired set in which it began. */
+/** Maps each condition of the source, such as an unreadable file, to the number of the desired set in which it began. */
 export type Since = ReadonlyMap<string, number>;
 
 /** When and where an object was declared last. */
@@ -177,9 +177,9 @@ function unresolvedByName({ facts, desired }: Seen, note: Note): ReadonlyMap<str
 }
 
 /**
- * Whether an unresolved document may be this object's manifest: it has the same kind (in any group, version or
- * namespace), or it is in a file that declared the object. A document that existed together with the object's own
- * manifest is a different one, unless its kind and namespace match exactly.
+ * Whether an unresolved document may be this object's manifest: it has the same kind (in any group, version or namespace),
+ * or it is in a file that declared the object. If the document already existed while the object was still declared, it
+ * matches only if its kind and namespace are the same.
  */
 function mayMean(document: Named, ref: ObjectRef, { files, set }: LastDeclared): boolean {
   const isKind = document.kind === ref.kind;

@@ -30,7 +30,7 @@ export interface SourceFacts {
   /** Folders that are mount points. */
   readonly mounts: ReadonlySet<string>;
   readonly unresolved: readonly Unresolved[];
-  /** The descriptor of each package, by name. Default: there is none. */
+  /** The descriptor file of each package, by package name. Default: no packages. */
   readonly packages?: ReadonlyMap<string, string>;
 }
 
@@ -99,7 +99,7 @@ export function unservedIn({ objects }: DesiredSet): readonly Unresolved[] {
     });
 }
 
-/** How the saved state names a source. Another default namespace makes it another source. */
+/** The name of a source in the saved state. With a different default namespace, it counts as a different source. */
 export function sourceNameOf(source: string, defaultNamespace: string): string {
   return `${source} (${defaultNamespace})`;
 }

@@ -13,7 +13,7 @@ import type { SourceFacts } from "./source-facts.ts";
 export class SourceMemory {
   #set = 0;
   #known = -1;
-  /** The oldest set that the restored state names for an object. */
+  /** The lowest set number that the restored state records for any object. */
   #oldest = -1;
   #isSuspended = false;
   #since: Since = new Map();
@@ -21,7 +21,10 @@ export class SourceMemory {
   #source: string | undefined;
   readonly #inventory: Inventory;
   #doubts: Doubts | undefined;
-  /** The objects that are desired only because a revision is active, each with the number of the last set before that. */
+  /**
+   * The objects that are desired only because a revision is active. Each maps to the number of the last set before the
+   * revision became active.
+   */
   #restored: ReadonlyMap<string, number> = new Map();
   #last: { readonly desired: DesiredSet; readonly facts: SourceFacts } | undefined;
 
@@ -63,8 +66,9 @@ export class SourceMemory {
   }
 
   /**
-   * A lagging leader applies a revision, which also has the objects that an error hides on other nodes. Their entries are lost
-   * meanwhile, so every object counts as last declared no later than any of them.
+   * A lagging leader applies a revision, which also contains the objects that an error hides on other nodes. The record of
+   * when they were last declared is lost meanwhile, so while suspended, the oldest known set number is assumed for objects
+   * without a record.
    */
   suspend(isSuspended: boolean): void {
     this.#isSuspended = isSuspended;

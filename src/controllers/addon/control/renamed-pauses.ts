@@ -4,17 +4,17 @@ import { type Pause, type PauseTarget, targetId } from "../state/control.ts";
 
 type Objects = Iterable<{ readonly key: string; readonly manifest: ManifestObject }>;
 
-/** A limit, because all entries must fit into the control ConfigMap's 1 MiB. */
+/** Maximum number of object keys in one pause. All entries must fit into the control ConfigMap's 1 MiB. */
 const MAX_OBJECTS = 500;
 
-/** The keys of the plain objects of a folder or file. A package keeps its name, so it needs none. */
+/** The keys of the plain objects in a folder or file. Undefined for a package, whose name does not depend on its path. */
 export function objectsOfTarget(target: PauseTarget, objects: Objects): readonly string[] | undefined {
   return keysByName(target, objects).get(targetId(target))?.slice(0, MAX_OBJECTS);
 }
 
 /**
- * The current target of a pause. If the original declares nothing any more, it is the folder or file that consists
- * mostly of the paused objects.
+ * The current target of a pause. If the original target no longer declares anything, returns the folder or file that
+ * consists mostly of the paused objects.
  */
 export function currentTarget({ target, objects: paused }: Pause, objects: Objects): PauseTarget {
   if (paused === undefined) return target;

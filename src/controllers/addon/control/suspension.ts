@@ -8,8 +8,9 @@ import type { Decisions } from "../versions/decide.ts";
 import type { Decided } from "../versions/desired.ts";
 
 /**
- * An imported rollback suspends the writes that would move an object away from its revision. The revision comes from a namespace
- * that others can write to, so it is never applied. If it cannot be read, all writes are suspended.
+ * While a rollback that was imported from an older release is active, suspends every write that differs from its revision.
+ * The revision itself is never applied, because it comes from a namespace that others can write to. If the revision cannot
+ * be read, all writes are suspended.
  */
 export async function suspendedByImport(
   { suspended }: Control,

@@ -3,7 +3,7 @@ import type { Decided } from "../versions/desired.ts";
 import { digestsOf } from "../versions/digests.ts";
 import type { AddonRecords } from "../versions/records.ts";
 
-/** An artifact that the tag points to, and that does not become fully active by itself. */
+/** An artifact that the tag points to, but that will not become fully active without a user's action. */
 export interface RejectedArtifact {
   readonly digest: string;
   readonly reason: string;
@@ -11,7 +11,7 @@ export interface RejectedArtifact {
   readonly addon?: string;
 }
 
-/** The artifact that the desired objects came from: the source's, or that of the revision which is active in its place. */
+/** The artifact that the desired objects came from: the active revision's artifact if there is one, otherwise the source's. */
 export function activeArtifact(decided: Decided | undefined): Artifact | undefined {
   const version = decided?.decisions.of().version;
   return version?.kind === "revision" ? version.revision.artifact : decided?.directory.snapshot.artifact;

@@ -13,8 +13,9 @@ interface HiddenObjectsContext {
 }
 
 /**
- * Adds the hidden objects to the set, each from the newest revision that has it. Undefined if no revision does.
- * EnsureExists objects are never prune candidates, so they count as hidden if their file has an error.
+ * The desired objects plus the hidden objects, each taken from the newest revision that has it. Undefined if a hidden
+ * object is in no revision. EnsureExists objects are never prune candidates, so they count as hidden if their file has an
+ * error.
  */
 export async function withHidden(
   desired: DesiredSet,

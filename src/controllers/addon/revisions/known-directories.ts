@@ -1,10 +1,10 @@
-// The directories that revisions were made from. They outlive the revisions, because a node that is down may return with
-// one of them.
+// The digests of the directories that revisions were made from. They are kept after the revisions are deleted, because a
+// node that is down may return with one of those directories.
 import type { KubeClient } from "../../../kube/index.ts";
 import type { SetNames } from "../state/identity.ts";
 import { type OwnConfigMap, writeOwn } from "../state/own-config-map.ts";
 
-/** Shortened digests, oldest first. An annotation, because earlier releases treat every data key as a node. */
+/** Contains shortened digests, oldest first. It is an annotation because earlier releases treat every data key as a node. */
 const ANNOTATION = "keelson.dev/expired-directories";
 const MAX_KNOWN = 1_000;
 const SHORT_DIGEST = 15;
@@ -14,7 +14,7 @@ export function shortened(digest: string): string {
   return digest.slice(0, SHORT_DIGEST);
 }
 
-/** Shortened digests, with `directories` as the newest. */
+/** Appends the shortened digests of `directories`, and keeps the newest `MAX_KNOWN`. */
 export function appended(before: readonly string[], directories: readonly string[]): readonly string[] {
   const added = new Set(directories.map(shortened));
   return [...before.filter((digest) => !added.has(digest)), ...added].slice(-MAX_KNOWN);

@@ -17,7 +17,7 @@ export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
   readonly clock: Clock;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
-  /** The lag has ended by itself. */
+  /** Called when the lag ends. */
   readonly onEnd: () => void;
 }
 
@@ -64,7 +64,7 @@ export class LagCheck {
   async take(directory: AddonSnapshot): Promise<void> {
     const isFirst = this.#directory === undefined;
     const { failure, artifact } = directory.snapshot;
-    // The key that signed it was removed.
+    // An artifact is dropped if the key that signed it was removed.
     const hasLostArtifact = artifact === undefined && this.#directory?.snapshot.artifact !== undefined;
     this.#directory = directory;
     if (failure === undefined) this.#fallback = undefined;
@@ -81,7 +81,7 @@ export class LagCheck {
 
   async #check(): Promise<void> {
     const { nodes, store, read, log, changeLog, signal } = this.#ports;
-    // A damaged revision is no proof that the directory is up to date.
+    // If the revision is damaged, still report the lag: the damage does not prove that the directory is up to date.
     const load = (revision: number): Promise<Revision | undefined> =>
       store.load(revision, signal).catch((error: unknown): undefined => {
         if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
@@ -131,8 +131,8 @@ export class LagCheck {
   }
 
   /**
-   * A lag ends once the directory has changed and settled, or two checks in a row find no node ahead. `why` is set once
-   * the change or the first such check has happened.
+   * Schedules the next check. A lag ends once the directory has changed and settled, or two checks in a row find no node
+   * ahead. `why` is the reason for ending it, set after the directory change or after the first of those checks.
    */
   #checkLater(why: string | undefined): void {
     this.#cancel();
@@ -143,7 +143,7 @@ export class LagCheck {
     const { nodes, log, onEnd, signal } = this.#ports;
     const [directory, before] = [this.#directory, this.#lag];
     if (nodes === undefined || directory === undefined || before === undefined) return;
-    // A failed request proves nothing.
+    // If the request fails, assume that this node still lags.
     const isLagging = await nodes.findLag(directory, signal).then(Boolean, () => true);
     if (signal.aborted || this.#directory !== directory || this.#lag !== before) return;
     if (isLagging) return this.#checkLater(undefined);

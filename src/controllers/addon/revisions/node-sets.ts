@@ -42,8 +42,9 @@ export interface LagInput {
 }
 
 /**
- * Whether a directory lags behind the cluster: it was superseded or declares nothing, and another node has the newest revision
- * or a directory that no revision has. If all other nodes have superseded ones too, a user has reverted them. Pure.
+ * Whether a directory lags behind the cluster. It lags if it is superseded or empty, and another node has either the newest
+ * revision or a directory that is in no revision. If all other nodes have superseded directories too, a user has reverted
+ * the change, so there is no lag. Pure.
  */
 export function lagOf({ node, directory, revisions, noted, expired = [], unrecorded }: LagInput): Lag | undefined {
   const newest = revisions.at(-1);
@@ -77,7 +78,10 @@ export interface NodeSetsPorts {
   readonly client: KubeClient;
   readonly store: Pick<RevisionStore, "list" | "members">;
   readonly names: SetNames;
-  /** A plan records nothing, and compares only a node that has an entry. Any other host is a workstation. */
+  /**
+   * True for a plan, which records nothing. It checks for lag only on a host that has an entry; any other host is a
+   * workstation.
+   */
   readonly isReadOnly: boolean;
   readonly digests: SetDigests;
   readonly unrecorded: () => Unrecorded | undefined;
@@ -156,8 +160,9 @@ export class NodeSets {
   }
 
   /**
-   * The set that a directory is treated as. A directory that matches no revision may be an old one with an error, such
-   * as a broken file. That is assumed if a superseded revision contains all its objects, and the newest does not.
+   * The digest to use for a directory in the lag check. A directory that matches no revision may be an old directory with
+   * an error, such as a broken file. It gets the digest of a superseded revision if that revision contains all its objects
+   * and the newest revision does not.
    */
   async #standsFor(
     { desired, packages, packageInputs, packageAliases }: AddonSnapshot & { readonly desired: DesiredSet },
@@ -167,7 +172,7 @@ export class NodeSets {
     const { digest: own } = this.#ports.digests.of(desired, packageInputs);
     if (own === NOTHING || revisions.some(({ digest }) => digest === own)) return own;
     const newest = revisions.at(-1);
-    // An invalid package has the input of its stored render, which may be newer than the directory.
+    // Skip failed packages: they have the input of their stored render, which may be newer than the directory.
     const valid = Object.entries(packageInputs).filter(([name]) =>
       packages.every((each) => each.name !== name || each.state !== "failed"),
     );
@@ -205,7 +210,8 @@ export class NodeSets {
     if (directory === undefined || this.#noted === changed || this.#ports.isReadOnly) return;
     const { client, names, node } = this.#ports;
     const own = await readOwn(client, names.nodesConfigMap, signal);
-    // A node that has lost its files has not reverted them, so it stays ahead of the nodes that it was ahead of.
+    // If the directory is empty, keep the node's previous entry. Losing files is not a revert, so the node stays ahead of
+    // older nodes.
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
     if (own?.data[node] !== entry || own.annotations[releaseMark(node)] !== entry) {
       const write = {

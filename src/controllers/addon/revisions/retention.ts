@@ -25,10 +25,10 @@ export interface RetentionPorts {
   readonly needed: () => readonly number[];
 }
 
-/** Deletes the revisions that the set's list, each add-on's last versions, pins and nodes no longer need. */
+/** Deletes the revisions that are not needed for the set's history, for an add-on's last versions, by a pin or by a node. */
 export class Retention {
   readonly #ports: RetentionPorts;
-  /** By pair of revisions. They are immutable, so each index is read once. */
+  /** The changes between each pair of consecutive revisions. Revisions are immutable, so each index is read only once. */
   #changes: ReadonlyMap<string, AddonChanges> = new Map();
 
   constructor(ports: RetentionPorts) {
@@ -42,7 +42,8 @@ export class Retention {
     const old = all.filter(({ revision }) => revision < oldest);
     if (old.length === 0) return;
     const nodes = await readOwn(client, names.nodesConfigMap, signal).catch(ifForbidden);
-    // The previous release may lead next. It deletes the revisions of nodes too, and remembers no directory.
+    // Record the directories of all revisions, not only the expired ones. The previous Keelson release may lead next, and
+    // it deletes even revisions that nodes still have, without recording their directories.
     if (nodes !== undefined) await addKnown({ client, names, signal }, nodes, all.map(directoryOf));
     const reported = Object.values(nodes?.data ?? {});
     const ofNodes = reported.flatMap((digest) => all.findLast((each) => directoryOf(each) === digest)?.revision ?? []);
@@ -79,7 +80,7 @@ function directoryOf(summary: RevisionSummary): string {
   return (summary.source ?? summary).digest;
 }
 
-/** A set without a daemon on the nodes needs no permission for their ConfigMap. */
+/** Ignores Forbidden: a set without a daemon on the nodes needs no permission for the nodes ConfigMap. */
 function ifForbidden(error: unknown): undefined {
   if (!isKeelsonError(error, "Forbidden")) throw error;
 }

@@ -5,7 +5,7 @@ import { isUnderWay } from "../versions/decide.ts";
 import { activeChart, activeRender, type Decided } from "../versions/desired.ts";
 import { activeArtifact } from "./artifacts.ts";
 
-/** The summary of a revision is an annotation, whose size is limited. */
+/** Limits the failed add-ons in a revision's summary, because the summary must fit into an annotation. */
 const MAX_FAILED_ADDONS = 20;
 
 type Details = Pick<

@@ -53,12 +53,12 @@ interface SeenSet {
 
 /** The minimum time between checks. Each iterates over all objects, and finds nothing while the engine is busy. */
 const MIN_CHECK_INTERVAL_MS = 100;
-/** Checks take at most 1/N of the time. */
+/** The interval is at least this many times the duration of a check. */
 const CHECK_INTERVAL_FACTOR = 20;
 
 /**
- * One change should give one revision, so its renders are awaited, but at most this long once other add-ons have
- * changed.
+ * How long a revision waits for pending renders once other add-ons have changed. Waiting lets one change produce one
+ * revision. `first` applies if there is no revision yet.
  */
 const RENDERS_WITHIN_MS = { first: 30_000, later: 5_000 } as const;
 const FLUSH_WITHIN_MS = 2_000;
@@ -80,7 +80,7 @@ export class RevisionRecorder {
   #made = 0;
   /** The set that was checked last. */
   #seen: DesiredSet | undefined;
-  /** The last set that needs no further revision, as long as errors in its directory hide exactly these keys. */
+  /** The last desired set that needs no further revision. That holds only while errors hide exactly the keys in `hidden`. */
   #settled:
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
@@ -197,7 +197,7 @@ export class RevisionRecorder {
     const { unrecorded, clock } = this.#ports;
     const isRendering =
       decisions.some(({ stage }) => stage === "rendering") ||
-      // Such a package has no objects for a moment, and a rollback to that revision would uninstall it.
+      // A package that is being taken over briefly has no objects. A rollback to a revision stored now would uninstall it.
       directory.packages.some(({ state, isTakingOver }) => state === "rendering" && isTakingOver === true);
     if (!isRendering || unrecorded.addons?.size === 0) {
       this.#waitingSince = undefined;
@@ -210,10 +210,10 @@ export class RevisionRecorder {
 
   async #flush(signal: AbortSignal, isLast: boolean): Promise<void> {
     const [{ desired }, decided] = [this.#ports.engine, this.#ports.enforced()];
-    // The packages of a missing directory stay desired, but they are not the whole set.
+    // Store no revision for a missing directory. Its packages stay desired, but they are not the whole set.
     this.#seen = desired;
     if (desired.objects.size === 0 || desired.isEmpty || decided === undefined) return;
-    // The desired objects are not the applied ones.
+    // Store no revision if a version is unknown or a render is pending: the desired objects are not the applied ones.
     if (decided.decisions.some(({ version }) => version.kind === "unknown") || this.#awaitsRenders(decided, isLast))
       return;
     const before = this.#settled?.desired === desired ? this.#settled.hidden : undefined;
@@ -298,11 +298,11 @@ export class RevisionRecorder {
     const hidden = kept.filter(
       ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),
     );
-    // An object may belong to a package that waits for its render or hooks, or have moved into it. It still runs.
+    // Also include running objects that may belong to, or have moved into, a package that waits for its render or hooks.
     const unknown = waiting.filter(({ findings }) => findings?.some(({ rule }) => rule === "package-not-rendered"));
     // A rollout that never finishes must not prevent the revision, because a rollback starts from it.
     const isSettling = waiting.some(({ reason }) => reason === undefined);
-    // At the end of a term, unfinished work will not be finished by this process.
+    // At the end of a term, do not wait for unfinished work: this process will not finish it.
     const isApplied = isSynced && (isLast || (!isSettling && unsettled === 0));
     const uninstalled = enforced()?.directory.packages.flatMap((each) => (each.isUninstalled ? each.name : [])) ?? [];
     const running = [...hidden, ...unknown].filter(({ live }) => !uninstalled.includes(live.package ?? ""));

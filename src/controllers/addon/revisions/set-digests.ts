@@ -41,7 +41,7 @@ export class SetDigests {
     return this.#last.source;
   }
 
-  /** Treats a set whose directory hides objects as equal to the revision that has all of `objects`. */
+  /** Caches the digest of `objects`, which include the hidden objects, as the digest of this desired set. */
   standsFor(desired: DesiredSet, objects: readonly RevisionObject[], inputs: RevisionSource["packages"]): void {
     this.#last = { desired, source: sourceOf(desired, objects, inputs) };
   }

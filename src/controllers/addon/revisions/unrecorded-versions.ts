@@ -108,7 +108,7 @@ export class UnrecordedVersions {
       changeLog.clear("unrecorded");
     };
     await this.#turns.run(run).catch((error: unknown) => {
-      // The recorder reports a missing permission.
+      // Do not log a missing permission here: the revision recorder reports it.
       if (term.signal.aborted || isKeelsonError(error, "Forbidden")) return;
       const message = "cannot store which add-ons change; applying them anyway: {error}";
       changeLog.report({ key: "unrecorded", level: "warn", message, fields: { error: messageOf(error) } });

@@ -40,7 +40,7 @@ export function candidateOf(
   return { ...progress, digests: digestsOf(addon, directory, moves) };
 }
 
-/** Plain files are always ready: each readable document is applied by itself. */
+/** The progress of an add-on. Plain files are always ready, because each readable document is applied independently. */
 function progressOf(view: PackageView | undefined): Candidate {
   if (view === undefined) return { stage: "current", isReady: true };
   const { state, message: reason, rendered, input, waitsFor, isTakingOver, isReturning } = view;

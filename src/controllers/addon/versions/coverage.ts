@@ -32,7 +32,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
   const moves = new Map<Declared, Move>();
   if (versions.size === 0) return moves;
   const running = byKey(objects.running, objects);
-  // A pin that lists its objects comes last, and so outranks a revision that still runs under another name.
+  // Process pins that list their objects last, so that they override a revision that is still active under another name.
   const ranked = [...versions].toSorted(
     ([, a], [, b]) => Number(a.covers !== undefined) - Number(b.covers !== undefined),
   );
@@ -68,8 +68,9 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
 }
 
 /**
- * The new names of an add-on that had `size` objects in a revision, given those that have left it: the folders and files that
- * the revision does not know, and that have most of these objects or consist mostly of them.
+ * The new names of a renamed add-on. `size` is its number of objects in the revision, and `left` are the objects that moved
+ * out of it. Returns the folders and files that are not in the revision, and that either contain most of the add-on's
+ * objects or consist mostly of them.
  */
 function successors(
   left: readonly Declared[],
@@ -83,7 +84,7 @@ function successors(
   return new Set(added.filter((addon) => 2 * count(plain, addon) > Math.min(size, count(source, addon))));
 }
 
-/** By folder or file: the rolled-back add-on that covers all of its objects, and has thus been renamed to it. */
+/** Maps a folder or file to its former name: the rolled-back add-on that covers all of its objects. */
 export function pinnedNames(moves: Moves, source: readonly Declared[]): ReadonlyMap<string, string | undefined> {
   const names = new Map<string, string | undefined>();
   for (const each of moves.size === 0 ? [] : source.filter(({ manifest }) => manifest.package === undefined)) {
@@ -121,7 +122,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const ran = running.get(key);
     if (ran === undefined) return isInRevision ? each : undefined;
     const { version } = decisions.of(moved?.addon ?? addon);
-    // Without an object list, only the object's former add-on shows that it moved in.
+    // If the pin has no object list, keep the running version: only its former add-on shows that the object moved in.
     const isListed = version.kind === "revision" && version.covers !== undefined;
     return (isListed || isInRevision) && hasOnlyMoved(ran, each, moved) ? each : ran;
   };
@@ -134,7 +135,10 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
   return [...following, ...withNewestCrds(stored, objects).filter((each) => !taken.has(keysOf(each, objects)[0]))];
 }
 
-/** While an object moves, two add-ons may declare it. The version that runs stands in for it only if nothing else does. */
+/**
+ * Removes duplicates, because two add-ons may declare an object while it moves. The running version replaces a declaration
+ * only if no other entry provides the object.
+ */
 function withoutRepeats(
   versions: readonly (readonly [Declared, Declared | undefined])[],
   objects: Objects,
@@ -152,7 +156,10 @@ function hasOnlyMoved(ran: Declared, declared: Declared, moved: Move | undefined
   return ran.manifest.digest === declared.manifest.digest && addonOf(ran.manifest) !== moved?.addon;
 }
 
-/** A package's CRDs stay as its active render has them: users' objects may have the newer fields. */
+/**
+ * Replaces a package's stored CRDs with those of its active render, because custom resources may already use the newer
+ * fields.
+ */
 function withNewestCrds(stored: readonly Declared[], objects: Objects): readonly Declared[] {
   const packages = new Set(stored.flatMap(({ manifest }) => manifest.package?.name ?? []));
   const newest = objects.source.filter((each) => isCrd(each) && packages.has(each.manifest.package?.name ?? ""));
@@ -164,7 +171,10 @@ function isCrd({ manifest }: Declared): boolean {
   return manifest.kind === "CustomResourceDefinition";
 }
 
-/** The keys that an object may have, since its scope is not known. The first compares it with other declarations. */
+/**
+ * An object's possible keys, namespaced and cluster-scoped, since its scope is unknown. Use the first to compare
+ * declarations.
+ */
 function keysOf({ manifest }: Declared, { defaultNamespace }: Objects): readonly [string, string] {
   const { group, kind } = groupVersionKindOf(manifest);
   const isClusterScoped = kind === "Namespace" || kind === "CustomResourceDefinition" || kind.startsWith("ClusterRole");

@@ -11,7 +11,7 @@ export type Version =
   /** The objects cannot be read, so nothing is written to the add-on. */
   | { readonly kind: "unknown" };
 
-/** An add-on as a revision has it. `isAutomatic`: no user has reviewed the rollback. */
+/** An add-on's version in a revision. `isAutomatic`: no user has reviewed the rollback. */
 export interface RevisionVersion {
   readonly kind: "revision";
   readonly revision: Revision;
@@ -22,12 +22,12 @@ export interface RevisionVersion {
 
 /** The cluster's stored state for one add-on. */
 export interface AddonRecord {
-  /** "" stands for all add-ons that have no record of their own. */
+  /** The add-on's name. "" stands for all add-ons that have no record of their own. */
   readonly addon?: string;
   readonly active: Version;
-  /** Its own pin or that of the set, if its revision can be read. */
+  /** The add-on's own pin, or the pin of the whole set. Undefined if the pinned revision cannot be read. */
   readonly pin?: (Pin & { readonly version: RevisionVersion }) | undefined;
-  /** A control entry that may concern it is invalid, or names a revision that cannot be read. */
+  /** Set if a control entry that may affect the add-on is invalid, or names a revision that cannot be read. */
   readonly controlError?: string | undefined;
   /** The version digest that was healthy last. */
   readonly healthy?: Digest | undefined;
@@ -46,7 +46,7 @@ export interface Candidate {
   readonly reason?: string | undefined;
   /** Its objects are complete and its pre hooks have succeeded. Post hooks may still run, or fail. */
   readonly isReady: boolean;
-  /** Undefined if it is missing, or a file of it is invalid or empty. */
+  /** Undefined if the add-on is missing, or one of its files is invalid or empty. */
   readonly digests?: CandidateDigests | undefined;
   /** Its input was rolled back before, so it is not rendered. */
   readonly isRefused?: boolean;
@@ -56,17 +56,20 @@ export interface Candidate {
 
 /** The digests by which a candidate is compared with healthy and rejected versions. */
 interface CandidateDigests {
-  /** Its input with its objects. */
+  /** The digest of the input and the objects together. */
   readonly input: Digest;
-  /** Its objects alone. */
+  /** The digest of the objects alone. */
   readonly version: Digest;
   /** A package's input alone, which is known before a render. */
   readonly key?: Digest | undefined;
-  /** A chart's render with its overrides. Unlike its objects, it stays the same when values become secret and are masked. */
+  /**
+   * The digest of a chart's render and overrides. Unlike `version`, it does not change when values become secret and are
+   * masked.
+   */
   readonly render?: Digest | undefined;
   /**
-   * Unless it is a chart: the shortened digest of each object, and the number of those that have moved into or out of a
-   * package, which changes their digest.
+   * Undefined for a chart. `members` has the shortened digest of each object. `moved` counts the objects that moved into or
+   * out of a package, which changes their digest.
    */
   readonly objects?: { readonly members: readonly string[]; readonly moved: number } | undefined;
 }
@@ -120,7 +123,7 @@ export const SOURCE: Version = { kind: "source" };
 /** A version that cannot be read. */
 export const UNKNOWN: Version = { kind: "unknown" };
 
-/** The first row of the table in docs/reference/versions.md that matches. */
+/** Chooses the active version. Implements the table in docs/reference/versions.md, where the first matching row wins. */
 export function decide(record: AddonRecord, candidate: Candidate, facts: Facts): Decision {
   const overruled = overrule(record, facts);
   // A pause keeps a pinned revision from being applied, so the version that ran before stays the active one.
@@ -148,7 +151,7 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   return { version: SOURCE, activates: true, action: pin && "unpin", stage, reason };
 }
 
-/** The table rows that match regardless of the source. If one does, no package renders or runs a hook. */
+/** The rows of the decision table that do not depend on the source. If one matches, no package renders or runs a hook. */
 export function overrule(
   { addon = "", active, pin, controlError }: AddonRecord,
   { lag }: Pick<Facts, "lag">,

@@ -22,7 +22,7 @@ export interface RemovalGuards {
   /** Whether a package is `Unmanaged`, or was when it was removed. */
   isOrphaned(name: string): boolean;
   passwordsOf?(name: string): RemovalPolicy["passwords"];
-  /** `undefined` stands for any add-on that is not a package. */
+  /** Why the add-on's prunes must wait. An undefined `addon` stands for any add-on that is not a package. */
   waitOf(addon: string | undefined): RemovalWait | undefined;
 }
 
@@ -43,11 +43,11 @@ export function desiredInput(
   const declared = declaredOf(decisions, moves, objects);
   // A lagging node's files and their errors do not count.
   if (stage === "lagging") return { ...NOTHING, policies, releases, declared };
-  // Still record the source's errors. They existed while the objects were desired, so after a resume they do not count
-  // as hiding them.
+  // Record the source's errors even while pinned. They then count as older than any removal, so they hold no prune after a
+  // resume.
   if (stage === "pinned")
     return { ...NOTHING, snapshot: input.snapshot, broken: input.broken, isHeld: true, policies, releases, declared };
-  // The objects of a pinned add-on do not show that the directory is there.
+  // Judge emptiness by the source's objects alone: a pinned add-on has objects even if the directory is missing.
   return { ...input, policies, releases, declared, isSourceEmpty: input.declared.length === 0 };
 }
 
@@ -94,7 +94,7 @@ function policiesOf(packages: readonly PackageView[], decisions: Decisions, guar
         : undefined,
     };
   };
-  // An object whose add-on is not known may belong to any.
+  // The policy for an object whose add-on is unknown. It may belong to any add-on, so the restrictions of all apply.
   const ofAny = (): RemovalPolicy => ({
     wait: guards.waitOf(undefined),
     keepsData: decisions.some(({ version }) => version.kind === "revision" && version.isAutomatic),
@@ -122,7 +122,7 @@ function pendingOf(view: PackageView, { version, stage, reason: why }: Decision)
   const isNew =
     view.rendered === undefined || view.isGrowing === true || (state === "rendering" && version.kind === "source");
   if (version.kind !== "source" && !isNew) return [];
-  // A pin lasts until a user acts.
+  // Report a pinned package as failed instead of in progress, because a pin lasts until a user acts.
   if (stage === "pinned" || waitsFor === "rejected")
     return [{ addon, digest, isNew, isDelayed: false, state: "failed", reason: `package ${addon} is ${why}` }];
   const reason = `package ${addon} ${state === "failed" ? "failed" : "is in progress"}: ${message}`;
@@ -135,7 +135,7 @@ export interface Decided {
   readonly decisions: Decisions;
   /** Default: none. */
   readonly moves?: Moves;
-  /** The rollback or resume that led to them, if it was not a change of the source. */
+  /** The rollback or resume that led to these decisions; undefined if a change of the source did. */
   readonly cause: string | undefined;
 }
 

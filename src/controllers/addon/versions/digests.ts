@@ -64,7 +64,8 @@ export function rejectedBy(
 /** The digests of the source's version of an add-on; undefined if the source has none. */
 export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, moves?: Moves): Candidate["digests"] {
   const view = packages.find(({ name }) => name === addon);
-  // A package has the objects of its render, and an object gets another digest in a package.
+  // Follow moves only between plain files. A package consists of its render's objects, and packaging changes an object's
+  // digest.
   const ownerOf = (each: Declared): string | undefined => {
     const move = view === undefined && each.manifest.package === undefined ? moves?.get(each) : undefined;
     return move === undefined ? addonOf(each.manifest) : move.addon;
@@ -72,7 +73,7 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
   const own = addons.input.declared.filter((each) => ownerOf(each) === addon);
   if (own.length === 0) return undefined;
   const version = versionDigest(own.map(memberOf));
-  // The CRDs of a package's next render are declared before that render is active.
+  // For a package, leave out the CRDs' digests: the next render's CRDs are declared before that render is active.
   const parts = view === undefined ? own.map(({ manifest }) => manifest.digest).sort() : [view.rendered ?? "", version];
   const overridden = own.filter(({ manifest }) => manifest.overridden).map(({ manifest }) => manifest.digest);
   const render = view?.renderId && digestOf([view.renderId, view.rendered ?? "", ...overridden.sort()]);

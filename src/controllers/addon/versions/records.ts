@@ -45,7 +45,10 @@ export class AddonRecords {
   #control: Control = EMPTY_CONTROL;
   #pins: ReadonlyMap<string, LoadedPin> = new Map();
   #active: ReadonlyMap<string, Active> = new Map();
-  /** The active version of plain files, which is stored nowhere else. Read only while a control entry has an error. */
+  /**
+   * The newest revision, which is the only stored copy of the plain files' active version. Read only while a control entry
+   * has an error.
+   */
   #newest: Version | undefined;
 
   #ranBefore: Revision["contents"] | undefined;
@@ -58,7 +61,7 @@ export class AddonRecords {
     return this.#control;
   }
 
-  /** By add-on; "" is the set. */
+  /** The pins by add-on. The key "" is the pin of the whole set. */
   get pins(): ReadonlyMap<string, LoadedPin> {
     return this.#pins;
   }
@@ -119,7 +122,7 @@ export class AddonRecords {
     this.#ranBefore = before?.kind === "revision" ? before.revision.contents : undefined;
   }
 
-  /** The record of an add-on, or with "" that of all add-ons without one of their own. */
+  /** The record of an add-on. For "", the shared record of all add-ons that have none of their own. */
   recordOf(addon: string, isPackage: boolean): AddonRecord {
     const [own, ofSet] = [this.#pins.get(addon), this.#pins.get("")];
     // A user's pin of the set outranks an automatic one.
@@ -152,7 +155,7 @@ export class AddonRecords {
     return {
       running: version.kind === "revision" ? version.revision : undefined,
       isReviewed: version.kind === "revision" && !version.isAutomatic,
-      // Without a healthy version, there is no revision to pin.
+      // Bar rejected inputs only if there is a pin or a healthy version: otherwise there is no revision to run instead.
       barred: pin?.rejected ?? (healthy === undefined ? [] : rejected),
     };
   }
