@@ -15,7 +15,10 @@ async function backupOf({ cluster }: World): Promise<Backup> {
   return KINDS.flatMap((kind, at) => lists[at]!.items.map((object: Live) => ({ kind, object })));
 }
 
-/** With no daemon running, replaces keelson-system by a backup, which has other uids and no managedFields. Default: a new one. */
+/**
+ * Stops the daemons and restores keelson-system from `older`, or from a fresh backup. The restored objects have new uids
+ * and no managedFields.
+ */
 export async function restoreState(world: World, older?: Backup): Promise<void> {
   const up = world.nodes.filter(({ isDown }) => !isDown);
   await Promise.all(up.map((node) => world.stop(node)));
@@ -30,7 +33,10 @@ export async function restoreState(world: World, older?: Backup): Promise<void> 
   for (const node of up) world.start(node);
 }
 
-/** Whether every add-on is at its source's version. A backup restores the pins and pauses of its time, and lacks later ones. */
+/**
+ * Whether every add-on runs its source's version, without a pin or pause. A restore would bring back old pins and pauses,
+ * and lose newer ones.
+ */
 export function isPlain(simulation: Simulation): boolean {
   const { addons, source, beliefs } = simulation;
   return addons.every((addon) => {

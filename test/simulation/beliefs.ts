@@ -12,7 +12,7 @@ export class Beliefs {
   readonly rejected: Map<string, Set<string>> = new Map();
   /** By add-on: the inputs that were applied since the last event other than an edit, oldest first. */
   readonly lineage: Map<string, string[]> = new Map();
-  /** Revisions of the whole set that were the newest at the same time, one for each run. */
+  /** The newest revision number in each of the two runs, recorded at the same moments. */
   readonly revisions: (readonly number[])[] = [];
 
   isPinned(id: string): boolean {

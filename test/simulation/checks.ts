@@ -10,7 +10,7 @@ import type { World } from "./world.ts";
 
 type Statuses = readonly (StatusReport | undefined)[];
 
-/** A pinned add-on is listed under the name that it had in that revision. */
+/** An add-on's entry in the status. A pinned add-on is listed under the name that it had in the pinned revision. */
 function entryOf(status: StatusReport | undefined, world: World, addon: Addon) {
   const isIt = (name: string): boolean => shortAddonName(name) === world.nameOf(addon);
   const isPinned = (name: string): boolean =>
@@ -20,7 +20,10 @@ function entryOf(status: StatusReport | undefined, world: World, addon: Addon) {
   return all.find(({ renamedTo }) => renamedTo?.some(isIt)) ?? all.find(({ name }) => isIt(name) || isFormer(name));
 }
 
-/** The changes of each object, and the hooks of each add-on, in order. How often a hook fails depends on timers. */
+/**
+ * The changes of each object, and the successful hooks of each add-on, in order. Hook starts are left out, because the
+ * number of retries depends on timers.
+ */
 function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
   const trails = new Map<string, string[]>();
   for (const effect of effects) {
@@ -31,7 +34,7 @@ function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
   return trails;
 }
 
-/** An add-on's state and stage, without what a disturbance may change. */
+/** An add-on's state and stage, without the details that a disturbance is allowed to change. */
 function comparableStatus(
   { beliefs, source, disturbed }: Simulation,
   addon: Addon,
@@ -41,7 +44,7 @@ function comparableStatus(
   const [isPaused, { hasTypo }] = [beliefs.paused.has(addon.id), source.addons[addon.id]!];
   // A rollback of the set may remove the ConfigMap that a chart's files name.
   const mayLackValues = beliefs.isSetPinned && disturbed.layoutOf(addon).values === "declared";
-  // Under a pin, nothing shows to which add-on a renamed folder with a typo belongs.
+  // While an add-on is pinned, Keelson cannot match a renamed folder to it if the folder's files have a typo.
   const isUnknown = mayLackValues || (hasTypo && beliefs.isPinned(addon.id));
   // Keelson may need an apply to find out whether an object is in sync, and a pause forbids that.
   const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state;
@@ -114,7 +117,7 @@ function requireProgress(simulation: Simulation, [status]: Statuses): void {
   }
 }
 
-/** The checks that may pass after a longer wait. */
+/** Runs the checks that may fail at first and pass after a longer wait. */
 export async function checkOutcome(simulation: Simulation): Promise<void> {
   const statuses = await simulation.both((world) => world.status());
   compareRuns(simulation, statuses);
@@ -126,7 +129,7 @@ export async function checkOutcome(simulation: Simulation): Promise<void> {
 const isUpgrade = ({ key, what }: Effect): boolean =>
   what === "succeeded" || (what !== "deleted" && /^(Secret|Deployment)\//.test(key));
 
-/** The checks whose failure no later event can correct. */
+/** Runs the checks whose failure is final, so that waiting longer cannot help. */
 export function checkEffects(simulation: Simulation): void {
   const { addons, beliefs, sources, source, touched } = simulation;
   for (const world of simulation.worlds) {

@@ -143,7 +143,7 @@ function resumedAll(simulation: Simulation): void {
   simulation.touch(...simulation.addons.map(({ id }) => id));
 }
 
-/** A manual change is reverted, and the journal shows no value that is encrypted. */
+/** Changes an object manually. Checks that the drift is reverted, and that the journal shows no encrypted value. */
 async function drift(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { beliefs, disturbed, source } = simulation;
   const name = `${addon.id}-config`;

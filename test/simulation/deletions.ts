@@ -29,7 +29,10 @@ function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "o
   );
 }
 
-/** An uninstall has left the add-on's password, so other input is installed only after `keelson adopt`. The status must say so. */
+/**
+ * Whether the add-on waits for `keelson adopt`, and the status message says so. That is required if an uninstall left its
+ * password behind and the input has changed.
+ */
 export function awaitsAdoption({ cluster: { effects } }: World, { id }: Addon, message = ""): boolean {
   const hasPassword = ["generated", "kept", "token"].some((name) => effects.live(`Secret/${id}-${name}`) !== undefined);
   // A rollback may have brought the objects back since.
@@ -75,7 +78,10 @@ export class Deletions {
     }
   }
 
-  /** Each object of a removed add-on must be gone or have an outcome, and none may wait for add-ons that are all healthy. */
+  /**
+   * Checks that each object of a removed add-on is gone or has a reported outcome, and that no prune still waits once all
+   * add-ons are healthy.
+   */
   checkOutcomes(world: World, status: StatusReport | undefined): void {
     const simulation = this.#simulation;
     const { addons, source, beliefs } = simulation;
@@ -102,7 +108,7 @@ export class Deletions {
     }
   }
 
-  /** An object that a plan does not delete gets the outcome that the plan has named. */
+  /** Checks that each object that a plan does not delete gets the outcome that the plan predicted. */
   async checkPlan(world: World, planned: HeldReport): Promise<void> {
     const [before, after] = [outcomesIn(planned), outcomesIn((await world.cluster.status())?.held)];
     const ids = [...MOVABLES, ...this.#simulation.addons.map(({ id }) => id)];

@@ -3,7 +3,7 @@ import { fitsFlaw } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout, stampOf } from "./source.ts";
 
-/** The note of a release that only the disturbed run sees. */
+/** The `note` value that marks a release which only the disturbed run sees. */
 export const DETOUR = "detour";
 
 /** Changes an add-on in a way that must not affect its objects, and reverts the change. */
@@ -31,13 +31,13 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
   await disturbed.keelson(["unpause", name]);
 }
 
-/** A mistake in a chart's descriptor that keeps an edit from reaching its objects. Both are taken back. */
+/** Makes a mistake in a chart's descriptor, so that edits do not reach its objects. Then reverts the mistake and any edit. */
 async function misdescribe(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine, addons } = simulation;
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
   if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
   if (beliefs.isHeld(addon.id)) return;
-  // Overrides and dependencies refer to the name.
+  // Do not change a name that an override or a dependency refers to.
   const isNamed = disturbed.layoutOf(addon).values === "override" || addons.some(({ after }) => after === addon.id);
   if (how === "name" && isNamed) return;
   await withLayout(simulation, addon, { mistake: how as Layout["mistake"] }, async () => {
@@ -51,7 +51,9 @@ async function misdescribe(simulation: Simulation, addon: Addon, how: string): P
   await disturbed.cluster.delete(`/api/v1/namespaces/${MISTYPED_NAMESPACE}`);
 }
 
-/** The source's version cannot run because of a typo that Keelson may overlook. So `keelson wait` must fail. */
+/**
+ * Makes a typo that keeps the source's version from running and that Keelson could overlook. `keelson wait` must then fail.
+ */
 async function mistype(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine } = simulation;
   const { release, isRemoved, hasTypo, replicas } = source.addons[addon.id]!;
@@ -116,7 +118,7 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
     law: "Undo",
     weight: 2,
     variants: ["name", "namespace", "mode"],
-    // Another render runs the Job again, because it is missing.
+    // Skip charts with a Job: once the Job is gone, a new render would run it again.
     fits: (addon) => addon.kind === "chart" && !has(addon, "job"),
     play: (simulation, addon, { how }) => misdescribe(simulation, addon, how!),
   },

@@ -14,7 +14,7 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
   const fresh = Math.floor(machine.now());
   if (how === "gone") neighbours.clear();
   else if (how === "crowd") {
-    // Long names fill the status with few add-ons.
+    // Use long names, so that fewer add-ons are needed to reach the size limit of the status.
     const file = (at: number) => [`addons/a${"-crowd".repeat(38)}-${at}.yaml`, tinyAddon(`crowd-${at}`, "1")];
     if (n === 0) neighbours.set(how, Object.fromEntries(Array.from({ length: 130 }, (_, at) => file(at))));
   } else if (how === "busy") {
@@ -24,7 +24,7 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
       await machine.sleep(3_000);
     }
   } else if (!simulation.beliefs.isSetPinned) {
-    // A resume of the set makes one change of all that has happened meanwhile, so this would be part of it.
+    // Skipped while the set is pinned: a resume combines all changes made meanwhile into one, which would include this one.
     const addon: Addon = { id: NEIGHBOUR, kind: "chart", traits: ["pre-hooks", "crds", "generated"] };
     const release = {
       version: fresh,
@@ -34,7 +34,7 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
     };
     const source = changed(simulation.source, addon.id, { release });
     neighbours.set("chart", deliveryOf(addon, source, disturbed.layoutOf(addon), String).files);
-    // The deletions of a resume count as part of the newest change, so that must be another one.
+    // A resume's deletions count as part of the newest change, so follow this change with another one.
     if (simulation.addons.some(({ id }) => simulation.beliefs.isPinned(id))) {
       await simulation.publish(disturbed);
       await machine.sleep(3_000);
@@ -46,7 +46,8 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
 
 function relayout(simulation: Simulation, addon: Addon, change: (fresh: number) => Partial<Layout>): Promise<void> {
   const { disturbed, machine, source } = simulation;
-  // An add-on is identified by its path, or by its descriptor or objects. Without both, a rename looks like a new add-on.
+  // Keelson recognizes a renamed add-on by its descriptor or objects. Skip the change if neither is readable, because it
+  // would look like a new add-on.
   const { isRemoved, hasTypo } = source.addons[addon.id]!;
   if (!hasTypo && (isPackage(addon) || !isRemoved))
     disturbed.layouts.set(addon.id, { ...disturbed.layoutOf(addon), ...change(Math.floor(machine.now() / 1000)) });
@@ -55,7 +56,7 @@ function relayout(simulation: Simulation, addon: Addon, change: (fresh: number) 
 
 const followers = (world: World): Node[] => world.nodes.filter((node) => node !== world.leader && !node.isDown);
 
-/** Kills the leader. Its successor is another node if `n` says so and one is up, else itself. */
+/** Kills and restarts the leader. If `n` is odd and a follower is up, that follower becomes the leader. */
 async function crash(world: World, n: number): Promise<void> {
   const { leader } = world;
   world.kill(leader);
@@ -90,7 +91,7 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
 
 /** Saves a plan on the leader's node. Returns the flag with which `apply` executes it, unless the plan has errors. */
 async function savePlan(world: World, machine: Machine): Promise<readonly string[]> {
-  // A plan does not wait for files that are being written.
+  // Let the files settle first, because `keelson plan` does not wait for files that are being written.
   await machine.sleep(3_000);
   const { code, out } = await world.keelson(["plan", "-o", "json"], world.leader);
   const path = world.directoryOf(world.leader, "plan.json");
@@ -98,7 +99,7 @@ async function savePlan(world: World, machine: Machine): Promise<readonly string
   return code <= 1 ? [`--plan=${path}`] : [];
 }
 
-/** The next change reaches the disturbed run in an unusual way. */
+/** Returns a function that delivers the next change to the disturbed run in the unusual way that `how` names. */
 function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number): () => Promise<void> {
   const { disturbed: world, machine, addons } = simulation;
   if (how === "rename") return () => relayout(simulation, addon, (fresh) => ({ folder: `${addon.id}-${fresh}` }));

@@ -15,7 +15,7 @@ export interface Effect {
   readonly content: string;
 }
 
-/** Neighbours exist in only one of the two runs. Their names start with this. */
+/** The name prefix of neighbours: unrelated add-ons that exist in only one of the two runs. */
 export const NEIGHBOUR = "other";
 
 /** Whether an object belongs to an add-on under test. */
@@ -31,7 +31,7 @@ export const describeEffect = ({ key, what, stamp, content }: Effect): string =>
 export class Effects {
   /** In order. */
   readonly all: Effect[] = [];
-  /** When the last one happened. */
+  /** When the last effect happened. */
   lastAt = 0;
   readonly #objects: Map<string, Live> = new Map();
   readonly #passwords: Map<string, string[]> = new Map();
@@ -59,7 +59,7 @@ export class Effects {
     const before = this.#objects.get(key);
     if (isDeleted) this.#objects.delete(key);
     else this.#objects.set(key, object);
-    // How often a hook creates it again depends on timers. source-steps.ts checks its password.
+    // Ignore the token Secret, because timers decide how often a hook recreates it. source-steps.ts checks its password.
     if (key.endsWith("-token")) return;
     const record = (what: Effect["what"], content = ""): void => {
       const effect = { key, addon: object.metadata.annotations?.[ADDON] ?? "", what, stamp: stampIn(object), content };

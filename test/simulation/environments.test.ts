@@ -5,7 +5,10 @@ import { generate, type History } from "./history.ts";
 import { VirtualMachine } from "./machine/virtual-machine.ts";
 import { play, STEPS } from "./play.ts";
 
-/** `tools/simulate --environments` plays long histories with all kinds of steps. */
+/**
+ * The ordinary steps that are mixed with the environment steps here. `tools/simulate --environments` uses all kinds of
+ * steps.
+ */
 const BESIDE = ["edit", "override", "failover", "node-down-or-leads", "next-change-by"];
 
 const machine = new VirtualMachine();

@@ -26,10 +26,13 @@ const arrangements = new WeakMap<World, Arrangement>();
 const replicas = (id: string, count: number): string =>
   `---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: ${id}, namespace: ${NAMESPACE}}\nspec: {replicas: ${count}}\n`;
 
-/** No history sets so many replicas, so a run in which they appear differs from the other. */
+/** Overrides that set 9 replicas. No history uses that number, so the runs differ if these overrides are ever applied. */
 const wrongOverrides = ({ addons }: Simulation): string => addons.map(({ id }) => replicas(id, 9)).join("");
 
-/** Moves the overrides of both runs into environments. Only the first node has the setting: the others use the stored one. */
+/**
+ * Moves the overrides of both runs into environments. Only the first node sets `KEELSON_ENVIRONMENT`; the others use the
+ * environment that is stored in the cluster.
+ */
 export function useEnvironments(simulation: Simulation): void {
   for (const world of simulation.worlds) {
     const own: Arrangement = { inEu: new Set(), staging: undefined, isProductionAway: false, misconfigured: undefined };
@@ -48,7 +51,7 @@ function arranged(files: Node["files"], { inEu, staging, isProductionAway }: Arr
     if (name === undefined) return [[path, text]];
     const [production, eu] = [`${FOLDER}/production/${name}`, `${FOLDER}/eu/${name}`];
     if (!inEu.has(id)) return [[production, text]];
-    // The later environment has to win.
+    // Put a conflicting value into `production`, to check that the later environment wins.
     return name === `${id}.yaml`
       ? [
           [production, replicas(id, 8)],
@@ -124,7 +127,7 @@ async function applyStaging(simulation: Simulation): Promise<void> {
   simulation.require(code === 3, "Truth/environment", `apply --environment=staging exits with ${code}: ${err}`);
 }
 
-/** These need {@link useEnvironments}. */
+/** The steps that disturb environments. They require {@link useEnvironments}. */
 export const ENVIRONMENT_STEPS: Readonly<Record<string, StepKind>> = {
   "production-away": { law: "Undo", weight: 5, play: productionAway },
   "other-environment": {

@@ -7,7 +7,7 @@ export const MISTYPED_NAMESPACE = "appps";
 /** Annotations by which the simulation recognizes objects in the cluster. */
 export const ADDON = "example.test/addon";
 export const STAMP = "example.test/stamp";
-/** An API that comes and goes, and that charts test for. */
+/** An API group that is added and removed during a history. Charts test whether it is served. */
 export const MONITORING = "monitoring.example.test";
 /** A value of every chart, which must be masked once it is encrypted. */
 export const TOKEN = "correct-horse-battery";
@@ -47,7 +47,7 @@ function head(addon: Addon, type: string, name: string, annotations: readonly st
 const rollbackAfter = `keelson.dev/rollback-after: ${ROLLBACK_AFTER_MS / 1000}s`;
 const podSpec = (image: string): string => `containers: [{name: main, image: "registry.test/${image}"}]`;
 
-/** In a chart, the note is a value. */
+/** The annotations that identify an object's add-on and input. In a chart, the stamp reads `note` from the values. */
 function marksOf(addon: Addon, source: Source): string[] {
   const { release } = source.addons[addon.id]!;
   const note = addon.kind === "chart" ? "{{ .Values.note }}" : release.note;
@@ -144,11 +144,12 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
   const configMaps: Record<string, string> = {};
   let spec = `  chart: chart\n${layout.mistake === "mode" ? "  mode: EnsureExists\n" : ""}`;
   if (layout.values === "descriptor") spec += `${inline}\n`;
-  // The file keeps its length, because Keelson waits before it believes a shorter one.
+  // Pad the line to a fixed length, because Keelson delays a file that has become shorter.
   else if (layout.values === "override")
     files[`overrides/${id}-values.yaml`] = `${descriptorHead(id)}spec:\n${inline.padEnd(80)}\n`;
   else if (layout.values === "valuesFrom" || layout.values === "declared") {
-    // One name for each chart, so that a change of both chart and values is one change.
+    // Derive the ConfigMap's name from the chart, so that changing both the chart and its values takes effect as one
+    // change.
     const name = `${id}-${createHash("sha256").update(JSON.stringify(chart)).digest("hex").slice(0, 8)}`;
     if (layout.values === "valuesFrom") configMaps[name] = values;
     else files[`addons/values-of-${id}.yaml`] = declaredValues(name, values);
@@ -179,7 +180,8 @@ export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt
   }
   const manifests = documents.filter((each) => each !== extra).join("---\n");
   if (!isPackage(addon)) {
-    // Each readable document of a plain file is applied by itself, so a typo that changes nothing is in all of them.
+    // Put the typo into every document. Documents of a plain file are applied independently, and the typo must block them
+    // all.
     const text =
       comment + (hasTypo ? manifests.replaceAll("metadata:\n  name", `${typo}metadata:\n  name`) : manifests);
     return {

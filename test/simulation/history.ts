@@ -49,8 +49,8 @@ export const FLAWS: readonly string[] = [
 ];
 
 /**
- * Each history uses a random part of the kinds of steps and of their variants, and prefers the add-on of the previous step.
- * That makes rare combinations far more likely than uniform choices would.
+ * Generates a history. It uses a random subset of the step kinds and their variants, and prefers the add-on of the previous
+ * step. That makes rare combinations far more likely than uniform choices would.
  */
 export function generate(seed: number, choices: Readonly<Record<string, Choice>>, length?: number): History {
   const random = new Random(seed);

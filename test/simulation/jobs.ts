@@ -10,8 +10,8 @@ export interface Totals {
 }
 
 /**
- * Divides the histories among `jobs` copies of this program. In such a copy, the call plays the share that the parent sends,
- * and then ends the process.
+ * Divides the histories among `jobs` child processes that run this same program. In a child process, this function plays
+ * the histories that the parent sends, and then exits.
  */
 export async function inJobs(
   jobs: number,

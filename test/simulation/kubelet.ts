@@ -13,7 +13,10 @@ const condition = (type: string, reason: string, status = "True") => ({
   lastTransitionTime: AT,
 });
 
-/** Reports the status of Deployments and Jobs, which the tag of the image decides, and binds claims. */
+/**
+ * Reports the status of Deployments and Jobs, and binds PersistentVolumeClaims. The image tag determines a workload's
+ * outcome.
+ */
 export class Kubelet {
   readonly #machine: Machine;
   readonly #report: Report;

@@ -44,7 +44,7 @@ interface Plan {
   readonly packages?: readonly { readonly name: string; readonly hooks: readonly string[]; readonly paused?: true }[];
 }
 
-/** Undefined if the plan says that it is incomplete. */
+/** Runs `keelson plan` on the checkout. Undefined if the plan reports that it is incomplete. */
 export async function planIn(world: World): Promise<Plan | undefined> {
   const { code, out } = await world.keelson(["plan", world.directoryOf(world.checkout), "-o", "json"]);
   const plan: Plan | undefined = code <= 1 ? JSON.parse(out) : undefined;
@@ -60,7 +60,7 @@ export async function checkPlan(
   { steps, held, packages = [] }: Plan,
 ): Promise<void> {
   const { source, addons } = simulation;
-  // A plan is about changes that succeed.
+  // Skip the check if a release is flawed, because a plan predicts only changes that succeed.
   const flaws = addons.flatMap(({ id }) => [
     source.addons[id]!.release.flaw,
     releaseOf(world.cluster.effects.running(id) ?? "v0/good").flaw,
@@ -85,7 +85,8 @@ export async function checkPlan(
           hooks.filter((hook) => hook.includes(" Job ")).map((hook) => `Job/${hook.split(" ").at(-1)} succeeded`),
         ),
     ].filter(isObserved);
-  // The plan says which add-ons wait for others. That lasts for as long as the operator keeps one of those back.
+  // The plan lists add-ons that wait for dependencies. They keep waiting while a dependency is removed, invalid, pinned or
+  // paused.
   const isKeptBack = (id: string): boolean => {
     const { after } = addons.find((each) => each.id === id)!;
     const { isRemoved, hasTypo } = source.addons[id]!;
@@ -106,7 +107,8 @@ export async function checkPlan(
     "Prediction/unplanned",
     `${world.name}: the plan lacks ${unplanned.map(describeEffect).join(", ")}`,
   );
-  // An update of Keelson's own labels is no effect.
+  // Check planned updates only for Deployments. Others may change only Keelson's own labels, which is not recorded as an
+  // effect.
   const undone = due
     .filter((line) => !line.endsWith("updated") || line.startsWith("Deployment/"))
     .filter((line) => !effects.some(({ key, what }) => line === `${key} ${what}`));

@@ -6,7 +6,10 @@ import { type Addon, changed, has, isPackage, type Source, stampOf } from "./sou
 import { edited } from "./source-steps.ts";
 import type { World } from "./world.ts";
 
-/** Between the first write of the upgrade and the second action. The status and the revision are written at other times. */
+/**
+ * Delays between the upgrade's first write and the second action. They vary, because the status and the revision are
+ * written at different times.
+ */
 const DELAYS_MS = [0, 120, 500, 1_100, 2_000, 4_000];
 
 /** Publishes an upgrade, and runs `act` in each run soon after its objects have changed there. */
@@ -17,7 +20,8 @@ async function upgradeAnd(
   act: (world: World, before: Source) => Promise<unknown>,
 ): Promise<Source> {
   const { source, machine } = simulation;
-  // Plain files that lose an object and regain it within --prune-settle are a stalled copy, not a version.
+  // Do not remove an object from plain files before a revert. If it returns within --prune-settle, Keelson sees a stalled
+  // copy, not a version.
   const removes = n % 2 === 1 && (how !== "revert" || isPackage(addon));
   const next = changed(source, addon.id, { release: edited(simulation, addon, removes ? "objects" : "version") });
   simulation.sources.push(next);
@@ -52,7 +56,7 @@ function requireRunning(simulation: Simulation, { id }: Addon, source: Source, a
   }
 }
 
-/** Whatever came between, the upgrade has run each of its hooks once, and has generated one password. */
+/** Checks that the upgrade ran each of its hooks once and generated one password, despite any interruption. */
 function requireOneUpgrade(simulation: Simulation, addon: Addon): void {
   const stamp = stampOf(simulation.source, addon.id);
   for (const world of simulation.worlds) {
@@ -126,7 +130,7 @@ export const RACE_STEPS: Readonly<Record<string, StepKind>> = {
     weight: 6,
     hasNumber: true,
     variants: Object.keys(RACES),
-    // The time of its upgrade would depend on another add-on.
+    // Skip add-ons with a dependency, because the timing of their upgrade depends on another add-on.
     fits: ({ after }) => after === undefined,
     play: race,
   },

@@ -7,7 +7,7 @@ import type { Machine } from "./machine/machine.ts";
 import { type Addon, FIRST, type Source } from "./source.ts";
 import { type Ran, World } from "./world.ts";
 
-/** A law is broken. `check` is `Law/what`. */
+/** Thrown if a law of docs/reference/laws.md is broken. `check` has the form `Law/name`. */
 export class Violation extends Error {
   readonly check: string;
 
@@ -19,7 +19,10 @@ export class Violation extends Error {
 
 /** A kind of step. */
 export interface StepKind extends Choice {
-  /** The law that allows this disturbance, which happens in the second run alone. Other steps happen in both. */
+  /**
+   * Set for a disturbance, which happens only in the disturbed run: the law that says it must make no difference. Other
+   * steps happen in both runs.
+   */
   readonly law?: "Undo" | "Independence" | "Layout" | "Writer";
   readonly play: (simulation: Simulation, addon: Addon, step: Step) => Promise<unknown>;
 }
@@ -99,7 +102,9 @@ export class Simulation {
     return world.cluster.effects.all.slice(this.#marks.get(world));
   }
 
-  /** After a race, the runs may have come to the same state in different ways. */
+  /**
+   * Excludes earlier effects from the comparison. After a race, the runs may have reached the same state in different ways.
+   */
   compareFromHere(): void {
     for (const world of this.worlds) this.#compared.set(world, world.cluster.effects.all.length);
   }

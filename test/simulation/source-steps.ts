@@ -34,7 +34,8 @@ export async function change(
   }
   simulation.sources.push(next);
   simulation.delivery = undefined;
-  // Values in the cluster take effect before a plan could be made.
+  // Plan in the undisturbed run if `valuesFrom` is used, because values in the cluster take effect before a plan can be
+  // made.
   const planned = addons.some((each) => disturbed.layoutOf(each).values === "valuesFrom") ? calm : disturbed;
   if (probe === "plan") planned.commit(addons, next);
   const plan = probe === "plan" ? await planIn(planned) : undefined;
@@ -109,7 +110,10 @@ async function editHookAndRollBack(simulation: Simulation, addon: Addon): Promis
   beliefs.commanded("rollback", addon.id);
 }
 
-/** An uninstall may leave passwords with the add-on's volume. If the same input returns, they stay. */
+/**
+ * Removes or restores an add-on. Passwords that an uninstall kept with the volume must stay the same if the same input
+ * returns.
+ */
 const removeOrRestore: StepKind["play"] = async (simulation, addon, step) => {
   const { id } = addon;
   const passwords = (): (string | undefined)[] =>
@@ -138,9 +142,9 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   );
   if (wasUninstalled && beliefs.isPinned(id)) return;
   const release = releaseOf(stamp);
-  // An object has moved since, or the version that runs has something left to do.
+  // Skip the step if an object has moved since, or if the running version is flawed and so still has work to do.
   if (stampOf(source, id, release) !== stamp || (release.flaw !== undefined && release.flaw !== "slow-hook")) return;
-  // An override of objects is no part of the input, so a newer one may stay.
+  // An override of objects is not part of the input, so a newer override may stay in place.
   const keepsOverride = simulation.sources.length % 2 === 0 && beliefs.pinned.has(id) && addon.kind === "chart";
   const { replicas } = keepsOverride ? source.addons[id]! : calm.cluster.effects.live(`Deployment/${id}`)!.spec;
   await change(simulation, changed(source, id, { release, replicas, isRemoved: false, hasTypo: false }), addon);
@@ -152,9 +156,9 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   simulation.touch(id);
   await simulation.settle();
   for (const world of simulation.worlds) {
-    // A prune that was waiting may go on, and so may the repair of drift.
+    // Some effects are allowed: a prune that was waiting may continue, and drift may be reverted.
     const own = simulation.effectsIn(world);
-    // So may a post hook that was interrupted.
+    // A post hook that was interrupted may also run.
     const isPost = (effect: Effect): boolean => effect.key === `Job/${id}-post` && effect.stamp === stamp;
     const { all } = world.cluster.effects;
     const owesHook = !all.some((each) => isPost(each) && each.what === "succeeded" && !own.includes(each));
@@ -187,7 +191,7 @@ export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
     fits: (addon) => has(addon, "pre-hooks") && !has(addon, "generated") && addon.after === undefined,
     play: editHookAndRollBack,
   },
-  // Older renders expire.
+  // Makes enough edits for older renders to expire.
   "many-edits": {
     weight: 1,
     fits: ({ kind }) => kind === "chart",

@@ -38,7 +38,7 @@ export type Flaw =
 /** An add-on's input. */
 export interface Release {
   readonly version: number;
-  /** For a chart, this is a value, and everything else is in the chart. */
+  /** In a chart, `note` is a Helm value, while the other fields change the chart's files. */
   readonly note: string;
   /** Whether it has one more ConfigMap. */
   readonly extra: boolean;
@@ -47,7 +47,7 @@ export interface Release {
 
 export interface AddonSource {
   readonly release: Release;
-  /** Other than 1, it comes from an override. */
+  /** A value other than 1 is set by an override. */
   readonly replicas: number;
   readonly isRemoved?: boolean;
   /** A file does not parse. */
@@ -63,7 +63,7 @@ export interface Source {
   readonly owners: Readonly<Record<Movable, string>>;
 }
 
-/** `declared` is `valuesFrom` with a ConfigMap that is an add-on of the source too. */
+/** Where a chart's values can be. `declared` is `valuesFrom` with a ConfigMap that the source also declares as an add-on. */
 export const VALUE_PLACES = ["descriptor", "file", "encrypted", "valuesFrom", "declared", "override"] as const;
 
 /** Where an add-on's parts are. By the law Layout, none of it matters. */
@@ -73,8 +73,9 @@ export interface Layout {
   readonly values: (typeof VALUE_PLACES)[number];
   readonly comment: string;
   /**
-   * The descriptor of a chart has another name or namespace, or `mode: EnsureExists`. Or the add-on's override does not parse, or the
-   * mode label of a plain ConfigMap is mistyped.
+   * A deliberate mistake. `name`, `namespace`: wrong in a chart's descriptor. `mode`: the descriptor has `mode:
+   * EnsureExists`. `override`: the add-on's override does not parse. `label`: the mode label of a plain ConfigMap is
+   * mistyped.
    */
   readonly mistake?: "name" | "namespace" | "mode" | "override" | "label" | undefined;
   /** A chart has one more pre-upgrade hook. Unlike the rest of a layout, this changes its input. */

@@ -39,11 +39,14 @@ export class World {
   readonly nodes: readonly Node[];
   readonly checkout: Node = { name: "checkout", files: {}, isDown: false };
   readonly layouts: Map<string, Layout> = new Map();
-  /** The name under which the status lists an add-on that has no files, or any while the set is pinned. A rollback may have restored a former one. */
+  /**
+   * The name in the status for each removed add-on, and for every add-on while the set is pinned. It may be a former name
+   * that a rollback has restored.
+   */
   readonly removedAs: Map<string, string> = new Map();
-  /** The add-ons that only this run has, by any key. */
+  /** The files of add-ons that only this run has. The keys are arbitrary. */
   readonly neighbours: Map<string, Delivery["files"]> = new Map();
-  /** Daemons that ended by themselves. */
+  /** Daemons that exited without being stopped. */
   readonly crashes: string[] = [];
   /** The output of each `keelson prune` so far. */
   readonly prunes: string[] = [];
@@ -223,7 +226,7 @@ export class World {
       KEELSON_OVERRIDES: this.directoryOf(node, "overrides"),
       KEELSON_STATE_DIR: this.directoryOf(node, "state"),
       ADMISSION_CONTROLS_PATH: this.directoryOf(node, "admission-controls"),
-      // Real nodes have the same path.
+      // Use one source name for all nodes, because real nodes all have the same path.
       KEELSON_SOURCE: "addons",
       KEELSON_REVISIONS: String(this.#options.revisions),
       ...this.variablesOf(node),

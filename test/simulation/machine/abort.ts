@@ -2,7 +2,10 @@ import { setMaxListeners as setRealLimit } from "node:events";
 
 type Listener = () => void;
 
-/** An `AbortSignal` with its listeners in a set. Node searches a list for each one, and every request adds several. */
+/**
+ * An `AbortSignal` that keeps its listeners in a Set, for speed. Node's version searches a list, and every request adds
+ * several listeners.
+ */
 class Signal {
   aborted = false;
   reason: unknown;
@@ -55,7 +58,7 @@ function any(sources: readonly (Signal | AbortSignal)[]): Signal {
   return signal;
 }
 
-/** Only the real signals that a history passes in have a limit. */
+/** Sets the listener limit of a real `AbortSignal`. Simulated signals have no limit. */
 export function setMaxListeners(limit: number, signal: Signal | AbortSignal): void {
   if (signal instanceof AbortSignal) setRealLimit(limit, signal);
 }

@@ -162,7 +162,7 @@ export class VirtualFiles {
         if (position === null) file.position += count;
         return count;
       },
-      // Keelson only appends.
+      // Always appends, because Keelson never writes at another position.
       writeSync: (descriptor: number, bytes: Buffer, offset = 0) => {
         const { inode } = opened(descriptor);
         inode.bytes = Buffer.concat([inode.bytes, bytes.subarray(offset)]);

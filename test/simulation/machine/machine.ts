@@ -8,7 +8,7 @@ export type Program = typeof entry;
 /** The connection from one process to a cluster. */
 export interface Route {
   readonly kubeconfig: string;
-  /** Nothing that the process sends arrives any more, as after SIGKILL. */
+  /** Drops all further requests from the process, as after SIGKILL. */
   cut(): void;
 }
 
@@ -26,13 +26,13 @@ export interface Machine {
   readonly previous?: Program | undefined;
   /** An empty folder. */
   readonly root: string;
-  /** For every process. */
+  /** Environment variables for every process. */
   readonly environment: Readonly<Record<string, string>>;
   /** Runs one history. Nothing is left of the previous one. */
   run<T>(seed: number, work: () => Promise<T>): Promise<T>;
   now(): number;
   sleep(ms: number): Promise<void>;
-  /** Creates the folder too. */
+  /** Writes a file, and creates its folder if needed. */
   write(path: string, text: string): void;
   remove(path: string): void;
   /** Encrypts the field `token` of a YAML file. */

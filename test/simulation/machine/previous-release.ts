@@ -17,7 +17,7 @@ export function loadPreviousRelease(...[modules, globals]: Parameters<typeof loa
   try {
     const input = execFileSync("git", ["archive", COMMIT, "src"], { maxBuffer: 2 ** 27 });
     execFileSync("tar", ["-x", "-C", root], { input });
-    // Its own logger needs a package that is no longer installed.
+    // Use the current logger, because the previous release's logger needs a package that is no longer installed.
     copyFileSync("src/log/logger.ts", join(root, "src/log/logger.ts"));
     mkdirSync(dirname(join(root, ENTRY)), { recursive: true });
     writeFileSync(join(root, ENTRY), readFileSync(ENTRY, "utf8").replace("cli/terminal/", "cli/"));

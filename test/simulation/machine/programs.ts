@@ -3,7 +3,10 @@ import { join } from "node:path";
 import { load } from "js-yaml";
 import { helm, type Surroundings } from "./helm.ts";
 
-/** Stands for `sops encrypt --encrypted-regex '^token$'`, for YAML with one top-level `token`. It hides nothing. */
+/**
+ * A fake `sops encrypt --encrypted-regex '^token$'`, for YAML with one top-level `token`. It only encodes the value as
+ * base64.
+ */
 export function encrypt(text: string): string {
   const sealed = (value: string): string => `ENC[AES256_GCM,data:${btoa(value)},type:str]`;
   const body = text.replace(/^token: (.*)$/m, (_, value: string) => `token: ${sealed(value)}`);

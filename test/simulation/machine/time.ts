@@ -21,7 +21,7 @@ class Timer {
 
 /** A clock that jumps to the next timer as soon as no promise callback is left to run. */
 export class VirtualTime {
-  /** The next timer is last. */
+  /** Sorted so that the next timer to fire is last. */
   #timers: Timer[] = [];
   #now = 0;
 
@@ -49,7 +49,8 @@ export class VirtualTime {
     });
     result.catch(() => {});
     for (let [atOnce, count] = [0, 0]; ; ) {
-      // A tick that a promise callback requests comes after all promise callbacks, and is cheaper than a turn of the event loop.
+      // Let all promise callbacks run. `nextTick` from a promise callback fires after them, and is cheaper than a turn of
+      // the event loop.
       await (count % 500 === 0 ? realImmediate() : new Promise((resolve) => process.nextTick(resolve)));
       while (this.#timers.length > 0 && this.#timers.at(-1)?.callback === undefined) this.#timers.pop();
       const timer = this.#timers.pop();

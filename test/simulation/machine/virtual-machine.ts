@@ -28,7 +28,10 @@ function only(name: string, replacements: Record<string, unknown>): Record<strin
   return { ...Object.fromEntries(entries), ...replacements };
 }
 
-/** Each call of zlib sets up a stream, and all processes of a history read the same few Secrets. */
+/**
+ * Caches a zlib function. Each call sets up a stream, which is slow, and all processes of a history read the same few
+ * Secrets.
+ */
 function cached(work: (input: Buffer, options: object) => Buffer): typeof work {
   const outputOf = memoizeByText((key) => {
     const end = key.indexOf("\n");
@@ -148,7 +151,7 @@ export class VirtualMachine implements Machine {
       events: { ...real("node:events"), setMaxListeners },
       zlib: { ...zlib, gzipSync, gunzipSync, gzip: later(gzipSync), gunzip: later(gunzipSync) },
       crypto: { ...real("node:crypto"), randomBytes, randomUUID: () => [4, 2, 2, 2, 6].map(hex).join("-") },
-      // Keelson uses it to limit the CPU time of a parser, which costs a thread for each file.
+      // Keelson uses `vm` to limit a parser's CPU time. That costs a thread for each file, so run the parser directly.
       vm: {
         createContext: () => {},
         Script: class {
