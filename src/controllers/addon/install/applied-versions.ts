@@ -34,9 +34,11 @@ export async function isContradicted(
   context: DryRunContext & { readonly revisions: RevisionReader | undefined },
 ): Promise<boolean> {
   if (active === undefined) return false;
-  const objects = context.overridden([...active.objects, ...(next?.objects ?? [])]);
+  const rendered = [...active.objects, ...(next?.objects ?? [])];
+  const objects = context.overridden(rendered);
+  // An override may be newer than the live objects.
   const known = new Set(
-    [...objects, ...(running?.contents.map(({ manifest }) => manifest) ?? [])].map(({ digest }) => digest),
+    [...rendered, ...objects, ...(running?.contents.map(({ manifest }) => manifest) ?? [])].map(({ digest }) => digest),
   );
   const reconciled = objects.filter(isReconciled);
   const others = (await mapInParallel(reconciled, (object) => locate(object, context)))
