@@ -17,7 +17,8 @@ function entryOf(status: StatusReport | undefined, world: World, addon: Addon) {
     status?.hold !== undefined || status?.pins?.some((pin) => pin.addon === name) === true;
   const isFormer = (name: string): boolean => isPinned(name) && name.split(/[-./]/)[0] === addon.id;
   const all = status?.addons ?? [];
-  return all.find(({ renamedTo }) => renamedTo?.some(isIt)) ?? all.find(({ name }) => isIt(name) || isFormer(name));
+  const renamed = all.find(({ renamedTo }) => renamedTo?.some(isIt)) ?? all.find(({ name }) => isFormer(name));
+  return renamed ?? all.find(({ name }) => isIt(name));
 }
 
 /**

@@ -101,7 +101,11 @@ export async function checkPlan(
   if (waiting.length === 0) await simulation.deletions.checkPlan(world, held);
   const [planned, due] = [linesOf(() => true), linesOf((addon) => !waiting.includes(addon))];
   const effects = simulation.effectsIn(world).filter(({ what }) => what !== "started");
-  const unplanned = effects.filter(({ key, what }) => !planned.includes(`${key} ${what}`));
+  // An object that waits for the deletion of another one is deleted next.
+  const later = steps
+    .filter(({ action }) => action === "wait")
+    .map(({ object }) => `${object.kind}/${object.name} deleted`);
+  const unplanned = effects.filter(({ key, what }) => ![...planned, ...later].includes(`${key} ${what}`));
   simulation.require(
     unplanned.length === 0,
     "Prediction/unplanned",
