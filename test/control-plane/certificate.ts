@@ -1,4 +1,4 @@
-import { generateKeyPairSync, randomBytes, sign, X509Certificate } from "node:crypto";
+import { createPublicKey, generateKeyPairSync, randomBytes, sign, X509Certificate } from "node:crypto";
 
 /** A private key and its self-signed certificate, both PEM. */
 export interface Certificate {
@@ -11,8 +11,11 @@ export interface Certificate {
  * and is its own CA unless `issuer` signs it. node:crypto can sign but cannot encode X.509, so this file has the few
  * DER structures (RFC 5280) needed.
  */
-export function createLoopbackCertificate(name = "keelson test proxy", issuer?: Certificate): Certificate {
-  const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+export function createLoopbackCertificate(
+  name = "keelson test proxy",
+  issuer?: Certificate,
+  key: string = newKey(),
+): Certificate {
   const body = sequence(
     explicit(0, tlv(0x02, [2])), // version 3
     tlv(0x02, [0x01, ...randomBytes(15)]),
@@ -20,14 +23,19 @@ export function createLoopbackCertificate(name = "keelson test proxy", issuer?: 
     commonName(issuer === undefined ? name : new X509Certificate(issuer.certificate).subject.slice("CN=".length)),
     sequence(utcTime(Date.now() - hourMs), utcTime(Date.now() + 365 * 24 * hourMs)),
     commonName(name),
-    publicKey.export({ type: "spki", format: "der" }),
+    createPublicKey(key).export({ type: "spki", format: "der" }),
     explicit(3, sequence(...extensions)),
   );
-  const signature = sign("sha256", body, issuer?.key ?? privateKey);
+  const signature = sign("sha256", body, issuer?.key ?? key);
   return {
-    key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
+    key,
     certificate: pem(sequence(body, ecdsaWithSha256, tlv(0x03, [0, ...signature]))),
   };
+}
+
+function newKey(): string {
+  const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  return privateKey.export({ type: "pkcs8", format: "pem" }).toString();
 }
 
 const hourMs = 3_600_000;

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request as httpsRequest } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ import { serveAdmission } from "./server.ts";
 
 interface Served {
   readonly port: number;
-  readonly renew: () => void;
+  readonly renew: (keepsKey: boolean) => void;
   readonly ended: Promise<void>;
   readonly stop: () => void;
 }
@@ -20,8 +20,9 @@ interface Served {
 async function serve(tls?: TlsSettings): Promise<Served> {
   const folder = mkdtempSync(join(tmpdir(), "keelson-webhook-"));
   const [certFile, keyFile] = [join(folder, "tls.crt"), join(folder, "tls.key")];
-  const renew = (): void => {
-    const { certificate, key } = createLoopbackCertificate();
+  const renew = (keepsKey = false): void => {
+    const kept = keepsKey ? readFileSync(keyFile, "utf8") : undefined;
+    const { certificate, key } = createLoopbackCertificate(undefined, undefined, kept);
     writeFileSync(certFile, certificate);
     writeFileSync(keyFile, key);
   };
@@ -104,10 +105,10 @@ it("responds to reviews, and rejects other requests", async () => {
   expect(await send(port, "/readyz")).toEqual({ status: 200, body: "ok" });
 });
 
-it("takes a renewed certificate without a restart", async () => {
+it.each([false, true])("takes a renewed certificate without a restart (same key: %s)", async (keepsKey) => {
   const { port, renew } = await serve();
   const before = await certificateOf(port);
-  renew();
+  renew(keepsKey);
 
   await expect
     .poll(async () => (await certificateOf(port)).serialNumber, { timeout: 10_000 })

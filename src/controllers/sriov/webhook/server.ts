@@ -1,3 +1,4 @@
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
@@ -75,8 +76,9 @@ async function watchPair(
     await clock.sleep(POLL_MS, signal);
     try {
       const pair = readPair(options);
-      // Wait until both files have been replaced: a new key does not match the old certificate.
-      if (pair.cert === current.cert || pair.key === current.key) continue;
+      if (pair.cert === current.cert) continue;
+      // The key may stay the same, or be replaced a moment later.
+      if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key))) continue;
       createSecureContext(pair);
       server.setSecureContext({ ...pair, ...tlsOptions(options.tls) });
       current = pair;
