@@ -71,8 +71,12 @@ export function nextStep(record: PackageRecord, situation: Situation, live: Live
  * The next step of a pinned package. A restored render is still checked, because it shows which objects have moved into
  * the package.
  */
-function pinnedStep({ isRestored }: PackageRecord, { running }: Situation): PackageStep | undefined {
-  return isRestored === true && running !== undefined ? { kind: "verify" } : undefined;
+function pinnedStep(record: PackageRecord, { found, running, isListed }: Situation): PackageStep | undefined {
+  if (running === undefined) return undefined;
+  if (record.isRestored === true) return { kind: "verify" };
+  // If its descriptor becomes unreadable, only the stored folder shows which package that is.
+  const isMoved = !isListed && record.isMigrating !== true && latestOf(record) !== undefined;
+  return isMoved && found?.kind === "valid" && !isUnmanaged(found) ? { kind: "sync", found } : undefined;
 }
 
 function renderStep(record: PackageRecord, found: AliasedPackage, situation: Situation): PackageStep | undefined {
