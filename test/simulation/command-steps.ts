@@ -1,6 +1,6 @@
 // Commands that write, and other clients' changes to the cluster. These steps happen in both runs.
 import { CRDS, pathOf, SYSTEM } from "./cluster.ts";
-import { awaitsAdoption } from "./deletions.ts";
+import { awaitsAdoption, wasUninstalled } from "./deletions.ts";
 import { describeEffect } from "./effects.ts";
 import { crdOf, MONITORING, TOKEN } from "./files.ts";
 import { checkWait } from "./outputs.ts";
@@ -34,6 +34,8 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
 }
 
 async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
+  // The versions of an uninstalled add-on expire with the set's revisions.
+  if (simulation.beliefs.isPinned(addon.id) && wasUninstalled(simulation.calm, addon)) return;
   if (simulation.beliefs.isPinned(addon.id) || has(addon, "capabilities")) {
     // Only the last five versions are kept, and a version may need an API that is gone.
     const previews = await simulation.both((world) => world.keelson(["rollback", world.nameOf(addon), "--dry-run"]));

@@ -33,11 +33,10 @@ function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "o
  * Whether the add-on waits for `keelson adopt`, and the status message says so. That is required if an uninstall left its
  * password behind and the input has changed.
  */
-export function awaitsAdoption({ cluster: { effects } }: World, { id }: Addon, message = ""): boolean {
+export function awaitsAdoption(world: World, addon: Addon, message = ""): boolean {
+  const [{ effects }, { id }] = [world.cluster, addon];
   const hasPassword = ["generated", "kept", "token"].some((name) => effects.live(`Secret/${id}-${name}`) !== undefined);
-  // A rollback may have brought the objects back since.
-  const isUninstalled = effects.all.some(({ key, what }) => key === `Deployment/${id}` && what === "deleted");
-  return hasPassword && isUninstalled && message.includes(`keelson adopt helm/${id}`);
+  return hasPassword && wasUninstalled(world, addon) && message.includes(`keelson adopt helm/${id}`);
 }
 
 /** Remembers the outcomes that Keelson has reported for removed objects, and checks them. */
@@ -121,4 +120,9 @@ export class Deletions {
       this.#simulation.require(said === became, "Prediction/outcome", message);
     }
   }
+}
+
+/** Whether an add-on was ever uninstalled. A rollback may have brought its objects back since. */
+export function wasUninstalled({ cluster }: World, { id }: Addon): boolean {
+  return cluster.effects.all.some(({ key, what }) => key === `Deployment/${id}` && what === "deleted");
 }

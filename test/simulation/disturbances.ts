@@ -5,7 +5,7 @@ import { deliveryOf, tinyAddon } from "./files.ts";
 import type { Machine } from "./machine/machine.ts";
 import { requireReady } from "./outputs.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, changed, type Flaw, isPackage, type Layout, VALUE_PLACES } from "./source.ts";
+import { type Addon, changed, type Flaw, isPackage, isSameSource, type Layout, VALUE_PLACES } from "./source.ts";
 import type { Node, World } from "./world.ts";
 
 async function neighbour(simulation: Simulation, how: string, n: number): Promise<void> {
@@ -141,6 +141,9 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     };
   return async () => {
     const up = world.nodes.filter(({ isDown }) => !isDown);
+    // If no daemon sees a revert, it looks like a lag for as long as a node that is down has the newer files.
+    const isRevert = simulation.sources.slice(0, -1).some((each) => isSameSource(each, simulation.source));
+    if (isRevert && up.length < world.nodes.length) return simulation.publish(world);
     await Promise.all(up.map((node) => world.stop(node)));
     await simulation.publish(world);
     const saved = how === "saved-plan" ? await savePlan(world, machine) : [];

@@ -1,4 +1,5 @@
 // Users' changes to the source. These steps happen in both runs.
+import { wasUninstalled } from "./deletions.ts";
 import { describeEffect, type Effect } from "./effects.ts";
 import { FLAWS, fitsFlaw, type Step } from "./history.ts";
 import { checkPlan, checkWait, planIn } from "./outputs.ts";
@@ -137,10 +138,7 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const stamp = simulation.running(addon);
   if (stamp === undefined || beliefs.isSetPinned || beliefs.refreshing.has(id)) return;
   // After an uninstall, restoring the files is a new installation, even if a rollback has brought the objects back.
-  const wasUninstalled = calm.cluster.effects.all.some(
-    ({ key, what }) => key === `Deployment/${id}` && what === "deleted",
-  );
-  if (wasUninstalled && beliefs.isPinned(id)) return;
+  if (wasUninstalled(calm, addon) && beliefs.isPinned(id)) return;
   const release = releaseOf(stamp);
   // Skip the step if an object has moved since, or if the running version is flawed and so still has work to do.
   if (stampOf(source, id, release) !== stamp || (release.flaw !== undefined && release.flaw !== "slow-hook")) return;

@@ -120,3 +120,14 @@ export function releaseOf(stamp: string): Release {
 export function changed(source: Source, id: string, change: Partial<AddonSource>): Source {
   return { ...source, addons: { ...source.addons, [id]: { ...(source.addons[id] ?? FIRST), ...change } } };
 }
+
+/** Whether two sources give the same files. */
+export function isSameSource(a: Source, b: Source): boolean {
+  const textOf = (source: Source): string =>
+    Object.entries(source.addons)
+      .map(([id, { replicas, isRemoved, hasTypo }]) =>
+        isRemoved ? "" : `${stampOf(source, id)} ${replicas} ${!hasTypo}`,
+      )
+      .join();
+  return textOf(a) === textOf(b);
+}
