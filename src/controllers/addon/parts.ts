@@ -333,6 +333,7 @@ export class SetParts {
       digests: this.#digests,
       unrecorded: () => this.unrecorded.stored,
       isReadOnly: this.#context.mode === "plan",
+      isLeading: () => this.#context.term() !== undefined,
     };
     return new NodeSets({
       ...ports,

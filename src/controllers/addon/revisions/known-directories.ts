@@ -25,6 +25,11 @@ export function knownIn(nodes: OwnConfigMap | undefined): readonly string[] {
   return nodes?.annotations[ANNOTATION]?.split(" ") ?? [];
 }
 
+/** The annotation of the nodes ConfigMap with these directories added. */
+export function withKnown(nodes: OwnConfigMap | undefined, directories: readonly string[]): Record<string, string> {
+  return { [ANNOTATION]: appended(knownIn(nodes), directories).join(" ") };
+}
+
 /** Adds directories to the nodes ConfigMap, which was just read, unless it has them all. */
 export async function addKnown(
   { client, names, signal }: { readonly client: KubeClient; readonly names: SetNames; readonly signal: AbortSignal },
@@ -33,6 +38,6 @@ export async function addKnown(
 ): Promise<void> {
   const before = knownIn(nodes);
   if (directories.every((digest) => before.includes(shortened(digest)))) return;
-  const annotations = { [ANNOTATION]: appended(before, directories).join(" ") };
+  const annotations = withKnown(nodes, directories);
   await writeOwn(client, names.nodesConfigMap, { annotations, manager: `${names.manager}-nodes`, signal });
 }

@@ -8,7 +8,7 @@ import type { SetNames } from "../state/identity.ts";
 import { releaseMark } from "../state/node-releases.ts";
 import { readOwn, writeOwn } from "../state/own-config-map.ts";
 import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
-import { addKnown, appended, knownIn, shortened } from "./known-directories.ts";
+import { addKnown, appended, knownIn, shortened, withKnown } from "./known-directories.ts";
 import type { SetDigests } from "./set-digests.ts";
 
 /** The digest of a directory that declares nothing, as on a new node or with an unmounted disk. */
@@ -83,6 +83,7 @@ export interface NodeSetsPorts {
    * workstation.
    */
   readonly isReadOnly: boolean;
+  readonly isLeading: () => boolean;
   readonly digests: SetDigests;
   readonly unrecorded: () => Unrecorded | undefined;
   /** Resolves a directory's objects without declaring them. */
@@ -214,9 +215,11 @@ export class NodeSets {
     // older nodes.
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
     if (own?.data[node] !== entry || own.annotations[releaseMark(node)] !== entry) {
+      // A directory that the leader replaces is superseded, even if it was never stored as a revision.
+      const replaced = this.#ports.isLeading() ? own?.data[node] : undefined;
       const write = {
         data: { [node]: entry },
-        annotations: { [releaseMark(node)]: entry },
+        annotations: { [releaseMark(node)]: entry, ...(replaced && replaced !== entry && withKnown(own, [replaced])) },
         manager: `${names.manager}-nodes`,
         signal,
       };
