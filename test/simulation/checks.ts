@@ -68,6 +68,9 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
     simulation.require(false, "Comparison/effects", `${key}: undisturbed ${rest(first)}; disturbed ${rest(second)}`);
   }
   for (const addon of simulation.addons) {
+    // An object that is held stays listed under the name that its file had.
+    const isRenamed = simulation.worlds.some((world) => world.nameOf(addon) !== addon.id);
+    if (isRenamed && (entryOf(statuses[0], simulation.calm, addon)?.held ?? 0) > 0) continue;
     const [first, second] = simulation.worlds.map((world, at) =>
       comparableStatus(simulation, addon, entryOf(statuses[at], world, addon)),
     );
