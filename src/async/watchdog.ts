@@ -19,7 +19,7 @@ export interface LoopState {
   readonly stuck: string | undefined;
 }
 
-interface Pulse {
+interface HeartbeatState {
   readonly name: string;
   readonly detail: string;
   doing: string;
@@ -38,8 +38,8 @@ const TICK_MS = 5_000;
 export class Watchdog {
   readonly #clock: Clock;
   readonly #onStuck: (loop: LoopState) => void;
-  readonly #pulses: Set<Pulse> = new Set();
-  readonly #reported: Set<Pulse> = new Set();
+  readonly #pulses: Set<HeartbeatState> = new Set();
+  readonly #reported: Set<HeartbeatState> = new Set();
   #ticks = 0;
 
   /** `onStuck` is called once when a loop gets stuck, and again only if it recovered in between. */
@@ -59,7 +59,7 @@ export class Watchdog {
 
   /** Registers a loop, initially without a deadline. Loops may share a `name`; `detail` distinguishes them. */
   heart(name: string, detail = ""): Heartbeat {
-    const pulse: Pulse = { name, detail, doing: "starting", due: Number.POSITIVE_INFINITY };
+    const pulse: HeartbeatState = { name, detail, doing: "starting", due: Number.POSITIVE_INFINITY };
     this.#pulses.add(pulse);
     const beat = (doing: string, due: number): void => {
       pulse.doing = doing;
@@ -88,7 +88,7 @@ export class Watchdog {
     }));
   }
 
-  #isStuck({ due }: Pulse): boolean {
+  #isStuck({ due }: HeartbeatState): boolean {
     return this.#ticks > due;
   }
 
@@ -103,7 +103,7 @@ export class Watchdog {
   }
 }
 
-function describe({ detail, doing, due }: Pulse): string {
+function describe({ detail, doing, due }: HeartbeatState): string {
   const what = detail === "" ? doing : `${detail}: ${doing}`;
   return due < 0 ? what : `${what}, for too long`;
 }

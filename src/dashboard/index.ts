@@ -18,7 +18,15 @@ export type { Revisions } from "./api/history-types.ts";
 export type { ObjectDetail, ObjectRowView } from "./api/object-types.ts";
 export type { Overview } from "./api/overview-types.ts";
 export type { SriovStatus } from "./api/sriov-types.ts";
-export { type Look, lookOfAddon, PHASES, READINESS, STATES, shortVersion, type Tone } from "./api/states.ts";
+export {
+  type Appearance,
+  appearanceOfAddon,
+  PHASES,
+  READINESS,
+  STATES,
+  shortVersion,
+  type Tone,
+} from "./api/states.ts";
 export type { DashboardAddress } from "./forward/dashboard-front.ts";
 export { openDashboard } from "./forward/open-dashboard.ts";
 export type { DashboardOptions } from "./views/dashboard.ts";

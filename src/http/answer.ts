@@ -10,7 +10,7 @@ import { send, sendStream, writeHead } from "./respond.ts";
 import type { Reply, Route, RouteMethod, RouteRequest } from "./route.ts";
 import type { Router } from "./router.ts";
 
-/** Options of an {@link Answerer}. Durations are in milliseconds. */
+/** Options of an {@link RequestHandler}. Durations are in milliseconds. */
 export interface AnswerOptions {
   readonly router: Router;
   readonly access: AccessControl;
@@ -28,7 +28,7 @@ const MAX_BODY_BYTES = 64 * 1024;
 type Granted = Extract<Permit, { kind: "granted" }>;
 
 /** Runs each request through the guards, calls its route, and sends the reply. */
-export class Answerer {
+export class RequestHandler {
   readonly #options: AnswerOptions;
   #streams = 0;
 

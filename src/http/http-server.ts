@@ -6,7 +6,7 @@ import { isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import { ChangeLog, type Logger } from "../log/index.ts";
 import { isLoopbackName } from "../loopback/index.ts";
 import { type AccessControl, LOCAL_ACCESS } from "./access.ts";
-import { Answerer } from "./answer.ts";
+import { RequestHandler } from "./answer.ts";
 import type { CertificateSource } from "./certificate.ts";
 import { Connections } from "./connections.ts";
 import type { Route } from "./route.ts";
@@ -52,7 +52,7 @@ const LONGEST_REPLY = 12;
  */
 export class HttpServer {
   readonly #options: HttpServerOptions;
-  readonly #answerer: Answerer;
+  readonly #answerer: RequestHandler;
   readonly #changeLog: ChangeLog;
   readonly #timeoutMs: number;
   #server: Server | TlsServer | undefined;
@@ -62,7 +62,7 @@ export class HttpServer {
     this.#options = options;
     this.#changeLog = new ChangeLog(log);
     this.#timeoutMs = options.clientTimeoutMs ?? CLIENT_TIMEOUT_MS;
-    this.#answerer = new Answerer({
+    this.#answerer = new RequestHandler({
       router: new Router(routes),
       access,
       isLoopback: isLoopbackName(options.host),

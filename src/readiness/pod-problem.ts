@@ -26,15 +26,15 @@ const STARTING: ReadonlySet<string> = new Set(["ContainerCreating", "PodInitiali
 
 /**
  * The first problem that blocks a Pod, in startup order: scheduling, then each container. Undefined if the Pod is ready,
- * has completed, or is being deleted. With `isAfterwards`, a Pod that is being deleted is examined too. Pure.
+ * has completed, or is being deleted. With `isAfterExit`, a Pod that is being deleted is examined too. Pure.
  */
 export function podProblem(
   pod: KubeObject,
-  { isAfterwards = false }: { readonly isAfterwards?: boolean } = {},
+  { isAfterExit = false }: { readonly isAfterExit?: boolean } = {},
 ): PodProblem | undefined {
   const phase = textOf(pod, "status", "phase");
   const isWell = phase === "Succeeded" || conditionOf(pod, "Ready").status === "True";
-  if (isWell || (pod.metadata.deletionTimestamp !== undefined && !isAfterwards)) return undefined;
+  if (isWell || (pod.metadata.deletionTimestamp !== undefined && !isAfterExit)) return undefined;
   const scheduled = conditionOf(pod, "PodScheduled");
   if (scheduled.status === "False") return { reason: scheduled.reason, message: scheduled.message };
   // If the Pod was evicted or its node rejected it, the states of its containers are not the cause.

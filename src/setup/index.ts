@@ -20,5 +20,5 @@ export { isOwnFile, writeWhole } from "./own-file.ts";
 export { renderSettings } from "./render-settings.ts";
 export { setOptions, toolingOf } from "./set-options.ts";
 export { addonSource, admissionSource, commandSource, isPackagePath, isSingleFile } from "./sources.ts";
-export { whoAsks } from "./who.ts";
+export { requesterOf } from "./who.ts";
 export { withClient } from "./with-client.ts";

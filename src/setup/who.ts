@@ -11,7 +11,7 @@ const REVIEW = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
  * `kubernetes-admin (alice@cp-1)`. Just `alice@cp-1` if the API server does not report the user name (before 1.28, or if
  * the request is forbidden).
  */
-export async function whoAsks(client: KubeClient, environment: Environment, signal: AbortSignal): Promise<string> {
+export async function requesterOf(client: KubeClient, environment: Environment, signal: AbortSignal): Promise<string> {
   const here = `${localUser(environment)}@${hostname()}`;
   const known = await apiUser(client, signal);
   return known === undefined ? here : `${known} (${here})`;

@@ -2,7 +2,7 @@
 import type { Addon, AddonDetail, AddonStatusView, Cause } from "../../src/dashboard/api/addon-types.ts";
 import type { ObjectRowView } from "../../src/dashboard/api/object-types.ts";
 import type { AddonsSummary } from "../../src/dashboard/api/overview-types.ts";
-import { lookOfAddon } from "../../src/dashboard/api/states.ts";
+import { appearanceOfAddon } from "../../src/dashboard/api/states.ts";
 
 type AddonProblem = Pick<AddonStatusView, "state" | "stage"> & { readonly cause: Cause };
 
@@ -78,10 +78,10 @@ export const MOCK_SUMMARY: AddonsSummary = {
   count: MOCK_ADDONS.length,
   ready: MOCK_ADDONS.length - troubled.length,
   groups: ["Failed", "Rolled back", "Waiting"].flatMap((label) => {
-    const own = troubled.map(({ status }) => status).filter((status) => lookOfAddon(status).label === label);
+    const own = troubled.map(({ status }) => status).filter((status) => appearanceOfAddon(status).label === label);
     return own
       .slice(0, 1)
-      .map((first) => ({ look: lookOfAddon(first), count: own.length, names: own.map(({ name }) => name) }));
+      .map((first) => ({ look: appearanceOfAddon(first), count: own.length, names: own.map(({ name }) => name) }));
   }),
   troubled,
 };

@@ -1,5 +1,5 @@
 import { byUrgency, type StatusReport } from "../../controllers/addon/index.ts";
-import { lookOfAddon, shortVersion } from "../../dashboard/index.ts";
+import { appearanceOfAddon, shortVersion } from "../../dashboard/index.ts";
 import { addonOfItem, latestNotes } from "../../operations/index.ts";
 import type { CliHost } from "../host.ts";
 import { formatAge } from "../terminal/format-age.ts";
@@ -56,7 +56,7 @@ export function printAddonTable({ addons = [], files = [] }: Listing, paint: Pai
 /** An add-on's table cells: name, active version, state and number of ready objects. */
 function addonCells(addon: AddonStatus, paint: Paint): TableRow {
   const { name, objects, ready } = addon;
-  return [name, shortVersion(addon) || "-", cellOf(lookOfAddon(addon), paint), `${ready}/${objects}`];
+  return [name, shortVersion(addon) || "-", cellOf(appearanceOfAddon(addon), paint), `${ready}/${objects}`];
 }
 
 /** `coredns 1.46.2 (app 1.13.1) of revision 7 is active, not 1.47.0`. Empty if there is nothing to say. */

@@ -1,4 +1,4 @@
-import { type Look, PHASES, READINESS, STATES, type Tone } from "../../dashboard/index.ts";
+import { type Appearance, PHASES, READINESS, STATES, type Tone } from "../../dashboard/index.ts";
 import type { PaintedCell } from "../terminal/table.ts";
 import type { Paint } from "./report.ts";
 
@@ -20,10 +20,13 @@ const LOOKS = {
 
 /** A state with the dashboard's label and colour. An unknown state from a newer release is shown verbatim. */
 export function stateCell(of: "phase" | "readiness" | "object", state: string, paint?: Paint): PaintedCell {
-  return cellOf(new Map<string, Look>(Object.entries(LOOKS[of])).get(state) ?? { label: state, tone: "quiet" }, paint);
+  return cellOf(
+    new Map<string, Appearance>(Object.entries(LOOKS[of])).get(state) ?? { label: state, tone: "quiet" },
+    paint,
+  );
 }
 
 /** A state of the dashboard as a cell of a table. */
-export function cellOf({ label, tone }: Look, paint?: Paint): PaintedCell {
+export function cellOf({ label, tone }: Appearance, paint?: Paint): PaintedCell {
   return { text: label.toLowerCase(), paint: paint?.[COLOURS[tone]] ?? String };
 }

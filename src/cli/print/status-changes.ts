@@ -1,5 +1,5 @@
 import type { FileState, StatusObject, StatusReport } from "../../controllers/addon/index.ts";
-import { lookOfAddon } from "../../dashboard/index.ts";
+import { appearanceOfAddon } from "../../dashboard/index.ts";
 import { describeRef } from "../../object/index.ts";
 import { formatPlace, formatSummary } from "../terminal/table.ts";
 import { cellOf, stateCell } from "./state.ts";
@@ -15,7 +15,8 @@ export function statusLines(before: StatusReport | undefined, now: StatusReport)
   for (const file of now.files ?? []) {
     const was = files.get(file.file);
     const isNews = was === undefined ? BAD.has(file.state) : was.state !== file.state;
-    if (isNews) lines.push(`${file.file}: ${cellOf(lookOfAddon(file)).text} (${file.ready} of ${file.objects} ready)`);
+    if (isNews)
+      lines.push(`${file.file}: ${cellOf(appearanceOfAddon(file)).text} (${file.ready} of ${file.objects} ready)`);
     if (file.lastChange !== undefined && file.lastChange.at !== was?.lastChange?.at && before !== undefined)
       lines.push(`${describeRef(file.lastChange.object)} ${file.lastChange.text}`);
   }

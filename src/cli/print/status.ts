@@ -8,7 +8,7 @@ import {
   type StatusReport,
   UNLABELLED_ADVICE,
 } from "../../controllers/addon/index.ts";
-import { lookOfAddon } from "../../dashboard/index.ts";
+import { appearanceOfAddon } from "../../dashboard/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { describeRef } from "../../object/index.ts";
 import { addonOfItem, type OmittedReport, statusOfAddon } from "../../operations/index.ts";
@@ -143,7 +143,7 @@ function printAddon(addon: AddonStatus, report: StatusReport, view: View): strin
       ? []
       : [["To keep the objects", "restore their files"] as const]),
   ];
-  const state = cellOf(lookOfAddon(addon), paint);
+  const state = cellOf(appearanceOfAddon(addon), paint);
   const version = describeVersion(addon, isWhole);
   const title = `${paint.strong(escapeControls(addon.name))}: ${state.paint(state.text)}`;
   const details: NextStep = ["For details", `keelson status ${name}`];

@@ -1,6 +1,6 @@
 // Response types of the routes `addons` and `addon`. Shared with `ui/`.
 import type { ActionRequest } from "./action-types.ts";
-import type { HoldView, PauseView } from "./control-types.ts";
+import type { PauseView, PinView } from "./control-types.ts";
 import type { HeldList } from "./held-types.ts";
 import type { ArtifactView } from "./history-types.ts";
 import type { FieldChangeView, ObjectName, ObjectRowView, OverriddenView } from "./object-types.ts";
@@ -40,7 +40,7 @@ export interface Cause extends CauseText {
 export interface AddonDetail extends Addon {
   readonly source: SourceView;
   /** The add-on's own pin, or else the pin of the whole set. */
-  readonly pin?: HoldView;
+  readonly pin?: PinView;
   /** Its objects, at most 500. Objects that need attention come first. */
   readonly rows: readonly (ObjectRowView & { readonly hasPods: boolean })[];
   /** The hooks of its newest render, in execution order. */

@@ -15,7 +15,7 @@ export type PauseTargetView =
   | { readonly kind: "file"; readonly file: string };
 
 /** A pin: the set or add-on stays at a revision, and changes in the source are not applied. */
-export interface HoldView {
+export interface PinView {
   /** Absent if the whole set is pinned. */
   readonly addon?: string;
   readonly revision: number;

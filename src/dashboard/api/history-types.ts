@@ -1,4 +1,4 @@
-import type { HoldView } from "./control-types.ts";
+import type { PinView } from "./control-types.ts";
 import type { FieldChangeView, ObjectName } from "./object-types.ts";
 
 // Response types of the routes `revisions` and `diff`.
@@ -32,8 +32,8 @@ export interface RevisionView {
 export interface Revisions {
   /** Newest first. */
   readonly revisions: readonly RevisionView[];
-  readonly hold?: HoldView;
-  readonly pins?: readonly HoldView[];
+  readonly hold?: PinView;
+  readonly pins?: readonly PinView[];
   /** The default target of a rollback. Never a version that was rolled back automatically. */
   readonly previous?: number;
   /** Why the history is unavailable; absent if it is available. */

@@ -1,9 +1,9 @@
 import type { AddonStatusView, CauseText, ProblemView } from "./addon-types.ts";
-import type { HoldView, PauseView } from "./control-types.ts";
+import type { PauseView, PinView } from "./control-types.ts";
 import type { HeldList } from "./held-types.ts";
 import type { ArtifactView, RevisionView } from "./history-types.ts";
 import type { ObjectRowView, TimelineEntry } from "./object-types.ts";
-import type { Look, PhaseView } from "./state-types.ts";
+import type { Appearance, PhaseView } from "./state-types.ts";
 
 // The response type of the route `overview`, and its parts.
 
@@ -31,8 +31,8 @@ export interface Overview {
   readonly leader: LeaderView;
   /** The newest revision; absent if none is stored. */
   readonly revision?: Pick<RevisionView, "revision"> & Partial<RevisionView>;
-  readonly hold?: HoldView;
-  readonly pins?: readonly HoldView[];
+  readonly hold?: PinView;
+  readonly pins?: readonly PinView[];
   readonly pauses: readonly PauseView[];
   readonly counts: Counts;
   /** Absent before the cluster has responded. */
@@ -104,7 +104,7 @@ export interface AddonsSummary {
 
 /** The add-ons that are in one state. */
 export interface AddonGroup {
-  readonly look: Look;
+  readonly look: Appearance;
   readonly count: number;
   /** The names of the first few add-ons in the group. */
   readonly names: readonly string[];

@@ -12,7 +12,7 @@ const WORTH_PACKING = 2_000;
 const MAX_MESSAGE = 2_000;
 
 /** A JSON response, compressed if it is long and the client accepts gzip. */
-export async function jsonAnswer(
+export async function jsonResponse(
   request: Pick<RouteRequest, "header">,
   value: unknown,
   status: number = 200,
@@ -39,7 +39,7 @@ const STATUSES: Statuses = { NotFound: 404, Refused: 409 };
 /** Responds with the result of `work`. Expected errors become error responses; internal errors are rethrown. */
 export async function answering(request: RouteRequest, work: () => unknown, more: Statuses = {}): Promise<Reply> {
   try {
-    return await jsonAnswer(request, await work());
+    return await jsonResponse(request, await work());
   } catch (error) {
     if (!isKeelsonError(error) || error.disposition === "internal") throw error;
     const { code, disposition, message } = error;

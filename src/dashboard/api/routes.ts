@@ -39,7 +39,7 @@ function readRoutes({ source, clock = systemClock }: DashboardRoutesOptions): re
     respond: (request) => answering(request, () => answer(request)),
   });
   return [
-    get("/me", whoAsks),
+    get("/me", requesterOf),
     get("/overview", () => source.overview()),
     get("/addons", () => source.addons()),
     get("/addon", ({ query }) => source.addon(query.get("name") ?? "")),
@@ -132,7 +132,7 @@ async function previewOf(
   return { ...preview, digest: digestOf([kind, preview.summary, preview.steps, preview.more, preview.refused ?? ""]) };
 }
 
-async function whoAsks(request: RouteRequest): Promise<Me> {
+async function requesterOf(request: RouteRequest): Promise<Me> {
   const allowed = await Promise.all(ACTION_NAMES.map((name) => request.isAllowed("POST", actionPath(name))));
   return { user: request.user, may: ACTION_NAMES.filter((_, index) => allowed[index]) };
 }

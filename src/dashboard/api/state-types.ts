@@ -35,7 +35,7 @@ export type ReadinessView = "Current" | "InProgress" | "Failed" | "Terminating" 
 export type Tone = "good" | "busy" | "warn" | "bad" | "hold" | "quiet";
 
 /** How a state is shown. */
-export interface Look {
+export interface Appearance {
   readonly tone: Tone;
   readonly label: string;
 }

@@ -1,12 +1,12 @@
 import type { AddonStatusView, ChartView } from "./addon-types.ts";
-import type { Look, ObjectState, PhaseView, ReadinessView } from "./state-types.ts";
+import type { Appearance, ObjectState, PhaseView, ReadinessView } from "./state-types.ts";
 
 // The label and colour of each state, shared by the dashboard and the command line.
 
-export type { Look, Tone } from "./state-types.ts";
+export type { Appearance, Tone } from "./state-types.ts";
 
 /** Labels and colours of the sync states, which say whether an object matches its manifest. */
-export const STATES: Readonly<Record<ObjectState, Look>> = {
+export const STATES: Readonly<Record<ObjectState, Appearance>> = {
   converged: { tone: "good", label: "In sync" },
   pending: { tone: "busy", label: "Pending" },
   failed: { tone: "bad", label: "Failed" },
@@ -19,7 +19,7 @@ export const STATES: Readonly<Record<ObjectState, Look>> = {
 };
 
 /** Labels and colours of the readiness states. */
-export const READINESS: Readonly<Record<ReadinessView, Look>> = {
+export const READINESS: Readonly<Record<ReadinessView, Appearance>> = {
   Current: { tone: "good", label: "Ready" },
   InProgress: { tone: "warn", label: "Not ready" },
   Failed: { tone: "bad", label: "Failed" },
@@ -29,7 +29,7 @@ export const READINESS: Readonly<Record<ReadinessView, Look>> = {
 };
 
 /** Labels and colours of the phases of the whole set. */
-export const PHASES: Readonly<Record<PhaseView, Look>> = {
+export const PHASES: Readonly<Record<PhaseView, Appearance>> = {
   starting: { tone: "busy", label: "Starting" },
   waiting: { tone: "busy", label: "Waiting" },
   progressing: { tone: "busy", label: "Progressing" },
@@ -39,13 +39,13 @@ export const PHASES: Readonly<Record<PhaseView, Look>> = {
   paused: { tone: "hold", label: "Paused" },
 };
 
-const ADDON_STATES: Readonly<Record<string, Look>> = {
+const ADDON_STATES: Readonly<Record<string, Appearance>> = {
   broken: STATES.failed,
   failed: STATES.failed,
   progressing: STATES.pending,
   waiting: READINESS.InProgress,
   ready: READINESS.Current,
-} satisfies Record<AddonStatusView["state"], Look>;
+} satisfies Record<AddonStatusView["state"], Appearance>;
 
 /** Labels for the stages whose capitalised name would be unclear to users. */
 const STAGE_LABELS: Readonly<Record<string, string>> = {
@@ -62,7 +62,14 @@ type AddonFacts = Pick<AddonStatusView, "state" | "stage" | "held"> &
  * The label is the add-on's stage, or its state if the stage is `current`. The colour always follows the state. Unknown
  * states and stages, from a newer release, are shown verbatim.
  */
-export function lookOfAddon({ state, stage = "current", held = 0, objects, converged, ready }: AddonFacts): Look {
+export function appearanceOfAddon({
+  state,
+  stage = "current",
+  held = 0,
+  objects,
+  converged,
+  ready,
+}: AddonFacts): Appearance {
   const look = ADDON_STATES[state] ?? { tone: "quiet", label: state };
   if (stage === "current") {
     const isOnlyHeld = held > 0 && state === "failed" && converged === objects && ready === objects;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { AddonDetails, AddonStatus, StatusReport } from "../../controllers/addon/index.ts";
 import type { ObjectRowView } from "../api/object-types.ts";
-import { lookOfAddon } from "../api/states.ts";
+import { appearanceOfAddon } from "../api/states.ts";
 import { graphOf } from "./addon-detail.ts";
 import { addonsOf, summaryOf } from "./addons.ts";
 
@@ -43,7 +43,7 @@ describe("the state of an add-on", () => {
     ["waiting", "current", "warn", "Not ready"],
     ["ready", "current", "good", "Ready"],
   ] as const)("%s in stage %s is %s: %s", (state, stage, tone, label) => {
-    expect(lookOfAddon({ state, stage })).toEqual({ tone, label });
+    expect(appearanceOfAddon({ state, stage })).toEqual({ tone, label });
   });
 
   it("is that of the status, even if all of its objects are in sync", () => {

@@ -8,7 +8,7 @@ import type { PauseView } from "../api/control-types.ts";
 import type { ObjectRowView } from "../api/object-types.ts";
 import type { AddonGroup, AddonsSummary } from "../api/overview-types.ts";
 import type { ObjectState, ReadinessView } from "../api/state-types.ts";
-import { describeChart, lookOfAddon } from "../api/states.ts";
+import { appearanceOfAddon, describeChart } from "../api/states.ts";
 import { causesOf } from "./addon-causes.ts";
 import { controlOf } from "./control.ts";
 import { shortText } from "./texts.ts";
@@ -79,9 +79,9 @@ export function addonsOf(
 export function summaryOf(input: Omit<AddonsInput, "rows">): AddonsSummary {
   const all = sorted(input.status);
   const notable = all.filter((addon) => !isQuiet(addon));
-  const groups = [...groupBy(notable, (addon) => lookOfAddon(addon).label).values()].map(
+  const groups = [...groupBy(notable, (addon) => appearanceOfAddon(addon).label).values()].map(
     (addons): AddonGroup => ({
-      look: lookOfAddon(addons[0]),
+      look: appearanceOfAddon(addons[0]),
       count: addons.length,
       names: addons.slice(0, MAX_NAMED).map(({ name }) => name),
     }),

@@ -2,12 +2,12 @@ import type { PauseReport, PinReport, StatusReport } from "../../controllers/add
 import type { DesiredObject } from "../../engine/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { refKey } from "../../object/index.ts";
-import type { HoldView, PauseTargetView, PauseView } from "../api/control-types.ts";
+import type { PauseTargetView, PauseView, PinView } from "../api/control-types.ts";
 import { shortText } from "./texts.ts";
 
 /** The active pin and pauses. */
 export interface ControlView {
-  readonly hold: HoldView | undefined;
+  readonly hold: PinView | undefined;
   readonly pauses: readonly PauseView[];
 }
 
@@ -21,7 +21,7 @@ export function controlOf({
 }
 
 /** Converts a pin for the UI. */
-export function holdOf({ addon, revision, since, by, reason, waiting, refused, automatic }: PinReport): HoldView {
+export function holdOf({ addon, revision, since, by, reason, waiting, refused, automatic }: PinReport): PinView {
   const why = refused ?? reason;
   return {
     ...(addon === undefined ? {} : { addon }),

@@ -10,7 +10,7 @@ import {
 } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
-import { commandSource, type OperationIo, whoAsks, withClient } from "../../setup/index.ts";
+import { commandSource, type OperationIo, requesterOf, withClient } from "../../setup/index.ts";
 import { findPackages } from "../../source/index.ts";
 import { findStatus } from "../status/stored-status.ts";
 
@@ -83,7 +83,7 @@ async function statement(
   io: OperationIo,
 ): Promise<{ readonly by: string; readonly at: string; readonly signal: AbortSignal }> {
   return {
-    by: await whoAsks(client, io.environment, io.signal),
+    by: await requesterOf(client, io.environment, io.signal),
     at: new Date(systemClock.now()).toISOString(),
     signal: io.signal,
   };

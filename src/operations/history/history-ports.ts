@@ -4,7 +4,7 @@ import { namesOf, parseControl, readOwn } from "../../controllers/addon/index.ts
 import { RevisionStore } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
-import { whoAsks } from "../../setup/index.ts";
+import { requesterOf } from "../../setup/index.ts";
 
 /** Identifies the cluster and the set. */
 export interface HistoryPorts {
@@ -33,7 +33,7 @@ export function historyPorts(settings: Settings, client: KubeClient, io: Operati
 
 /** The current user and time. */
 export async function requestOf(client: KubeClient, io: OperationIo): Promise<Request> {
-  return { by: await whoAsks(client, io.environment, io.signal), now: systemClock.now() };
+  return { by: await requesterOf(client, io.environment, io.signal), now: systemClock.now() };
 }
 
 /** The rollbacks, pauses and confirmations in the control ConfigMap. */

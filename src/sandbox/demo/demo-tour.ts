@@ -83,7 +83,7 @@ async function converge(ports: TourPorts): Promise<void> {
 async function repair(ports: TourPorts): Promise<void> {
   const { cluster, print } = ports;
   printTitle(print, "2. Drift is reverted");
-  await meddle(ports, BANNER, { text: "Out of order", note: "mine" });
+  await causeDrift(ports, BANNER, { text: "Out of order", note: "mine" });
   const took = await cluster.until("the banner is reverted", async () => (await textOf(ports)) === "Welcome aboard");
   const text = await dataOf(ports, BANNER);
   print(
@@ -108,7 +108,7 @@ async function recreate(ports: TourPorts): Promise<void> {
 async function leaveAlone(ports: TourPorts): Promise<void> {
   const { print, signal } = ports;
   printTitle(print, "4. EnsureExists objects keep their users' changes");
-  await meddle(ports, PREFERENCES, { language: "de" });
+  await causeDrift(ports, PREFERENCES, { language: "de" });
   await systemClock.sleep(WATCHED_MS, signal);
   print(
     `It is EnsureExists, so ${WATCHED_MS} ms later it still has the user's value: ${await dataOf(ports, PREFERENCES)}.`,
@@ -165,7 +165,7 @@ async function goBack(ports: TourPorts): Promise<void> {
   for (const { action, result, cause } of lines) print(`  ${action} ${result}: ${cause}`);
 }
 
-async function meddle(ports: TourPorts, ref: DemoRef, data: object): Promise<void> {
+async function causeDrift(ports: TourPorts, ref: DemoRef, data: object): Promise<void> {
   ports.print(`$ kubectl patch ${nameOf(ports, ref)} --field-manager=${OTHER_MANAGER}: ${JSON.stringify(data)}`);
   await ports.cluster.patch(ref, OTHER_MANAGER, { data });
 }

@@ -1,17 +1,17 @@
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import type { AddonDetail } from "../../../src/dashboard/api/addon-types.ts";
-import { lookOfAddon } from "../../../src/dashboard/api/states.ts";
+import { appearanceOfAddon } from "../../../src/dashboard/api/states.ts";
 import { oneLine } from "../format.ts";
 import { Panel } from "../parts/panel.tsx";
-import type { Look } from "../parts/status.tsx";
+import type { Appearance } from "../parts/status.tsx";
 import { hrefOf } from "../router.ts";
 import { layOut, type Placed } from "./layout.ts";
 
 const [WIDTH, HEIGHT] = [164, 48];
 const [STEP_X, STEP_Y] = [WIDTH + 48, HEIGHT + 16];
 const MAX_LETTERS = 18;
-const ABSENT: Look = { tone: "bad", label: "No such add-on" };
+const ABSENT: Appearance = { tone: "bad", label: "No such add-on" };
 
 /** A graph of the add-on with its dependencies and dependents. */
 export function Dependencies({ addon }: { readonly addon: AddonDetail }): JSX.Element | null {
@@ -58,7 +58,7 @@ function arrow(from: Placed, to: Placed): string {
 
 function Node({ node, isCurrent }: { readonly node: Placed; readonly isCurrent: boolean }): JSX.Element {
   const { name, status, after, column, row } = node;
-  const { tone, label } = status === undefined ? ABSENT : lookOfAddon(status);
+  const { tone, label } = status === undefined ? ABSENT : appearanceOfAddon(status);
   const [x, y] = [column * STEP_X, row * STEP_Y];
   const description = `${name}: ${label}${after.length === 0 ? "" : `, after ${after.join(", ")}`}`;
   return (

@@ -4,7 +4,7 @@ import type { AddonDetail, HookView } from "../../../src/dashboard/api/addon-typ
 import { count, kindOf, nameOf, oneLine, readable } from "../format.ts";
 import { PodList } from "../pages/pods.tsx";
 import { Empty, Panel } from "../parts/panel.tsx";
-import { type Look, lookOfRow, Status } from "../parts/status.tsx";
+import { type Appearance, appearanceOfRow, Status } from "../parts/status.tsx";
 import { hrefOf } from "../router.ts";
 
 type Row = AddonDetail["rows"][number];
@@ -48,7 +48,7 @@ export function ObjectTree({ addon }: { readonly addon: AddonDetail }): JSX.Elem
 
 /** The sort order: objects that need attention first, then workloads, then the rest. */
 function rankOf(row: Row): number {
-  return lookOfRow(row).tone !== "good" ? 0 : row.hasPods ? 1 : 2;
+  return appearanceOfRow(row).tone !== "good" ? 0 : row.hasPods ? 1 : 2;
 }
 
 function hasPods(row: Row): boolean {
@@ -60,7 +60,7 @@ function ObjectNode({ row, isOpen }: { readonly row: Row; readonly isOpen: boole
     <li>
       <p class="node">
         <a href={hrefOf("object", { key: row.key })}>{nameOf(row)}</a>
-        <Status look={lookOfRow(row)} small />
+        <Status look={appearanceOfRow(row)} small />
         {row.message !== undefined && <small class="muted">{oneLine(readable(row.message), 300)}</small>}
       </p>
       {hasPods(row) && (
@@ -74,7 +74,7 @@ function ObjectNode({ row, isOpen }: { readonly row: Row; readonly isOpen: boole
   );
 }
 
-const HOOK_STATES: Readonly<Record<HookView["state"], Look | undefined>> = {
+const HOOK_STATES: Readonly<Record<HookView["state"], Appearance | undefined>> = {
   idle: undefined,
   pending: { tone: "quiet", label: "Pending" },
   running: { tone: "busy", label: "Running" },

@@ -1,14 +1,14 @@
 import type { JSX } from "preact";
 import type { ProblemView } from "../../../src/dashboard/api/addon-types.ts";
 import type { AddonsSummary, AttentionRow, Overview } from "../../../src/dashboard/api/overview-types.ts";
-import { lookOfAddon } from "../../../src/dashboard/api/states.ts";
+import { appearanceOfAddon } from "../../../src/dashboard/api/states.ts";
 import { AddonLink } from "../addon/link.tsx";
 import { versionOf } from "../addon/words.ts";
 import { useLoaded } from "../api/loaded.ts";
 import { kindOf, nameOf, oneLine, readable } from "../format.ts";
 import { Empty, Panel } from "../parts/panel.tsx";
 import { Place } from "../parts/place.tsx";
-import { lookOfRow, Status } from "../parts/status.tsx";
+import { appearanceOfRow, Status } from "../parts/status.tsx";
 import { Ago } from "../parts/time.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
@@ -56,7 +56,7 @@ export function Problems({ overview }: { readonly overview: Overview }): JSX.Ele
 }
 
 function AddonProblem({ status, cause }: AddonsSummary["troubled"][number]): JSX.Element {
-  const look = lookOfAddon(status);
+  const look = appearanceOfAddon(status);
   const version = versionOf(status);
   const hasLastGood = cause.kind === "error" && status.kind === "package" && status.objects > 0;
   const running = hasLastGood
@@ -81,7 +81,7 @@ function asksForCause({ hasPods, state, readiness }: AttentionRow): boolean {
 }
 
 function ObjectProblem({ row, isAsked }: { readonly row: AttentionRow; readonly isAsked: boolean }): JSX.Element {
-  const look = lookOfRow(row);
+  const look = appearanceOfRow(row);
   return (
     <li class={`trouble tone-${look.tone}`}>
       <Status look={look} small />

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import type { AddonDetail, SourceView } from "../../../src/dashboard/api/addon-types.ts";
-import { describeChart, lookOfAddon } from "../../../src/dashboard/api/states.ts";
+import { appearanceOfAddon, describeChart } from "../../../src/dashboard/api/states.ts";
 import { Causes } from "../addon/causes.tsx";
 import { Dependencies } from "../addon/graph.tsx";
 import { AddonOverrides } from "../addon/overrides.tsx";
@@ -44,7 +44,7 @@ export function AddonPage(): JSX.Element {
 
 function AddonOf({ addon }: { readonly addon: AddonDetail }): JSX.Element {
   const { status, pin, warnings = [], lastChange } = addon;
-  const look = lookOfAddon(status);
+  const look = appearanceOfAddon(status);
   return (
     <>
       <header class="object-head">

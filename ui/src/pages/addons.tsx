@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import type { Addon } from "../../../src/dashboard/api/addon-types.ts";
-import { lookOfAddon } from "../../../src/dashboard/api/states.ts";
+import { appearanceOfAddon } from "../../../src/dashboard/api/states.ts";
 import { AddonLink } from "../addon/link.tsx";
 import { PauseButton } from "../addon/pause.tsx";
 import { versionOf } from "../addon/words.ts";
@@ -90,7 +90,7 @@ function AddonRow({ addon }: { readonly addon: Addon }): JSX.Element {
     causes: [cause],
     warnings: [warning] = [],
   } = addon;
-  const look = lookOfAddon(status);
+  const look = appearanceOfAddon(status);
   const note = cause === undefined ? warning : [cause.title, cause.detail].filter(Boolean).join(": ");
   return (
     <li class={`addon-row tone-${look.tone}${look.tone === "good" ? "" : " is-troubled"}`}>

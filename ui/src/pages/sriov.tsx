@@ -3,11 +3,11 @@ import type { SriovNode, SriovPolicy, SriovStatus } from "../../../src/dashboard
 import { useLoaded } from "../api/loaded.ts";
 import { count, oneLine } from "../format.ts";
 import { Empty, Panel, Ready } from "../parts/panel.tsx";
-import { type Look, Status } from "../parts/status.tsx";
+import { type Appearance, Status } from "../parts/status.tsx";
 import { useStore } from "../store.ts";
 
 const AGAIN_MS = 15_000;
-const PROBLEMS: Readonly<Record<NonNullable<SriovNode["problem"]>, Look>> = {
+const PROBLEMS: Readonly<Record<NonNullable<SriovNode["problem"]>, Appearance>> = {
   failed: { tone: "bad", label: "Failed" },
   out_of_sync: { tone: "bad", label: "Out of sync" },
   in_progress: { tone: "busy", label: "In progress" },
@@ -65,7 +65,7 @@ function rankOf({ sync, note, problem, vfsAsked, vfsThere }: SriovNode): number 
   return note !== "" || sync !== "Succeeded" || vfsAsked !== vfsThere ? 1 : 2;
 }
 
-function lookOf(node: SriovNode): Look {
+function lookOf(node: SriovNode): Appearance {
   if (node.problem !== undefined) return PROBLEMS[node.problem];
   if (node.note !== "") return { tone: "warn", label: "Waiting" };
   if (rankOf(node) === 2) return { tone: "good", label: "In sync" };

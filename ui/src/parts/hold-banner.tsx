@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import type { HoldView } from "../../../src/dashboard/api/control-types.ts";
+import type { PinView } from "../../../src/dashboard/api/control-types.ts";
 import type { Overview } from "../../../src/dashboard/api/overview-types.ts";
 import { count, oneLine, readable } from "../format.ts";
 import { useStore } from "../store.ts";
@@ -17,7 +17,7 @@ export function HoldBanners({ hold, pins = [] }: Pick<Overview, "hold" | "pins">
   );
 }
 
-function HoldBanner({ hold }: { readonly hold: HoldView }): JSX.Element {
+function HoldBanner({ hold }: { readonly hold: PinView }): JSX.Element {
   const store = useStore();
   const { addon } = hold;
   const name = oneLine(addon ?? "The set", 100);

@@ -1,17 +1,17 @@
 import type { JSX } from "preact";
 import type { ObjectRowView, TimelineEntry } from "../../../src/dashboard/api/object-types.ts";
-import { type Look, READINESS, STATES } from "../../../src/dashboard/api/states.ts";
+import { type Appearance, READINESS, STATES } from "../../../src/dashboard/api/states.ts";
 import { Icon } from "./icon.tsx";
 
-export { type Look, PHASES, READINESS, STATES, type Tone } from "../../../src/dashboard/api/states.ts";
+export { type Appearance, PHASES, READINESS, STATES, type Tone } from "../../../src/dashboard/api/states.ts";
 
 /** An object's single status label: its readiness if it is in sync, and otherwise its sync state. */
-export function lookOfRow({ state, readiness }: Pick<ObjectRowView, "state" | "readiness">): Look {
+export function appearanceOfRow({ state, readiness }: Pick<ObjectRowView, "state" | "readiness">): Appearance {
   return state === "converged" && readiness !== "Unknown" ? READINESS[readiness] : STATES[state];
 }
 
 /** How an entry of the timeline is shown. */
-export function lookOfEntry({ kind, outcome }: Pick<TimelineEntry, "kind" | "outcome">): Look {
+export function lookOfEntry({ kind, outcome }: Pick<TimelineEntry, "kind" | "outcome">): Appearance {
   switch (kind) {
     case "drift":
       return { tone: "warn", label: "Drift reverted" };
@@ -32,7 +32,7 @@ function capital(text: string): string {
 }
 
 /** A state, shown as icon, colour and label. */
-export function Status({ look, small = false }: { readonly look: Look; readonly small?: boolean }): JSX.Element {
+export function Status({ look, small = false }: { readonly look: Appearance; readonly small?: boolean }): JSX.Element {
   return (
     <span class={`status tone-${look.tone}${small ? " status-small" : ""}`}>
       <Icon name={look.tone} size={small ? 14 : 16} />

@@ -184,7 +184,7 @@ function failingPodsAmong(pods: readonly KubeObject[]): readonly FailingPod[] {
   return pods
     .toSorted((a, b) => createdAt(b) - createdAt(a))
     .flatMap((pod) => {
-      const problem = podProblem(pod, { isAfterwards: true });
+      const problem = podProblem(pod, { isAfterExit: true });
       return problem === undefined ? [] : [{ pod, problem }];
     });
 }
