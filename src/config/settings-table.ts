@@ -123,7 +123,7 @@ export class SettingsTable {
     environment: ["KEELSON_PRUNE_LIMIT"],
     commands: PASS,
     parse: values.parsePruneLimit,
-    // Larger than any real add-on, so it catches unforeseen mass deletions without affecting normal releases.
+    // Larger than any real add-on, so it catches unexpectedError mass deletions without affecting normal releases.
     default: "250",
     accepts: "a count such as 10, a percentage such as 25%, or off",
     help: "hold the whole prune if it would delete more objects than this",

@@ -11,7 +11,7 @@ import { type AcceptedOptions, withCurrentNames } from "./deprecated-names.ts";
 import { type DesiredInput, type DesiredSet, resolveDesired } from "./desired.ts";
 import type { EngineOptions, EngineState, EngineStatus } from "./engine-types.ts";
 import { InitialSearch } from "./initial-search.ts";
-import { watchDefinitions } from "./live/discovery-watch.ts";
+import { watchApis } from "./live/discovery-watch.ts";
 import { FinishedJobs } from "./live/finished-jobs.ts";
 import { KnownKinds } from "./live/known-kinds.ts";
 import { Lookups } from "./live/lookups.ts";
@@ -157,7 +157,7 @@ export class Engine {
     const onListed = (): void => this.#unserved.checkUnserved();
     const onUnavailable = (resource: ApiResource, error: KeelsonError): void =>
       this.#options.listener.onDefinitionsUnwatched?.(resource, error);
-    watchDefinitions(this.#cluster, { onChange: () => this.#onDefinitionChange(), onListed, onUnavailable }, signal);
+    watchApis(this.#cluster, { onChange: () => this.#onDefinitionChange(), onListed, onUnavailable }, signal);
     checkForever(
       this.#cluster,
       { ...this.#options, objects: this.#objects, isLeading: () => this.#worker.isLeading },

@@ -115,7 +115,7 @@ export class Worker {
     if (decision.kind !== "candidate" || !watches.isSynced) return undefined;
     await judge.recall(term);
     let removal = judge.removalOf(key);
-    if (removal?.kind === "step" || isNeeded(removal)) removal = await judge.lastWordOn(key, term);
+    if (removal?.kind === "step" || isNeeded(removal)) removal = await judge.finalCheckOf(key, term);
     // Not awaited: a slow list must not occupy the workers that revert drift.
     if (isConfirmable(removal)) void judge.explainHold(key, term).catch(whenStopped);
     const again = recheckAt(removal);

@@ -26,7 +26,7 @@ import type {
   WriteOptions,
   WriteResult,
 } from "./kube-client.ts";
-import { parseAnswer, toKubeObject } from "./object-of.ts";
+import { parseResponse, toKubeObject } from "./object-of.ts";
 import { type ApiAnswer, type ApiCall, Requester } from "./requester.ts";
 import {
   type ApiResource,
@@ -149,7 +149,7 @@ class HttpKubeClient implements KubeClient {
         once: options.once,
         ...sendingOf(options),
       });
-      const list = parseAnswer(answer.text, describeCollection(resource, options.namespace));
+      const list = parseResponse(answer.text, describeCollection(resource, options.namespace));
       const metadata = isJsonObject(list.metadata) ? list.metadata : {};
       const items = Array.isArray(list.items) ? list.items : [];
       yield {
@@ -233,7 +233,7 @@ class HttpKubeClient implements KubeClient {
       ...sendingOf(options),
     });
     const { warnings } = answer;
-    const value = parseAnswer(answer.text, describeTarget(resource, target));
+    const value = parseResponse(answer.text, describeTarget(resource, target));
     if (value.kind === "Status" && value.apiVersion === "v1") return { kind: "deleted", warnings };
     const object = toKubeObject(value, resource);
     // Some kinds return the object on DELETE. It is gone unless it has a deletionTimestamp.
@@ -320,7 +320,7 @@ const never = (): boolean => false;
 const JSON_CONTENT = { "content-type": "application/json" };
 
 function objectOf(answer: ApiAnswer, resource: ApiResource, target: Target): KubeObject {
-  return toKubeObject(parseAnswer(answer.text, describeTarget(resource, target)), resource);
+  return toKubeObject(parseResponse(answer.text, describeTarget(resource, target)), resource);
 }
 
 function acceptHeader(metadataOnly: boolean | undefined, as: string): Record<string, string> | undefined {

@@ -11,7 +11,7 @@ import {
   type ServedVersion,
 } from "./discovery-documents.ts";
 import type { Discovery } from "./kube-client.ts";
-import { parseAnswer } from "./object-of.ts";
+import { parseResponse } from "./object-of.ts";
 import type { Requester } from "./requester.ts";
 import type { ApiResource } from "./resource.ts";
 
@@ -107,7 +107,7 @@ export class CachedDiscovery implements Discovery {
       ...(known?.etag !== undefined && { "if-none-match": known.etag }),
     });
     if (answer.status === 304 && known !== undefined) return known.versions;
-    const document = parseAnswer(answer.text, root);
+    const document = parseResponse(answer.text, root);
     const isWhole = isAggregated(answer.headers["content-type"]);
     const fresh = isWhole ? parseAggregated(document) : await this.#loadEach(parseGroupList(document));
     const before = new Map(known?.versions.map((served) => [apiVersionOf(served), served]));
@@ -125,7 +125,7 @@ export class CachedDiscovery implements Discovery {
       const path = `${gv.group === "" ? "/api" : "/apis"}/${apiVersionOf(gv)}`;
       try {
         const { text } = await this.#get(path, {}, () => false);
-        return [{ ...gv, resources: parseResourceList(parseAnswer(text, path), gv), isStale: false }];
+        return [{ ...gv, resources: parseResourceList(parseResponse(text, path), gv), isStale: false }];
       } catch (error) {
         // The group-version was removed after the group list was read.
         if (isKeelsonError(error, "NotFound", "NoMatch")) return [];

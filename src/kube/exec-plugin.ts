@@ -112,7 +112,7 @@ function startFailure(error: Error, plugin: ExecPlugin): string {
 }
 
 function parseCredential(output: string, plugin: ExecPlugin): PluginCredential {
-  const answer = parseAnswer(output, plugin);
+  const answer = parseResponse(output, plugin);
   if (answer.kind !== "ExecCredential" || answer.apiVersion !== plugin.apiVersion) {
     throw failure(
       plugin,
@@ -137,7 +137,7 @@ function parseCredential(output: string, plugin: ExecPlugin): PluginCredential {
   };
 }
 
-function parseAnswer(output: string, plugin: ExecPlugin): { readonly [field: string]: unknown } {
+function parseResponse(output: string, plugin: ExecPlugin): { readonly [field: string]: unknown } {
   try {
     const value = parseClientYaml(output);
     if (isJsonObject(value)) return value;

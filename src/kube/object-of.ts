@@ -16,7 +16,7 @@ export function toKubeObject(value: unknown, resource: ApiResource): KubeObject 
 }
 
 /** Parses a response body that must be a JSON object. */
-export function parseAnswer(text: string, object: string): { readonly [field: string]: unknown } {
+export function parseResponse(text: string, object: string): { readonly [field: string]: unknown } {
   try {
     const value = parseJson(text);
     if (isJsonObject(value)) return value;

@@ -9,7 +9,7 @@ import { retryAfterOf, warningsOf } from "./headers.ts";
 import type { Identity, Proof } from "./identity.ts";
 import type { ClientObserver } from "./kube-client.ts";
 import type { ApiResource } from "./resource.ts";
-import { readText, type Transport, type WireAnswer, type WireRequest, type WireStream } from "./transport.ts";
+import { readText, type Transport, type WireRequest, type WireResponse, type WireStream } from "./transport.ts";
 
 /** One call of the API, before credentials and retries. */
 export interface ApiCall {
@@ -32,7 +32,7 @@ export interface ApiCall {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface ApiAnswer extends WireAnswer {
+export interface ApiAnswer extends WireResponse {
   readonly warnings: readonly string[];
 }
 
@@ -169,7 +169,7 @@ export class Requester {
     return { method, path, body, signal, beforeSending, ...sending, headers };
   }
 
-  #refusal(call: ApiCall, answer: WireAnswer): KeelsonError {
+  #refusal(call: ApiCall, answer: WireResponse): KeelsonError {
     const asked = { ...call, resource: call.resource?.resource ?? "" };
     const retryAfterMs = retryAfterOf(answer.headers, this.#options.clock.now());
     return classify(parseStatus(answer.status, answer.text), asked, retryAfterMs);

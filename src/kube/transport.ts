@@ -27,7 +27,7 @@ export interface WireRequest {
 }
 
 /** A fully read response. */
-export interface WireAnswer {
+export interface WireResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly text: string;
@@ -82,13 +82,13 @@ export class Transport {
   }
 
   /** Sends a request and reads the whole response. Rejects with {@link ConnectionFailure} or `Aborted`. */
-  exchange(wire: WireRequest): Promise<WireAnswer> {
+  exchange(wire: WireRequest): Promise<WireResponse> {
     // The limiter listens to the signal as well.
     allowManyListeners(wire.signal);
     return this.#limiter.run(() => this.#exchange(wire), wire.signal);
   }
 
-  async #exchange(wire: WireRequest): Promise<WireAnswer> {
+  async #exchange(wire: WireRequest): Promise<WireResponse> {
     const exchange = this.#start(wire);
     try {
       const response = await exchange.headers;

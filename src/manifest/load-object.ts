@@ -25,7 +25,7 @@ export class DocumentContext {
   readonly lines: DocumentLines;
   readonly #text: string;
   #digest: string | undefined;
-  #mayHoldPlaceholder: boolean | undefined;
+  #mayContainPlaceholder: boolean | undefined;
 
   constructor(document: ValueDocument, file: string, interner: Interner) {
     this.#text = document.text;
@@ -40,9 +40,9 @@ export class DocumentContext {
   }
 
   /** Whether the document's text contains anything that looks like a template placeholder. */
-  get mayHoldPlaceholder(): boolean {
-    this.#mayHoldPlaceholder ??= findTemplateMark(this.#text) !== undefined;
-    return this.#mayHoldPlaceholder;
+  get mayContainPlaceholder(): boolean {
+    this.#mayContainPlaceholder ??= findTemplateMark(this.#text) !== undefined;
+    return this.#mayContainPlaceholder;
   }
 }
 
@@ -81,7 +81,7 @@ class ObjectLoader {
     const identity = identityOf(object);
     if ("message" in identity) return () => this.#problem(identity);
     const normalised = normalise(object);
-    const placeholder = this.#context.mayHoldPlaceholder ? findPlaceholder(normalised.object) : undefined;
+    const placeholder = this.#context.mayContainPlaceholder ? findPlaceholder(normalised.object) : undefined;
     const fault = errorOfMetadata(normalised.object, identity) ?? errorOfPlaceholder(placeholder);
     if (fault !== undefined) return () => this.#problem(fault);
     const { fault: lossy } = normalised;

@@ -129,7 +129,7 @@ const fromEntries = (entries: readonly (readonly [string, unknown])[]): JsonObje
  * Drops null fields at any depth; in a custom resource, only in its metadata. Null list items are left to the server.
  */
 function withoutNulls(object: JsonObject): JsonObject {
-  if (!holdsNull(object)) return object;
+  if (!containsNull(object)) return object;
   const apiVersion = String(object.apiVersion);
   // An API group without a dot is built in, because the group of a CRD always has a dot.
   if (!apiVersion.includes(".") || isBuiltIn(apiVersion, String(object.kind))) return cleanedObject(object);
@@ -137,11 +137,11 @@ function withoutNulls(object: JsonObject): JsonObject {
 }
 
 /** Few manifests contain a null, so checking first avoids a copy. */
-function holdsNull(value: unknown): boolean {
+function containsNull(value: unknown): boolean {
   if (typeof value !== "object") return false;
   if (value === null) return true;
-  if (Array.isArray(value)) return value.some(holdsNull);
-  if (isJsonObject(value)) for (const name in value) if (holdsNull(value[name])) return true;
+  if (Array.isArray(value)) return value.some(containsNull);
+  if (isJsonObject(value)) for (const name in value) if (containsNull(value[name])) return true;
   return false;
 }
 

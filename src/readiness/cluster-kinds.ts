@@ -29,7 +29,7 @@ export function volumeReadiness(object: KubeObject): Readiness {
 }
 
 /** CustomResourceDefinition: ready if it is Established, so that its custom resources can be written. */
-export function definitionReadiness(object: KubeObject): Readiness {
+export function crdReadiness(object: KubeObject): Readiness {
   const names = conditionOf(object, "NamesAccepted");
   if (names.status === "False") return failed(wordsOf(names, "the names are taken"));
   const established = conditionOf(object, "Established");
@@ -47,7 +47,7 @@ export function apiServiceReadiness(object: KubeObject): Readiness {
 }
 
 /** PodDisruptionBudget: ready once its controller has computed a status. */
-export function budgetReadiness(object: KubeObject): Readiness {
+export function disruptionBudgetReadiness(object: KubeObject): Readiness {
   return typeof pathOf(object, "status", "observedGeneration") === "number"
     ? current("the allowed disruptions are computed")
     : inProgress("the allowed disruptions are not computed yet");

@@ -1,10 +1,10 @@
 import { groupKindKey, groupVersionKindOf, type KubeObject, maskedValuesOf, maskText } from "../object/index.ts";
 import {
   apiServiceReadiness,
-  budgetReadiness,
   claimReadiness,
+  crdReadiness,
   cronJobReadiness,
-  definitionReadiness,
+  disruptionBudgetReadiness,
   namespaceReadiness,
   serviceReadiness,
   volumeReadiness,
@@ -34,8 +34,8 @@ const RULES: ReadonlyMap<string, (object: KubeObject) => Readiness> = new Map([
   ["PersistentVolumeClaim", claimReadiness],
   ["PersistentVolume", volumeReadiness],
   ["Namespace", namespaceReadiness],
-  ["PodDisruptionBudget.policy", budgetReadiness],
-  ["CustomResourceDefinition.apiextensions.k8s.io", definitionReadiness],
+  ["PodDisruptionBudget.policy", disruptionBudgetReadiness],
+  ["CustomResourceDefinition.apiextensions.k8s.io", crdReadiness],
   ["APIService.apiregistration.k8s.io", apiServiceReadiness],
 ]);
 

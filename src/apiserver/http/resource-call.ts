@@ -16,7 +16,7 @@ import {
   replaceScale,
 } from "../rest/index.ts";
 import { type Answer, optionalBody, parseBody, type ResourceCall, writeRequest } from "./call.ts";
-import { answerVirtual } from "./virtual.ts";
+import { respondToVirtual } from "./virtual.ts";
 
 /** GET of an object, a subresource or a collection. */
 export function readResource(call: ResourceCall): Answer {
@@ -35,7 +35,7 @@ export function readResource(call: ResourceCall): Answer {
 /** POST, PUT, PATCH and DELETE. */
 export function writeResource(call: ResourceCall, method: string): Answer {
   const { route } = call;
-  const virtual = answerVirtual(call, method);
+  const virtual = respondToVirtual(call, method);
   if (virtual !== undefined) return virtual;
   switch (method) {
     case "POST":

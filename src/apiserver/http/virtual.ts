@@ -21,7 +21,7 @@ const REVIEWS: Readonly<Record<string, (body: JsonObject) => JsonObject>> = {
 };
 
 /** Handles requests that have no stored object; undefined for all others. */
-export function answerVirtual(call: ResourceCall, method: string): Answer | undefined {
+export function respondToVirtual(call: ResourceCall, method: string): Answer | undefined {
   const { api, name, subresource } = call.route;
   const review = REVIEWS[api.kind];
   if (review !== undefined && method === "POST") {

@@ -99,7 +99,7 @@ export function invalid(
 }
 
 /** An unexpected error: 500 without a reason. */
-export function unforeseen(message: string): ApiError {
+export function unexpectedError(message: string): ApiError {
   return new ApiError(500, "", message);
 }
 

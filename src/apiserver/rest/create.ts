@@ -12,7 +12,7 @@ import {
 } from "../strategy/index.ts";
 import { admitCreate } from "./admission.ts";
 import { type Api, hasSubresource } from "./api.ts";
-import { alreadyExists, invalid, unforeseen } from "./api-error.ts";
+import { alreadyExists, invalid, unexpectedError } from "./api-error.ts";
 import { admitNamespace, generateName, newUid, nowText, type ServedCluster, type WriteRequest } from "./cluster.ts";
 import { decodeBody, matchNamespace } from "./decode.ts";
 
@@ -46,7 +46,7 @@ export function createObject(cluster: ServedCluster, request: WriteRequest, body
   const name = metaText(tracked, "name") || generateIfAsked(tracked);
   admitNamespace(cluster, { ...request, name }, true);
   if (sent !== undefined && sent !== "" && sent !== "0") {
-    throw unforeseen("resourceVersion should not be set on objects to be created");
+    throw unexpectedError("resourceVersion should not be set on objects to be created");
   }
   return storeNew(cluster, { ...request, name }, withMetadata(tracked, { name: name === "" ? undefined : name }));
 }

@@ -11,7 +11,15 @@ import {
 } from "../patch/index.ts";
 import { DecodeError } from "../schema/index.ts";
 import { FieldErrors } from "../strategy/index.ts";
-import { ApiError, badRequest, conflict, invalid, notFound, unforeseen, unsupportedMediaType } from "./api-error.ts";
+import {
+  ApiError,
+  badRequest,
+  conflict,
+  invalid,
+  notFound,
+  unexpectedError,
+  unsupportedMediaType,
+} from "./api-error.ts";
 import type { ServedCluster, WriteRequest } from "./cluster.ts";
 import { dedupeOwners, fieldManagerOf } from "./create.ts";
 import { keepReset, matchName, matchNamespace } from "./decode.ts";
@@ -130,7 +138,7 @@ function applyFormat(request: WriteRequest, { existing, patch, contentType }: Pa
       : applyStrategicPatch(existing, patch, request.api.type);
   } catch (error) {
     if (error instanceof JsonPatchError) throw error.malformed ? badRequest(error.message) : unusablePatch();
-    if (error instanceof StrategicPatchError) throw unforeseen(error.message);
+    if (error instanceof StrategicPatchError) throw unexpectedError(error.message);
     throw error;
   }
 }
@@ -196,10 +204,12 @@ function applyConfig(cluster: ServedCluster, request: WriteRequest, { existing, 
     return object;
   } catch (error) {
     if (error instanceof ApplyConflict) throw applyConflict(error);
-    if (error instanceof SchemaMismatch) throw unforeseen(error.message);
+    if (error instanceof SchemaMismatch) throw unexpectedError(error.message);
     if (error instanceof DecodeError) {
       const who = `${request.namespace}/${request.name}; ${describeKind(api.apiVersion, api.kind)}`;
-      throw unforeseen(`failed to convert new object (${who}) to proper version (${api.apiVersion}): ${error.message}`);
+      throw unexpectedError(
+        `failed to convert new object (${who}) to proper version (${api.apiVersion}): ${error.message}`,
+      );
     }
     throw error;
   }

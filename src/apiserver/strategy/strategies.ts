@@ -5,7 +5,7 @@ import type { FieldErrors } from "./field-errors.ts";
 import { label1035Problem, labelProblem, pathSegmentProblem } from "./names.ts";
 import { dropTypeDependentFields } from "./service-allocation.ts";
 import * as core from "./validate-core.ts";
-import { validateDefinition, validateDefinitionUpdate } from "./validate-definitions.ts";
+import { validateCrd, validateDefinitionUpdate } from "./validate-definitions.ts";
 import * as groups from "./validate-groups.ts";
 import * as workloads from "./validate-workloads.ts";
 
@@ -186,7 +186,11 @@ const STRATEGIES: Readonly<Record<string, Strategy>> = {
     strictGeneration: true,
     validate: groups.validateNetworkPolicy,
   },
-  "policy/PodDisruptionBudget": { generation: SPEC, unconditionalUpdate: false, validate: groups.validateBudget },
+  "policy/PodDisruptionBudget": {
+    generation: SPEC,
+    unconditionalUpdate: false,
+    validate: groups.validateDisruptionBudget,
+  },
   "rbac.authorization.k8s.io/Role": { ...rbacNames, createOnUpdate: true, validate: groups.validateRole },
   "rbac.authorization.k8s.io/ClusterRole": { ...rbacNames, createOnUpdate: true, validate: groups.validateRole },
   "rbac.authorization.k8s.io/RoleBinding": {
@@ -257,7 +261,7 @@ const STRATEGIES: Readonly<Record<string, Strategy>> = {
   "apiextensions.k8s.io/CustomResourceDefinition": {
     generation: SPEC,
     unconditionalUpdate: false,
-    validate: validateDefinition,
+    validate: validateCrd,
     validateUpdate: validateDefinitionUpdate,
   },
   "apiregistration.k8s.io/APIService": { statusResets: SPEC_AND_METADATA, unconditionalUpdate: false },

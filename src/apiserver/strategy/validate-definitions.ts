@@ -13,7 +13,7 @@ export function validateDefinitionUpdate(definition: JsonObject, old: JsonObject
 }
 
 /** Checks a CustomResourceDefinition before it is stored. */
-export function validateDefinition(definition: JsonObject, errors: FieldErrors): void {
+export function validateCrd(definition: JsonObject, errors: FieldErrors): void {
   const spec = objectAt(definition, "spec") ?? {};
   const names = objectAt(spec, "names") ?? {};
   const expected = `${textAt(names, "plural")}.${textAt(spec, "group")}`;

@@ -185,7 +185,7 @@ export function validateAutoscaler(object: JsonObject, errors: FieldErrors): voi
 }
 
 /** Checks a PodDisruptionBudget. */
-export function validateBudget(object: JsonObject, errors: FieldErrors): void {
+export function validateDisruptionBudget(object: JsonObject, errors: FieldErrors): void {
   const spec = objectAt(object, "spec") ?? {};
   if (hasValue(spec.minAvailable) && hasValue(spec.maxUnavailable))
     errors.invalid("spec", spec, "minAvailable and maxUnavailable cannot be both set");

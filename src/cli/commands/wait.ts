@@ -238,11 +238,11 @@ function unreadyWorkloads({
 
 /** Describes the unmet condition; undefined if it is met. */
 function missing(report: StatusReport, isReady: boolean): string | undefined {
-  if (!report.asDeclared) return notAsDeclared(report);
+  if (!report.asDeclared) return whyNotInSync(report);
   return isReady && !report.healthy ? notHealthy(report) : undefined;
 }
 
-function notAsDeclared(report: StatusReport): string {
+function whyNotInSync(report: StatusReport): string {
   const { phase, summary, objects } = report;
   const count = (name: string): number => summary[name] ?? 0;
   if (phase === "starting") return "the daemon is starting";

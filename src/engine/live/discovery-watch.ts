@@ -22,7 +22,7 @@ export interface DefinitionListener {
 }
 
 /** Watches the metadata of CRDs and APIServices. Without permission for that, changes are noticed at each interval. */
-export function watchDefinitions(cluster: Cluster, listener: DefinitionListener, signal: AbortSignal): void {
+export function watchApis(cluster: Cluster, listener: DefinitionListener, signal: AbortSignal): void {
   const start = async (gvk: GroupVersionKind): Promise<void> => {
     const resource = await findServed(cluster, gvk, signal);
     if (resource === undefined) return;

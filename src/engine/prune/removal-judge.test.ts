@@ -50,7 +50,7 @@ class Fixture {
   }
 
   async lastWord(): Promise<string | undefined> {
-    const removal = await this.judge.lastWordOn(this.key, new AbortController().signal);
+    const removal = await this.judge.finalCheckOf(this.key, new AbortController().signal);
     return removal?.kind === "step" ? removal.step.kind : removal?.kind;
   }
 }

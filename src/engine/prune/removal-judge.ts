@@ -113,7 +113,7 @@ export class RemovalJudge {
    * The final check before a delete: like {@link removalOf}, after rescanning the source and reading the object's
    * contents and dependents.
    */
-  async lastWordOn(key: string, signal: AbortSignal): Promise<Removal | undefined> {
+  async finalCheckOf(key: string, signal: AbortSignal): Promise<Removal | undefined> {
     const removal = this.removalOf(key);
     const due = isNeeded(removal) ? removal.live : removal?.kind === "step" ? objectToRemove(removal) : undefined;
     if (due !== undefined) await this.#reads.beforeDeleting(due, signal);

@@ -42,14 +42,14 @@ export function emptyLeavesOf(
 }
 
 /** Whether an empty container or null is anywhere in the value. */
-function holdsEmpty(value: unknown): boolean {
+function containsEmpty(value: unknown): boolean {
   if (typeof value !== "object") return false;
   if (value === null) return true;
   let isEmpty = true;
   for (const name in value) {
     const child: unknown = Reflect.get(value, name);
     if (child === undefined) continue;
-    if (holdsEmpty(child)) return true;
+    if (containsEmpty(child)) return true;
     isEmpty = false;
   }
   return isEmpty;
@@ -97,7 +97,7 @@ function ofList(desired: readonly unknown[], baseline: Baseline): EmptyLeaves | 
   const items: EmptyLeavesOfItem[] = [];
   for (const item of desired) {
     // Finding the live item is the expensive part, and few items need it.
-    if (!holdsEmpty(item)) continue;
+    if (!containsEmpty(item)) continue;
     const scalars = scalarsOf(item);
     const leaves = ofValue(item, baselineOfItem(baseline, scalars));
     if (leaves !== undefined) items.push({ scalars, leaves });

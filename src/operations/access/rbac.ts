@@ -46,7 +46,7 @@ async function report(
   const { snapshot, packages } = await loadOffline(settings, io);
   const absence = describeAbsence(snapshot);
   if (absence !== undefined) throw new KeelsonError("Unreadable", absence);
-  const finder = withDefinitions(discovery, snapshot);
+  const finder = withCrds(discovery, snapshot);
   const defaultNamespace = settings.kubectl.namespace ?? "default";
   const addons = desiredAddons(snapshot);
   const desired = await resolveDesired(addons.input, { discovery: finder, defaultNamespace });
@@ -143,7 +143,7 @@ async function withCluster<T>(
 }
 
 /** Adds the kinds of the directory's own CRDs, which are not served yet. */
-function withDefinitions(discovery: Finder, snapshot: ManifestSnapshot): Finder {
+function withCrds(discovery: Finder, snapshot: ManifestSnapshot): Finder {
   const defined = snapshot.objects
     .filter(({ kind }) => kind === "CustomResourceDefinition")
     .flatMap(({ body }) => resourcesOf(parseJson(body)));

@@ -18,7 +18,7 @@ import { ChangeLog } from "../../log/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import type { ApplyReport } from "../reports.ts";
 import { reportApply } from "./apply-result.ts";
-import { admitPlanned, type BoundPlan, stalePlan, whatMoved } from "./bound-plan.ts";
+import { admitPlanned, type BoundPlan, changesSince, stalePlan } from "./bound-plan.ts";
 import {
   missingDirectory,
   type OpenLoop,
@@ -97,7 +97,7 @@ export function applyPlannedPass(
     const compared = new Set<string>();
     const bound = { mode: modeOf(options), admit: admitPlanned(plan, compared), isBound: true };
     const opened = await openLoop(ports, { ...options, ...bound }, signal);
-    const moved = whatMoved(plan, await reportPlan(opened, options, { client: ports.client, signal }));
+    const moved = changesSince(plan, await reportPlan(opened, options, { client: ports.client, signal }));
     if (moved.length > 0) throw stalePlan(planFrom, moved);
     for (const { key } of opened.parts.engine.plan().steps) compared.add(key);
     return execute(opened, { ports, options: { ...options, isBound: true }, signal });

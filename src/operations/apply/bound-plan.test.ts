@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { PlanReport, StepReport } from "../reports.ts";
-import { parseBoundPlan, whatMoved } from "./bound-plan.ts";
+import { changesSince, parseBoundPlan } from "./bound-plan.ts";
 
 const dns = { group: "apps", kind: "Deployment", namespace: "kube-system", name: "dns" };
 const step: StepReport = {
@@ -26,9 +26,9 @@ const plan: PlanReport = {
 };
 const withStep = (changed: Partial<StepReport>): PlanReport => ({ ...plan, steps: [{ ...step, ...changed }] });
 
-describe("whatMoved", () => {
+describe("changesSince", () => {
   it("finds nothing if the same plan would be made again", () => {
-    expect(whatMoved(plan, structuredClone(plan))).toEqual([]);
+    expect(changesSince(plan, structuredClone(plan))).toEqual([]);
   });
 
   it.each<[string, PlanReport, RegExp]>([
@@ -42,7 +42,7 @@ describe("whatMoved", () => {
     ["nothing to do", { ...plan, steps: [] }, /nothing to do about it now/],
     ["more to take", withStep({ takes: [{ kind: "Pod", count: 2 }] }), /also delete 2 Pod, planned nothing/],
   ])("names %s", (_, now, text) => {
-    const moved = whatMoved(plan, now);
+    const moved = changesSince(plan, now);
 
     expect(moved).toHaveLength(1);
     expect(moved[0]).toMatch(text);
@@ -51,7 +51,7 @@ describe("whatMoved", () => {
   it("names a step that was not planned", () => {
     const other: StepReport = { action: "delete", object: { ...dns, name: "old" }, reason: "left", diff: [] };
 
-    expect(whatMoved(plan, { ...plan, steps: [step, other] })).toEqual([
+    expect(changesSince(plan, { ...plan, steps: [step, other] })).toEqual([
       "Deployment kube-system/old: it is not planned to delete it; now it would be: left",
     ]);
   });
@@ -63,14 +63,14 @@ describe("whatMoved", () => {
     });
     const saved = parseBoundPlan(JSON.stringify(withHooks("post-upgrade Job check")), "p.json");
 
-    expect(whatMoved(saved, withHooks("pre-upgrade Job migrate", "post-upgrade Job check"))).toEqual([
+    expect(changesSince(saved, withHooks("pre-upgrade Job migrate", "post-upgrade Job check"))).toEqual([
       "package db, pre-upgrade Job migrate: the plan does not run it",
     ]);
   });
 
   it("ignores held and waiting objects", () => {
     expect(
-      whatMoved({ ...plan, steps: [step, { ...step, action: "hold", object: { ...dns, name: "x" } }] }, plan),
+      changesSince({ ...plan, steps: [step, { ...step, action: "hold", object: { ...dns, name: "x" } }] }, plan),
     ).toEqual([]);
   });
 });

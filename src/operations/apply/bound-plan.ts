@@ -85,13 +85,13 @@ function isStep(value: unknown): value is StepReport {
 }
 
 /** Describes how the current state differs from a saved plan; empty if the plan is still valid. Pure. */
-export function whatMoved(plan: BoundPlan, now: PlanReport): readonly string[] {
+export function changesSince(plan: BoundPlan, now: PlanReport): readonly string[] {
   const moved: string[] = [];
   if (plan.set !== now.set) moved.push(`it is for ${setName(plan.set)}, and this is ${setName(now.set)}`);
   if (plan.cluster === undefined || plan.cluster !== now.cluster) moved.push("it was made for another cluster");
   // In another cluster or set every object differs, so listing them adds nothing.
   if (moved.length > 0) return moved;
-  const steps = stepsThatMoved(plan, now);
+  const steps = changedSteps(plan, now);
   if (plan.desired !== now.desired) moved.push(`the directory has changed (${now.desired})`);
   const planned = hooksIn(plan.packages);
   const unplanned = hooksIn(now.packages).filter((hook) => !planned.includes(hook));
@@ -110,7 +110,7 @@ function setName(set: string): string {
   return set === "" ? "the default set" : `set "${set}"`;
 }
 
-function stepsThatMoved(plan: BoundPlan, now: PlanReport): readonly string[] {
+function changedSteps(plan: BoundPlan, now: PlanReport): readonly string[] {
   const planned = new Map(plan.steps.map((step) => [refKey(step.object), step]));
   const present = new Map(now.steps.map((step) => [refKey(step.object), step]));
   const moved: string[] = [];

@@ -1,6 +1,6 @@
 import type { Settings } from "../../config/index.ts";
 import {
-  contestedFields,
+  conflictingFields,
   describeAbsence,
   type ProblemReport,
   treatmentOfObject,
@@ -112,7 +112,7 @@ export function lintReport(snapshot: ManifestSnapshot): LintReport {
       problems.push(problemOf(manifest, treatment.hint));
   }
   problems.push(...duplicatesIn(snapshot));
-  for (const { manifest, message } of contestedFields(snapshot)) problems.push(problemOf(manifest, message));
+  for (const { manifest, message } of conflictingFields(snapshot)) problems.push(problemOf(manifest, message));
   for (const { file, line, message } of [...snapshot.problems, ...snapshot.warnings])
     problems.push({ file, line: line ?? 0, message });
   objects.sort((a, b) => comparePlaces(a, b) || compareRefs(a.object, b.object));

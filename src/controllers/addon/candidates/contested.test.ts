@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { snapshotOf } from "../samples.case.ts";
-import { adviceOn, contestedFields } from "./contested.ts";
+import { adviceOn, conflictingFields } from "./contested.ts";
 
 const deployment = (spec: object): string =>
   JSON.stringify({ apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "dns", namespace: "a" }, spec });
@@ -19,7 +19,7 @@ const webhook = (annotations: object, clientConfig: object): string =>
   });
 const INJECT = { "cert-manager.io/inject-ca-from": "a/cert" };
 
-describe("contestedFields", () => {
+describe("conflictingFields", () => {
   it.each([
     [
       "replicas of what is scaled",
@@ -27,7 +27,7 @@ describe("contestedFields", () => {
       /dns-scale scales it/,
     ],
   ])("finds %s", (_, files, message) => {
-    const found = contestedFields(snapshotOf(files));
+    const found = conflictingFields(snapshotOf(files));
 
     expect(found).toHaveLength(1);
     expect(found[0]?.message).toMatch(message);
@@ -40,7 +40,7 @@ describe("contestedFields", () => {
     ["a bundle that nobody injects", { "w.yaml": webhook({}, { caBundle: "Cg==" }) }],
     ["an injected object without a bundle", { "w.yaml": webhook(INJECT, { url: "https://x.example" }) }],
   ])("does not report %s", (_, files) => {
-    expect(contestedFields(snapshotOf(files))).toEqual([]);
+    expect(conflictingFields(snapshotOf(files))).toEqual([]);
   });
 });
 

@@ -14,7 +14,7 @@ const AUTOSCALED: ReadonlySet<string> = new Set(["Deployment", "StatefulSet", "R
  * Finds fields that would cause a permanent field manager conflict: the `replicas` of a workload that a
  * HorizontalPodAutoscaler in the same directory scales.
  */
-export function contestedFields(snapshot: Pick<ManifestSnapshot, "objects">): readonly ContestedField[] {
+export function conflictingFields(snapshot: Pick<ManifestSnapshot, "objects">): readonly ContestedField[] {
   const scaled = new Map<string, string>();
   for (const manifest of snapshot.objects) {
     if (manifest.kind !== "HorizontalPodAutoscaler") continue;

@@ -7,7 +7,7 @@
  * Within `controllers/addon`, it may import only `state` and `overrides`.
  */
 
-export { adviceOn, contestedFields } from "./contested.ts";
+export { adviceOn, conflictingFields } from "./contested.ts";
 export { environmentConflict, environmentError, isInUse } from "./environment-rules.ts";
 export {
   type DesiredAddons,

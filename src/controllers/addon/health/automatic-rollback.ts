@@ -245,7 +245,7 @@ export class AutomaticRollback {
     const running = this.#timers.get(addon);
     const timer = running?.version === version ? running : new HealthTimer(version, now);
     timer.observe(rows, unready === undefined, now);
-    if (this.facts.isPinned(addon) || this.facts.excuseOf(addon, rows) !== undefined) timer.restart(now);
+    if (this.facts.isPinned(addon) || this.facts.otherCauseOf(addon, rows) !== undefined) timer.restart(now);
     this.#timers.delete(addon);
     const revision = revisionOf(engine.desired);
     const common = (): Omit<HealthyVersion, "revision"> => ({
@@ -304,8 +304,9 @@ export class AutomaticRollback {
   }
 
   #report({ addon, healthy: { revision }, unready, rows, timer }: Upgrade): UpgradeReport {
-    const excuse = timer.crash === undefined ? this.facts.excuseOf(addon, rows) : undefined;
-    const suspended = this.#suspensionOf(addon, rows) ?? (excuse?.isPassing === false ? excuse.reason : undefined);
+    const otherCause = timer.crash === undefined ? this.facts.otherCauseOf(addon, rows) : undefined;
+    const suspended =
+      this.#suspensionOf(addon, rows) ?? (otherCause?.isPassing === false ? otherCause.reason : undefined);
     const reason = timer.crash ?? unready?.reason;
     return {
       addon,

@@ -1,6 +1,13 @@
 import { describe, expect, it } from "vitest";
 import type { PodFacts } from "../../../readiness/index.ts";
-import { crashingPod, hasFailedRevision, hindranceOf, ignoredNodes, stuckPod, type WorkloadPods } from "./pod-rules.ts";
+import {
+  crashingPod,
+  hasFailedRevision,
+  ignoredNodes,
+  rolloutBlockerOf,
+  stuckPod,
+  type WorkloadPods,
+} from "./pod-rules.ts";
 
 const [UPGRADE, NOW] = [100_000, 200_000];
 
@@ -80,7 +87,7 @@ describe("what is not a version's fault", () => {
     ["DaemonSet", "old+ new-@before", { kind: "lost-nodes", nodes: ["n1"] }],
     ["StatefulSet", "old~~@before", { kind: "lost-nodes", nodes: ["n0"] }],
   ])("a %s with the Pods %s waits for %j", (kind, pods, hindrance) => {
-    expect(hindranceOf(workload(kind, pods), UPGRADE, NOW)).toMatchObject(hindrance);
+    expect(rolloutBlockerOf(workload(kind, pods), UPGRADE, NOW)).toMatchObject(hindrance);
   });
 
   it.each([
@@ -90,7 +97,7 @@ describe("what is not a version's fault", () => {
     ["DaemonSet", "old+ new-@after"],
     ["Deployment", "+ -"],
   ])("nothing excuses a %s with the Pods %s", (kind, pods) => {
-    expect(hindranceOf(workload(kind, pods), UPGRADE, NOW)).toBeUndefined();
+    expect(rolloutBlockerOf(workload(kind, pods), UPGRADE, NOW)).toBeUndefined();
   });
 });
 

@@ -9,7 +9,7 @@ export interface WorkloadPods extends WorkloadFacts {
 }
 
 /** A reason why a rollout cannot finish that is not the new version's fault. */
-export type Hindrance =
+export type RolloutBlocker =
   /** Unready Pods of another revision. `isPassing`: they are terminating, and not overdue. */
   | { readonly kind: "other-revision"; readonly pod: PodFacts; readonly isPassing: boolean }
   /** Pods on lost nodes count as unavailable, so the controller replaces no further Pod. */
@@ -43,7 +43,7 @@ export function ignoredNodes(workload: WorkloadPods, lostBy: number): readonly s
  * Why a rollout is blocked through no fault of the new version. Undefined if a Pod of the new revision is unready, or if no
  * cause is found.
  */
-export function hindranceOf(workload: WorkloadPods, lostBy: number, now: number): Hindrance | undefined {
+export function rolloutBlockerOf(workload: WorkloadPods, lostBy: number, now: number): RolloutBlocker | undefined {
   // A Deployment starts its new Pods regardless of the old ones.
   if (workload.kind === "Deployment") return undefined;
   const { living, nodes } = withoutLost(workload, lostBy);

@@ -2,10 +2,10 @@
 import { describeRef } from "../../../object/index.ts";
 import type { DesiredRow } from "./addon-rows.ts";
 import { hasUnreadyPods, type PodReader } from "./pod-reader.ts";
-import { type Hindrance, hindranceOf } from "./pod-rules.ts";
+import { type RolloutBlocker, rolloutBlockerOf } from "./pod-rules.ts";
 
 /** Why an unhealthy version is not at fault. `isPassing`: the cause occurs in every rollout, so it is not reported. */
-export interface Excuse {
+export interface OtherCause {
   readonly reason: string;
   readonly isPassing: boolean;
 }
@@ -17,7 +17,7 @@ const SHOWN_NODES = 3;
  * because the other workloads may be unready as a result. A workload that waits for lost nodes still serves, so it excuses
  * only itself. `isOnlyUnready` returns whether the add-on is healthy apart from the rows passed to it.
  */
-export function excuseOf(
+export function otherCauseOf(
   rows: readonly DesiredRow[],
   {
     pods,
@@ -30,15 +30,15 @@ export function excuseOf(
     readonly now: number;
     readonly isOnlyUnready: (rows: readonly DesiredRow[]) => boolean;
   },
-): Excuse | undefined {
+): OtherCause | undefined {
   const hindered = rows.filter(hasUnreadyPods).flatMap((row) => {
     const facts = pods.last(row);
     // The last read may be from before the template changed.
     const isOwn = facts !== undefined && facts.generation === row.live?.pods?.generation;
-    const hindrance = isOwn ? hindranceOf(facts, lostBy, now) : undefined;
+    const hindrance = isOwn ? rolloutBlockerOf(facts, lostBy, now) : undefined;
     return hindrance === undefined ? [] : [{ row, hindrance }];
   });
-  const isPassing = (each: Hindrance): boolean => each.kind === "other-revision" && each.isPassing;
+  const isPassing = (each: RolloutBlocker): boolean => each.kind === "other-revision" && each.isPassing;
   const lasting = hindered.find(({ hindrance }) => hindrance.kind === "other-revision" && !hindrance.isPassing);
   const found = lasting ?? (isOnlyUnready(hindered.map(({ row }) => row)) ? hindered[0] : undefined);
   if (found === undefined) return undefined;

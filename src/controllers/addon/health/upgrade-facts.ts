@@ -8,7 +8,7 @@ import type { DesiredRow, SetView, Unready } from "./addon-rows.ts";
 import { delayedAddons, unreadyIn } from "./addon-rows.ts";
 import { stableMsOf } from "./health-timer.ts";
 import { isRollingOut, mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
-import { type Excuse, excuseOf, podWarnings } from "./rollout-notes.ts";
+import { type OtherCause, otherCauseOf, podWarnings } from "./rollout-notes.ts";
 
 /** The dependencies of {@link UpgradeFacts}. */
 export interface UpgradeFactsPorts extends SetView {
@@ -107,10 +107,10 @@ export class UpgradeFacts {
     return unreadyIn(rows, (row) => except.includes(row) || this.#ports.pods.ignoredNodes(row, lostBy).length > 0);
   }
 
-  excuseOf(addon: string, rows: readonly DesiredRow[]): Excuse | undefined {
+  otherCauseOf(addon: string, rows: readonly DesiredRow[]): OtherCause | undefined {
     const { pods, clock } = this.#ports;
     const isOnlyUnready = (some: readonly DesiredRow[]): boolean => this.unreadyIn(addon, rows, some) === undefined;
-    return excuseOf(rows, { pods, lostBy: this.lostBy(addon), now: clock.now(), isOnlyUnready });
+    return otherCauseOf(rows, { pods, lostBy: this.lostBy(addon), now: clock.now(), isOnlyUnready });
   }
 
   /** The unready workloads whose Pods should be read to find the cause. */

@@ -80,11 +80,11 @@ export async function stillRuns(earlier: Render, active: Render, context: DryRun
   const own = context.overridden(earlier.objects.map((each) => inMode(each, "Reconcile")));
   const known = new Set([...own, ...context.overridden(earlier.objects)].map(({ digest }) => digest));
   const isBeside = active.namespace !== earlier.namespace || active.isEnsureExists === true;
-  const telling = isBeside
+  const distinctive = isBeside
     ? own.filter((each) => !holdsData(groupVersionKindOf(each)))
     : context.overridden(active.objects).filter((each) => !known.has(each.digest) && isReconciled(each));
   const located = await mapInParallel(
-    telling.filter((each) => !isFromCrds(each)),
+    distinctive.filter((each) => !isFromCrds(each)),
     (object) => locate(object, context),
   );
   const runs = ({ live }: Located): boolean => known.has(appliedOf(live) ?? "");

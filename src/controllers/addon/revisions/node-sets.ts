@@ -181,13 +181,13 @@ export class NodeSets {
       const has = ([name, input]: readonly [string, string]): boolean =>
         [input, ...(packageAliases?.[name] ?? [])].includes(each.source?.packages[name] ?? "");
       if (!valid.every(has)) continue;
-      if (await this.#holdsAll(each.revision, desired, signal)) return each === newest ? own : each.digest;
+      if (await this.#containsAll(each.revision, desired, signal)) return each === newest ? own : each.digest;
     }
     return own;
   }
 
   /** Whether a revision contains all plain objects of a set, unchanged. False if the revision is damaged or deleted. */
-  async #holdsAll(revision: number, { objects }: DesiredSet, signal: AbortSignal): Promise<boolean> {
+  async #containsAll(revision: number, { objects }: DesiredSet, signal: AbortSignal): Promise<boolean> {
     try {
       const plain = new Map([...objects].filter(([, { manifest }]) => manifest.package === undefined));
       const { added, changed } = compareSets(await this.#ports.store.members(revision, signal), plain);

@@ -13,7 +13,7 @@ import type { KeelsonError } from "../../../errors/index.ts";
 import type { ApiResource, EventRecorder, RecordedEvent } from "../../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { apiVersionOf, describeRef, type GroupVersionKind, groupKindKey, parseRefKey } from "../../../object/index.ts";
-import { adviceForKnownManager, adviceOn, contestedFields } from "../candidates/contested.ts";
+import { adviceForKnownManager, adviceOn, conflictingFields } from "../candidates/contested.ts";
 import type { DesiredAddons } from "../candidates/labels.ts";
 import { UNLABELLED_ADVICE } from "../candidates/labels.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
@@ -344,7 +344,7 @@ function* sourceMessages({ snapshot, addons, packages }: AddonSnapshot): Iterabl
       };
     }
   }
-  for (const { manifest, message } of contestedFields(snapshot)) {
+  for (const { manifest, message } of conflictingFields(snapshot)) {
     const { kind, name, origin } = manifest;
     const key = `contested ${origin.file} ${kind} ${name}`;
     yield { key, level: "warn", message: `${kind} ${name}: ${message}`, place: origin };

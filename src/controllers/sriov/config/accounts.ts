@@ -15,7 +15,7 @@ export function serviceAccounts(namespace: string): Informer<string> {
  * The ServiceAccounts that the DaemonSets in `manifests` use but that `manifests` does not define. The installation must
  * provide them.
  */
-export function accountsOfOthers(manifests: readonly ManifestObject[]): readonly string[] {
+export function foreignServiceAccounts(manifests: readonly ManifestObject[]): readonly string[] {
   const own = new Set(manifests.filter(({ kind }) => kind === "ServiceAccount").map(({ name }) => name));
   const used = manifests.filter(({ kind }) => kind === "DaemonSet").map(accountOf);
   return [...new Set(used)].filter((name) => name !== "" && !own.has(name));

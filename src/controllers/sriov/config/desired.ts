@@ -4,7 +4,7 @@ import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { ManifestObject, Problem } from "../../../manifest/index.ts";
 import { groupVersionKindOf, refKey } from "../../../object/index.ts";
 import type { TemplateFolder } from "../../../source/index.ts";
-import { accountsOfOthers } from "./accounts.ts";
+import { foreignServiceAccounts } from "./accounts.ts";
 import { COMPONENTS, type Component, type ComponentName, type RenderContext } from "./components.ts";
 import { inputsDigest, mistypedSwitch, readTemplates, templateData } from "./inputs.ts";
 import { runsOnNodes, toOperand } from "./operand.ts";
@@ -44,7 +44,7 @@ export function desiredOperands(templates: Templates, context: RenderContext): D
     const { objects, errors } = renderComponent(templates, component, context);
     for (const manifest of objects) declared.push({ manifest, mode: isEnabled ? "Reconcile" : "Absent" });
     broken.push(...errors.map((error) => `${component.name}@${shortDigest(error.message)}`));
-    const accounts = isEnabled ? accountsOfOthers(objects) : [];
+    const accounts = isEnabled ? foreignServiceAccounts(objects) : [];
     components.push({ name: component.name, isEnabled, keys: objects.map(keyOf), accounts, errors });
   }
   const input = { declared, mentioned: [], broken, isMissing: false, isEmptyMeant: true, reduced: new Map() };

@@ -61,13 +61,13 @@ export function createDrainController(options: DrainControllerOptions): Controll
         const isFreed =
           before?.isCordoned === true &&
           after?.isCordoned !== true &&
-          !isUnavailable(view.stateOf(target.name)?.slotAnswer);
+          !isUnavailable(view.stateOf(target.name)?.slotState);
         if (equalJson(before?.labels, after?.labels)) return isFreed ? [target.name, SLOTS] : [target.name];
         view.regroup();
         return [target.name, SLOTS];
       }),
       watch(nodeStates, ({ target, before, after }) => {
-        const isFreed = isUnavailable(before?.slotAnswer) && !isUnavailable(after?.slotAnswer);
+        const isFreed = isUnavailable(before?.slotState) && !isUnavailable(after?.slotState);
         return isFreed ? [target.name, SLOTS] : [target.name];
       }),
       watch(pools, () => {

@@ -18,7 +18,7 @@ import {
 import { annotate, DRAIN_MANAGER, writerOf } from "./annotate.ts";
 import { stateRefOf } from "./condition.ts";
 import { Eviction, pollDelayOf } from "./eviction.ts";
-import { IgnoredAnswers } from "./ignored-answers.ts";
+import { IgnoredDrainStates } from "./ignored-drain-states.ts";
 import { pausePoolOf, resumePools } from "./machine-config-pools.ts";
 import type { DrainReporter } from "./reporter.ts";
 import { CORDON, isRaised, lowerFlag, raiseFlag } from "./shared-flag.ts";
@@ -68,13 +68,13 @@ export class Drainer {
   readonly #lock: Limiter = new Limiter(1);
   readonly #running: Map<string, Running> = new Map();
   readonly #slots: SlotLedger;
-  readonly #ignored: IgnoredAnswers;
+  readonly #ignored: IgnoredDrainStates;
   #isRecovered = false;
 
   constructor(options: DrainerOptions) {
     this.#options = options;
     this.#slots = new SlotLedger(options);
-    this.#ignored = new IgnoredAnswers(options);
+    this.#ignored = new IgnoredDrainStates(options);
   }
 
   /** Once per term: resumes MachineConfigPools whose last draining node was deleted while there was no leader. */

@@ -3,7 +3,7 @@ import type { KubeObject } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { CURRENT_ANNOTATION, DRAINING, isUnavailable, judgeSlot, NODE_STATES, type Slot } from "../api/index.ts";
 import { type Annotation, annotate } from "./annotate.ts";
-import { Answers } from "./answers.ts";
+import { DrainStates } from "./drain-states.ts";
 import type { DrainRecord, DrainView } from "./view.ts";
 
 interface Options extends Term {
@@ -17,11 +17,11 @@ export class SlotLedger {
   /** Nodes that have taken a slot in this term. Needed if a node state is deleted before the informer shows our cordon. */
   readonly holders: Set<string> = new Set();
   readonly #options: Options;
-  readonly #answers: Answers;
+  readonly #answers: DrainStates;
 
   constructor(options: Options) {
     this.#options = options;
-    this.#answers = new Answers(options.clock);
+    this.#answers = new DrainStates(options.clock);
   }
 
   /** Loads the current drain states. Await it before calling {@link judge}. */
@@ -43,7 +43,7 @@ export class SlotLedger {
   estimate(name: string): Slot {
     const { view } = this.#options;
     return judgeSlot(name, view.groupOf(name), (other) =>
-      view.nodeOf(other)?.isCordoned ? DRAINING : view.stateOf(other)?.slotAnswer,
+      view.nodeOf(other)?.isCordoned ? DRAINING : view.stateOf(other)?.slotState,
     );
   }
 

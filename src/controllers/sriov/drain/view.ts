@@ -40,7 +40,7 @@ export interface DrainNodeState
     Omit<DrainMarks, "request" | "isCordoned" | "isDown" | "hasLeft"> {
   readonly resourceVersion: string;
   /** The drain state that counts against the pool's limit: `current`, or Idle if the drain was skipped. */
-  readonly slotAnswer: string | undefined;
+  readonly slotState: string | undefined;
   /** A SriovOperatorConfig owns the node state, which means that the config selects the node or once did. */
   readonly isOwned: boolean;
   /** The node state's generation, if the drain state is DrainComplete and every reported NIC in the spec is configured. */
@@ -83,7 +83,7 @@ export function projectNodeState(object: KubeObject): DrainNodeState {
     resourceVersion: object.metadata.resourceVersion ?? "",
     desired,
     current,
-    slotAnswer: slotAnswerOf(object),
+    slotState: slotAnswerOf(object),
     isOwned: object.metadata.ownerReferences?.some(({ kind }) => kind === CONFIGS.kind) === true,
     settledGeneration: current === DRAIN_COMPLETE && isSettled(object) ? object.metadata.generation : undefined,
     isExternal,

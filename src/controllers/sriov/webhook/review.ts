@@ -35,7 +35,7 @@ export const ALLOWED: AdmissionVerdict = { kind: "allowed" };
  * The response to a request body; undefined if the body is not an AdmissionReview (HTTP 400). Never throws: an error
  * becomes a denial.
  */
-export async function answerReview(body: string, review: Reviewer): Promise<JsonObject | undefined> {
+export async function respondToReview(body: string, review: Reviewer): Promise<JsonObject | undefined> {
   const request = requestIn(body);
   if (request === undefined) return undefined;
   const uid = String(request.uid ?? "");

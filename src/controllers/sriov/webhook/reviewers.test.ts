@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { JsonObject, KubeObject } from "../../../object/index.ts";
 import { parseSupportedNics } from "../api/index.ts";
-import { type AdmissionVerdict, answerReview } from "./review.ts";
+import { type AdmissionVerdict, respondToReview } from "./review.ts";
 import { reviewers } from "./reviewers.ts";
 
 const NICS = parseSupportedNics({ intel: "8086 158b 154c", mellanox: "15b3 1017 1018", broken: "1234" });
@@ -363,7 +363,7 @@ describe("SriovNetworkNodePolicy", () => {
   });
 });
 
-describe("answerReview", () => {
+describe("respondToReview", () => {
   const body = (request: JsonObject): string =>
     JSON.stringify({ apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview", request });
   const allow = async (): Promise<AdmissionVerdict> => ({
@@ -373,7 +373,7 @@ describe("answerReview", () => {
   });
 
   it("answers under the same uid, with patch and warnings", async () => {
-    const answer = await answerReview(body({ uid: "u1", operation: "CREATE", object: { metadata: {} } }), allow);
+    const answer = await respondToReview(body({ uid: "u1", operation: "CREATE", object: { metadata: {} } }), allow);
 
     expect(answer).toEqual({
       apiVersion: "admission.k8s.io/v1",
@@ -391,7 +391,7 @@ describe("answerReview", () => {
   it.each(["", "{}", '{"apiVersion":"admission.k8s.io/v1beta1","kind":"AdmissionReview","request":{}}'])(
     "refuses %j",
     async (text) => {
-      expect(await answerReview(text, allow)).toBeUndefined();
+      expect(await respondToReview(text, allow)).toBeUndefined();
     },
   );
 
@@ -401,14 +401,14 @@ describe("answerReview", () => {
       seen.push(metadata.name ?? "");
       return { kind: "allowed" };
     };
-    await answerReview(body({ operation: "DELETE", oldObject: { metadata: { name: "old" } } }), reviewOf);
+    await respondToReview(body({ operation: "DELETE", oldObject: { metadata: { name: "old" } } }), reviewOf);
 
     expect(seen).toEqual(["old"]);
   });
 
   it("denies a request that it cannot decode or validate", async () => {
-    const broken = await answerReview(body({ operation: "CREATE", object: null }), allow);
-    const failed = await answerReview(body({ operation: "CREATE", object: { metadata: {} } }), () =>
+    const broken = await respondToReview(body({ operation: "CREATE", object: null }), allow);
+    const failed = await respondToReview(body({ operation: "CREATE", object: { metadata: {} } }), () =>
       Promise.reject(new TypeError("no cluster")),
     );
 

@@ -8,7 +8,7 @@ import type { Clock } from "../../../async/index.ts";
 import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import type { TlsSettings } from "../api/index.ts";
-import { answerReview, type Reviewer } from "./review.ts";
+import { type Reviewer, respondToReview } from "./review.ts";
 
 export interface AdmissionServerOptions {
   /** 0: any free port. */
@@ -155,7 +155,7 @@ async function answer(
       request.method === "POST" ? 413 : 405,
       "send an AdmissionReview by POST, within the size limit\n",
     );
-  const review = await answerReview(body, reviewer);
+  const review = await respondToReview(body, reviewer);
   if (review === undefined) return send(response, 400, "not an AdmissionReview of admission.k8s.io/v1\n");
   response.setHeader("Content-Type", "application/json");
   send(response, 200, JSON.stringify(review));

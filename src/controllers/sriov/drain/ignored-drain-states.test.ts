@@ -3,7 +3,7 @@ import { ManualClock } from "../../../async/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
 import { CURRENT_ANNOTATION, NODE_STATES } from "../api/index.ts";
 import { NAMESPACE, OperatorFixture } from "../api/operator-fixture.case.ts";
-import { IgnoredAnswers } from "./ignored-answers.ts";
+import { IgnoredDrainStates } from "./ignored-drain-states.ts";
 import { projectNodeState } from "./view.ts";
 
 it.each([
@@ -14,7 +14,7 @@ it.each([
   const fixture = await OperatorFixture.start([]);
   const clock = new ManualClock();
   const { signal } = new AbortController();
-  const ignored = new IgnoredAnswers({ clock, client: fixture.frame.client, signal, namespace: NAMESPACE });
+  const ignored = new IgnoredDrainStates({ clock, client: fixture.frame.client, signal, namespace: NAMESPACE });
   await fixture.create(NODE_STATES, "n1", {
     metadata: { annotations: { [CURRENT_ANNOTATION]: "DrainComplete" } },
     spec,

@@ -5,13 +5,13 @@ import type { Term } from "../../../runtime/index.ts";
 import { NODE_STATES, slotAnswerOf } from "../api/index.ts";
 
 /** A node state's drain state at one resourceVersion. */
-interface Answer {
-  readonly slotAnswer: string | undefined;
+interface DrainState {
+  readonly slotState: string | undefined;
   readonly resourceVersion: string;
 }
 
 /** A node's drain state in the informer's cache. */
-export interface CachedAnswer extends Answer {
+export interface CachedAnswer extends DrainState {
   readonly name: string;
 }
 
@@ -29,10 +29,10 @@ const WATCH_LAG_MS = 10_000;
  * writes, so this class lists the node states once per leadership term. It may also lag behind our own writes, so this
  * class records their responses.
  */
-export class Answers {
+export class DrainStates {
   readonly #clock: Clock;
   /** Drain states that the informer does not have yet, each with the monotonic time at which it was recorded. */
-  readonly #ahead: Map<string, Answer & { readonly since: number }> = new Map();
+  readonly #ahead: Map<string, DrainState & { readonly since: number }> = new Map();
   #isListed = false;
 
   constructor(clock: Clock) {
@@ -62,7 +62,7 @@ export class Answers {
     // Ignore an older version: a list that began before a write can return after that write.
     if (known !== undefined && isOlder(resourceVersion, known.resourceVersion)) return;
     const since = this.#clock.monotonic();
-    this.#ahead.set(name, { slotAnswer: slotAnswerOf(state), resourceVersion, since });
+    this.#ahead.set(name, { slotState: slotAnswerOf(state), resourceVersion, since });
   }
 
   /** Call after a failed write, because the server may still have applied it. The next {@link load} then lists again. */
@@ -82,7 +82,7 @@ export class Answers {
 
   /** Returns the recorded drain state or the cached one, whichever is newer. */
   currentOf(name: string, cached: CachedAnswer | undefined): string | undefined {
-    return this.#isAhead(name, cached) ? this.#ahead.get(name)?.slotAnswer : cached?.slotAnswer;
+    return this.#isAhead(name, cached) ? this.#ahead.get(name)?.slotState : cached?.slotState;
   }
 
   #isLate(view: LoadOptions["view"]): boolean {

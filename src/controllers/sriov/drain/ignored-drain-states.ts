@@ -27,7 +27,7 @@ interface Options extends Term {
 }
 
 /** Bumps a node state's generation once if its config daemon has nothing to configure and does not react to DrainComplete. */
-export class IgnoredAnswers {
+export class IgnoredDrainStates {
   readonly #options: Options;
   readonly #waits: Map<string, Wait> = new Map();
 

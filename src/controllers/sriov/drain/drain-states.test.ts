@@ -2,19 +2,19 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ManualClock } from "../../../async/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
 import { CURRENT_ANNOTATION } from "../api/index.ts";
-import { Answers } from "./answers.ts";
 import { Cluster } from "./cluster.case.ts";
+import { DrainStates } from "./drain-states.ts";
 
 const state = (current: string, resourceVersion: string): KubeObject => ({
   apiVersion: "sriovnetwork.openshift.io/v1",
   kind: "SriovNetworkNodeState",
   metadata: { name: "n1", resourceVersion, annotations: { [CURRENT_ANNOTATION]: current } },
 });
-const cached = (current: string, resourceVersion: string) => ({ name: "n1", slotAnswer: current, resourceVersion });
+const cached = (current: string, resourceVersion: string) => ({ name: "n1", slotState: current, resourceVersion });
 
 describe("the recorded drain state", () => {
   it("is our own write, until the watch has caught up", () => {
-    const answers = new Answers(new ManualClock());
+    const answers = new DrainStates(new ManualClock());
     answers.note(state("Draining", "10"));
 
     expect(answers.currentOf("n1", cached("Idle", "9"))).toBe("Draining");
@@ -24,7 +24,7 @@ describe("the recorded drain state", () => {
   });
 
   it("is the watch's for a recreated node", () => {
-    const answers = new Answers(new ManualClock());
+    const answers = new DrainStates(new ManualClock());
     answers.note(state("Draining", "10"));
     answers.forget("n1");
 
@@ -32,7 +32,7 @@ describe("the recorded drain state", () => {
   });
 
   it("is not reverted by a list that began before a write", () => {
-    const answers = new Answers(new ManualClock());
+    const answers = new DrainStates(new ManualClock());
     answers.note(state("Draining", "10"));
     answers.note(state("Idle", "9"));
 
@@ -49,7 +49,7 @@ describe("the recorded drain state", () => {
 
     it("is listed once, and again after a write that may have been applied, or that no watch delivers", async () => {
       const clock = new ManualClock();
-      const answers = new Answers(clock);
+      const answers = new DrainStates(clock);
       const old = cached("Idle", "1");
       const options = { ...cluster.term, namespace: "default", view: { recordOf: () => old } };
       await cluster.leave("n1", "Draining", "the leader before us");
