@@ -38,7 +38,7 @@ function OneCause({ cause, tone }: { readonly cause: Cause; readonly tone: Tone 
       </h2>
       {detail !== "" && <p class="cause-detail">{block(readable(detail), 1200)}</p>}
       {(file ?? since) !== undefined && (
-        <p class="trouble-place">
+        <p class="attention-place">
           {file !== undefined && <Place file={file} line={line} />}
           {since !== undefined && (
             <span class="muted">

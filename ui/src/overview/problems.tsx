@@ -63,11 +63,11 @@ function AddonProblem({ status, cause }: AddonsSummary["troubled"][number]): JSX
     ? `The last good render${version && ` (${version})`} still runs`
     : version && `${version} is active`;
   return (
-    <li class={`trouble tone-${look.tone}`}>
+    <li class={`attention-item tone-${look.tone}`}>
       <Status look={look} small />
       <AddonLink name={status.name} class="row-name" />
-      <p class="trouble-why">{oneLine(readable([cause.title, cause.detail].filter(Boolean).join(": ")), 400)}</p>
-      <p class="trouble-place">
+      <p class="attention-why">{oneLine(readable([cause.title, cause.detail].filter(Boolean).join(": ")), 400)}</p>
+      <p class="attention-place">
         {cause.file !== undefined && <Place file={cause.file} line={cause.line} />}
         {running !== "" && <span class="muted">{running}</span>}
       </p>
@@ -83,14 +83,14 @@ function asksForCause({ hasPods, state, readiness }: AttentionRow): boolean {
 function ObjectProblem({ row, isAsked }: { readonly row: AttentionRow; readonly isAsked: boolean }): JSX.Element {
   const look = appearanceOfRow(row);
   return (
-    <li class={`trouble tone-${look.tone}`}>
+    <li class={`attention-item tone-${look.tone}`}>
       <Status look={look} small />
       <a class="row-name" href={hrefOf("object", { key: row.key })}>
         <span class="muted">{kindOf(row)}</span> {nameOf(row)}
       </a>
-      <p class="trouble-why">{oneLine(readable(row.message ?? ""), 400)}</p>
+      <p class="attention-why">{oneLine(readable(row.message ?? ""), 400)}</p>
       {isAsked && <Cause subject={row.key} />}
-      <p class="trouble-place">
+      <p class="attention-place">
         {row.addon !== undefined && <AddonLink name={row.addon} />}
         {row.file !== undefined && <Place file={row.file} line={row.line ?? 0} />}
         {row.since !== undefined && (
@@ -108,7 +108,7 @@ function Cause({ subject }: { readonly subject: string }): JSX.Element | null {
   const store = useStore();
   if (store.api.token === undefined) {
     return (
-      <p class="trouble-why">
+      <p class="attention-why">
         <button type="button" class="link" onClick={() => (store.dialog.value = { kind: "sign-in" })}>
           Sign in to see why
         </button>
@@ -123,18 +123,18 @@ function CauseOf({ subject }: { readonly subject: string }): JSX.Element | null 
   const version = Math.floor(store.now.value / AGAIN_MS);
   const { state } = useLoaded(subject, () => store.api.pods(subject), version);
   const why = state.value.kind === "ready" ? state.value.value.why : undefined;
-  return why === undefined ? null : <p class="trouble-cause">{oneLine(why, 500)}</p>;
+  return why === undefined ? null : <p class="attention-cause">{oneLine(why, 500)}</p>;
 }
 
 function FileProblem({ problem }: { readonly problem: ProblemView }): JSX.Element {
   const { file, line, message } = problem;
   return (
-    <li class="trouble tone-bad">
+    <li class="attention-item tone-bad">
       <Status look={{ tone: "bad", label: file === "" ? "Settings" : "Invalid file" }} small />
       {file === "" ? <span class="row-name">Keelson</span> : <span class="row-name">{oneLine(file, 200)}</span>}
-      <p class="trouble-why">{oneLine(message, 500)}</p>
+      <p class="attention-why">{oneLine(message, 500)}</p>
       {file !== "" && (
-        <p class="trouble-place">
+        <p class="attention-place">
           <Place file={file} line={line} />
         </p>
       )}

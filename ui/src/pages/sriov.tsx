@@ -40,10 +40,10 @@ function SriovOf({ status }: { readonly status: SriovStatus }): JSX.Element {
         <Panel title="Needs attention">
           <ul class="rows">
             {problems.map(({ object, message }) => (
-              <li key={`${object} ${message}`} class="trouble tone-bad">
+              <li key={`${object} ${message}`} class="attention-item tone-bad">
                 <Status look={{ tone: "bad", label: "Problem" }} small />
                 <span class="row-name">{oneLine(object, 200)}</span>
-                <p class="trouble-why">{oneLine(message, 600)}</p>
+                <p class="attention-why">{oneLine(message, 600)}</p>
               </li>
             ))}
           </ul>

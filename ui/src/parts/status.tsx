@@ -11,7 +11,7 @@ export function appearanceOfRow({ state, readiness }: Pick<ObjectRowView, "state
 }
 
 /** How an entry of the timeline is shown. */
-export function lookOfEntry({ kind, outcome }: Pick<TimelineEntry, "kind" | "outcome">): Appearance {
+export function appearanceOfEntry({ kind, outcome }: Pick<TimelineEntry, "kind" | "outcome">): Appearance {
   switch (kind) {
     case "drift":
       return { tone: "warn", label: "Drift reverted" };

@@ -3,7 +3,7 @@ import type { TimelineEntry } from "../../../src/dashboard/api/object-types.ts";
 import { count, fullTime, kindOf, nameOf, oneLine, readable, withoutTime } from "../format.ts";
 import { hrefOf } from "../router.ts";
 import { Changes } from "./changes.tsx";
-import { lookOfEntry, Status } from "./status.tsx";
+import { appearanceOfEntry, Status } from "./status.tsx";
 import { Ago } from "./time.tsx";
 
 /** Timeline entries, newest first. With `isOfOne`, all are about one object, so its name is omitted. */
@@ -34,7 +34,7 @@ function Times({ repeated }: { readonly repeated: NonNullable<TimelineEntry["rep
 function Entry({ entry, isOfOne }: { readonly entry: TimelineEntry; readonly isOfOne: boolean }): JSX.Element {
   const { object, key, authors, changes, file, line, repeated } = entry;
   const others = authors.filter((author) => !entry.reason.includes(author));
-  const look = lookOfEntry(entry);
+  const look = appearanceOfEntry(entry);
   return (
     <li class={`entry tone-${look.tone}`}>
       <div class="entry-head">
