@@ -63,11 +63,19 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
     const message = `the previous version of ${addon} may have expired: name a revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message);
   }
-  if (target !== undefined) return target;
+  if (target !== undefined) return afterPrunes(stored, target);
   throw new KeelsonError(
     "Refused",
     `the history has no earlier version of ${addon} to return to: fix or restore its files`,
   );
+}
+
+/** The first revision of the same version that lacks the objects whose prune was still delayed in `revision`. */
+function afterPrunes(stored: readonly AddonInRevision[], revision: number): number {
+  const since = stored.filter(({ summary }) => summary.revision >= revision);
+  const end = since.findIndex(({ change }, at) => at > 0 && change !== undefined);
+  const own = end < 0 ? since : since.slice(0, end);
+  return own.find(({ members }) => members.size === own.at(-1)?.members.size)?.summary.revision ?? revision;
 }
 
 /**
