@@ -57,7 +57,10 @@ export function desiredInput(
  */
 function releasesOf(decided: Pick<Decided, "directory" | "decisions">): DesiredInput["releases"] {
   return new Map(
-    decided.directory.packages.flatMap(({ name, renderId, succeededJobs }) => {
+    decided.directory.packages.flatMap(({ name, renderId, succeededJobs, state, rendered, input: files }) => {
+      // The input is not final while a record of the previous release, which stores no merged input, is being updated.
+      if (state === "rendering" && rendered === files && decided.decisions.of(name).version.kind === "source")
+        return [];
       const { id, input } = activeRender(name, decided);
       if (id === undefined || input === undefined) return [];
       return [[name, { id: digestOf([id, input]).slice(-16), succeededJobs: id === renderId ? succeededJobs : [] }]];
