@@ -215,9 +215,10 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
   prune: {
     weight: 3,
     play: async (simulation, addon) => {
-      // The operator reads the list, and would not confirm the deletion of an object that has only moved.
+      // The operator reads the list, and would not confirm the deletion of an object that has only moved, or against a warning.
       const lists = await simulation.both((world) => world.keelson(["prune", world.nameOf(addon)]));
-      if (!lists.some(({ out }) => /\/(claim|settings)\b/.test(out))) await order(simulation, addon, "prune", "--yes");
+      if (!lists.some(({ out }) => /\/(claim|settings)\b|Fix the source first/.test(out)))
+        await order(simulation, addon, "prune", "--yes");
     },
   },
   adopt: {

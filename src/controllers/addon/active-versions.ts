@@ -37,6 +37,8 @@ export interface ActiveVersionsPorts {
   readonly clock: Clock;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
+  /** Whether a package has a stored render, and was not uninstalled since. */
+  readonly isInstalled: (name: string) => boolean;
   /** See `Facts.isSettled`. */
   readonly isSettled: () => boolean;
   /** Whether the engine's desired set is stored as a revision. Default: true. */
@@ -237,7 +239,10 @@ export class ActiveVersions {
     });
     const moves = this.#movesOf(new Map(rolledBack), objects);
     const decided = new Map(
-      all.map(([addon, record]) => [addon, decide(record, candidateOf(record, directory, moves), facts)]),
+      all.map(([addon, record]) => {
+        const isAway = record.active.kind === "revision" && !packages.has(addon) && this.#ports.isInstalled(addon);
+        return [addon, decide(record, { ...candidateOf(record, directory, moves), isAway }, facts)];
+      }),
     );
     return { decisions: new Decisions(decided), moves };
   }

@@ -50,6 +50,8 @@ export interface Candidate {
   readonly digests?: CandidateDigests | undefined;
   /** Its input was rolled back before, so it is not rendered. */
   readonly isRefused?: boolean;
+  /** The package is missing from the source but is not uninstalled yet, so it may return. */
+  readonly isAway?: boolean | undefined;
   /** It is a chart, and a user has paused it. */
   readonly isPaused?: boolean | undefined;
 }
@@ -148,7 +150,8 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   if (isRefused) return { version: active, ...refusal };
   if (!isReady) return { version: active, stage, reason };
   if (isRejected && record.healthy !== undefined) return { version: UNKNOWN, ...refusal };
-  return { version: SOURCE, activates: true, action: pin && "unpin", stage, reason };
+  // If a package returns before its uninstall, the version that ran must still be the active one.
+  return { version: SOURCE, activates: candidate.isAway ? undefined : true, action: pin && "unpin", stage, reason };
 }
 
 /** The rows of the decision table that do not depend on the source. If one matches, no package renders or runs a hook. */
