@@ -14,7 +14,10 @@ interface Commit {
   readonly removes?: true;
 }
 
-/** The add-ons that the removed object waits for after the last commit. `stored` is what a restart keeps between commits. */
+/**
+ * The add-ons that the removed object waits for after the last commit. `stored` simulates saving and reloading the state
+ * between commits.
+ */
 function awaited(commits: readonly Commit[], stored = (state?: ChangesState) => state): readonly unknown[] {
   const inventory = new Inventory();
   const changes = new Changes(inventory);

@@ -3,29 +3,32 @@ import { compareText } from "../../object/index.ts";
 import type { RemovalPolicies } from "../removal-policy.ts";
 import type { Inventory } from "./inventory.ts";
 
-/** The unfinished removals and applies of earlier changes. JSON. */
+/** The removals and applies that earlier source changes have not finished. Stored as JSON. */
 export interface ChangesState {
-  /** Keys of removed objects, by change, newest first. A key may belong to several. */
+  /** The keys of removed objects, grouped by change number, newest first. A key may appear in several changes. */
   readonly removed: readonly (readonly [change: number, keys: readonly string[]])[];
   readonly unapplied: readonly (readonly [key: string, digest: Digest, change: number])[];
   /** For each row of `unapplied`: its add-on, and the numbers of all changes since that add-on was last fully applied. */
   readonly joined?: readonly (readonly [addon: string, changes: readonly number[]])[];
 }
 
-/** An object or package that is not applied yet. */
+/** A version of an object or package that is not applied yet. */
 export interface Version {
   readonly key: string;
   readonly digest: Digest;
   readonly addon: string | undefined;
 }
 
-/** A version that an earlier change did not apply. */
+/** A version that an earlier change introduced and that is still not applied. */
 interface Earlier extends Omit<Version, "key"> {
   readonly change: number;
   readonly joined: readonly number[];
 }
 
-/** If an add-on is edited repeatedly without being applied, only its first change and this many of its latest are stored. */
+/**
+ * Limits the stored change numbers of an add-on that is edited repeatedly without being applied. Only this many of the
+ * oldest and this many of the newest are kept.
+ */
 const MAX_JOINED = 20;
 const NOTHING: ChangesState = { removed: [], unapplied: [] };
 
@@ -39,7 +42,7 @@ export class Changes {
   #begun: ChangesState | undefined;
   #earlier: ReadonlyMap<string, Earlier> = new Map();
   #byAddon: ReadonlyMap<string | undefined, readonly number[]> = new Map();
-  /** By key: the changes that removed an object before a rollback restored it. They apply again after the rollback ends. */
+  /** For each object that a rollback restored: the changes that had removed it. They count again after the rollback ends. */
   #restored: Map<string, readonly number[]> = new Map();
   #policies: RemovalPolicies | undefined;
   /** The change numbers of package versions that the current change replaced before they were applied. */
@@ -49,7 +52,7 @@ export class Changes {
     this.#inventory = inventory;
   }
 
-  /** Starts a new change. `state` is how the previous one ended, in this process or another. */
+  /** Starts a new change. `state` is what earlier changes left unfinished, in this process or another. */
   begin(state: ChangesState | undefined): void {
     const { removed, unapplied, joined } = state ?? NOTHING;
     const byKey = new Map<string, number[]>();
@@ -60,7 +63,8 @@ export class Changes {
     const removing = removed.map(([change]) => change);
     const [earlier, byAddon] = [new Map<string, Earlier>(), new Map<string | undefined, readonly number[]>()];
     for (const [at, [key, digest, change]] of unapplied.entries()) {
-      // Earlier releases did not store `joined`. In them, an unapplied version delayed every removal up to its own change.
+      // Earlier Keelson releases did not store `joined`. Fall back to their behaviour: an unapplied version delays the
+      // removals of its own change and of all earlier changes.
       const [addon, changes] = joined?.[at] ?? ["", [change, ...removing.filter((each) => each < change)]];
       earlier.set(key, { digest, change, addon: addon || undefined, joined: changes });
       if (addon !== "") byAddon.set(addon, union(byAddon.get(addon) ?? [], changes));
@@ -72,9 +76,9 @@ export class Changes {
   }
 
   /**
-   * Records which packages have changed again before their earlier version was applied. An object that moved into the
-   * earlier version may now have moved to another add-on. So everything that changes together with such a package also
-   * counts as part of the earlier change.
+   * Records which packages were edited again before their previous version was applied. An object that was moved into that
+   * previous version may now have moved on to another add-on. So everything that is edited together with such a package
+   * also counts as part of the previous version's change.
    */
   takeInputs(policies: RemovalPolicies | undefined): void {
     this.#policies = policies;
@@ -85,8 +89,8 @@ export class Changes {
   }
 
   /**
-   * The change numbers for an object that is removed now. They include its package's unapplied earlier changes, because a
-   * package drops objects only after those are applied.
+   * The change numbers to record for an object that is being removed now. They include the earlier changes that its package
+   * has not applied yet, because a package drops objects only after those changes are applied.
    */
   ofRemoval(ofPackage?: string, key = ""): readonly number[] {
     const earlier = this.#earlier.get(packageKey(ofPackage ?? ""))?.joined ?? [];
@@ -99,8 +103,8 @@ export class Changes {
   }
 
   /**
-   * Switches to a new desired set. `advance` must pass the set to the inventory. `isRestored` returns whether an object
-   * comes from a pinned revision.
+   * Switches to a new desired set, and remembers the removed objects that a rollback restores. `advance` must pass the set
+   * to the inventory. `isRestored` returns whether an object comes from a pinned revision.
    */
   follow(removed: readonly string[], isRestored: (key: string) => boolean, advance: () => void): void {
     const restored = [...removed, ...this.restored]
@@ -135,22 +139,22 @@ export class Changes {
     );
   }
 
-  /** The entry that an earlier change stored for this version, or for the package input that the version was rendered from. */
+  /** The stored entry of an earlier change that matches this version, or the package input that it was rendered from. */
   #earlierOf({ key, digest, addon = "" }: Version): Earlier | undefined {
     const [known, ofPackage] = [this.#earlier.get(key), this.#earlier.get(packageKey(addon))];
     if (known?.digest === digest) return known;
     return ofPackage && this.#policies?.of(addon).input === ofPackage.digest ? ofPackage : undefined;
   }
 
-  /** The versions that earlier changes had not applied when this one began. */
+  /** The versions from earlier changes that were still unapplied when the current change began. */
   get earlier(): ReadonlyMap<string, Omit<Version, "key">> {
     return this.#earlier;
   }
 
   /**
-   * The state to store; undefined if nothing is unfinished. Equal situations give equal states. `isOpen` means that
-   * more edits may join the current change. Its removals are then not stored yet, so that after a restart they still
-   * wait for those edits.
+   * The state to store; undefined if nothing is unfinished. The result is deterministic. `isOpen` means that more edits may
+   * join the current change. The removals of that change are then not stored yet, so that after a restart they still wait
+   * for those edits.
    */
   state(removed: readonly string[], unapplied: readonly Version[], isOpen = false): ChangesState | undefined {
     if (removed.length + unapplied.length === 0) return undefined;

@@ -6,18 +6,21 @@ import type { Confirmed } from "./removals.ts";
 /** By uid: the ids of the findings that a user was shown. */
 export type ShownReasons = ReadonlyMap<string, readonly string[]>;
 
-/** The findings that were confirmed for each uid, grouped by those findings. JSON. */
+/** The confirmed findings as JSON. Each entry has a list of finding ids, and the uids for which that list was confirmed. */
 export type ConfirmedFindings = readonly (readonly [findings: readonly string[], uids: readonly string[]])[];
 
 /**
- * A wildcard for a confirmation that an earlier release stored: it covers all findings except those that must match
- * exactly.
+ * A wildcard finding id for confirmations that an earlier Keelson release stored. It covers all findings except those with
+ * `isExact`.
  */
 const ANY = "*";
 
 /** The confirmations that are not carried out yet. Each covers only the findings that were shown for its object. */
 export class Confirmations implements Confirmed {
-  /** By uid, or by the digest of a held change. Undefined: an earlier release stored it, without its findings. */
+  /**
+   * The confirmed finding ids, by uid or by the digest of a held change. The value is undefined if an earlier Keelson
+   * release stored the confirmation without findings.
+   */
   readonly #findings: Map<string, ReadonlySet<string> | undefined> = new Map();
 
   readonly #inventory: Inventory;
@@ -43,8 +46,9 @@ export class Confirmations implements Confirmed {
   }
 
   /**
-   * Confirms objects by uid, and held changes by digest. Every other held object stays held. An earlier release sends no
-   * findings, so if `shown` lacks an object, its current findings count as shown. `judge` runs the prune rules.
+   * Confirms objects by uid, and held changes by digest. Every other held object stays held. If `shown` has no entry for an
+   * object, all its current findings are confirmed, because earlier Keelson releases send no findings. `judge` runs the
+   * prune rules.
    */
   confirm(given: Iterable<string>, shown: ShownReasons, judge: () => ReadonlyMap<string, Removal>): void {
     const uids = new Set(given);
@@ -55,7 +59,8 @@ export class Confirmations implements Confirmed {
     for (const each of listed) this.#add(each.live.uid, shown.get(each.live.uid) ?? reasonsOf(each, keys));
     const others = held.filter(({ live }) => !this.has(live.uid));
     const packages = new Set(listed.flatMap(({ live }) => live.package ?? []));
-    // The user has confirmed the package's removal, so its data counts as a leftover and does not delay delete hooks.
+    // Mark the data objects of a confirmed package as removed. They then count as leftovers, and do not delay the package's
+    // delete hooks.
     for (const { live } of others.filter(isData))
       if (packages.has(live.package ?? "")) this.#inventory.note(live.key, { isRemoved: true });
     const after = judge();
@@ -68,7 +73,7 @@ export class Confirmations implements Confirmed {
     this.#findings.delete(uid);
   }
 
-  /** The state that must survive a restart. Equal confirmations give equal states. */
+  /** The state that must survive a restart. It is sorted, so that the same confirmations always give the same state. */
   state(isKept: (uid: string) => boolean): { confirmed: readonly string[]; confirmedFindings?: ConfirmedFindings } {
     const confirmed = [...this.#findings.keys()].filter(isKept).sort();
     const groups = new Map<string, readonly [string[], string[]]>();
@@ -90,7 +95,10 @@ export class Confirmations implements Confirmed {
   }
 }
 
-/** The ids of the findings shown. Findings about another listed object are omitted, because it is deleted too. */
+/**
+ * The ids of the findings that a user is shown for an object. Omits findings caused by another object in `listed`, because
+ * that object is deleted too.
+ */
 function reasonsOf({ findings = [] }: Kept, listed: ReadonlySet<string>): readonly string[] {
   return findings.flatMap((each) => (listed.has(each.about ?? "") ? [] : (reasonIdOf(each) ?? [])));
 }

@@ -18,7 +18,7 @@ import { isAppliedBy } from "../set.ts";
 import type { Obstacle } from "../step.ts";
 import { isCustomResource } from "./needs.ts";
 
-/** Kinds that are ignored as contents: every namespace gets them automatically, or they only mirror other objects. */
+/** Kinds that do not count as a Namespace's contents, because they are created automatically or only mirror other objects. */
 const NOT_COUNTED: ReadonlySet<string> = new Set([
   "Event",
   "Event.events.k8s.io",
@@ -84,7 +84,7 @@ export async function foreignContents(
         if (!isKeelsonError(error) || error.code === "Aborted") throw error;
         if (isNothing(error)) return;
         refused.push(`${resource.kind} that cannot be listed`);
-        // A missing permission is not a transient error.
+        // Treat the error as temporary, unless a permission is missing.
         if (error.code !== "Forbidden") isPassing = true;
       }
     }),
@@ -144,23 +144,26 @@ function isNothing({ code }: KeelsonError): boolean {
 }
 
 /**
- * Selects the objects that no Keelson set created. `listed` are the kinds that were listed completely: an owner of such a
- * kind that is not in `found` has been deleted.
+ * Selects the objects that no Keelson set created. `listed` contains the kinds that were listed completely. If an object's
+ * owner has one of these kinds but is not in `found`, the owner has been deleted.
  */
 function foreignAmong(found: readonly Found[], { identity }: Cluster, listed: ReadonlySet<string>): readonly Found[] {
   const byUid = new Map(found.map((each) => [each.object.metadata.uid, each]));
   const isOurs = ({ object }: Found, depth = 0): boolean => {
     const { managedFields = [], labels = {} } = object.metadata;
-    // Without a prunable mode label, the object is EnsureExists, or a user has removed it from the set.
+    // An object that we applied counts as ours only if its labels allow pruning. They do not if its mode is EnsureExists,
+    // or if a user removed them.
     const isPruned = identity.classLabels(labels).length > 0;
     if (isPruned && isAppliedBy(object, identity)) return true;
     const others = managedFields.filter(
       ({ manager }) => manager !== identity.manager && manager !== identity.packageManager,
     );
     if (others.some(({ manager = "" }) => identity.isOtherSet?.(manager) === true)) return true;
-    // The depth limit ends ownership cycles, which count as foreign.
+    // Otherwise, the object is ours if one of its owners is. The depth limit below ends ownership cycles, whose objects
+    // count as foreign.
     const owners = object.metadata.ownerReferences ?? [];
-    // If all owners are deleted, the garbage collector is about to delete the object, such as a pruned workload's Pod.
+    // Do not count an object as foreign if all its owners are gone, such as a pruned workload's Pod: the garbage collector
+    // is about to delete it.
     const isDeleted = ({ apiVersion, kind, uid }: OwnerReference): boolean =>
       !byUid.has(uid) && listed.has(groupKindKey({ group: parseApiVersion(apiVersion).group, kind }));
     if (owners.length > 0 && owners.every(isDeleted)) return true;

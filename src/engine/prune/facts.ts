@@ -30,7 +30,7 @@ export type PruneLimit =
 /** The dependencies between add-ons, removed ones included. */
 export interface RemovalOrder {
   readonly isEmpty: boolean;
-  /** The add-on of an object. May be undefined if that add-on is not part of any dependency. */
+  /** The add-on of an object. May be undefined if the add-on has no dependencies and no dependents. */
   addonOf(live: LiveRecord): string | undefined;
   /** For a removed add-on: an add-on in the source that still depends on it. */
   neededBy(addon: string): string | undefined;
@@ -38,7 +38,7 @@ export interface RemovalOrder {
   goesBefore(dependent: string, addon: string): boolean;
 }
 
-/** Everything that a rule may use other than the object itself. It excludes confirmations. */
+/** The inputs of a rule, other than the object itself. Confirmations are not among them. */
 export interface PruneFacts {
   readonly desired: DesiredSet;
   readonly inventory: Pick<Inventory, "of" | "addonOf" | "holdersOf">;
@@ -60,9 +60,9 @@ export interface PruneFacts {
 
   /** The obstacles that `ClusterReads` has found, by uid. */
   readonly obstacles?: ReadonlyMap<string, Obstacle & { readonly untilMs: number }>;
-  /** The dependencies of objects that exist or are about to be created. */
+  /** The dependencies that existing or soon-to-be-created objects have on other objects. */
   readonly needs?: readonly Need[];
-  /** When `needs` is read from the cluster again, in monotonic milliseconds. */
+  /** The time at which `needs` expires and is read from the cluster again, in monotonic milliseconds. */
   readonly needsUntil?: number;
 
   /** Whether the kind is in the prune list, or every kind is pruned. */
@@ -73,7 +73,7 @@ export interface PruneFacts {
   readonly isListExplicit?: boolean | undefined;
   /** How to treat objects that only another addon manager has applied. */
   readonly legacyPrune: "hold" | "auto" | "ignore";
-  /** `--no-prune`. */
+  /** Pruning is disabled, for example by `--no-prune`. */
   readonly isOff: boolean;
   readonly pruneSettleMs: number;
   /** Default: any number of objects. */
@@ -81,7 +81,7 @@ export interface PruneFacts {
   /** The number of the set's objects in the cluster. Only called if the limit is a percentage. */
   readonly countOurs: () => number;
   readonly pausedUntil?: PausedUntil | undefined;
-  /** The removals are being executed. A plan lists steps in order instead of waiting between them. */
+  /** True if the removals are being executed. False for a plan, which lists the steps in order without waiting. */
   readonly isExecuting?: boolean;
   /** Monotonic milliseconds. */
   readonly now: number;
@@ -91,15 +91,18 @@ export interface PruneFacts {
 export interface Removed {
   readonly live: LiveRecord;
   readonly entry: InventoryEntry;
-  /** The file and the add-on that declared it last, if they are known. */
+  /** The file and the add-on that last declared the object, if known. */
   readonly file: string | undefined;
   readonly addon: string | undefined;
   readonly policy: RemovalPolicy;
-  /** The webhook backend, Namespace or CRD with which this object is deleted, even if its own kind is not pruned. */
+  /**
+   * Set if this object is deleted together with a webhook backend, Namespace or CRD, even though its own kind is not
+   * pruned. `ref` names that other object.
+   */
   readonly takenBy?: { readonly ref: ObjectRef; readonly isDue: boolean } | undefined;
 }
 
-/** All removed objects, as the rules have judged them so far. */
+/** All removed objects, with the outcomes of the rules that have run so far. */
 export interface Batch {
   /** All removed objects except the ignored ones. */
   readonly objects: readonly Removed[];
@@ -109,7 +112,7 @@ export interface Batch {
   isDeleting(key: string): boolean;
   /** Whether the object is deleted now, or is reported as waiting for deletion. */
   isBeingRemoved(key: string): boolean;
-  /** Whether the object is being deleted or is held, as opposed to left over or kept permanently. */
+  /** Whether the object is being deleted or its deletion is held. False for leftovers and objects that are always kept. */
   mayGo(key: string): boolean;
   /** Whether a user confirmed this deletion. Rules must not use it to skip a finding that the user was not shown. */
   isRequested(live: LiveRecord): boolean;
@@ -120,7 +123,7 @@ export type Rule = ObjectRule | BatchRule;
 
 interface RuleRow {
   readonly name: string;
-  /** Undefined for a rule that the reference does not list. */
+  /** The rule's row in docs/reference/prune.md. Undefined if that page does not list the rule. */
   readonly doc?: readonly [condition: string, outcome: string];
 }
 
@@ -129,7 +132,10 @@ export interface ObjectRule extends RuleRow {
   readonly find: (object: Removed, facts: PruneFacts) => Found | undefined;
 }
 
-/** A rule that depends on what else is deleted. It returns its findings by key, and only the first for a key counts. */
+/**
+ * A rule whose result depends on which other objects are deleted. It returns findings by object key. If it returns several
+ * for one key, only the first is used.
+ */
 export interface BatchRule extends RuleRow {
   readonly findAll: (batch: Batch, facts: PruneFacts) => Iterable<readonly [key: string, found: Found]>;
 }

@@ -5,13 +5,14 @@ export interface Finding {
   /** The name of the rule. */
   readonly rule: string;
   /**
-   * - `ignore`: the object is not the set's, and is not even listed.
-   * - `keep`, `orphan`: it stays, with or without Keelson's marks.
-   * - `confirm`: it is deleted only after a confirmation.
-   * - `wait`: it is deleted when the condition `until` is met.
+   * - `ignore`: the object does not belong to the set, and is not reported.
+   * - `keep`: the object stays unchanged.
+   * - `orphan`: the object stays, but Keelson's labels and annotations are removed.
+   * - `confirm`: the object is deleted only after a confirmation.
+   * - `wait`: the object is deleted when the condition `until` is met.
    */
   readonly effect: "ignore" | "keep" | "orphan" | "confirm" | "wait";
-  /** The cause, as a clause. Empty for a wait that ends in a moment, which is not reported. */
+  /** The cause, as a clause. Empty for a brief wait, which is not reported. */
   readonly message: string;
   /** The condition that ends the finding. It completes the sentence "will be deleted when …". */
   readonly until?: string | undefined;
@@ -23,22 +24,25 @@ export interface Finding {
   readonly about?: string | undefined;
   /** Distinguishes findings of the same rule: for example, the other tool, or the workload that needs the object. */
   readonly subject?: string | undefined;
-  /** A wait that may never end. It is reported as held, and a user can confirm the deletion. */
+  /** The wait may never end, so the object is reported as held and a user can confirm its deletion. */
   readonly isStuck?: boolean | undefined;
-  /** No confirmation overrides it. */
+  /** A confirmation cannot override this finding. */
   readonly isFirm?: boolean | undefined;
-  /** A confirmation covers only this exact message, because the message counts the objects that would be deleted too. */
+  /**
+   * A confirmation is valid only while the message is unchanged. Set if the message counts other objects that would be
+   * deleted too.
+   */
   readonly isExact?: boolean | undefined;
   /** See `Kept.isLeftOver`. */
   readonly isLeftOver?: boolean | undefined;
-  /** The object is treated as data, although its kind is not a data kind. It is confirmed with its add-on's volumes. */
+  /** Treat the object as data regardless of its kind. Its deletion is confirmed together with its add-on's volumes. */
   readonly isData?: boolean | undefined;
   /**
-   * Set if the object may not really have been removed from the source. It is `first` until the object has been missing
-   * from a source without errors, and `late` afterwards.
+   * Set if the object may not really have been removed from the source. `first`: the object has so far been missing only
+   * while the source had errors. `late`: the object already counted as removed before this doubt arose.
    */
   readonly doubt?: "first" | "late" | undefined;
-  /** When to run the rule again, in monotonic milliseconds, because no event reports that the finding has ended. */
+  /** The time at which to run the rule again, in monotonic milliseconds. Set if no event reports the end of the finding. */
   readonly untilMs?: number | undefined;
   /** See `Waiting.after`. */
   readonly after?: string | undefined;
@@ -49,15 +53,15 @@ export type Found = Omit<Finding, "rule">;
 
 /** The result of all rules for one object. */
 export interface Outcome {
-  /** The findings that no confirmation covers, in the order of the table. */
+  /** The findings that no confirmation covers, in rule order. */
   readonly open: readonly Finding[];
   /** The finding that names the object's state in the status and in metrics. Undefined if the object is deleted. */
   readonly primary: Finding | undefined;
 }
 
 /**
- * The id under which a confirmation stores a finding. A leftover keeps its id while it waits to be deleted with its
- * Namespace.
+ * The id under which a confirmation stores a finding. A leftover's finding always uses the effect `confirm` here, so that
+ * its id does not change while the object waits to be deleted with its Namespace.
  */
 export function idOf({ rule, effect, message, isLeftOver, isExact, subject }: Finding): string {
   return [isLeftOver === true ? "confirm" : effect, rule, (isExact === true ? message : subject) ?? []]
@@ -89,11 +93,12 @@ export function isBrief(finding: Finding | undefined): boolean {
   return finding?.effect === "wait" && finding.message === "";
 }
 
-/** Decides about an object. `findings` are in the order of the table. */
+/** Combines an object's findings into its outcome. `findings` must be in rule order. */
 export function outcomeOf(findings: readonly Finding[], isConfirmed: (finding: Finding) => boolean): Outcome {
   const all = findings.filter((each) => !(isOverridable(each) && isConfirmed(each)));
   const final = all.findIndex(({ effect }) => effect === "orphan" || effect === "ignore");
-  // Reasons against a deletion do not matter for an object that is only orphaned, but a pause forbids any write.
+  // Drop the findings after an `orphan` or `ignore`, because the object is not deleted anyway. Keep a pause: it forbids any
+  // write, including orphaning.
   const isPause = ({ rule }: Finding): boolean => rule === "paused" && all[final]?.effect === "orphan";
   const open = final < 0 ? all : all.filter((each, at) => at <= final || isPause(each));
   return { open, primary: primaryOf(open) };

@@ -5,28 +5,34 @@ import type { LiveRecord } from "../live/record.ts";
 
 /** Everything that is remembered of an object that the source no longer declares. */
 export interface InventoryEntry {
-  /** The files that declared it last, all at the same time. Empty if that is not known. */
+  /** The files that declared the object just before its removal. Empty if unknown. */
   readonly files: readonly string[];
-  /** Its add-on, if only that is known and not its file. */
+  /** The object's add-on. Set if the add-on is known but the file is not. */
   readonly addon?: string | undefined;
   /** The sequence number of the last desired set that contained the object. Undefined if that is not known. */
   readonly set?: number | undefined;
   /** The monotonic time, in milliseconds, of the first snapshot without the object. */
   readonly sinceMs: number;
   /**
-   * The number of the change that removed it, followed by the earlier changes that its package had not applied by then.
-   * Empty for the current change.
+   * The number of the change that removed the object, followed by the earlier changes that its package had not applied by
+   * then. Empty if the current change removed the object.
    */
   readonly changes: readonly number[];
-  /** Source problems that already existed, unchanged, when the object was last declared. They cannot be hiding it. */
+  /** Source problems that already existed when the object was last declared, and so cannot be the reason it is missing. */
   readonly knownBroken: ReadonlySet<string>;
-  /** The source was missing or declared nothing at some time since it was last in a snapshot. */
+  /** The source has been missing or empty at some point since it last declared the object. */
   readonly sinceEmpty: boolean;
-  /** It was removed before the first scan of the cluster, or while its kind was not pruned. */
+  /** The object was removed before the first scan of the cluster, or while its kind was not pruned. */
   readonly isLeftOver: boolean;
-  /** The object was missing from a settled source without errors. It then stays removed, even if an error appears later. */
+  /**
+   * The object was missing while the source was stable and had no errors. From then on it counts as removed, even if an
+   * error appears later.
+   */
   readonly isRemoved?: boolean;
-  /** The object was reported as needing a confirmation, or confirming other objects would have ended its hold. */
+  /**
+   * The object is deleted only if a confirmation lists it. Set if that was reported to the user, or if a confirmation of
+   * other objects would otherwise have ended its hold.
+   */
   readonly needsConfirmation?: boolean;
 }
 
@@ -53,7 +59,7 @@ export interface MissingState {
 export interface InventoryOptions {
   /** Whether a removed object's kind is pruned. Default: it is. */
   readonly isPruned?: (key: string) => boolean;
-  /** The cluster was never scanned, so undesired objects were removed earlier. Default false. */
+  /** The cluster has never been scanned, so any undesired object that is found counts as a leftover. Default false. */
   readonly isInitialSearch?: boolean;
 }
 
@@ -73,12 +79,12 @@ const LONG_AGO = Number.NEGATIVE_INFINITY;
 const NO_PROBLEMS: ReadonlySet<string> = new Set();
 
 /**
- * The only record of removed objects: where each was declared, when and with which change it was removed, and which
- * errors the source had meanwhile. A set's engine and source share it.
+ * The single record of removed objects. For each object, it stores where it was declared, when and by which change it was
+ * removed, and which errors the source has had since. A set's engine and source share one inventory.
  */
 export class Inventory {
   readonly #entries: Map<string, Partial<InventoryEntry>> = new Map();
-  /** Stored uids that need a confirmation. Each stays here until its object is seen and gets an entry. */
+  /** The uids from the stored state that need a confirmation. Each moves to an entry once its object is seen. */
   readonly #unseen: Set<string> = new Set();
   #broken: ReadonlySet<string> = NO_PROBLEMS;
   /** The problems from before this process started. They apply to objects that have no entry. */
@@ -107,8 +113,8 @@ export class Inventory {
   }
 
   /**
-   * Ends the search of the whole cluster, which found `live`. An object that is found later counts as removed after the
-   * search.
+   * Ends the search of the whole cluster. `live` has the keys of the objects found, which become leftovers. An object that
+   * is found later counts as removed after the search.
    */
   endInitialSearch(live: Iterable<string>): void {
     if (!this.#isInitialSearch) return;
@@ -117,8 +123,8 @@ export class Inventory {
   }
 
   /**
-   * Updates the inventory from a new snapshot. `now` is monotonic. `changesOf` returns the change numbers for objects that a package or a
-   * plain file drops now.
+   * Updates the inventory from a new snapshot. `now` is monotonic. `changesOf` returns the change numbers to record for a
+   * newly removed object, given its package name (undefined for a plain file) and its key.
    */
   advance(
     desired: DesiredSet,
@@ -142,7 +148,7 @@ export class Inventory {
     this.#desired = desired;
   }
 
-  /** Merges the state that another leader has stored meanwhile. The holds of both are kept. */
+  /** Merges the state that another leader has stored meanwhile. An object that is held in either state stays held. */
   merge(state: MissingState): void {
     for (const { key, knownBroken, sinceEmpty, isLeftOver, isRemoved = false, needsConfirmation } of state.missing) {
       if (this.#desired?.objects.has(key) === true) continue;
@@ -233,8 +239,8 @@ export class Inventory {
   }
 
   /**
-   * Forgets the objects that are not in `live`. It keeps an origin that the source has recorded, because an etcd
-   * restore can bring the object back.
+   * Forgets the objects that are not in `live`. If the source has recorded where an object was declared, that origin is
+   * kept, because an etcd restore can bring the object back.
    */
   retain(live: ReadonlySet<string>): void {
     this.#unseen.clear();
@@ -246,8 +252,8 @@ export class Inventory {
   }
 
   /**
-   * The state that must survive a restart. `live` are the keys of the undesired objects in the cluster, and
-   * `isComplete` means that this list is complete. Until it is, the holds of objects that were not seen yet are kept.
+   * The state that must survive a restart. `live` has the keys of the undesired objects in the cluster. If that list is not
+   * complete yet (`isComplete` is false), all other entries are stored too, so that their objects stay held.
    */
   state(live: Iterable<string>, isComplete: boolean): MissingState {
     const keys = isComplete ? live : [...live, ...this.keys()];

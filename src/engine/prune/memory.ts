@@ -25,7 +25,7 @@ export interface Knowledge {
 export class PruneMemory {
   readonly confirmations: Confirmations;
   readonly #situation: Situation;
-  /** See `RemovalEvidence.changeBegan`; undefined before the first set. */
+  /** See `RemovalEvidence.changeBegan`; undefined before the first desired set. */
   #changeBegan: number | undefined;
   /** The versions that were still unapplied when this process stopped following the source. */
   #suspended: readonly Pending[] = [];
@@ -42,7 +42,7 @@ export class PruneMemory {
   /** Called before a new desired set takes effect. */
   take(desired: DesiredSet): void {
     const { source, clock, objects, inventory, changes } = this.#situation;
-    // An object that is desired again loses its confirmation: a later removal is evaluated again.
+    // Discard the confirmations of desired objects, so that a later removal is evaluated from scratch.
     for (const row of this.confirmations.size > 0 ? objects.all : [])
       if (row.desired !== undefined && row.live !== undefined) this.confirmations.delete(row.live.uid);
     const removed = [...objects.candidates].map(({ key }) => key);
@@ -51,7 +51,8 @@ export class PruneMemory {
     this.#changeBegan = source?.changeBegan;
     changes.takeInputs(desired.policies);
     this.#suspended = desired.policies?.isSuspended === true ? this.#unapplied() : [];
-    // Omit the source's errors if there is a `source`: it tracks the objects they may hide more precisely and compactly.
+    // If there is a `source`, hide its errors from the inventory. The source itself tracks which objects the errors may
+    // affect, and does so more precisely and with less state.
     const declared = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
     changes.follow(
       removed,
@@ -61,8 +62,8 @@ export class PruneMemory {
   }
 
   /**
-   * Records which objects the prune rules have kept. Only the leader's findings are binding, because only those are
-   * reported to the user.
+   * Records which objects the prune rules have kept. Only the leader (`isExecuting`) marks objects as needing a
+   * confirmation, because only the leader's findings are reported to the user.
    */
   noteKept(kept: readonly Kept[], isExecuting: boolean): void {
     for (const { live, findings = [] } of kept.filter(({ isHidden }) => isHidden !== true)) {
@@ -71,7 +72,7 @@ export class PruneMemory {
     }
   }
 
-  /** Merges the state that another leader has stored in the meantime, so that its holds remain. */
+  /** Merges the state that another leader has stored in the meantime, so that the prunes that it held stay held. */
   remember({ missing, changes, passedOver }: EngineState): void {
     this.#situation.changes.begin(changes);
     this.#suspended = [];
@@ -106,8 +107,8 @@ export class PruneMemory {
   }
 
   /**
-   * The changes that are not applied yet. They are frozen while the leader lags or the set is pinned, because the
-   * source is not followed then.
+   * The versions that are not applied yet. While the source is ignored (see `RemovalPolicies.isSuspended`), the versions
+   * that were unapplied before stay in the list.
    */
   #unapplied(): readonly Pending[] {
     const { objects, changes } = this.#situation;
@@ -128,8 +129,8 @@ function isFromRevision({ objects, policies }: DesiredSet, key: string): boolean
 }
 
 /**
- * The uid to store in `passedOver`, if any. The previous Keelson release does not read `needsConfirmation`, and would
- * delete an object that nothing else holds.
+ * The uid to store in `passedOver`, if any. That list is for the previous Keelson release, which does not read
+ * `needsConfirmation` and would otherwise delete the object.
  */
 function passedOverUid(removal: Removal): readonly string[] {
   if (removal.kind !== "kept") return [];
@@ -137,8 +138,8 @@ function passedOverUid(removal: Removal): readonly string[] {
 }
 
 /**
- * Whether a finding tells the user that the object is deleted only after a confirmation. Other leftovers make no such
- * promise: changing a prune setting is enough to delete them.
+ * Whether a finding tells the user that the object is deleted only after a confirmation. That is not true of leftovers,
+ * other than data objects, because changing a prune setting is enough to delete them.
  */
 function promisesConfirmation(finding: Finding): boolean {
   const { effect, rule, isLeftOver } = finding;

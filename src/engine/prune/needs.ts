@@ -16,14 +16,14 @@ export type Need =
   | { readonly kind: "backend"; readonly by: string; readonly service: string; readonly workloads: readonly string[] }
   /** A workload's Pod template names these objects. */
   | { readonly kind: "template"; readonly by: string; readonly named: readonly string[] }
-  /** These custom resources have finalizers. `by` is their CRD, or the resource itself. */
+  /** These custom resources have finalizers. `by` is the key of their CRD or, for a single resource, its own key. */
   | { readonly kind: "finalizers"; readonly by: string; readonly resources: readonly string[] };
 
 /** An object of the set that exists, or is about to be created. */
 export interface SetObject {
   readonly live: Pick<LiveRecord, "key" | "ref"> & Partial<Pick<LiveRecord, "readiness">>;
   readonly isDesired: boolean;
-  /** The manifest, if the live object matches it or is about to. The object then need not be read from the cluster. */
+  /** The manifest, if the live object matches it or soon will. If set, the object need not be read from the cluster. */
   readonly body: string | undefined;
 }
 
@@ -36,8 +36,8 @@ export function isWorkload(kind: GroupKind): boolean {
 }
 
 /**
- * Built-in groups have no dot or end in `.k8s.io`. A few CRDs use that suffix too, but their resources need no operator
- * to be deleted.
+ * Whether a kind is a custom resource. Built-in groups have no dot or end in `.k8s.io`. A few CRDs use that suffix too.
+ * Treating those as built-in is safe, because their resources can be deleted without an operator.
  */
 export function isCustomResource({ group }: GroupKind): boolean {
   return group.includes(".") && !group.endsWith(".k8s.io");
@@ -81,7 +81,7 @@ class Reader {
 
   async template(workload: SetObject): Promise<readonly Need[]> {
     const { key: by, ref, readiness } = workload.live;
-    // A Job that has completed starts no more Pods.
+    // Skip a completed Job: it starts no more Pods, so it needs nothing.
     if (ref.kind === "Job" && readiness === "Current") return [];
     const spec = fieldOf(podOf(await this.#read(workload)), "spec");
     const named = [...mentionsIn(spec, "", "required")].map((mention) => mention.replace("/", `/${ref.namespace}/`));

@@ -11,7 +11,10 @@ const OBJECTS = {
   config: { name: "config" },
 } as const;
 
-/** Removes objects from their add-ons at once. Returns the names of those that wait for the Gadget, which hangs. */
+/**
+ * Removes the objects from their add-ons in one change. Returns the names of the objects that wait for the Gadget, whose
+ * deletion hangs.
+ */
 function waiting(addons: Partial<Record<keyof typeof OBJECTS, string>>): readonly string[] {
   const placed = Object.entries(addons).map(([name, addon]) => {
     const ref = OBJECTS[name as keyof typeof OBJECTS];

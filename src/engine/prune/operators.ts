@@ -8,9 +8,9 @@ import { isWorkload } from "./needs.ts";
 export type MayOperate = (object: Removed, resource: Removed) => boolean;
 
 /**
- * Guesses which add-ons run a custom resource's operator: the resource's own add-on and the add-on of its CRD. With plain
- * files, the operator may be in a third add-on. So if neither of the two has a removed workload, any plain add-on with a
- * removed workload may run the operator.
+ * Guesses which add-ons may run a custom resource's operator: the resource's own add-on, and the add-on of its CRD. With
+ * plain files, the operator may also be in a third add-on. So if neither of those two add-ons has a removed workload, every
+ * plain-file add-on with a removed workload counts too.
  */
 export function operatorsAmong(objects: readonly Removed[]): MayOperate {
   const withWorkload = new Set<string | undefined>();

@@ -28,7 +28,10 @@ export interface Requests {
 export interface ReadsPorts {
   readonly clock: Clock;
   readonly requests: Requests;
-  /** The objects that will be deleted unless another object needs them, and those that a user can confirm. */
+  /**
+   * The objects whose dependents are read. `due` objects will be deleted unless another object needs them. `held` objects
+   * are waiting for a confirmation.
+   */
   readonly subjects: () => { readonly due: readonly LiveRecord[]; readonly held: readonly LiveRecord[] };
   readonly isBeingRemoved: (key: string) => boolean;
   /** Called when the facts have changed. */
@@ -40,7 +43,7 @@ export interface ReadsPorts {
  * because no watch reports users' resources.
  */
 const NEEDS_MS = 20_000;
-/** An obstacle is checked again after this many milliseconds; a temporary one sooner. */
+/** Milliseconds until an obstacle is checked again: `OBSTACLE_MS` normally, `PASSING_MS` for a temporary obstacle. */
 const OBSTACLE_MS = 10 * 60_000;
 const PASSING_MS = 10_000;
 
@@ -50,7 +53,7 @@ export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: b
     const { desired, decision } = objects.get(key) ?? {};
     return desired === undefined || decision?.kind === "converged";
   };
-  // A new desired set may start rollouts, so it does not reuse the previous set's scan.
+  // Cache the rollout scans for each desired set separately, because a new set may start new rollouts.
   const bySet = new WeakMap<object, Rollouts>();
   const rollouts = (): Rollouts => {
     const known = bySet.get(objects.desired) ?? new Rollouts({ ...cluster, isAsDeclared });
@@ -69,7 +72,8 @@ export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: b
 /** The live objects that the set declares or has applied, and those that it is about to create. */
 function setObjects({ all }: Objects): readonly SetObject[] {
   return [...all].flatMap(({ live, desired, decision, failure }): readonly SetObject[] => {
-    // A finished Job that is gone counts as in sync.
+    // Include missing objects that are about to be created. That excludes a finished Job that is gone, which counts as in
+    // sync.
     if (live === undefined && desired !== undefined && decision.kind !== "converged")
       return [{ live: desired, isDesired: true, body: desired.manifest.body }];
     if (live === undefined || live.terminating !== undefined || (desired === undefined && !live.hasApplyEntry))
@@ -100,24 +104,25 @@ export class ClusterReads {
   }
 
   /**
-   * Expires the cached dependencies, after a new desired set or an executed step. For held objects, they are read again
-   * only after a new set.
+   * Expires the cached dependencies, after a new desired set or an executed step. The dependents of held objects are read
+   * again only after a new set.
    */
   invalidate(by: "set" | "step"): void {
     this.#until = Number.NEGATIVE_INFINITY;
     if (by === "set") this.#covered = new Set();
   }
 
-  /** Whether the dependencies on an object were read for the current desired set. */
+  /** Whether an object's dependents have been read for the current desired set. */
   covers(key: string): boolean {
     return this.#covered.has(key);
   }
 
-  /** Reads everything that must be known before a deletion. A failed read proves nothing, so it holds the object. */
+  /** Reads everything that must be known before an object is deleted. If a read fails, the deletion is held. */
   async beforeDeleting({ key, ref, uid }: LiveRecord, signal: AbortSignal): Promise<void> {
     const { requests, isBeingRemoved, clock, onChange } = this.#ports;
     const read = async (): Promise<Obstacle | undefined> => {
-      // A read that began while the object was held may have skipped it.
+      // Read the dependencies again if the last read skipped this object, which can happen if the object was held at the
+      // time.
       if (!(await this.#cover(key, signal)).has(key)) await this.#renew(signal);
       return isContainer(ref) || isMounted(ref) ? requests.obstacleTo(ref, isBeingRemoved, signal) : undefined;
     };

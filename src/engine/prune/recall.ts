@@ -10,7 +10,7 @@ export class Recall {
   readonly #situation: Situation;
   readonly #onAnswer: () => void;
   readonly #asked: Set<string> = new Set();
-  /** The generation of the objects that were last checked. */
+  /** The value of `Objects.generation` at the last check. */
   #checked: number | undefined;
   #answered: Promise<unknown> = Promise.resolve();
 

@@ -31,7 +31,7 @@ export interface RemovalJudgePorts extends Omit<Situation, "inventory" | "change
 /** Deletes within this many milliseconds share one scan of the source. */
 const CHECK_MS = 50;
 
-/** A cached judgement expires after this many milliseconds, because the source's evidence may have changed. */
+/** The cached result of the prune rules expires after this many milliseconds, because the source may have changed. */
 const SOURCE_MS = 1_000;
 
 /** Steps that finish within this many milliseconds share one new run of the prune rules. */
@@ -44,7 +44,7 @@ const AWAITS_STEPS: ReadonlySet<string> = new Set(["change-incomplete", "depende
 interface Judgement {
   readonly removals: ReadonlyMap<string, Removal>;
   readonly generation: number;
-  /** Monotonic milliseconds at which it expires, because the earliest wait ends. */
+  /** The monotonic time, in milliseconds, at which the result expires. No later than the end of the earliest wait. */
   readonly until: number;
 }
 
@@ -53,7 +53,7 @@ export class RemovalJudge {
   readonly #ports: RemovalJudgePorts & Situation;
   readonly #memory: PruneMemory;
   readonly #reads: ClusterReads;
-  /** Scans of the source. */
+  /** Lets concurrent deletes share one scan of the source. */
   readonly #checks: Singleflight<void>;
   readonly #recall: Recall;
   #isOn = true;
@@ -104,7 +104,7 @@ export class RemovalJudge {
     return removals;
   }
 
-  /** The outcome for one candidate. All candidates are judged together, and the result is cached while it is valid. */
+  /** The outcome for one candidate. The rules run for all candidates together, and the result is cached while it is valid. */
   removalOf(key: string): Removal | undefined {
     return this.#current().get(key);
   }
@@ -142,12 +142,12 @@ export class RemovalJudge {
     for (const each of this.judge().values()) if (isConfirmable(each)) await this.explainHold(each.live.key, signal);
   }
 
-  /** Reads the dependents of an object that a user can confirm, so that its findings name them too. */
+  /** Reads the dependents of a held object, so that its findings name them before a user confirms the deletion. */
   explainHold(key: string, signal: AbortSignal): Promise<void> {
     return this.#reads.beforeConfirming(key, signal);
   }
 
-  /** The key of a held object that still needs {@link explainHold}. One call covers all held objects. */
+  /** The key of any held object that still needs {@link explainHold}. One call of that method covers all held objects. */
   get unexplained(): string | undefined {
     const isDue = (each: Removal): each is Kept => isConfirmable(each) && !this.#reads.covers(each.live.key);
     return [...this.#current().values()].find(isDue)?.live.key;
@@ -165,7 +165,10 @@ export class RemovalJudge {
     this.#forget();
   }
 
-  /** A step has failed or succeeded: removals that wait for it are judged again, once for a burst of steps. */
+  /**
+   * Call it after a step has failed or succeeded. Triggers a new check of the removals that wait for steps. A burst of
+   * steps triggers only one check.
+   */
   onExecuted(step: Step): void {
     if ("desired" in step) this.#reads.invalidate("step");
     if (this.#isDue || !this.#awaitsSteps) return;
@@ -176,7 +179,7 @@ export class RemovalJudge {
     });
   }
 
-  /** Uses up the confirmation of an applied change, so that the same data loss needs a new confirmation next time. */
+  /** Discards the confirmation of a CRD change once it is applied, so that the same data loss needs a new confirmation. */
   spend(digest: string): void {
     this.#memory.confirmations.delete(digest);
   }
@@ -197,12 +200,12 @@ export class RemovalJudge {
     return this.#memory.confirmations.has(id);
   }
 
-  /** Whether the whole cluster has not been scanned yet. */
+  /** Whether the first full scan of the cluster is still pending. */
   get isInitialSearch(): boolean {
     return this.#ports.inventory.isInitialSearch;
   }
 
-  /** Called after the first full scan of the cluster. `found` are the further undesired objects that it found. */
+  /** Called after the first full scan of the cluster. `found` has the keys of the additional undesired objects found. */
   endInitialSearch(found: readonly string[]): void {
     this.#ports.inventory.endInitialSearch([...found, ...[...this.#ports.objects.candidates].map(({ key }) => key)]);
     this.#forget();
@@ -225,7 +228,7 @@ export class RemovalJudge {
     this.#forget();
   }
 
-  /** Merges the state that another leader has stored meanwhile. Its holds are kept. */
+  /** Merges the state that another leader has stored meanwhile, so that the prunes that it held stay held. */
   remember(state: EngineState): void {
     this.#memory.remember(state);
     this.#forget();

@@ -1,9 +1,9 @@
 import type { ObjectRef } from "../../object/index.ts";
 
 /**
- * The source's evidence about objects that are in the cluster but not desired. Absence from a snapshot proves nothing,
- * so the source looks for other explanations. These methods are called often for every such object, so they must not do
- * I/O or iterate over the source.
+ * What the source knows about objects that are in the cluster but not desired. An object that is missing from a snapshot
+ * was not necessarily removed on purpose, so the source looks for other explanations. These methods are called often for
+ * every such object, so they must not do I/O or iterate over the source.
  */
 export interface RemovalEvidence {
   /** If an unresolved document in the source may declare the object, describes that document and how to fix it. */
@@ -13,7 +13,7 @@ export interface RemovalEvidence {
    * over), with the remedy.
    */
   doubtOf(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined;
-  /** The reason of a {@link LastingDoubt}, even if `doubtOf` names another doubt first. */
+  /** The message of the object's {@link LastingDoubt}, if any, even if `doubtOf` returns another doubt. */
   lastingDoubtOf?(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined;
   /** The file that declared the object last, if that is known. */
   fileOf?(ref: ObjectRef): string | undefined;
@@ -30,11 +30,17 @@ export interface RemovalSource extends RemovalEvidence {
    * Rejects only with `Aborted`.
    */
   scanNow(signal: AbortSignal): Promise<void>;
-  /** Finds out which files declared these objects, whose removal this process did not see. Rejects only with `Aborted`. */
+  /**
+   * Finds out which files declared these objects. Used for objects that were removed before this process started. Rejects
+   * only with `Aborted`.
+   */
   recall?(keys: readonly string[], signal: AbortSignal): Promise<void>;
 }
 
-/** A reason to doubt a removal that remains after its cause is gone. It holds objects until a user confirms their deletion. */
+/**
+ * A reason to suspect that a removal was unintended, which stays valid even after its cause is gone. The affected objects
+ * are held until a user confirms their deletion.
+ */
 export type LastingDoubt = "was empty" | "other source";
 
 /** All lasting doubts. */

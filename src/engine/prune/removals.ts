@@ -16,8 +16,8 @@ export interface Confirmed {
 }
 
 /**
- * An object that was removed this long ago has already been reported as held, and must stay in the report during a
- * brief wait.
+ * Brief waits are normally not reported. They are reported for an object that was removed at least this long ago, because
+ * it is already listed as held and must not disappear from the report.
  */
 const REPORTED_AFTER_MS = 10_000;
 
@@ -31,7 +31,8 @@ export function judgeRemovals(
 ): ReadonlyMap<string, Removal> {
   const objects = [...candidates].map((live) => removedOf(live, facts));
   const first = new Judgement(objects, facts, confirmed);
-  // A finding cannot be withdrawn, so run the rules again if leftovers turn out to be deleted with another object.
+  // If some leftovers turn out to be deleted with another object, run the rules again from scratch, because a run cannot
+  // withdraw its findings.
   const taken = takenAlong(first, facts);
   const withTaken = (each: Removed): Removed => ({ ...each, takenBy: taken.get(each.live.key) });
   const judged = taken.size === 0 ? first : new Judgement(objects.map(withTaken), facts, confirmed);
@@ -39,12 +40,12 @@ export function judgeRemovals(
 }
 
 /**
- * The rules run for all objects before each group of deletes. Most objects have no finding, so their rows allocate
- * almost nothing.
+ * One object's findings and outcome. The rules run for all objects before each group of deletes, so a row without findings,
+ * which is the usual case, allocates almost nothing.
  */
 interface Row {
   readonly object: Removed;
-  /** By the rule's index in the table. Undefined until there is a finding. */
+  /** The findings, keyed by the rule's index in `RULES`. Undefined until there is a finding. */
   findings: Map<number, Finding> | undefined;
   outcome: Outcome;
 }
@@ -67,7 +68,8 @@ class Judgement implements Batch {
       if (outcome.primary?.effect !== "ignore") this.#rows.set(object.live.key, { object, findings, outcome });
     }
     this.objects = [...this.#rows.values()].map(({ object }) => object);
-    // Each hold can cause another. Holds are only added, so the loop terminates.
+    // Repeat the batch rules until they hold no further object, because one hold can cause another. Holds are only added,
+    // so the loop terminates.
     for (let hasGrown = this.objects.length > 0; hasGrown; ) {
       hasGrown = false;
       for (const [at, rule] of RULES.entries()) if ("findAll" in rule && this.#run(rule, at, facts)) hasGrown = true;
@@ -100,7 +102,7 @@ class Judgement implements Batch {
 
   readonly isRequested = ({ uid }: LiveRecord): boolean => this.#confirmed.has(uid);
 
-  /** Replaces the findings of a rule. Returns whether it holds an object that it did not hold before. */
+  /** Runs a batch rule and replaces its earlier findings. Returns whether the rule now holds an additional object. */
   #run(rule: BatchRule, at: number, facts: PruneFacts): boolean {
     const found = new Map<string, Finding>();
     for (const [key, each] of rule.findAll(this, facts))
@@ -139,8 +141,8 @@ function findingsOf(object: Removed, facts: PruneFacts): Row["findings"] {
 }
 
 /**
- * The leftovers that are deleted with another object although their kind is not pruned. A Namespace or CRD deletes its
- * contents, and a webhook without its backend would reject every request.
+ * Finds the leftovers that are deleted with another object although their own kind is not pruned. These are the contents of
+ * a deleted Namespace or CRD, and webhooks whose backend is deleted, because they would otherwise reject every request.
  */
 function takenAlong(batch: Batch, { needs = [], isListExplicit }: PruneFacts): ReadonlyMap<string, Removed["takenBy"]> {
   const taken = new Map<string, Removed["takenBy"]>();
@@ -155,7 +157,8 @@ function takenAlong(batch: Batch, { needs = [], isListExplicit }: PruneFacts): R
     for (const each of leftovers)
       if (isWithin(live, each.live)) taken.set(each.live.key, { ref: live.ref, isDue: false });
   }
-  // Ignore the hold that this webhook puts on its own backend, and the prune limit, which holds both.
+  // When checking whether a backend is about to be deleted, ignore two holds: the hold that its own webhook causes, and the
+  // prune limit, which holds the webhook and the backend alike.
   const isDue = (key: string): boolean =>
     batch.mayGo(key) && openOf(key).every((each) => !isHolding(each) || ["backend", "prune-limit"].includes(each.rule));
   for (const need of isListExplicit === true ? [] : needs) {

@@ -25,7 +25,8 @@ export const ROLLOUT_KINDS: readonly ApiResource[] = [PODS, ...WORKLOADS];
 const SHARE_SCAN_MS = 500;
 
 /**
- * Whether Pods may need an object of this kind to start. During a rollout, the old Pods must still be able to restart.
+ * Whether this kind is ConfigMap or Secret, which Pods may need in order to start. During a rollout, the old Pods must
+ * still be able to restart.
  */
 export function isMounted({ group, kind }: GroupKind): boolean {
   return group === "" && (kind === "ConfigMap" || kind === "Secret");
@@ -81,7 +82,7 @@ export class Rollouts {
   }
 }
 
-/** `ConfigMap/NAME` or `Secret/NAME`, with the rollout that needs it. */
+/** Maps `ConfigMap/NAME` or `Secret/NAME` to a description of the rollout that needs it. */
 type Mentions = ReadonlyMap<string, string>;
 
 /** A workload's Pod selector. Ignores matchExpressions, which could only narrow the result. */

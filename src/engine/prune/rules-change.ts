@@ -11,7 +11,10 @@ import type { Unapplied } from "./unapplied.ts";
 /** How soon a removal is judged again: `SOON_MS` for an apply in progress, `LATER_MS` for one that can take long. */
 const SOON_MS = 100;
 const LATER_MS = 1_000;
-/** A dependency may become ready only after this prune. To break that deadlock, a user can confirm it after this time. */
+/**
+ * After this time, a user can confirm a prune that waits for a dependency. This breaks the deadlock if the dependency can
+ * become ready only after the prune.
+ */
 const DEADLOCK_MS = 5 * 60_000;
 
 export const CHANGE_RULES: readonly ObjectRule[] = [
@@ -81,8 +84,8 @@ export function awaiting(
 }
 
 /**
- * Whether an unapplied object may replace a removed one. A new object may do so from any add-on, and an updated object only
- * from the same package or file. If the removed object's file is unknown, any file matches.
+ * Whether an unapplied object may be the replacement of a removed object. A new object may be, whichever add-on it is in.
+ * An updated object must be in the same package or file. If the removed object's file is unknown, any file matches.
  */
 function mayReplace(unapplied: Unapplied, object: Removed): boolean {
   const { live, file } = object;
@@ -93,8 +96,8 @@ function mayReplace(unapplied: Unapplied, object: Removed): boolean {
 }
 
 /**
- * Whether a new object in another add-on cannot replace an object that a package upgrade drops. A replacement must have the
- * same kind, unless both objects are workloads.
+ * Whether a new object in another add-on is unrelated to an object that a package upgrade drops, and so cannot replace it.
+ * They are unrelated if their kinds differ, unless both are workloads.
  */
 function isUnrelated({ key, file, package: of }: Unapplied, { live, policy }: Removed): boolean {
   if (file === undefined || live.package === undefined || live.package === of || policy.isPresent !== true)

@@ -10,7 +10,7 @@ import { operatorsAmong } from "./operators.ts";
 type Findings = Iterable<readonly [string, Found]>;
 
 const RECHECK_MS = 200;
-/** A rule runs again after this time, or immediately if the files change. */
+/** How long to wait before checking a waiting object again. A file change triggers the check immediately. */
 export const INTERVAL_MS = 60_000;
 
 /** The rules whose findings come from a {@link Need}, and end only when the needs are read again. */
@@ -90,7 +90,10 @@ export function backendsOf(need: Need, batch: Batch, goes: (key: string) => bool
   return keys.flatMap((key) => batch.get(key) ?? []);
 }
 
-/** Each webhook configuration or APIService that would lose its backend, with that backend and the rest of its package. */
+/**
+ * Yields each webhook configuration or APIService that would lose its backend, together with the removed objects that it
+ * needs: the backend, and the rest of the backend's package.
+ */
 export function* callersOf(
   batch: Batch,
   { needs = [] }: PruneFacts,
@@ -121,7 +124,8 @@ function* backends(batch: Batch, facts: PruneFacts): Findings {
 
 function* configuration(batch: Batch, facts: PruneFacts): Findings {
   const staying = (facts.needs ?? []).filter(({ by }) => !batch.isDeleting(by));
-  // Check the workloads that stay first, because confirming other objects cannot end a finding that they cause.
+  // Sort workloads that are not being removed first, so that their finding is the one reported. Confirming other objects
+  // cannot end such a finding.
   const isRemoved = ({ by }: Need): number => Number(batch.mayGo(by));
   for (const need of staying.sort((a, b) => isRemoved(a) - isRemoved(b))) {
     if (need.kind !== "template") continue;

@@ -18,7 +18,8 @@ const WEBHOOK_MS = 200;
 const DEPENDENT_MS = 500;
 const RESOURCE_MS = 1_000;
 /**
- * Objects that are removed within this time belong together: an operator may be removed one commit after its resources.
+ * Objects that are removed within this time of each other count as removed together. For example, an operator may be
+ * removed one commit after its custom resources.
  */
 const TOGETHER_MS = 10 * 60_000;
 
@@ -84,7 +85,7 @@ function* dependentsFirst(batch: Batch, facts: PruneFacts): Findings {
   }
 }
 
-/** Whether the dependencies of their add-ons put the deletion of one object before that of another. */
+/** Whether `live` must be deleted before `other`, because its add-on depends on the add-on of `other`. */
 function isDeletedBefore(live: LiveRecord, other: LiveRecord, { order }: PruneFacts): boolean {
   if (order === undefined || order.isEmpty) return false;
   const [dependent, addon] = [order.addonOf(live), order.addonOf(other)];
@@ -92,8 +93,9 @@ function isDeletedBefore(live: LiveRecord, other: LiveRecord, { order }: PruneFa
 }
 
 /**
- * Custom resources need their operator and their CRD to be deleted. Objects of an add-on that may run the operator wait for
- * the resources that were removed or confirmed together with them. A CRD waits for every resource of its group.
+ * Deletes custom resources before their operator and their CRD, which the deletion needs. The objects of an add-on that may
+ * run the operator wait for the custom resources that were removed or confirmed together with them. A CRD waits for every
+ * custom resource in its API group.
  */
 function* resourcesFirst(batch: Batch, facts: PruneFacts): Findings {
   const objects = toRemove(batch);
@@ -120,10 +122,12 @@ function* webhooksFirst(batch: Batch, facts: PruneFacts): Findings {
   if (facts.isExecuting !== true) return;
   for (const [key, backends] of callersOf(batch, facts)) {
     const caller = batch.get(key);
-    // If a webhook or APIService cannot be deleted, leave its backend to the rule `backend`, which a user can override.
+    // Skip a webhook or APIService that cannot be deleted. The rule `backend` then holds its backend, and a user can
+    // override that rule.
     if (caller === undefined || !batch.isDeleting(key) || facts.errorOf?.(key) !== undefined) continue;
     const { message = "", until, untilMs = facts.now + WEBHOOK_MS } = batch.outcomeOf(key)?.primary ?? {};
-    // Skip backends in dependent add-ons: the delete hooks of the webhook's package wait for those, which would deadlock.
+    // Do not delay a backend in a dependent add-on if the webhook's package has delete hooks. The hooks wait for that
+    // add-on to be deleted, so this would deadlock.
     for (const { live } of backends)
       if (
         batch.isBeingRemoved(live.key) &&

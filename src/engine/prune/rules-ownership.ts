@@ -8,7 +8,10 @@ import type { Found } from "./finding.ts";
 
 const IGNORE: Found = { effect: "ignore", message: "" };
 
-/** The finding for a leftover: its deletion needs a confirmation, but it affects neither the phase nor an exit code. */
+/**
+ * The finding for a leftover. A leftover is deleted only after a confirmation, but does not affect the status phase or the
+ * exit code.
+ */
 export function leftOver(message: string): Found {
   return { effect: "confirm", message, isLeftOver: true };
 }
@@ -23,10 +26,12 @@ export const FOREIGN_RULES: readonly ObjectRule[] = [
   { name: "same-object", find: ({ live }, { isDesiredUid }) => (isDesiredUid(live.uid) ? IGNORE : undefined) },
   { name: "terminating", find: ({ live }) => (live.terminating === undefined ? undefined : IGNORE) },
   {
-    // Ignore objects of other sets: the watches see them too, but this set's files cannot show if they were removed.
+    // Ignore objects of other sets. The watches report them too, but this set's files say nothing about whether they were
+    // removed.
     name: "never-ours",
     find: ({ live: { hasApplyEntry, hasLastApplied, isRestored, keeper, hasController } }, { legacyPrune }) => {
-      // Controllers copy labels and annotations to what they create, such as ControllerRevisions.
+      // Also ignore objects with a controller: controllers copy labels and annotations to the objects that they create,
+      // such as ControllerRevisions.
       const isListed = isRestored === true || (hasLastApplied && legacyPrune !== "ignore");
       const isOthers = keeper?.isOtherSet === true || hasController || !isListed;
       return !hasApplyEntry && isOthers ? IGNORE : undefined;
@@ -233,7 +238,8 @@ function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string,
     if (of !== undefined && live.package !== undefined) moves.set(of.name, { of, from: live.ref.namespace });
   }
   for (const live of objects) {
-    // Hold all objects of a moved package: names that contain the namespace have no successor of the same name.
+    // If a package has moved, hold all its objects. An object whose name contains the namespace has a different name in the
+    // new namespace, so matching by name would miss it.
     const move = moves.get(live.package ?? "");
     const of = move?.of ?? successorOf(live);
     if (of === undefined) continue;
@@ -246,8 +252,8 @@ function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string,
 }
 
 /**
- * Returns a function that finds the package that declares an object of the same kind and name in the package's own
- * namespace. Returns undefined if no package has objects in its own namespace.
+ * Returns a function that finds the package that a removed object may have moved to. That package declares an object of the
+ * same kind and name in the package's own namespace. Returns undefined if no package has objects in its own namespace.
  */
 function successorsIn({ desired }: PruneFacts): ((live: LiveRecord) => PackageRef | undefined) | undefined {
   const found = new Map<string, PackageRef>();

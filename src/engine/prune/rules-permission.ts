@@ -61,7 +61,7 @@ export const PERMISSION_RULES: readonly Rule[] = [
  */
 function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterable<readonly [string, Found]> {
   if (pruneLimit === undefined) return;
-  // Also count objects that are held because another one needs them: that hold may end at any moment.
+  // Also count objects that are held only because another object needs them: that hold may end at any moment.
   const counts = (finding: Finding): boolean => !isHolding(finding) || BY_OTHERS.has(finding.rule);
   const due = batch.objects.filter(({ live }) => {
     const open = batch.outcomeOf(live.key)?.open ?? [];

@@ -18,14 +18,14 @@ const UNTIL_FIXED = "this is fixed and the source still lacks the object";
 const FIX_FIRST = "Fix the source first: it may still declare them.";
 const CHECK_FIRST = "Check first that this is the right directory.";
 
-/** If a user has reviewed the desired objects and their deletions, the state of the files does not matter. */
+/** Whether a user has reviewed the desired objects and their deletions. If so, the state of the files does not matter. */
 function isReviewed({ policy, live }: Removed, { desired }: PruneFacts): boolean {
   return desired.isHeld || (policy.isReviewed === true && policy.isUndone?.(live.key) !== false);
 }
 
 /**
- * Wraps a rule that checks whether an object was really removed. The rule also holds an object that already counted as
- * removed, because a user may be restoring its file.
+ * Wraps a rule that checks whether an object was really removed. The wrapped rule is skipped if a user has reviewed the
+ * removal. It does apply to an object that already counted as removed, because a user may be restoring the object's file.
  */
 function doubt(find: ObjectRule["find"]): ObjectRule["find"] {
   return (object, facts) => {
@@ -69,13 +69,14 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
       return found && { ...found, doubt: "first" };
     }),
   },
-  // These two rules are for sets that have only snapshots. A directory reports the same cases as doubtful-source.
+  // The next two rules are for sets without a `RemovalSource`. If the source is a directory, the rule `doubtful-source`
+  // reports these cases instead.
   {
     name: "behind-a-problem",
     find: doubt(({ live }, { inventory, source }) => {
       const [holder] = inventory.holdersOf(live.key);
       if (holder === undefined) return undefined;
-      // A problem key ends with `@` and a digest.
+      // Strip the trailing `@DIGEST` from the problem key to get the file name.
       return untilFixed(source?.doubtOf(live.ref, LASTING) ?? describeUnreadable(holder.replace(/@[^@]*$/, "")));
     }),
   },
@@ -120,12 +121,12 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
 ];
 
 function lastingDoubt({ live, entry }: Removed, { source, desired }: PruneFacts): Found | undefined {
-  // An object that the set never applied cannot have come from another of its sources.
+  // Ignore a switch to another source if the set never applied the object: it cannot have come from the previous source.
   const ignored: readonly LastingDoubt[] = live.hasApplyEntry ? [] : ["other source"];
   const message = source?.lastingDoubtOf?.(live.ref, ignored) ?? source?.doubtOf(live.ref, ignored);
   if (message === undefined || message === source?.doubtOf(live.ref, LASTING)) return undefined;
   const found: Found = { effect: "confirm", message, remedy: CHECK_FIRST };
-  // A leftover was already removed before the directory became empty or was replaced, so the doubt is `late`.
+  // Mark the doubt as `late` for a leftover, which was already removed before the directory became empty or was replaced.
   return entry.isLeftOver && !desired.isEmpty ? { ...found, doubt: "late" } : found;
 }
 
@@ -139,8 +140,8 @@ function untilSettled(
 }
 
 /**
- * Holds an object that may belong to an add-on whose objects are not known yet. That can be the object's own add-on, or an
- * add-on that it may have just moved into.
+ * Holds an object that may belong to an add-on whose objects are not known yet. That add-on may be the one that last
+ * declared the object, or one that the object has just moved to.
  */
 function ofUnknownAddon(object: Removed, facts: PruneFacts): Found | undefined {
   const coming = unappliedFor(object, facts).find(({ file, isNew }) => file === undefined && isNew);

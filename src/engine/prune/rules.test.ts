@@ -292,7 +292,7 @@ describe("judgePrune", () => {
 
   it("has each rule that keeps or orphans an add-on's object in the reference", () => {
     const page = readFileSync(new URL("../../../docs/reference/prune.md", import.meta.url), "utf8");
-    // A directory reports these two as doubtful-source.
+    // Skip these two rules: for a directory, the rule `doubtful-source` reports their cases.
     const withoutSource = ["behind-a-problem", "source-was-empty"];
     const rules = rows.filter(({ verdict, filter }) => verdict !== "ignore" && !withoutSource.includes(filter));
 
@@ -453,7 +453,7 @@ describe("judgePrune", () => {
   });
 });
 
-/** Whether one object can match both rows, because neither overwrites a field that the other needs. */
+/** Whether one object can match both rows, which requires that the rows set different fields. */
 function canBoth(upper: Row, lower: Row): boolean {
   if (upper.filter === lower.filter) return false;
   const overwritten = Object.keys(upper.live ?? {}).some((key) => key in (lower.live ?? {}));

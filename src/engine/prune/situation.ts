@@ -94,7 +94,10 @@ function policiesOf({ objects, prune }: Situation): RemovalPolicies {
   return objects.desired.policies ?? policiesFrom(objects.desired, prune);
 }
 
-/** Implements `PruneFacts.unappliedWith`, cached for each add-on and change. A plan assumes that its applies succeed. */
+/**
+ * Implements `PruneFacts.unappliedWith`, with a cache for each add-on and change. For a plan, pending applies are assumed
+ * to succeed.
+ */
 function unappliedWith(situation: Situation, isExecuting: boolean): (object: Removed) => readonly Unapplied[] {
   const all = unappliedIn(situation).filter(
     ({ state, file }) => isExecuting || state === "failed" || file === undefined,

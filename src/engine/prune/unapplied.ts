@@ -10,11 +10,11 @@ import { LASTING, type RemovalEvidence } from "./removal-source.ts";
 
 /** An object or package of the source that is not applied yet. Removals from the same change wait for it. */
 export interface Unapplied extends Version {
-  /** It has no live predecessor, so it may replace anything. */
+  /** There is no live version of it yet, so it may be the replacement of any removed object. */
   readonly isNew: boolean;
-  /** It waits for a dependency. */
+  /** This version is waiting for a dependency. */
   readonly isDelayed?: boolean;
-  /** Undefined for a package as a whole. */
+  /** The file that declares the object. Undefined if this entry stands for a whole package. */
   readonly file: string | undefined;
   readonly package: string | undefined;
   /**
@@ -59,9 +59,9 @@ export function unappliedOf(
 }
 
 /**
- * Selects the versions that an object's removal must wait for. A version of another add-on counts only if it is part of the
- * same change. A version of the object's own add-on also counts if it came later. If the add-on of the object or of the
- * version is unknown, both are assumed to be the same.
+ * Returns a filter for the versions that an object's removal must wait for. A version in another add-on matches only if it
+ * is part of the change that removed the object. A version in the object's own add-on also matches if it came later. If
+ * either add-on is unknown, the version is treated as part of the object's own add-on.
  */
 export function sameChangeAs(
   { key, addon }: Pick<Version, "key" | "addon">,
@@ -92,7 +92,7 @@ function progressOf(
   return ["soon", "is being applied"];
 }
 
-/** The unapplied objects whose file is now empty or unreadable. They still belong to their change. */
+/** The unapplied objects whose file is now empty or unreadable. Removals from the same change still wait for them. */
 function hiddenOf({ objects, delayed }: DesiredSet, changes: Changes, source: RemovalEvidence): Unapplied[] {
   return [...changes.earlier].flatMap(([key, { digest, addon: known }]): Unapplied[] => {
     if (key.startsWith(packageKey("")) || objects.has(key) || delayed?.has(key)) return [];
