@@ -16,8 +16,8 @@ export interface ChangedField {
 const NOTHING: readonly ChangedField[] = [];
 
 /**
- * The fields that a step changes, computed without requests: from the drift, or from the previously applied manifest
- * (`former`: its JSON, undefined if unknown). Empty for creates and deletes. Pure.
+ * The fields that a step changes; empty for creates and deletes. They are computed without requests, from the drift or from
+ * `former`, which is the JSON of the previously applied manifest (undefined if unknown). Pure.
  */
 export function changedFields(step: Step, former: string | undefined): readonly ChangedField[] {
   if (step.kind !== "apply") return NOTHING;

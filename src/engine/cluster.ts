@@ -16,8 +16,9 @@ export interface Cluster {
   /** Receives the heartbeats of the engine's loops. */
   readonly watchdog?: Watchdog | undefined;
   /**
-   * Returns the record for exactly this object state, if a watch event delivered it before the write's response did and
-   * it matched `desired`. This avoids comparing thousands of objects twice. Default: never.
+   * Looks for an existing record of the object that a write returned. There is one if a watch event delivered the same
+   * state before the response arrived, and that state matched `desired`. Reusing the record avoids comparing thousands of
+   * objects twice. Default: no record is reused.
    */
   readonly seen?: (desired: DesiredObject, state: KubeObject["metadata"]) => LiveRecord | undefined;
   /** Masks Secret values in messages taken from an object's status. */
@@ -28,7 +29,7 @@ export function targetOf(ref: ObjectRef): Target {
   return { namespace: ref.namespace, name: ref.name };
 }
 
-/** The record of an object that the API server just returned for `desired`, compared without a baseline. */
+/** Builds the record of an object that the API server just returned. Compares it with `desired`, not with a baseline. */
 export async function recordOf(cluster: Cluster, object: KubeObject, desired?: DesiredObject): Promise<LiveRecord> {
   const { identity, client, maskSecrets } = cluster;
   const seen = desired === undefined ? undefined : cluster.seen?.(desired, object.metadata);

@@ -11,14 +11,14 @@ export interface ObjectFacts {
   readonly baseline: Baseline | undefined;
   /** An earlier process found exactly this live state in sync: see `LiveRecord.fingerprint`. */
   readonly isVerified?: boolean;
-  /** It has been seen in the cluster since it became desired. */
+  /** The object has been seen in the cluster since it became desired. */
   readonly wasThere: boolean;
-  /** It is a Job that has succeeded, is deleted or being deleted, and must not run again: see `FinishedJobs`. */
+  /** The object is a Job that has succeeded, is gone or being deleted, and must not run again: see `FinishedJobs`. */
   readonly isDone: boolean;
   readonly jobBackoff?: JobBackoff | undefined;
   /** A watch or a lookup has shown whether the object exists. */
   readonly isKnown: boolean;
-  /** The end of its pause (wall clock, milliseconds); undefined if it is not paused. */
+  /** The time at which the object's pause ends (wall clock, milliseconds); undefined if it is not paused. */
   readonly pausedUntil: number | undefined;
 }
 
@@ -40,12 +40,13 @@ export function decide(facts: ObjectFacts): Decision {
 }
 
 function decideUndesired({ live, isKnown }: ObjectFacts): Decision {
-  // Whatever its mode, an object of a package is orphaned if the package becomes `Unmanaged`.
+  // Treat a package's object as a removal candidate regardless of its mode, because it must be orphaned if the package
+  // becomes `Unmanaged`.
   if (live?.package !== undefined && live.terminating === undefined)
     return isKnown ? { kind: "candidate", live } : UNKNOWN;
   if (live === undefined || live.classLabels.length === 0) return IGNORED;
-  // Labels alone do not prove ownership: an Endpoints object copies its Service's labels, and must not be pruned.
-  // Controllers copy annotations too: a ControllerRevision has the last-applied annotation of its DaemonSet.
+  // Ignore an object that only inherited our metadata, so that it is not pruned. For example, an Endpoints object copies
+  // its Service's labels, and a ControllerRevision copies its DaemonSet's last-applied annotation.
   if (!live.hasApplyEntry && (!(live.hasLastApplied || live.isRestored) || live.hasController)) return IGNORED;
   if (live.terminating === undefined) return isKnown ? { kind: "candidate", live } : UNKNOWN;
   // Report a removed object that this set owns for as long as finalizers block its deletion.
@@ -57,7 +58,7 @@ function decideUndesired({ live, isKnown }: ObjectFacts): Decision {
 function decideDesired(desired: DesiredObject, facts: ObjectFacts): Decision {
   const { live, isKnown } = facts;
   if (desired.resource === undefined) {
-    // A kind that is not served has no objects.
+    // An Absent object is in sync here, because a kind that is not served has no objects.
     if (desired.mode === "Absent") return CONVERGED;
     return { kind: "blocked", detail: "the API server does not serve its kind" };
   }
@@ -99,7 +100,10 @@ function decideReconcile(desired: DesiredObject, live: LiveRecord, facts: Object
   return { kind: "step", step: { kind: "apply", key, desired, live, reason: applyReason(desired, live, baseline) } };
 }
 
-/** In sync means equal to the result of our last apply or, before this process has applied it, to the manifest. */
+/**
+ * Whether the live object equals the result of our last apply. If this process has not applied the object yet, it must
+ * equal the manifest instead.
+ */
 function isConverged(
   desired: DesiredObject,
   live: LiveRecord,
@@ -117,7 +121,8 @@ function applyReason(desired: DesiredObject, live: LiveRecord, baseline: Baselin
   if (baseline !== undefined && baseline.digest !== desired.digest) return changed;
   if (baseline === undefined && !live.hasApplyEntry) return { kind: "adopted" };
   if (baseline === undefined && live.applied !== desired.digest) return changed;
-  // Report drift only if the record was compared with this manifest. A follower may see the leader's write first.
+  // Report drift only if the record was compared with the current manifest. A follower may see the leader's write before it
+  // has loaded that manifest.
   const isCompared = (live.comparedWith ?? desired.digest) === desired.digest;
   if (baseline === undefined && (!isCompared || live.drift.length === 0)) return { kind: "unverified" };
   return {
@@ -131,7 +136,7 @@ function applyReason(desired: DesiredObject, live: LiveRecord, baseline: Baselin
 
 function decideEnsure(desired: DesiredObject, live: LiveRecord): Decision {
   const { key } = desired;
-  // If the object used to be Reconcile, our Apply entry still owns the label, and would make it eligible for pruning.
+  // Relabel only an object that used to be Reconcile: our Apply entry still owns its mode label, so it could be pruned.
   if (!live.ownsModeLabel && !live.isProven) return CONVERGED;
   return { kind: "step", step: { kind: "relabel", key, desired, live, reason: { kind: "mode-changed" } } };
 }

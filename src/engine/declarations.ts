@@ -25,7 +25,7 @@ export class Declarations {
     return turn;
   }
 
-  /** Declares the latest set again, unless it is still waiting for its turn. */
+  /** Declares the latest set again. If that set is still queued, only waits for it. */
   async redeclare(): Promise<void> {
     if (this.#input !== undefined) await (this.#queued ?? this.declare(this.#input));
   }

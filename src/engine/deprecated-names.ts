@@ -36,20 +36,20 @@ export interface EngineStatus
   extends Omit<current.EngineStatus, "conflicts">,
     Partial<Pick<current.EngineStatus, "conflicts">> {}
 
-/** Engine options whose listener and source may each use the new names or the deprecated ones. */
+/** Engine options in which the listener and the source may use either the new or the deprecated method names. */
 export interface AcceptedOptions extends Omit<current.EngineOptions, "listener" | "source"> {
   readonly listener: current.EngineListener | EngineListener;
   /** Extra checks of the source before a removed object is deleted; by default only its snapshots are used. */
   readonly source?: CurrentSource | RemovalSource;
 }
 
-/** Forwards each new name to the deprecated member, unless the new one is implemented. */
+/** Adapts options to the new method names. If a new method is not implemented, calls go to the deprecated method. */
 export function withCurrentNames(options: AcceptedOptions): current.EngineOptions {
   const { prune, listener, source, admit, gate, beforeDeclared, ...others } = options;
   return {
     ...others,
     prune,
-    // The options may be a class instance, whose methods need their `this`.
+    // Bind the callbacks, because `options` may be a class instance whose methods use `this`.
     ...(admit && { admit: admit.bind(options) }),
     ...(gate && { gate: gate.bind(options) }),
     ...(beforeDeclared && { beforeDeclared: beforeDeclared.bind(options) }),

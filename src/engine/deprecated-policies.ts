@@ -4,25 +4,25 @@ import type { PendingVersion, RemovalPolicies } from "./removal-policy.ts";
 
 /** @deprecated The state of a package that is in the source. A removed package has no entry. */
 interface PackageFacts {
-  /** The input digest of its files. */
+  /** The input digest of the package's files. */
   readonly input: Digest;
   /** The digest of the overrides that are merged into rendered objects; absent if there are none. */
   readonly overrides?: Digest | undefined;
-  /** The input digest of the active render; undefined if there is none, so that its objects are unknown. */
+  /** The input digest of the active render. Undefined if there is no render; the package's objects are then unknown. */
   readonly rendered: Digest | undefined;
   /**
-   * - `current`: the active render is that of its files.
-   * - `rendering`: its files have changed, and a new render follows shortly.
+   * - `current`: the active render matches the package's files.
+   * - `rendering`: the files have changed, and a new render follows shortly.
    * - `progressing`: the new render waits for something that can take long, such as a hook.
    * - `failed`: the last good render stays active.
-   * - `unmanaged`: its objects are orphaned.
+   * - `unmanaged`: the package's objects are orphaned.
    */
   readonly state: "current" | "rendering" | "progressing" | "failed" | "unmanaged";
-  /** The error, or what it waits for. */
+  /** The package's error, or what the package is waiting for. */
   readonly message?: string | undefined;
-  /** The render that waits for its pre hooks has new objects. They may have moved here from another add-on. */
+  /** The next render, which is waiting for its pre hooks, adds objects. They may have moved from another add-on. */
   readonly isGrowing?: boolean;
-  /** Its new files wait for a dependency. */
+  /** The package's new version is waiting for a dependency. */
   readonly isWaiting?: boolean;
   /** Names the hooks that start once the package's objects are applied. */
   readonly stage?: string | undefined;
@@ -38,13 +38,16 @@ interface PackageHold {
 /** Keeps the objects that an upgrade has removed until that upgrade is healthy. */
 interface UpgradeHold {
   readonly reason: string;
-  /** No rollback is coming, so a user has to decide. */
+  /** No automatic rollback will happen, so a user has to decide whether to delete the objects. */
   readonly isConfirmable: boolean;
 }
 
 /** The deprecated fields of a desired set. They are ignored if it has `policies`. */
 export interface DeprecatedAddons {
-  /** @deprecated Use `policies`. By name; one whose name cannot be read is listed as its folder, with a trailing slash. */
+  /**
+   * @deprecated Use `policies`. The packages by name. If a package's name cannot be read, its key is its folder with a
+   * trailing slash.
+   */
   readonly packages?: ReadonlyMap<string, PackageFacts> | undefined;
   /** @deprecated Use `RemovalPolicy.isReviewed`. */
   readonly pinned?: ReadonlySet<string> | undefined;
@@ -62,7 +65,7 @@ export interface DeprecatedHolds {
 
 const PROGRESS = { rendering: "soon", progressing: "waiting", failed: "failed" } as const;
 
-/** The policies that the deprecated fields stand for. Pure. */
+/** Converts the deprecated fields to removal policies. Pure. */
 export function policiesFrom(
   { packages = new Map<string, PackageFacts>(), pinned, rolledBack }: DeprecatedAddons,
   { packageHold, upgradeHold }: DeprecatedHolds,

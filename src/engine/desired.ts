@@ -47,7 +47,7 @@ export interface DesiredObject {
   /** Digest of the normalised object, which is compared with `keelson.dev/applied`. */
   readonly digest: Digest;
   readonly origin: Origin;
-  /** Its API resource; undefined if the kind is not served (yet). */
+  /** The object's API resource; undefined if the kind is not served (yet). */
   readonly resource: ApiResource | undefined;
   readonly phase: ApplyPhase;
   /** Set by `keelson.dev/recreate: allowed`: the object may be deleted and recreated if an immutable field changes. */
@@ -55,7 +55,7 @@ export interface DesiredObject {
   readonly manifest: ManifestObject;
 }
 
-/** An error or warning about a declared object that depends on other objects or on the cluster. */
+/** An error or warning about a declared object, found by checking it against other objects or the cluster. */
 export interface SetRemark {
   readonly severity: "error" | "warning";
   readonly code: "DuplicateObject" | "NoMatch" | "NamespaceDropped" | "OtherApplySet";
@@ -67,15 +67,15 @@ export interface SetRemark {
 /** A chart's current installation or upgrade. As in Helm, every new release creates the chart's missing Jobs. */
 export interface ChartRelease {
   readonly id: string;
-  /** The release's Jobs that had already been deleted when Keelson took it over, as `NAMESPACE/NAME`. */
+  /** The Jobs that had already been deleted when Keelson took over the Helm release, as `NAMESPACE/NAME`. */
   readonly succeededJobs?: readonly string[] | undefined;
 }
 
 /** The desired set: the objects that a snapshot declares for one cluster. Immutable. */
 export interface DesiredSet extends DeprecatedAddons {
-  /** The sequence number of its snapshot, if the source has one. */
+  /** The sequence number of the snapshot that the set was built from, if the source numbers its snapshots. */
   readonly snapshot?: number | undefined;
-  /** By key. */
+  /** The desired objects, by key. */
   readonly objects: ReadonlyMap<string, DesiredObject>;
   /**
    * Keys of objects that are in the source but not declared (unlabelled, mistyped or invalid). They are never pruned.
@@ -89,12 +89,15 @@ export interface DesiredSet extends DeprecatedAddons {
   readonly reduced: ReadonlyMap<string, number>;
   /** The set is a pinned revision, so the source's current content does not protect objects from pruning. */
   readonly isHeld: boolean;
-  /** Why this set became the desired one, unless the source simply changed: `rollback to 7 by alice`. */
+  /** Why this set became the desired set, such as `rollback to 7 by alice`. Undefined for an ordinary source change. */
   readonly cause: string | undefined;
   readonly policies?: RemovalPolicies | undefined;
   /** The current release of each chart, by package name. */
   readonly releases?: ReadonlyMap<string, ChartRelease> | undefined;
-  /** Objects that wait for a dependency, by key. {@link objects} has the applied version of each, if that is known. */
+  /**
+   * New object versions that wait for a dependency, by key. Meanwhile, {@link objects} contains the version that was last
+   * applied, if that version is known.
+   */
   readonly delayed?: ReadonlyMap<string, DesiredObject> | undefined;
   readonly remarks: readonly SetRemark[];
 }
@@ -155,9 +158,9 @@ export const NOTHING_DESIRED: DesiredSet = {
 };
 
 /**
- * Resolves each declared object's resource and namespace, and detects duplicates. Among duplicates, {@link
- * activeDeclaration} picks one, and all are errors unless packages share the object. Unchanged objects are reused from
- * `previous`, so callers can detect changes by reference.
+ * Resolves each declared object's resource and namespace. If an object is declared more than once,
+ * {@link activeDeclaration} picks one declaration, and every declaration is reported as an error unless packages share the
+ * object. Unchanged objects are reused from `previous`, so callers can detect changes by reference.
  */
 export async function resolveDesired(
   input: DesiredInput,
@@ -241,7 +244,7 @@ function placeObjects(
   return objects;
 }
 
-/** Whether a CRD in the same set defines the object's group, so that waiting for it is not an error. */
+/** Whether a CRD in the same set defines the object's API group. If so, it is no error that the kind is not served yet. */
 function isDefinedIn(objects: ReadonlyMap<string, DesiredObject>, key: string): boolean {
   const group = objects.get(key)?.ref.group;
   if (group === undefined || group === "") return false;
@@ -317,7 +320,10 @@ function remarkOn({ key, ref, manifest, mode, origin, resource }: DesiredObject,
   }
 }
 
-/** The references that an object may have. If its kind's scope is unknown, returns one with a namespace and one without. */
+/**
+ * The references that an object may have. If the scope of its kind is unknown, returns both a namespaced and a
+ * cluster-scoped reference.
+ */
 async function possibleRefs(manifest: MentionedObject, context: ResolveContext): Promise<readonly ObjectRef[]> {
   const gvk = groupVersionKindOf(manifest);
   const resource = await context.discovery.find(gvk, context.signal);
@@ -328,8 +334,9 @@ async function possibleRefs(manifest: MentionedObject, context: ResolveContext):
 }
 
 /**
- * The object to send: with its namespace set or dropped, the set's labels and, for Reconcile, its digest. `isAdopted`
- * adds the annotation for an object that existed before an add-on declared it.
+ * Builds the object to send from its manifest. Sets or drops the namespace, adds the set's labels and, in Reconcile mode,
+ * adds the digest annotation. `isAdopted` also adds the annotation that says the object existed before an add-on declared
+ * it.
  */
 export function desiredTree(desired: DesiredObject, identity: SetIdentity, isAdopted = false): KubeObject {
   const object = withHelmMarks(treeOf(desired.manifest), desired.manifest);
@@ -341,7 +348,7 @@ export function desiredTree(desired: DesiredObject, identity: SetIdentity, isAdo
   return identity.decorate === undefined ? tree : (identity.decorate(tree) as KubeObject);
 }
 
-/** The object to create, including ignored fields; undefined if the manifest has none. */
+/** The object to create, including its ignored fields. Undefined if the manifest sets no ignored fields. */
 export function initialTree(desired: DesiredObject, identity: SetIdentity): KubeObject | undefined {
   const { initial } = desired.manifest;
   if (initial === undefined) return undefined;
@@ -349,8 +356,9 @@ export function initialTree(desired: DesiredObject, identity: SetIdentity): Kube
 }
 
 /**
- * The tree to apply onto `live`: as {@link desiredTree}, with the ignored values that an apply would otherwise erase, and
- * without the fields that a package yields to others until its manifest changes.
+ * Builds the object to apply over `live`. It differs from {@link desiredTree} in two ways. It includes the live values of
+ * ignored fields that the apply would otherwise erase. For a package, it omits the fields that are left to other managers
+ * until the manifest changes.
  */
 export function treeOnto(
   live: KubeObject,
@@ -376,8 +384,8 @@ export function ignoresFields({ manifest }: DesiredObject): boolean {
 }
 
 /**
- * Returns the tree with `keelson.dev/applied` in the format of Keelson's first release: only the digest. A difference in
- * that format alone must not cause a write.
+ * Returns the tree with only the digest in `keelson.dev/applied`, as Keelson's first release wrote it. Objects from that
+ * release are compared with this tree, so that the old format alone does not cause a write.
  */
 export function withBareDigest(tree: KubeObject, { digest }: DesiredObject): KubeObject {
   const annotations = { ...tree.metadata.annotations, [APPLIED_ANNOTATION]: digest };
@@ -403,7 +411,10 @@ function annotationsWith(metadata: JsonObject, { digest, ref }: DesiredObject, i
   return { ...present, [APPLIED_ANNOTATION]: `${digest}@${placeMark(ref)}`, ...adopted };
 }
 
-/** A short hash of namespace and name, which reveals a copy of the object under another name. */
+/**
+ * A short hash of an object's namespace and name. It is stored on the object, so that a copy under another name can be
+ * detected.
+ */
 export function placeMark({ namespace, name }: ObjectRef): string {
   return digestOf([namespace, name]).slice(3, 11);
 }

@@ -13,9 +13,9 @@ export interface Declaration {
 const SHOWN = 3;
 
 /**
- * Picks the effective one of an object's declarations, which are in file order. It matches kube-addon-manager, so that
- * a migration changes nothing: the last Reconcile declaration wins because they are applied in order, and otherwise the
- * first EnsureExists one.
+ * Picks the declaration to use for an object that is declared more than once. `declarations` are in file order. The last
+ * Reconcile declaration wins or, if there is none, the first EnsureExists declaration. kube-addon-manager gives the same
+ * result, because it applies files in order, so a migration changes nothing.
  */
 export function activeDeclaration<T extends Declaration>(declarations: readonly T[]): T | undefined {
   const rivals = withoutYielding(declarations);
@@ -23,8 +23,8 @@ export function activeDeclaration<T extends Declaration>(declarations: readonly 
 }
 
 /**
- * Ignores declarations in a chart's `crds/` if there is an ordinary one: charts bundle older copies of the CRDs that they
- * need.
+ * Drops the declarations from a chart's `crds/` if the object is also declared elsewhere, because charts bundle older
+ * copies of the CRDs that they need.
  */
 function withoutYielding<T extends Declaration>(declarations: readonly T[]): readonly T[] {
   const ordinary = declarations.filter(({ manifest }) => manifest?.package?.isChart !== true || !isFromCrds(manifest));
@@ -32,8 +32,8 @@ function withoutYielding<T extends Declaration>(declarations: readonly T[]): rea
 }
 
 /**
- * One message for each declaration, so that the duplicate is visible from any of the files. `used` is the effective
- * one.
+ * Returns one error message for each declaration, so that the duplicate is reported in every file. `used` is the
+ * declaration that takes effect.
  */
 export function describeDuplicates(
   all: readonly Declaration[],

@@ -17,7 +17,7 @@ import type { Kept, Paused, Step, Waiting } from "./step.ts";
 
 /** What an engine may prune, and how. */
 export interface PrunePolicy extends Pick<PruneScope, "kinds">, DeprecatedHolds {
-  /** Every kind may be pruned, not only those of the list. */
+  /** Every kind may be pruned, not only the kinds in the prune list. */
   readonly allKinds: boolean;
   readonly isOff: boolean;
   readonly legacy: "hold" | "auto";
@@ -30,7 +30,7 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds">, DeprecatedHolds 
   readonly isListExplicit?: boolean;
   /** The desired objects are only part of the set, so no other object is pruned, orphaned or reported. Default false. */
   readonly isPartial?: boolean;
-  /** Default: add-ons have no dependencies. */
+  /** The dependencies between add-ons, which determine the order of deletion. Default: no dependencies. */
   readonly order?: RemovalOrder;
   readonly limit: PruneLimit | undefined;
   /** Milliseconds to wait after a file is removed before any of its objects is deleted. */
@@ -40,9 +40,9 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds">, DeprecatedHolds 
 /** The engine state that must survive a restart. JSON. */
 export interface EngineState {
   readonly missing: MissingState;
-  /** Left out if nothing was removed and nothing has failed. */
+  /** The removals and applies that are still unfinished. Omitted if nothing was removed and nothing has failed. */
   readonly changes?: ChangesState;
-  /** Group-kinds (`Deployment.apps`) that were ever desired, or of which an object was found. */
+  /** The group-kinds (`Deployment.apps`) that the set has ever declared, or in which its objects were found. */
   readonly kinds: readonly string[];
   /** Jobs that must not run again. Absent in state from older releases. */
   readonly finished?: readonly FinishedJob[];
@@ -52,7 +52,7 @@ export interface EngineState {
   readonly isSearched?: boolean;
   /** uids whose prune was confirmed and is not done yet. */
   readonly confirmed: readonly string[];
-  /** What each confirmation covers. A uid without an entry was confirmed by an earlier release. */
+  /** The findings that each confirmation covers. A uid without an entry was confirmed under an earlier Keelson release. */
   readonly confirmedFindings?: ConfirmedFindings;
   /** uids that stay held because a confirmation did not list them. */
   readonly passedOver?: readonly string[];
@@ -76,7 +76,7 @@ export interface EngineListener {
   onConflict(key: string, conflict: ManagerConflict, step: Step): void;
   /** A Job failed and its TTL removed it; `detail` says when it runs again. Default: not reported. */
   onJobFailed?(key: string, detail: string): void;
-  /** An entry of the prune list is not served. */
+  /** The prune list contains kinds that the API server does not serve. */
   onUnserved(kinds: readonly GroupVersionKind[]): void;
   /** The self-check found drift in an object that was recorded as in sync. The drift is reverted. */
   onSelfCheckMiss(key: string): void;
@@ -96,7 +96,7 @@ export interface EngineOptions {
   readonly concurrency?: number;
   /** The longest wait before a failed request is retried, in milliseconds. A back-off never exceeds one minute. */
   readonly maxRetryMs?: number;
-  /** Milliseconds between two self-checks, each one dry-run apply; 0 switches them off. */
+  /** Milliseconds between self-checks; 0 disables them. Each self-check is one dry-run apply. */
   readonly selfCheckMs?: number;
   /** Kinds whose objects are only read by name, once per pass. They are never listed, watched or remembered. */
   readonly unwatched?: readonly GroupKind[];
@@ -108,13 +108,17 @@ export interface EngineOptions {
   /** Searches all served kinds once, for objects left by an earlier program or after a loss of state. Default false. */
   readonly isSearching?: boolean;
   /**
-   * Restricts execution to the steps of a reviewed plan, each bound to the object version that it was planned for.
-   * `leave` skips a step, and `refuse` fails it. Default: every step runs, on any version.
+   * Restricts execution to the steps of a reviewed plan. Return `execute` to run a step, but only on the object version
+   * that it was planned for. Return `leave` to skip the step, or `refuse` to fail it. Default: every step runs, on any
+   * version.
    */
   readonly admit?: (step: Step) => "execute" | "leave" | "refuse";
   /** Delays the objects that wait for a dependency: see `DesiredSet.delayed`. Default: nothing waits. */
   readonly gate?: (desired: DesiredSet, signal: AbortSignal) => Promise<DesiredSet>;
-  /** Awaited before a desired set takes effect, for writes that must precede its objects. Must not reject. */
+  /**
+   * Awaited before a desired set takes effect. Use it for writes that must happen before the set's objects are applied.
+   * Must not reject.
+   */
   readonly beforeDeclared?: (desired: DesiredSet, input?: DesiredInput) => Promise<void>;
 }
 
@@ -127,7 +131,7 @@ export interface EngineStatus {
   readonly converged: number;
   /** Steps that are queued or running. */
   readonly pending: number;
-  /** The pending steps without a failure or field manager conflict, which should finish shortly. */
+  /** The number of pending steps that should finish shortly, because they have no failure or field manager conflict. */
   readonly unsettled: number;
   readonly blocked: ReadonlyMap<string, string>;
   readonly failures: ReadonlyMap<string, Failure>;

@@ -65,7 +65,7 @@ export class Engine {
   #isListed = false;
   /** The last pass found everything in sync. */
   #wasQuiet = false;
-  /** A desired set is active. Before that, nothing is watched or known. */
+  /** Whether a desired set has been declared. Until then, nothing is watched or known. */
   #isDeclared = false;
   #hasOpenedWatches = false;
 
@@ -166,8 +166,8 @@ export class Engine {
   }
 
   /**
-   * Executes steps until `term` fires, which aborts running requests and prevents new ones. `check` must throw if the
-   * term has already ended.
+   * Executes steps until the `term` signal fires, which aborts running requests and prevents new ones. `check` is called
+   * before each write, and must throw if leadership has already been lost.
    */
   lead(term: AbortSignal, check: () => void = () => {}): void {
     this.#worker.lead(term, check);
@@ -179,15 +179,15 @@ export class Engine {
     return this.#declarations.declare(input);
   }
 
-  /** Resolves the latest set again, because the served kinds or the gate's result have changed. */
+  /** Resolves the latest set again. Call it when the served kinds or the result of `EngineOptions.gate` have changed. */
   redeclare(): Promise<void> {
     return this.#declarations.redeclare();
   }
 
   /**
-   * Confirms the prune of objects by uid, or a {@link HeldChange} by digest. `shown` has the ids of the findings that
-   * the user saw for each uid. Any other finding still holds the object. By default, all current findings are
-   * confirmed.
+   * Confirms the prune of objects by uid, or a {@link HeldChange} by digest. `shown` maps each uid to the ids of the
+   * findings (reasons not to delete) that the user saw. Any other finding still holds the object. By default, all current
+   * findings are confirmed.
    */
   confirm(uids: Iterable<string>, shown?: ReadonlyMap<string, readonly string[]>): void {
     this.#judge.confirm(uids, shown);
@@ -213,8 +213,8 @@ export class Engine {
   }
 
   /**
-   * A full pass: requeues all pending work, and looks up the objects that no watch covers. It sends no request if all
-   * kinds are watched and served. Known work does not wait for the lookups, because requests for one kind may hang.
+   * Runs a full pass: requeues all pending work, then looks up the objects that no watch covers. Sends no request if all
+   * kinds are watched and served. The work is queued before the lookups, because requests for one kind may hang.
    */
   async pass(): Promise<void> {
     const signal = this.#signal;
@@ -243,7 +243,10 @@ export class Engine {
     await this.checkRemovals(signal);
   }
 
-  /** Starts watches in list mode. Repeated lists would miss deletions, and the result of a Job that its TTL removes. */
+  /**
+   * Starts watches although the engine is in list mode. Polling with lists would miss deletions, and would miss the result
+   * of a Job that its TTL removes.
+   */
   async openWatches(signal: AbortSignal): Promise<void> {
     this.#hasOpenedWatches = true;
     this.#watches.watch(this.#scope.kinds, signal);
@@ -293,7 +296,7 @@ export class Engine {
     return this.#objects.get(key);
   }
 
-  /** The add-on that declares an object, or did so last, if that is known. */
+  /** The add-on that declares an object or, for a removed object, last declared it. Undefined if unknown. */
   addonOf(key: string): string | undefined {
     const { desired, live } = this.#objects.get(key) ?? {};
     return desired === undefined ? live && this.#judge.lastAddonOf(live) : addonOf(desired.manifest);
@@ -326,7 +329,7 @@ export class Engine {
     return new Map([...this.objects].flatMap(({ key, live }) => (live === undefined ? [] : [[key, live] as const])));
   }
 
-  /** Restores the previous leader's state, so that its holds remain. */
+  /** Restores the previous leader's state, so that the prunes that it held stay held. */
   remember(state: EngineState): void {
     restoreState(state, { judge: this.#judge, objects: this.#objects, kinds: this.#kinds });
   }
@@ -355,7 +358,7 @@ export class Engine {
     return this.metricValues();
   }
 
-  /** A summary. Its cost depends on the number of pending or reported objects, not on the size of the set. */
+  /** The set's status. The cost depends on the number of pending or reported objects, not on the size of the set. */
   status(plan: Plan = this.plan()): EngineStatus {
     const relevant = [...this.#watches.unavailable].filter(([kind]) => this.#kinds.matters(kind, this.desired));
     const unavailable = new Map(relevant);
@@ -384,7 +387,7 @@ export class Engine {
     if (signal === undefined || signal.aborted) return;
     if (this.#mode === "watch") this.#watches.watch(scope.kinds, signal);
     else if (this.#hasOpenedWatches) await this.openWatches(signal);
-    // Prunes that the previous set held may be allowed now.
+    // Requeue all work, because the new set may allow prunes that were held under the previous set.
     this.#scheduler.queueAll();
     this.#options.listener.onStatus();
     // Not awaited: the next snapshot must not wait for a lookup that hangs.
@@ -410,7 +413,7 @@ export class Engine {
     if (isDefinition && (outcome === "created" || outcome === "configured")) this.#onDefinitionChange();
   }
 
-  /** A CRD or APIService changed, so objects with schema errors or unserved kinds may succeed now. */
+  /** Retries objects with schema errors or unserved kinds, which may succeed now that a CRD or APIService has changed. */
   #onDefinitionChange(): void {
     this.#objects.retry((error) => error.code === "SchemaError" || error.code === "NoMatch");
     this.#unserved.check();

@@ -14,7 +14,7 @@ export function failureOrigin(
   return overridden.findLast(({ path }) => isNamed(comparable(path)))?.origin ?? origin;
 }
 
-/** Drops list indexes and keys from a path, because the API server may use either. */
+/** Drops list indexes and keys from a path, because the API server may identify a list item by index or by key. */
 function comparable(path: string): string {
   return `${path.replace(/^\.|\[[^\]]*\]/g, "")}.`;
 }

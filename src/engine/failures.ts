@@ -3,7 +3,7 @@ import { type KeelsonError, requeueAfter } from "../errors/index.ts";
 import type { Digest } from "../object/index.ts";
 import type { LiveRecord } from "./live/record.ts";
 
-/** Maximum delay before a retry. Equal to kube-addon-manager's interval, so Keelson never retries later than it would. */
+/** Maximum delay before a retry. Equal to kube-addon-manager's interval, so that Keelson retries at least as often. */
 export const LONGEST_WAIT_MS = 60_000;
 /** The back-off between attempts for one object. */
 const BACKOFF = { baseMs: 1_000, maxMs: LONGEST_WAIT_MS } as const;
@@ -14,7 +14,7 @@ const QUICK_TRIES = 3;
 const CONFLICT_MS = 20;
 /** The first delay if the namespace is missing. Once the namespace is created, its objects are retried immediately. */
 const NAMESPACE_MS = 1_000;
-/** Timers may fire a little early. */
+/** A retry counts as due this long before its time, because timers may fire a little early. */
 const TIMER_SLACK_MS = 2;
 
 /** Lower bound for `maxRetryMs`, so that an interval of zero does not turn retries into a busy loop. */
@@ -44,13 +44,13 @@ export interface Failure {
   readonly count: number;
   /** Wall-clock time of the first of these failures, in milliseconds. */
   readonly since: number;
-  /** Monotonic milliseconds from which it may be tried again; Infinity: only when something changes. */
+  /** The earliest time for a retry, in monotonic milliseconds. Infinity means no retry until something changes. */
   readonly notBefore: number;
 }
 
 /** A failure with the desired digest and live state for which it occurred; see {@link mustWait}. */
 export interface NotedFailure extends Failure {
-  /** One of the first failures with a routine cause: see {@link quickDelayOf}. */
+  /** Whether the retry skips the back-off. True for the first few routine failures: see {@link quickDelayOf}. */
   readonly isQuick: boolean;
   readonly digest: Digest | undefined;
   /** A string that identifies the live state. */
@@ -72,7 +72,7 @@ export function quickDelayOf(
   return error.code === "NamespaceNotFound" && isDue ? NAMESPACE_MS : undefined;
 }
 
-/** Records a failure, given the object's previous one. */
+/** Records a failure. `before` is the object's previous failure, if any. */
 export function noteFailure(before: NotedFailure | undefined, error: KeelsonError, at: FailurePoint): NotedFailure {
   const { clock, digest, live, quickMs, atLeastMs } = at;
   const backoff = before?.backoff ?? new Backoff(BACKOFF, clock);
@@ -85,8 +85,8 @@ export function noteFailure(before: NotedFailure | undefined, error: KeelsonErro
 }
 
 /**
- * Whether a retry must wait: its back-off is not over, and neither the manifest nor the live object has changed. So a
- * fixed file or a removed obstacle is retried immediately.
+ * Whether a retry must wait, because the back-off is not over and neither the manifest nor the live object has changed. If
+ * a user fixes the file or the live object, the retry is immediate.
  */
 export function mustWait(
   failure: NotedFailure,

@@ -32,7 +32,7 @@ export class InitialSearch {
     return this.#options.isSearching === true && !this.#ports.judge.isInitialSearch;
   }
 
-  /** Returns the keys of the objects that it finds, and adds their kinds to the scope. */
+  /** Searches now. Returns the keys of the objects found, and adds their kinds to the watched kinds. */
   async run(signal: AbortSignal): Promise<readonly string[]> {
     const { kinds, keys } = await searchElsewhere(this.#cluster, this.#ports.scope().kinds, signal);
     this.#ports.kinds.add(kinds);

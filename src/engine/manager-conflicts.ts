@@ -7,7 +7,7 @@ export type Contested =
       readonly kind: "field";
       readonly manager: string;
       readonly path: string;
-      /** Through which subresource it writes; "" for the object itself. */
+      /** The subresource through which the other manager writes; "" for the object itself. */
       readonly subresource: string;
     }
   /** Another client keeps deleting the object. The API server does not record which client. */
@@ -22,7 +22,7 @@ export interface ManagerConflict {
   readonly path?: string;
   /** @deprecated Use {@link over}. */
   readonly subresource?: string;
-  /** Consecutive repairs of the same field against the same manager. */
+  /** How many times in a row Keelson has reverted the same manager's change to the same field. */
   readonly count: number;
   /** The delay before the next repair in milliseconds; 0 until the count reaches the threshold. */
   readonly delayMs: number;
@@ -32,15 +32,15 @@ const UNKNOWN = "unknown";
 const OBJECT: Contested = { kind: "object" };
 const NOBODY: Contested = { kind: "field", manager: UNKNOWN, path: "managedFields", subresource: "" };
 const CONFLICT_AFTER = 5;
-/** The threshold for an object that keeps changing although no field differs. */
+/** Replaces `CONFLICT_AFTER` if the other manager is unknown, as when an object keeps changing but no field differs. */
 const NOISY_AFTER = 3;
 /** A conflict is over when its field has been left alone for this long. */
 export const CONFLICT_MEMORY_MS: number = 10 * 60_000;
 const FIRST_DELAY_MS = 1_000;
-/** kube-addon-manager reverts drift once a minute, and drift must not last longer with Keelson. */
+/** Maximum delay between repairs. kube-addon-manager reverts drift once a minute, and Keelson must not be slower. */
 const LONGEST_DELAY_MS = 60_000;
 
-/** The repairs of one field against one manager, or of the object's deletion. */
+/** Counts consecutive repairs with one cause: the same manager changing the same field, or a deletion of the object. */
 interface Round {
   readonly count: number;
   /** Monotonic milliseconds at which the object may be repaired again. */
@@ -61,14 +61,14 @@ export interface RepairHistory {
 }
 
 /**
- * Records a repair. A conflict starts when the same manager changes the same field, or the object is deleted, five times in
- * a row. Each time must be within ten minutes after the previous repair's delay ended. Repairs of the object then back off,
- * doubling up to a minute, because a conflict restarts Pods or fills etcd and neither side wins. `now` is monotonic, in
- * milliseconds.
+ * Records a repair. A conflict starts after five consecutive repairs with the same cause: the same manager changed the same
+ * field, or the object was deleted. Repairs are consecutive if each comes within ten minutes after the previous repair's
+ * delay ended. During a conflict, the delay between repairs doubles up to a minute, because constant reverting restarts
+ * Pods or fills etcd, and neither side wins. `now` is monotonic, in milliseconds.
  */
 export function noteRepair(before: RepairHistory | undefined, repaired: Repaired, now: number): RepairHistory {
   const rounds = new Map<string, Round>();
-  // Field changes in between do not reset the count of deletions.
+  // Carry over the count of deletions, so that a field repair between two deletions does not reset it.
   const deletions = before?.rounds.get(idOf(OBJECT));
   if (deletions !== undefined) rounds.set(idOf(OBJECT), deletions);
   let worst: ManagerConflict = { over: NOBODY, count: 0, delayMs: 0 };
@@ -100,8 +100,8 @@ export function conflictOf(contest: RepairHistory | undefined, now: number): Man
 }
 
 /**
- * The changed fields and their managers. A removed field has no owner, so it is attributed to a manager that changed
- * other fields. A changed record without any changed field is attributed to no manager.
+ * Pairs each drifted field with the manager that changed it. A removed field has no owner, so it is attributed to a manager
+ * that changed other fields. If no field differs, returns one entry with an unknown manager.
  */
 function contested(fields: readonly DriftedField[]): readonly Contested[] {
   if (fields.length === 0) return [NOBODY];

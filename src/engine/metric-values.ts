@@ -39,7 +39,7 @@ export function engineMetrics(of: {
   };
 }
 
-/** An object of which only the metadata is watched (`Unknown`) counts as healthy if it exists. */
+/** The readiness values that count as healthy. `Unknown` means that the object exists, but only its metadata is watched. */
 const HEALTHY: ReadonlySet<string> = new Set(["Current", "Unknown"]);
 
 function countObjects(objects: Iterable<ObjectRow>): readonly Count<"mode" | "readiness">[] {

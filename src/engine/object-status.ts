@@ -3,11 +3,11 @@ import { conflictOf, type ManagerConflict } from "./manager-conflicts.ts";
 import type { ObjectRow } from "./objects.ts";
 import type { Kept, Paused, Removal, Step, Waiting } from "./step.ts";
 
-/** An object's status. If several apply, the one that matters most to a user. */
+/** An object's status. If several statuses apply, the one that matters most to a user is reported. */
 export type ObjectStatus =
-  /** Its last step failed. */
+  /** The object's last step failed. */
   | { readonly kind: "failed"; readonly failure: Failure }
-  /** Another field manager keeps reverting it. */
+  /** Another field manager keeps reverting Keelson's changes to the object. */
   | {
       readonly kind: "fighting";
       readonly conflict: ManagerConflict;
@@ -20,11 +20,11 @@ export type ObjectStatus =
   /** A step is pending. `step` is undefined until the object has been looked up. */
   | { readonly kind: "pending"; readonly step: Step | undefined }
   | { readonly kind: "converged" }
-  /** It was removed from the set, but is kept. */
+  /** The object was removed from the set, but is not deleted. */
   | Kept
-  /** It was removed from the set a moment ago. */
+  /** The object was recently removed from the set, and is waiting to be deleted. */
   | Waiting
-  /** It is not desired, and there is no proof that it belongs to the set. */
+  /** The object is not desired, and there is no proof that it belongs to the set. */
   | { readonly kind: "ignored" };
 
 /**

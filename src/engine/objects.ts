@@ -20,7 +20,7 @@ export interface ObjectRow extends ObjectFacts {
   readonly former: string | undefined;
   readonly failure: NotedFailure | undefined;
   readonly contest: RepairHistory | undefined;
-  /** {@link decide} of this row, made when the row changed. */
+  /** The result of {@link decide} for this row. Recomputed whenever the row changes. */
   readonly decision: Decision;
 }
 
@@ -44,7 +44,7 @@ export interface ObjectsPorts {
   readonly onJobFailed?: (key: string, detail: string) => void;
 }
 
-/** Maximum number of fingerprints in the saved state. Each further object costs one no-op apply at startup. */
+/** Maximum number of fingerprints in the saved state. Each object beyond this limit costs one no-op apply at startup. */
 const MAX_VERIFIED = 4_000;
 
 /**
@@ -60,7 +60,7 @@ export class Objects {
   readonly #failed: Set<Changing> = new Set();
   readonly #contested: Set<Changing> = new Set();
   #desired: DesiredSet = NOTHING_DESIRED;
-  /** Masks the Secrets of the desired set in a text from the cluster. */
+  /** Masks the values of the desired set's Secrets in a message from the cluster. */
   maskSecrets: (text: string) => string = secretsMaskOf(NOTHING_DESIRED);
   #pausedUntil: PausedUntil | undefined;
   #generation = 0;
@@ -102,19 +102,19 @@ export class Objects {
     return this.#contested;
   }
 
-  /** Changes whenever the candidates must be judged again. The removal of a candidate does not change it. */
+  /** A counter that increases whenever the prune rules must run again. It does not increase when a candidate is deleted. */
   get generation(): number {
     return this.#generation;
   }
 
-  /** Switches to a new desired set. `changed` are its objects that differ from the previous set's. */
+  /** Switches to a new desired set. `changed` lists the objects that are new or different in that set. */
   take(desired: DesiredSet, changed: Iterable<DesiredObject>): void {
     const before = this.#desired;
     this.#desired = desired;
     this.maskSecrets = secretsMaskOf(desired);
     for (const key of before.objects.keys()) if (!desired.objects.has(key)) this.#declare(key, undefined);
     for (const object of changed) this.#declare(object.key, object);
-    // A chart upgrade may rerun its Jobs, even if their manifests are unchanged.
+    // Recompute the decisions for finished Jobs: a chart upgrade may rerun them even if their manifests are unchanged.
     for (const { key } of this.#ports.jobs.state) this.reconsider(key);
     this.#generation += 1;
   }
@@ -143,7 +143,7 @@ export class Objects {
     if (isKnown && hasNews) this.#ports.onStatus();
     const wasStalled = isStalled(row);
     this.#change(row, { live, isKnown: isKnown || isSettled, baseline: baseline ?? row.baseline });
-    // No step will follow to report this change.
+    // Update the status of a paused or blocked object here, because no step will run and report the change.
     if (wasStalled || isStalled(row)) this.#ports.onStatus();
   }
 
@@ -158,9 +158,9 @@ export class Objects {
     const row = this.#rows.get(key);
     if (row?.live === undefined || (uid !== undefined && row.live.uid !== uid)) return;
     this.#change(row, { live: undefined, source: "", isKnown: true });
-    // A finished Job is not recreated, so no step would report that it is gone.
+    // Update the status here, because a step may not follow: a finished Job, for example, is not recreated.
     this.#ports.onStatus();
-    // Retry the objects that were waiting for its name, address or port.
+    // Retry the objects that may have failed because the deleted object had their name, address or port.
     this.retry((error) => error.code === "Invalid" || error.code === "NamespaceTerminating");
   }
 
@@ -199,7 +199,7 @@ export class Objects {
     return [...found].sort().slice(0, MAX_VERIFIED);
   }
 
-  /** Recomputes an object's decision, because a Job's back-off may be over. */
+  /** Recomputes an object's decision, for example when a Job's back-off may have ended. */
   reconsider(key: string): void {
     const row = this.#rows.get(key);
     if (row !== undefined) this.#change(row, {});
@@ -214,17 +214,17 @@ export class Objects {
     }
   }
 
-  /** Makes the decisions for all objects found, once all lists are complete. */
+  /** Marks all listed objects as known, so that they get a decision. Call it when all initial lists are complete. */
   settle(): void {
     for (const row of this.#rows.values())
       if (!row.isKnown && row.live !== undefined) this.#change(row, { isKnown: true });
   }
 
-  /** Records a failed step. Undefined clears the failure, after a success or if the step is no longer needed. */
+  /** Records a failed step. Pass undefined to clear the failure, after a success or if the step is no longer needed. */
   setFailure(key: string, failure: NotedFailure | undefined): void {
     const row = this.#rows.get(key);
     if (row === undefined || row.failure === failure) return;
-    // The object may have come into sync, or become irrelevant, before the response arrived.
+    // Ignore the failure if the object came into sync, or stopped being ours, while the request was running.
     const { kind } = row.decision;
     if (failure !== undefined && (kind === "converged" || kind === "ignored")) return;
     row.failure = failure;
@@ -268,13 +268,14 @@ export class Objects {
   #declare(key: string, desired: DesiredObject | undefined): void {
     const row = this.#rowOf(key);
     const { desired: was, baseline, isKnown } = row;
-    // A kind that has only just become served may already have objects.
+    // If the object's API version has changed or has only just become served, and there is no live record, look the object
+    // up again: it may already exist.
     const isStillKnown = isKnown && (row.live !== undefined || was?.resource?.version === desired?.resource?.version);
     if (was === undefined || was.digest === desired?.digest) {
       this.#change(row, { desired, isKnown: isStillKnown });
       return;
     }
-    // Only a manifest that was applied counts as the former one.
+    // Keep the previous manifest as `former` only if it was applied.
     const wasApplied = desired !== undefined && baseline?.digest === was.digest;
     this.#change(row, {
       desired,
@@ -295,7 +296,7 @@ export class Objects {
       this.#remove(row);
       return;
     }
-    // Reset when the object stops being desired, so that a later declaration starts fresh.
+    // Reset `wasThere` when the object stops being desired, so that a later declaration starts fresh.
     row.wasThere = desired !== undefined && (row.wasThere || live !== undefined);
     this.#followJob(row);
     row.pausedUntil =
@@ -308,7 +309,8 @@ export class Objects {
     row.isVerified = live?.fingerprint !== undefined && this.#verified.has(live.fingerprint);
     row.decision = decide(row);
     const { kind } = row.decision;
-    // Judge the candidates again if a uid changes: a candidate may be a desired object served under another API group.
+    // Also rerun the prune rules if a uid changes: a candidate may turn out to be a desired object that is served under
+    // another API group.
     if (kind === "candidate" || live?.uid !== uid) this.#generation += 1;
     member(this.#open, row, kind === "blocked" || (desired !== undefined && kind !== "converged"));
     member(this.#candidates, row, kind === "candidate");
@@ -333,7 +335,8 @@ export class Objects {
     if (desired !== undefined && live !== undefined) jobs.seen(desired, live, release);
     const isAbsent = desired !== undefined && row.isKnown && (live === undefined || isLeavingJob(live));
     row.isDone = isAbsent && jobs.isDone(desired, release);
-    // A finished Job is only created again by an upgrade, and that must not be reported as reverting drift.
+    // Reset `wasThere` for a finished Job. Only an upgrade creates the Job again, which must not be reported as reverting
+    // drift.
     if (row.isDone) row.wasThere = false;
     row.jobBackoff = isAbsent ? jobs.backoffOf(desired) : undefined;
     if (row.jobBackoff === undefined) return;

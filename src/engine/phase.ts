@@ -46,10 +46,10 @@ const REGISTRATIONS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The phase of a kind. Registrations (webhooks, admission policies, aggregated APIs) are applied last and deleted
- * first, because one without a running backend blocks the cluster. Custom resources are configuration: their CRD is one
- * phase earlier, and the API server rejects them until it is established. Services are configuration too, because a Pod
- * only gets the environment variables of Services that already exist (docs/adr/0006-services-first.md).
+ * The phase of a kind. Registrations (webhooks, admission policies, aggregated APIs) are applied last and deleted first,
+ * because a registration without a running backend blocks the cluster. Custom resources are in the configuration phase, one
+ * phase after their CRDs, because the API server rejects them until the CRD is established. Services are in that phase too,
+ * because a Pod only gets the environment variables of Services that already exist (docs/adr/0006-services-first.md).
  */
 export function phaseOf(gk: GroupKind): ApplyPhase {
   const key = gk.group === "" ? gk.kind : `${gk.kind}.${gk.group}`;

@@ -27,7 +27,7 @@ describe("decide, for a Reconcile object", () => {
   });
 
   it("finds it converged where the record equals what our last apply left", () => {
-    // The text may differ from the manifest (a quantity), so only the baseline is compared.
+    // Live values may differ literally from the manifest (a rewritten quantity), so only the baseline is compared.
     const record = live({}, { holdsDesired: false, resourceVersion: "99" });
 
     expect(decide(key, planInput({ desired: [desired({})], live: [record], baselines: [record] }))).toEqual({
@@ -69,7 +69,7 @@ describe("decide, for a Reconcile object", () => {
   it.each([
     { name: "adopted", change: { hasApplyEntry: false, applied: undefined, holdsDesired: false } },
     { name: "changed", change: { applied: digest(0), holdsDesired: false } },
-    // Observed before the manifest changed.
+    // This record was computed before the manifest changed.
     { name: "changed", change: { applied: digest(0), holdsDesired: true } },
     { name: "unverified", change: { holdsDesired: false } },
   ] as const)("says of an object without baseline that it is $name", ({ name, change }) => {

@@ -8,37 +8,40 @@ export interface RemovalPolicy {
   readonly input?: Digest | undefined;
   /** A user has reviewed the add-on's desired objects, so errors in the source do not hold its removals. */
   readonly isReviewed?: boolean | undefined;
-  /** Keep the add-on's CRDs, Namespaces and volumes, because no user has reviewed its removals (an automatic rollback). */
+  /** Keep the add-on's CRDs, Namespaces and volumes. Set after an automatic rollback, which no user has reviewed. */
   readonly keepsData?: boolean | undefined;
   /**
-   * Whether the add-on's rollback is what removes this object. If not, the object has moved here from another add-on, and
-   * the source decides whether it is removed. Default: true for every object.
+   * Whether the object is removed by the add-on's rollback. If false, the object has moved to this add-on from another
+   * add-on, so the source decides whether it is removed. Default: true for every object.
    */
   readonly isUndone?: ((key: string) => boolean) | undefined;
-  /** Why its objects are orphaned instead of deleted. */
+  /** If set, the add-on's objects are orphaned instead of deleted. The value is the reason. */
   readonly orphan?: string | undefined;
-  /** Set to the reason if the add-on's objects are not known. None of them then counts as removed. */
+  /** If set, the add-on's objects are not known, so no object of the add-on counts as removed. The value is the reason. */
   readonly unknown?: string | undefined;
-  /** Its objects are still being taken over: they are declared, but not desired yet. */
+  /** Keelson is still taking over the add-on's objects. They are declared, but not in the desired set yet. */
   readonly isTakingOver?: boolean | undefined;
-  /** Why none of its objects is deleted, even if a user confirms. */
+  /** If set, none of the add-on's objects is deleted, even if a user confirms. The value is the reason. */
   readonly keep?: string | undefined;
-  /** The keys of the Secrets with generated values that its remaining volumes need. They are kept like those volumes. */
+  /**
+   * The keys of the Secrets with generated values, such as passwords, that the add-on's remaining volumes need. These
+   * Secrets are kept like the volumes.
+   */
   readonly passwords?: ReadonlySet<string> | undefined;
   readonly hold?: RemovalHold | undefined;
   readonly wait?: RemovalWait | undefined;
 }
 
-/** Holds every deletion of an add-on. A user can confirm them. */
+/** Holds the deletion of all of an add-on's objects. A user can confirm the deletions. */
 export interface RemovalHold {
   readonly reason: string;
   /** The condition that ends the hold without a confirmation. It completes the sentence "will be deleted when …". */
   readonly until?: string;
-  /** The hooks that confirmed deletions still wait for. Such a hold ends only with a confirmation. */
+  /** The hooks that must still run after a user has confirmed the deletions. If set, only a confirmation ends the hold. */
   readonly waitsFor?: string;
 }
 
-/** Delays every deletion. */
+/** Delays the deletion of all of an add-on's objects. */
 export interface RemovalWait {
   readonly reason: string;
   /** The wait may never end, so a user can confirm the deletion. */
@@ -49,9 +52,9 @@ export interface RemovalWait {
 export interface PendingVersion {
   readonly addon: string;
   readonly digest: Digest;
-  /** It may have new objects, which may have moved here from any other add-on. */
+  /** The version may add objects, which may have moved from any other add-on. */
   readonly isNew: boolean;
-  /** It waits for a dependency. */
+  /** The version is waiting for a dependency. */
   readonly isDelayed: boolean;
   /**
    * `soon`: applied in a moment. `waiting`: applied without intervention, but it can take long. `failed`: an error must
@@ -70,6 +73,9 @@ export interface RemovalPolicies {
    */
   of(addon: string | undefined): RemovalPolicy;
   readonly pending: readonly PendingVersion[];
-  /** The set is pinned or the leader lags, so the source is ignored and `pending` is empty even if it has new versions. */
+  /**
+   * The source is ignored, because the set is pinned or the leader's files are older than another node's. `pending` is then
+   * empty even if the source has new versions.
+   */
   readonly isSuspended?: boolean;
 }

@@ -186,7 +186,8 @@ export function planInput(parts: {
     desired: set,
     live: parts.live ?? [],
     baselines: parts.baselines ?? [],
-    // Keep the default set unless the case has its own: an empty set would hold every prune, and is tested separately.
+    // Keep the default desired set unless the case has its own. An empty set would hold every prune, which is tested
+    // separately.
     prune: pruneContext({ ...(parts.desired === undefined ? {} : { desired: set }), ...parts.prune }),
     pruneLimit: parts.pruneLimit,
   };

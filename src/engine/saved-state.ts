@@ -13,7 +13,7 @@ interface StatefulParts {
   readonly kinds: KnownKinds;
 }
 
-/** Adds the previous leader's state to the parts. */
+/** Restores the previous leader's state into the engine's components. */
 export function restoreState(state: EngineState, { judge, objects, kinds }: StatefulParts): void {
   judge.remember(state);
   objects.remember(state.finished ?? []);
@@ -21,7 +21,7 @@ export function restoreState(state: EngineState, { judge, objects, kinds }: Stat
   kinds.add(state.kinds);
 }
 
-/** Collects the state of the parts. It first forgets the finished Jobs that were removed from the source. */
+/** Collects the state to store. First forgets the finished Jobs that were removed from the source. */
 export function savedState(
   parts: StatefulParts & { readonly jobs: FinishedJobs; readonly watches: Watches },
   { isDeclared, isSynced, isSearched }: Readonly<Record<"isDeclared" | "isSynced" | "isSearched", boolean>>,

@@ -14,15 +14,15 @@ export interface SetIdentity {
    */
   readonly packageManager?: string;
   /**
-   * Label selectors that together find all objects of the set, and other objects with the same labels. No object may match
-   * two selectors. Each selector needs one watch per kind.
+   * Label selectors that together find all objects of the set. They also find other objects that have the same labels. No
+   * object may match two selectors. Each selector needs one watch per kind.
    */
   readonly selectors: readonly string[];
   /** Returns the keys of the labels that select an object for pruning; empty if it has none. */
   readonly classLabels: (labels: Readonly<Record<string, string>>) => readonly string[];
   /** Label keys that are removed when an object is orphaned. */
   readonly releasedLabels: readonly string[];
-  /** Limits namespaced kinds to this namespace, for sets whose RBAC permissions end there. Default: all namespaces. */
+  /** Limits namespaced kinds to this namespace, for a set with RBAC permissions only there. Default: all namespaces. */
   readonly namespace?: string;
   /**
    * The kind that owns the set's objects. A controller owner reference normally prevents pruning, but a reference to this
@@ -30,7 +30,8 @@ export interface SetIdentity {
    */
   readonly controller?: GroupKind;
   /**
-   * Whether a field manager belongs to another Keelson set, which then takes care of the object. Default: none does.
+   * Whether a field manager belongs to another Keelson set. Objects with such a manager are left to that set. Default:
+   * false for every manager.
    */
   readonly isOtherSet?: (manager: string) => boolean;
   /**
@@ -44,9 +45,12 @@ export interface SetIdentity {
   readonly decorate?: (object: JsonObject) => JsonObject;
 }
 
-/** A set's identity for one object: {@link SetIdentity.manager} is the field manager of that object. */
+/** A set's identity as used for one object: {@link SetIdentity.manager} is the field manager that writes the object. */
 export interface ObjectIdentity extends SetIdentity {
-  /** The set's other field manager. If an object moves into or out of a package, that manager's entries are migrated. */
+  /**
+   * The set's field manager that does not write this object: `manager` for a package's object, and otherwise
+   * `packageManager`. Its managedFields entries are migrated if the object moves into or out of a package.
+   */
   readonly sibling?: string;
 }
 

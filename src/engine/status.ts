@@ -5,7 +5,7 @@ import { conflictOf, type ManagerConflict } from "./manager-conflicts.ts";
 import type { Objects } from "./objects.ts";
 import type { Plan } from "./plan.ts";
 
-/** Computes a set's status. Pure. Objects that are in sync add no cost. */
+/** Computes a set's status. The cost does not depend on the number of objects that are in sync. Pure. */
 export function engineStatus(
   plan: Plan,
   of: {

@@ -17,10 +17,10 @@ export type Reason =
   | { readonly kind: "protected" }
   /** @deprecated Never produced. */
   | { readonly kind: "filtered"; readonly filter: string; readonly text: string }
-  /** It was removed from the set, but we may not delete it; `why` explains. */
+  /** The object was removed from the set, but we may not delete it; `why` gives the reason. */
   | { readonly kind: "not-ours"; readonly why: string };
 
-/** An action on one object. A plan is a list of steps, and the same values are executed. */
+/** An action on one object. A plan is a list of steps, and the worker executes those same steps. */
 export type Step = CreateStep | ApplyStep | EnsureStep | RelabelStep | DeleteStep | ReleaseStep;
 
 /** Server-side apply of an object that does not exist. */
@@ -72,7 +72,7 @@ export interface DeleteStep {
 /** Orphans the object: removes our labels, annotations and managedFields entries, and keeps its other values. */
 export interface ReleaseStep {
   readonly kind: "release";
-  /** The add-on is `Unmanaged`: the labels and annotations that it declared stay. */
+  /** Keep the labels and annotations that the manifest declared. Set if the add-on is `Unmanaged`. */
   readonly keepsDeclared?: true;
   readonly key: string;
   readonly live: LiveRecord;
@@ -94,7 +94,7 @@ export type Decision =
   | Kept
   /** @deprecated Never produced: see {@link Removal}. */
   | Waiting
-  /** It has the set's labels but is not desired. All candidates are judged together. */
+  /** The object has the set's labels but is not desired. The prune rules evaluate all such candidates together. */
   | { readonly kind: "candidate"; readonly live: LiveRecord }
   /** Neither ours nor desired: there is nothing to do or report. */
   | { readonly kind: "ignored" };
@@ -111,10 +111,10 @@ export type Removal =
   | { readonly kind: "step"; readonly step: DeleteStep | ReleaseStep }
   | Kept
   | Waiting
-  /** Nothing proves that it is ours. */
+  /** Nothing proves that the object is ours. */
   | { readonly kind: "ignored" };
 
-/** A live object that is not desired, but that the rule `filter` keeps. */
+/** A live object that is not desired, but is kept by a prune rule. `filter` is the name of that rule. */
 export interface Kept {
   readonly kind: "kept";
   readonly live: LiveRecord;
@@ -125,17 +125,17 @@ export interface Kept {
   readonly ownReason?: string;
   /** The findings of the prune rules that no confirmation covers. The first comes from the rule `filter`. */
   readonly findings?: readonly Finding[];
-  /** `prune --confirm` can confirm its deletion. */
+  /** A user can confirm the deletion with `prune --confirm`. */
   readonly isConfirmable: boolean;
-  /** It is never deleted automatically. It is listed as long as it exists, but is not an error. */
+  /** The object is a leftover: it is never deleted automatically, and is listed as long as it exists, but is not an error. */
   readonly isLeftOver?: true;
-  /** The set never applied it: it is confirmed separately from the set's own objects. */
+  /** The set never applied the object, so its deletion is confirmed separately from the set's own objects. */
   readonly isForeign?: true;
-  /** It does not count as removed: an error in the source may hide it. */
+  /** The object does not count as removed, because an error in the source may hide its manifest. */
   readonly isHidden?: true;
-  /** The add-on that declared it last, if that is known. */
+  /** The add-on that last declared the object, if known. */
   readonly addon?: string | undefined;
-  /** When (monotonic) to check it again, if no event would report that the reason is gone. */
+  /** The monotonic time at which to check the object again. Set if no event would report that the reason is gone. */
   readonly untilMs?: number;
 }
 
@@ -143,7 +143,7 @@ export interface Kept {
 export interface Obstacle {
   /** A description, as a clause. */
   readonly reason: string;
-  /** It may be temporary, so it is checked again shortly. */
+  /** The obstacle may be temporary, so it is checked again shortly. */
   readonly isPassing: boolean;
   /** A user can confirm the deletion anyway. */
   readonly isConfirmable: boolean;
@@ -155,19 +155,20 @@ export function isHeld({ isConfirmable, isLeftOver }: Kept): boolean {
 }
 
 /**
- * A candidate that is checked again, and most likely deleted, after `untilMs` (monotonic), unless it is declared again.
+ * A removed object whose deletion is delayed until `untilMs` (monotonic). It is then checked again and most likely deleted,
+ * unless the source declares it again.
  */
 export interface Waiting {
   readonly kind: "waiting";
   readonly live: LiveRecord;
   readonly untilMs: number;
-  /** Why it waits; undefined if it only waits for the source to settle. */
+  /** Why the deletion is delayed; undefined if it only waits for the source to stop changing. */
   readonly reason?: string | undefined;
   /** The object is reported even without a `reason`, because it was removed a while ago. */
   readonly isOverdue?: true;
   /** The add-on whose change has to be applied first. */
   readonly after?: string | undefined;
-  /** The rule that it waits for first. */
+  /** The name of the first rule that delays the deletion. */
   readonly filter?: string;
   /** As for {@link Kept}. */
   readonly findings?: readonly Finding[];
@@ -184,13 +185,13 @@ export function isConfirmable(removal: Removal | undefined): removal is Kept & {
   return removal?.kind === "kept" && removal.isConfirmable;
 }
 
-/** The object of a removal, if it is deleted now or after a wait. */
+/** The object that a removal deletes, now or after a wait. Undefined if the removal deletes nothing. */
 export function objectToRemove(removal: Removal | undefined): LiveRecord | undefined {
   if (removal?.kind === "waiting") return removal.live;
   return removal?.kind === "step" && removal.step.kind === "delete" ? removal.step.live : undefined;
 }
 
-/** When (monotonic) to judge a kept or waiting object again even if nothing changes; undefined for never. */
+/** The monotonic time at which to check a kept or waiting object again even if nothing changes; undefined for never. */
 export function recheckAt(removal: Removal | undefined): number | undefined {
   return removal?.kind === "waiting" || removal?.kind === "kept" ? removal.untilMs : undefined;
 }

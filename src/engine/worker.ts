@@ -57,7 +57,7 @@ export class Worker {
   readonly #options: EngineOptions;
   readonly #ports: WorkerPorts;
   #term: AbortSignal | undefined;
-  /** The cluster with a client that is fenced by the current term. */
+  /** The cluster, with a client that rejects writes once the current leadership term has ended. */
   #led: Cluster;
 
   constructor(cluster: Cluster, options: EngineOptions, ports: WorkerPorts) {
@@ -67,7 +67,10 @@ export class Worker {
     this.#ports = ports;
   }
 
-  /** `check` runs before each write, and must throw if the term has ended even though its signal has not fired yet. */
+  /**
+   * Starts a leadership term. `check` runs before each write, and must throw if leadership is lost, even if the `term`
+   * signal has not fired yet.
+   */
   lead(term: AbortSignal, check: () => void): void {
     this.#term = term;
     this.#led = { ...this.#cluster, client: fencedClient(this.#cluster.client, check) };
@@ -107,7 +110,7 @@ export class Worker {
     this.#options.listener.onStatus();
   }
 
-  /** The object's current step. A removal is judged once more, right before it is executed. */
+  /** The step to execute for an object, if any. Before returning a removal, runs the prune rules once more. */
   async #stepOf(row: ObjectRow, term: AbortSignal): Promise<Step | undefined> {
     const { judge, queue, watches, objects } = this.#ports;
     const { key, decision } = row;
@@ -120,14 +123,15 @@ export class Worker {
     if (isConfirmable(removal)) void judge.explainHold(key, term).catch(whenStopped);
     const again = recheckAt(removal);
     if (again !== undefined) queue.add(key, again);
-    // A wait that has a reason is reported, and no longer delays the revision.
+    // Update the status if the object is kept or waits for a stated reason. Such a wait is shown to the user, and no longer
+    // delays storing the revision.
     if (removal?.kind === "kept" || (removal?.kind === "waiting" && removal.reason !== undefined))
       this.#options.listener.onStatus();
     if (removal?.kind !== "step" && removal?.kind !== "waiting") objects.setFailure(key, undefined);
     return removal?.kind === "step" && !term.aborted ? removal.step : undefined;
   }
 
-  /** Requeues an object that is still in back-off after a failure or a field manager conflict. */
+  /** Whether an object is still in back-off after a failure or a field manager conflict. If so, requeues it for later. */
   #isTooEarly({ key, failure, contest, live }: ObjectRow, step: Step): boolean {
     const { queue } = this.#ports;
     const monotonic = this.#cluster.clock.monotonic();
@@ -142,8 +146,9 @@ export class Worker {
   }
 
   /**
-   * A watch cannot distinguish a deletion from a removed label, so a recently repaired object is read first. If it
-   * still exists, the read queues a normal repair, to which the conflict back-off applies.
+   * Whether a recently repaired object that seems to be deleted still exists. A watch cannot distinguish a deletion from a
+   * removed label, so this reads the object. If it exists, the read queues a normal repair, to which the conflict back-off
+   * applies.
    */
   async #isStillThere({ key, contest }: ObjectRow, step: Step, term: AbortSignal): Promise<boolean> {
     if (step.reason.kind !== "deleted" || contest === undefined) return false;
@@ -151,7 +156,7 @@ export class Worker {
     return this.#ports.objects.get(key)?.live !== undefined;
   }
 
-  /** The step as it may be executed; undefined if `admit` does not allow it. */
+  /** Checks a step with `EngineOptions.admit`. Returns the step to execute, or undefined if it is not allowed. */
   #admitted(step: Step): Step | undefined {
     const { admit } = this.#options;
     const verdict = admit?.(step) ?? "execute";
@@ -171,7 +176,8 @@ export class Worker {
     const { key, reason } = step;
     const overcome = objects.get(key)?.failure;
     objects.setFailure(key, undefined);
-    // Retry objects with the same error, such as a webhook outage. Skip this after a conflict, which affects one object.
+    // If this object had failed before, retry the other objects with the same error code: a shared cause, such as a webhook
+    // outage, may be over. Skip this after a conflict, which affects only one object.
     if (overcome?.isQuick === false) objects.retry((error) => error.code === overcome.error.code);
     objects.forgetFormer(key);
     if (live === undefined) {
@@ -209,8 +215,8 @@ export class Worker {
     const { key } = step;
     const requeue = requeueAfter(error);
     if (requeue.kind !== "stopped") {
-      // Only a new error counts as an outage. An object whose requests keep breaking while the server is up (a proxy
-      // that rejects its size, for example) must not pause all the others repeatedly.
+      // Report an outage only if this object did not fail the same way last time. Its requests may keep breaking while the
+      // server is up, for example because a proxy rejects their size, and that must not repeatedly pause all other objects.
       const isNew = objects.get(key)?.failure?.error.code !== error.code;
       if (requeue.kind === "when-reachable" && isNew) reachability.lost(error);
       if (requeue.kind === "look-again") await this.#recheck(step, term);
@@ -227,7 +233,7 @@ export class Worker {
     this.#ports.onChange(this.#changeOf(step, started, failed(error)));
   }
 
-  /** Returns when the object may be tried again. */
+  /** Records a failure, and returns the time at which the object may be retried. */
   #noteFailure(
     step: Step,
     error: KeelsonError,
@@ -290,14 +296,14 @@ function whenStopped(error: unknown): undefined {
   if (!isAborted(error)) throw error;
 }
 
-/** Whether a step repairs a conflict. A conflict over a field does not delay recreating a deleted object. */
+/** Whether the conflict back-off applies to a step. A conflict over a field does not delay recreating a deleted object. */
 function isContested({ reason }: Step, { worst }: RepairHistory): boolean {
   return reason.kind === "drifted" || (reason.kind === "deleted" && worst.over.kind === "object");
 }
 
 /**
- * Whether another client only wrote an ignored field inside an atomic list. That takes the list's ownership, but
- * applying again reverts no value.
+ * Whether another client only wrote an ignored field inside an atomic list. Such a write takes ownership of the whole list,
+ * so Keelson applies again, but no value is reverted.
  */
 function isIgnoredChange(step: Step): boolean {
   if (step.kind !== "apply" || !ignoresFields(step.desired)) return false;

@@ -1,5 +1,6 @@
-// In a package's objects, Keelson yields two fields to other managers until the manifest changes: `failurePolicy` and
-// `spec.replicas`. Reverting them would switch a webhook back to fail-open, or undo the work of an autoscaler. Pure.
+// In a package's objects, Keelson leaves ("yields") two fields to other managers until the manifest changes:
+// `failurePolicy` and `spec.replicas`. Reverting them would switch a webhook back to fail-open, or undo the work of an
+// autoscaler. Pure.
 
 import type { ManifestObject } from "../manifest/index.ts";
 import type { FieldPath, KubeObject, ManagedFieldsEntry } from "../object/index.ts";
@@ -7,12 +8,12 @@ import { entryOf, fieldOf, isJsonObject, type JsonObject, ownsField } from "../o
 
 const REPLICAS: FieldPath = ["spec", "replicas"];
 
-/** Whether {@link withoutYieldedFields} may find something. The metadata of `live` is enough. */
+/** Whether {@link withoutYieldedFields} might remove a field for this object. Needs only the metadata of `live`. */
 export function mayYield(live: KubeObject, kind: string): boolean {
   return kind.endsWith("WebhookConfiguration") || live.metadata.managedFields?.some(isOfAutoscaler) === true;
 }
 
-/** Whether the tree to apply has to be computed from the live object. */
+/** Whether Keelson may leave fields of this object to other managers. If so, an apply must read the live object first. */
 export function yieldsFields(
   { manifest }: { readonly manifest: ManifestObject },
   live: { readonly mayYield?: boolean },
@@ -20,14 +21,18 @@ export function yieldsFields(
   return manifest.package !== undefined && live.mayYield === true;
 }
 
-/** Whether a HorizontalPodAutoscaler set the replicas. `kubectl scale` uses the same subresource, but another manager. */
+/**
+ * Whether this entry shows that a HorizontalPodAutoscaler set the replicas. The manager is checked too, because `kubectl
+ * scale` uses the same subresource.
+ */
 function isOfAutoscaler(entry: ManagedFieldsEntry): boolean {
   return entry.subresource === "scale" && entry.manager === "kube-controller-manager" && ownsField(entry, REPLICAS);
 }
 
 /**
- * `tree` without the `spec.replicas` that a HorizontalPodAutoscaler has set, and without each `failurePolicy` that another
- * manager has changed from `Ignore` to `Fail`. Returns `tree` itself if there is neither.
+ * Removes from `tree` the fields that are left to other managers: `spec.replicas` if a HorizontalPodAutoscaler has set it,
+ * and each `failurePolicy` that another manager has changed from `Ignore` to `Fail`. Returns `tree` itself if there are no
+ * such fields.
  */
 export function withoutYieldedFields(tree: KubeObject, live: KubeObject, manager: string): KubeObject {
   const ours = entryOf(live, manager, "Apply");

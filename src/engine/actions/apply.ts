@@ -36,7 +36,7 @@ const REFUSALS = ["Invalid", "Immutable", "BadRequest", "Forbidden"] as const;
 const UNKNOWN_FIELDS =
   "it was restored without managedFields, and its manifest has changed since the backup: fields that only the earlier manifest had are not removed";
 
-/** The state of one object's apply, across its repairs. */
+/** The state of one apply of an object, shared by all its retries and repairs. */
 interface Attempt {
   readonly cluster: Cluster;
   readonly desired: DesiredObject;
@@ -47,14 +47,14 @@ interface Attempt {
   readonly isAdopted: boolean;
   /** The uid that the object must have; undefined if it may be created. */
   readonly uid: string | undefined;
-  /** The resourceVersion that the first write requires; undefined for any version, and after the first write. */
+  /** The resourceVersion that the first write requires. Undefined if any version will do, or once that write is done. */
   onlyAt: string | undefined;
   readonly mayRecreate: boolean;
-  /** The object to apply depends on the live object. */
+  /** Whether the live object must be read first, because the request body depends on it. */
   readonly needsLive: boolean;
   readonly remarks: string[];
   readonly warnings: Set<string>;
-  /** Fields of the managedFields entries that a take-over dropped. Removed after the apply, unless a manager owns them. */
+  /** Fields whose managedFields entry a take-over dropped. They are removed after the apply if no manager owns them. */
   readonly orphaned: FieldSet[];
 }
 
@@ -95,7 +95,7 @@ export async function applyObject(
 
 /** Edits managedFields so that the apply drops the fields that were removed from the manifest, and no others. */
 async function prepareOwnership(attempt: Attempt, { live, desired, reason }: ApplyStep): Promise<void> {
-  // The live record may be from before the object moved into or out of a package.
+  // Also take over if the object has moved into or out of a package: `needsTakeover` may predate that move.
   const hasMoved = live.hasApplyEntry && (live.package === undefined) !== (desired.manifest.package === undefined);
   if (live.needsTakeover || hasMoved) await takeOver(attempt);
   if (!live.isTrackingReliable) await migrateVersions(attempt);
@@ -109,8 +109,8 @@ async function prepareOwnership(attempt: Attempt, { live, desired, reason }: App
 const SCALED: ReadonlySet<string> = new Set(["Deployment", "ReplicaSet", "ReplicationController", "StatefulSet"]);
 
 /**
- * Disowns ignored fields, and `spec.replicas` if the manifest omits it, so that they keep their values. Returns the object
- * if it was patched. `applied` is a tree that was just applied with ignored fields in it.
+ * Gives up ownership of ignored fields, and of `spec.replicas` if the manifest omits it, so that they keep their values.
+ * Returns the object if it was patched. Pass `applied` if the object was just applied with its ignored fields included.
  */
 async function giveUp(attempt: Attempt, applied?: KubeObject): Promise<KubeObject | undefined> {
   const {
@@ -192,7 +192,7 @@ function isUidMismatch(error: KeelsonError): boolean {
   return error.causes.some((cause) => cause.field === "metadata.uid");
 }
 
-/** Applies the manifest. With ignored or yielded fields, the request is built from one version of the live object. */
+/** Applies the manifest. If some fields are left to other managers, reads the live object first to build the request. */
 async function sendApply(attempt: Attempt): Promise<WriteResult> {
   const {
     cluster: { client, identity },
@@ -229,8 +229,8 @@ async function sendTree(attempt: Attempt, onto?: KubeObject["metadata"]): Promis
 }
 
 /**
- * Completes our first apply to an existing or restored object. Returns the patched object if other managers shared
- * fields with us.
+ * After our first apply to an existing or restored object, makes us the sole owner of the fields that we applied. Returns
+ * the patched object, or undefined if no patch was needed.
  */
 async function completeAdoption(
   attempt: Attempt,
@@ -251,7 +251,7 @@ function wasWiped(step: ApplyStep | CreateStep): boolean {
   return step.kind === "apply" && !step.live.hasApplyEntry && step.live.applied !== undefined;
 }
 
-/** Handles the response. If the object was not cached, only the response shows whether it needs a take-over. */
+/** Fixes field ownership after an apply. If the object was not cached, only the response shows that this is needed. */
 async function finish(attempt: Attempt, step: ApplyStep | CreateStep, first: WriteResult): Promise<Executed> {
   const { cluster, desired } = attempt;
   let result = first;
@@ -309,7 +309,7 @@ async function patchLive(
   }
 }
 
-/** Throws if the object was replaced, or changed since the plan. The patch that follows is guarded by this version. */
+/** Throws if the live object has another uid, or has changed since the plan was created. */
 function requireSame({ uid, onlyAt, desired }: Attempt, { metadata }: KubeObject): void {
   if (uid !== undefined && metadata.uid !== uid) throw replacedMeanwhile(desired);
   if (onlyAt === undefined || metadata.resourceVersion === onlyAt) return;
@@ -337,7 +337,7 @@ async function migrateVersions(attempt: Attempt): Promise<undefined> {
   if (patched !== undefined) attempt.remarks.push("migrated managedFields from a version that is no longer served");
 }
 
-/** Migrates stored custom resources. A version that the manifest removes stays in the CRD until none is stored in it. */
+/** Migrates stored custom resources. A version that the manifest removes stays in the CRD until no object uses it. */
 async function migrateStored(attempt: Attempt): Promise<undefined> {
   const { cluster, resource, desired, signal, tree } = attempt;
   const { ref } = desired;
@@ -355,10 +355,10 @@ async function migrateStored(attempt: Attempt): Promise<undefined> {
 }
 
 /**
- * Repairs a rejected apply: replaces the list item or struct around each invalid field, applies again, and drops the
- * resulting Update entry. If the server rejects the patch, a wider patch is tried. If it rejects the apply again, the patch
- * is widened only for the fields of the first error. If nothing helps, rejects with the apply's error, because errors of
- * our own patches mean nothing to the user.
+ * Repairs a rejected apply: patches in the whole list item or struct around each invalid field, applies again, and drops
+ * the patch's Update entry from managedFields. If the server rejects the patch, the next patch replaces a larger part. If
+ * it rejects the apply again, the patch grows only around the fields of the first error. If nothing helps, rejects with the
+ * apply's error, because errors of our own patches mean nothing to the user.
  */
 async function replaceParents(attempt: Attempt, first: KeelsonError): Promise<WriteResult> {
   const repair = new ParentRepair(attempt.tree, first.causes);
@@ -376,7 +376,7 @@ async function replaceParents(attempt: Attempt, first: KeelsonError): Promise<Wr
   }
 }
 
-/** Sends patches until one is accepted; undefined if none is. */
+/** Sends repair patches until the server accepts one. Returns the patched object, or undefined if all are rejected. */
 async function replaceOnce(attempt: Attempt, repair: ParentRepair): Promise<KubeObject | undefined> {
   for (;;) {
     try {

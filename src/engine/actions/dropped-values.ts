@@ -57,7 +57,8 @@ export async function droppedValues(
     for (const [from, to] of lostConversions(live, wanted))
       for await (const [object, paths] of converted(read(from), read(to))) noteLoss(lost, object, paths);
   } catch (error) {
-    // Report the failure as a possible loss, which a user can confirm: the change may fix a broken conversion webhook.
+    // If the objects cannot be listed, report a possible loss instead of failing. A user can then confirm the change, which
+    // may be the fix for a broken conversion webhook.
     if (!isKeelsonError(error, "Forbidden", "NoMatch", "ServerError", "TooManyRequests", "Timeout")) throw error;
     const why = error.code === "Forbidden" ? "Keelson has no permission to list them" : "listing them fails";
     return `the change may drop stored values of ${ref.name}, which cannot be checked: ${why}`;
@@ -88,7 +89,7 @@ function firstOf(names: readonly string[]): string {
   return names.length > NAMED ? `${shown} and ${names.length - NAMED} more` : shown;
 }
 
-/** The schema changes that may drop values from stored objects, keyed by the live version in which to read the objects. */
+/** The schema changes that may drop values from stored objects, keyed by the API version to use for listing those objects. */
 function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string, readonly SchemaChange[]> {
   const [before, after] = [schemasOf(live), schemasOf(wanted)];
   const [oldStorage, newStorage] = [storageOf(live), storageOf(wanted)];
@@ -96,8 +97,8 @@ function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string,
   if (oldStorage === undefined || newStorage === undefined) return found;
   for (const version of new Set([oldStorage, newStorage, ...storedVersions(live)])) {
     const isKept = after.has(version);
-    // A conversion webhook moves values between versions, and a storage migration keeps the old webhook until it is
-    // done. But if the current storage version is removed, values that only it can express are lost.
+    // Assume that a conversion webhook preserves the values; a storage migration keeps the old webhook until it is done.
+    // The exception is the removal of the current storage version: values that no other version can express are then lost.
     const isConverted = isKept ? hasWebhook(wanted) : version !== oldStorage && [live, wanted].some(hasWebhook);
     const isMoved = (!isKept || oldStorage !== newStorage || hasWebhook(live)) && !isConverted;
     const targets = new Set([...(isKept ? [version] : []), ...(isMoved ? [newStorage] : [])]);
@@ -109,8 +110,9 @@ function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string,
 }
 
 /**
- * If the change removes the conversion webhook, returns each remaining version that may have stored objects, paired
- * with the storage version. Those objects would be read without conversion, even if the schemas prune nothing.
+ * If the change removes the conversion webhook, returns the version pairs to compare: each remaining version that may have
+ * stored objects, with the storage version. Without the webhook, those objects are no longer converted, so they can lose
+ * values even if the schemas prune nothing.
  */
 function lostConversions(live: KubeObject, wanted: KubeObject): readonly (readonly [from: string, to: string])[] {
   const [storage, kept] = [storageOf(wanted), schemasOf(wanted)];

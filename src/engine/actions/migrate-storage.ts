@@ -17,7 +17,7 @@ export interface StorageMigration {
   readonly dropped: readonly string[];
   /** The version to which all objects are migrated first. */
   readonly storage: string;
-  /** The desired CRD, but still including the versions to remove. */
+  /** The CRD to apply during the migration: the desired CRD plus the versions that will be removed. */
   readonly between: KubeObject;
   /** The API resource of the CRD's custom resources, in the storage version. */
   readonly resource: ApiResource;
@@ -111,7 +111,7 @@ async function rewriteAll(
       // The patch changes nothing, but the server still rewrites an object that is stored in another version.
       await client.patch(resource, targetOf(ref), { type: "merge", body }, { fieldManager: identity.manager, signal });
     } catch (error) {
-      // Another client has already rewritten or deleted it.
+      // Ignore these errors: they mean that another client has already rewritten or deleted the object.
       if (isKeelsonError(error, "Conflict", "NotFound")) return;
       if (!isKeelsonError(error) || error.disposition !== "user") throw error;
       refused.push({ name: describeRef(ref), error });

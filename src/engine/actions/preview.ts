@@ -21,7 +21,7 @@ import { soleOwnershipOf, takeoverOf } from "./takeover.ts";
 export interface Previewed {
   readonly desired: DesiredObject;
   readonly resource: ApiResource;
-  /** Undefined if it does not exist. */
+  /** The live object; undefined if it does not exist. */
   readonly live: KubeObject | undefined;
 }
 
@@ -57,8 +57,8 @@ export async function previewWrite(
   rejectIfHeadless(applied, desired);
   if (prepared === live) return applied;
 
-  // A dry run does not see the managedFields that a take-over would write, so remove the fields that the take-over drops
-  // here. The second dry run restores the removed fields that have defaults.
+  // Simulate the take-over by removing the fields that it would drop, because a dry run cannot use the managedFields that
+  // the take-over would write. Then send a second dry run, so that the server fills in the defaults of the removed fields.
   const kept = withGivenUp(prepared, manager, { desired: initial ?? tree, initial: undefined });
   const rest = withoutTakenFields(applied, { prepared, kept, manager });
   const patch = { type: "json", body: replacement(live, rest) } as const;
@@ -76,7 +76,7 @@ function migrated(live: KubeObject, migration: Pick<ManagersMigration, "managedF
     : { ...live, metadata: { ...live.metadata, managedFields: migration.managedFields } };
 }
 
-/** `applied` without the fields that only Keelson owns in `prepared`, unless they are in `kept`. */
+/** Removes from `applied` the fields that have Keelson as their only owner in `prepared` and are not in `kept`. */
 function withoutTakenFields(
   applied: KubeObject,
   { prepared, kept, manager }: { readonly prepared: KubeObject; readonly kept: KubeObject; readonly manager: string },
@@ -92,7 +92,7 @@ function withoutTakenFields(
   );
 }
 
-/** A JSON patch that gives `live` the content of `next`, whatever its resourceVersion is by then. */
+/** A JSON patch that replaces the content of `live` with `next`, without a resourceVersion precondition. */
 function replacement(live: KubeObject, next: KubeObject): string {
   const { resourceVersion: _version, managedFields: _entries, ...metadata } = next.metadata;
   const { metadata: _metadata, ...content } = next;

@@ -62,7 +62,7 @@ export async function recreate(
   const deadline = clock.monotonic() + GONE_TIMEOUT_MS;
   for (;;) {
     const result = await client.apply(resource, targetOf(ref), bodyOf(tree, undefined), options).catch(ignoreImmutable);
-    // An apply to an object that is still terminating is lost when the object is deleted.
+    // Accept the result only once the old object is gone: an apply to a terminating object is deleted along with it.
     if (result !== undefined && result.object.metadata.deletionTimestamp === undefined)
       return { ...result, created: true };
     if (clock.monotonic() > deadline) {
@@ -72,7 +72,7 @@ export async function recreate(
   }
 }
 
-/** `tree` without the values that must be unique in the cluster, which `live` uses until it is deleted. */
+/** Removes from `tree` the cluster-wide unique values that `live` still uses, so that a dry-run create can succeed. */
 function withoutClaimsOf(live: KubeObject, tree: KubeObject): KubeObject {
   if (tree.kind === "PriorityClass" && live.globalDefault === true) return { ...tree, globalDefault: false };
   const { spec } = tree;

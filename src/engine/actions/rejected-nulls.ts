@@ -10,7 +10,8 @@ export async function sendDroppingNulls<T>(tree: KubeObject, send: (tree: KubeOb
     return await send(tree);
   } catch (error) {
     if (!isKeelsonError(error, "Invalid", "SchemaError")) throw error;
-    // Drop the indices: they refer to the server's merged list, and all items have the same schema.
+    // Strip list indices from the rejected paths: they refer to the server's merged list, not to the list that we sent. All
+    // items of a list have the same schema, so the index does not matter.
     const rejected = new Set(
       error.causes.map(({ field = "" }) => field.replace(/\[[^\]]*\]/g, "").replace(/^\.?/, ".")),
     );

@@ -10,7 +10,7 @@ export const ANY_VALUE: JsonObject = { [PRESERVE]: true, nullable: true };
 /** The fields of a resource that are never pruned. */
 const META: readonly string[] = ["apiVersion", "kind", "metadata"];
 
-/** The schema of a value before and after a change; undefined: the value is pruned. */
+/** The schema of a value before and after a change. An undefined schema means that the API server prunes the value. */
 export interface SchemaChange {
   readonly from: JsonObject | undefined;
   readonly to: JsonObject | undefined;
@@ -21,13 +21,13 @@ export function rootSchema(schema: unknown): JsonObject {
   return isJsonObject(schema) ? { ...schema, [EMBEDDED]: true } : ANY_VALUE;
 }
 
-/** Whether any value could be lost. If not, no object has to be read. */
+/** Whether a schema change could drop any value. If not, the stored objects need not be read. */
 export function mayLose({ from, to }: SchemaChange): boolean {
   if (from === undefined || from === to || to === ANY_VALUE) return false;
   if (to === undefined) return true;
   const types = typesOf(from);
   if (!types.every((type) => typesOf(to).includes(type))) return true;
-  // Check fields before items: the item schema of an untyped value is the same schema, so the recursion might not end.
+  // Check fields before items. An untyped schema is its own item schema, so checking items first could recurse forever.
   if (types.includes("object") && mayLoseFields(from, to)) return true;
   return types.includes("array") && mayLose({ from: itemSchema(from), to: itemSchema(to) });
 }
@@ -89,7 +89,7 @@ function fieldSchema(schema: JsonObject, name: string): JsonObject | undefined {
   return isJsonObject(declared) ? declared : otherFieldSchema(schema);
 }
 
-/** `additionalProperties: true` keeps every key, but prunes the objects below it. */
+/** The schema of each value under `additionalProperties: true`: the value is kept, but its nested fields are pruned. */
 const NO_FIELDS: JsonObject = { nullable: true };
 
 function otherFieldSchema(schema: JsonObject): JsonObject | undefined {

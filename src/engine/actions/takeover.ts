@@ -15,11 +15,11 @@ import type { ObjectIdentity } from "../set.ts";
 type Owning = Pick<ObjectIdentity, "manager" | "predecessors" | "sibling">;
 
 /**
- * Computes the entries to merge into our Apply entry, so that an apply removes fields that were removed from the
- * manifest: our own Update entry (from EnsureExists), the set's other field manager (after a move into or out of a
- * package), the set's predecessors, and client-side tools if the object has kubectl's last-applied annotation. Without
- * that annotation, fields from `kubectl create` and similar tools belong to the user and stay, as they would under
- * `kubectl apply`. Undefined if there is nothing to do.
+ * Computes the managedFields entries to merge into our Apply entry, so that an apply removes the fields that were removed
+ * from the manifest. It merges our own Update entry (from EnsureExists), and the entries of the set's other field manager
+ * (after a move into or out of a package) and of the set's predecessors. It merges the entries of client-side tools only if
+ * the object has kubectl's last-applied annotation. Without that annotation, fields from `kubectl create` and similar tools
+ * belong to the user and stay, as they would under `kubectl apply`. Returns undefined if there is nothing to merge.
  */
 export function takeoverOf(live: KubeObject, identity: Owning): ManagersMigration | undefined {
   const { manager, predecessors = [], sibling } = identity;
@@ -27,7 +27,7 @@ export function takeoverOf(live: KubeObject, identity: Owning): ManagersMigratio
   return takeOver(live, { manager, formerManager: sibling, clientSideManagers: [...predecessors, ...clientSide] });
 }
 
-/** Whether {@link takeoverOf} finds anything. The negative case is cheap, because this runs for every event. */
+/** Whether {@link takeoverOf} has entries to merge. This runs for every watch event, so cheap checks come first. */
 export function needsTakeover(live: KubeObject, identity: Owning): boolean {
   const { manager, predecessors = [] } = identity;
   const hasEntry = [manager, ...predecessors].some((name) => entryOf(live, name, "Update") !== undefined);
@@ -44,8 +44,8 @@ function hasLastApplied(live: KubeObject): boolean {
 const INSTALLERS: ReadonlySet<string> = new Set(["kubectl", "kubectl-create", "kubectl-replace", "helm", "kubeadm"]);
 
 /**
- * Whether one of the {@link INSTALLERS} owns fields of the object, or a tool that restored it from a backup with
- * Keelson's annotation.
+ * Whether an installer owns fields of the object. An installer is one of {@link INSTALLERS}, or a backup tool that restored
+ * the object and therefore owns Keelson's annotation.
  */
 export function hasInstaller({ metadata }: KubeObject): boolean {
   return metadata.managedFields?.some(isOfInstaller) === true;
@@ -60,9 +60,10 @@ function isOfInstaller(entry: ManagedFieldsEntry): boolean {
 const APPLIED_PATH = ["metadata", "annotations", APPLIED_ANNOTATION];
 
 /**
- * Computes the managedFields change that makes Keelson the only owner of the fields that it applied. An adoption takes the
- * fields from every manager except other Keelson sets. A later change takes them only from installers, which covers objects
- * that an older Keelson adopted. Returns undefined for a set with predecessors, whose fields {@link takeoverOf} takes over.
+ * Computes the managedFields change that makes Keelson the only owner of the fields that it applied. On adoption, the
+ * fields are taken from every manager except other Keelson sets. On a later change, they are taken only from installers,
+ * which may still own fields of an object that an older Keelson release adopted. Returns undefined for a set with
+ * predecessors, because {@link takeoverOf} handles that case.
  */
 export function soleOwnershipOf(
   live: KubeObject,

@@ -15,13 +15,13 @@ const DEFINING: readonly GroupVersionKind[] = [
 export interface DefinitionListener {
   /** A CustomResourceDefinition or APIService was added, changed or deleted, so the served kinds may have changed. */
   onChange(): void;
-  /** The first list is complete. It may include kinds that were added after the last discovery. */
+  /** The initial list is complete. It may include CRDs or APIServices that were added after the last discovery. */
   onListed(): void;
   /** CRDs or APIServices cannot be listed or watched. */
   onUnavailable(resource: ApiResource, error: KeelsonError): void;
 }
 
-/** Watches the metadata of CRDs and APIServices. Without permission for that, changes are noticed at each interval. */
+/** Watches the metadata of CRDs and APIServices. If RBAC forbids the watch, changes are only noticed at each interval. */
 export function watchApis(cluster: Cluster, listener: DefinitionListener, signal: AbortSignal): void {
   const start = async (gvk: GroupVersionKind): Promise<void> => {
     const resource = await findServed(cluster, gvk, signal);
@@ -37,7 +37,8 @@ export function watchApis(cluster: Cluster, listener: DefinitionListener, signal
       metadataOnly: true,
       project: (object) => object.metadata.resourceVersion ?? "",
       onEvent: (event) => {
-        // A relist reports the changes that happened while the watch was broken.
+        // Ignore the items of the first list, but not those of a relist: they are changes that happened while the watch was
+        // broken.
         if (event.kind === "delete" || (event.kind === "upsert" && (wasListed || !event.initial))) listener.onChange();
         if (event.kind === "unavailable") listener.onUnavailable(resource, event.error);
         if (event.kind !== "synced" || wasListed) return;

@@ -6,21 +6,21 @@ import type { LiveRecord } from "./record.ts";
 /** A finished Job that its TTL deletes, or a chart's Job that has succeeded. JSON. */
 export interface FinishedJob {
   readonly key: string;
-  /** The digest of the manifest that it ran from. */
+  /** The digest of the manifest that the Job was created from. */
   readonly digest: Digest;
   /** See {@link contentOf}. Absent for a chart's Job. */
   readonly content?: Digest;
-  /** See {@link expiryOf}. 0 for a chart's Job that has succeeded: any deletion is final. */
+  /** See {@link expiryOf}. 0 for a chart's Job that has succeeded, so that deleting the Job never reruns it. */
   readonly expires: number;
-  /** The {@link ChartRelease} that it was last seen in. */
+  /** The id of the {@link ChartRelease} in which the Job was last seen. */
   readonly release?: string;
-  /** The name of its chart's package. */
+  /** For a chart's Job: the name of the package. */
   readonly package?: string;
   /** How many runs of this manifest failed in a row. Absent if the Job succeeded. */
   readonly failures?: number;
   /** The uid of the last run that failed. */
   readonly uid?: string;
-  /** When (wall clock, milliseconds) it may run again. */
+  /** The time at which the Job may run again (wall clock, milliseconds). */
   readonly retryAt?: number;
 }
 
@@ -47,8 +47,8 @@ export function hasEnded({ kind, status }: KubeObject, type: "Complete" | "Faile
 }
 
 /**
- * When (wall clock, milliseconds) `ttlSecondsAfterFinished` deletes a finished Job. 0 if that is happening now.
- * Undefined if it never will, or if another client deleted the Job earlier.
+ * The time at which `ttlSecondsAfterFinished` deletes a finished Job (wall clock, milliseconds). Returns 0 if that deletion
+ * is in progress. Returns undefined if the TTL will never delete the Job, or if another client deleted the Job earlier.
  */
 export function expiryOf(object: KubeObject): number | undefined {
   if (object.kind !== "Job") return undefined;
@@ -83,17 +83,17 @@ function contentIfFrom(applied: Digest, { digest, manifest }: DesiredObject): Pi
 }
 
 /**
- * Remembers finished Jobs until their manifests change. A Job that its TTL removed does not run again. If it
- * disappeared before its TTL, a user deleted it to rerun it. A failed Job runs again after a back-off. A chart's Job
- * that has succeeded runs again only with the next upgrade, regardless of who deletes it, because the chart's own hooks
- * may do so.
+ * Remembers finished Jobs until their manifests change. A Job that succeeded and was removed by its TTL does not run again.
+ * A Job that disappears before its TTL expires does run again, because a user must have deleted it for that purpose. A
+ * failed Job runs again after a back-off. A chart's Job that has succeeded runs again only with the next upgrade,
+ * regardless of who deletes it, because the chart's own hooks may delete it.
  */
 export class FinishedJobs {
   readonly #clock: Pick<Clock, "now" | "monotonic">;
   readonly #jobs: Map<string, FinishedJob>;
   /** Running chart Jobs that have a TTL. If such a Job is gone when the next process starts, it counts as finished. */
   readonly #running: Map<string, FinishedJob> = new Map();
-  /** Records from another process that differ from this process's. The record that matches the desired manifest wins. */
+  /** Another process's records that have a different digest from ours. One is used if it matches the desired manifest. */
   readonly #others: Map<string, FinishedJob> = new Map();
 
   constructor(clock: Pick<Clock, "now" | "monotonic">, jobs: readonly FinishedJob[] = []) {
@@ -105,7 +105,7 @@ export class FinishedJobs {
   seen(desired: DesiredObject, live: LiveRecord, release?: ChartRelease): void {
     const { key, mode, digest, manifest } = desired;
     const { applied, expires, hasFailed, hasSucceeded, uid } = live;
-    // An EnsureExists Job satisfies the current manifest, whichever manifest it was created from.
+    // For an EnsureExists Job, use the current digest: such a Job is in sync whichever manifest it was created from.
     const of = mode === "Reconcile" ? applied : digest;
     const known = this.#jobs.get(key);
     const failed = known?.digest === of && known?.failures !== undefined ? known : undefined;
@@ -128,13 +128,13 @@ export class FinishedJobs {
     }
   }
 
-  /** The back-off of a missing desired object; undefined if it has none, or if that is over. */
+  /** The back-off of a failed Job that is desired but missing. Undefined if there is no back-off, or if it has ended. */
   backoffOf({ key, digest }: DesiredObject): JobBackoff | undefined {
     const job = this.#jobs.get(key);
     if (job?.digest !== digest || job.retryAt === undefined) return undefined;
     const now = this.#clock.now();
     const waitMs = job.retryAt - now;
-    // If the wait exceeds the longest back-off, the wall clock was set back.
+    // Ignore a wait that is far longer than the longest back-off: it means that the wall clock was set back.
     if (job.expires > now || !(waitMs > 0 && waitMs < 2 * LONGEST_RETRY_MS)) return undefined;
     const at = new Date(job.retryAt).toISOString().replace(/\.\d+/, "");
     const detail = `the Job failed (run ${job.failures}) and its TTL removed it: it runs again at ${at}, or when its manifest changes`;
@@ -147,14 +147,15 @@ export class FinishedJobs {
       ref.kind === "Job" && release?.succeededJobs?.includes(`${ref.namespace}/${ref.name}`) === true;
     const other = this.#others.get(key);
     if (other?.digest === digest && this.#others.delete(key)) this.#jobs.set(key, other);
-    // After a take-over, ignore any stored record: it is outdated, for example because it came from a backup.
+    // If the Job was already gone when Keelson took over the Helm release, ignore any stored record. Such a record is
+    // outdated, for example because it came from a backup.
     const job: FinishedJob | undefined = wasTakenOver ? { key, digest, expires: 0 } : this.#jobs.get(key);
     if (job === undefined) return false;
     if (job.expires > this.#clock.now()) {
       this.#jobs.delete(key);
       return false;
     }
-    // Within one chart release, ignore the digest: labels and masks can change a manifest without an upgrade.
+    // Within one chart release, ignore the digest: labels and Secret masking can change a manifest without an upgrade.
     if (job.release !== undefined && job.release === release?.id) return true;
     const isSame = job.digest === digest || (job.content !== undefined && job.content === contentOf(manifest));
     if (!isSame || job.failures !== undefined) return false;
@@ -163,11 +164,14 @@ export class FinishedJobs {
     return release === undefined || (job.release ?? release.id) === release.id;
   }
 
-  /** Adds the Jobs that another process saw. For the same manifest, this process's own record is newer. */
+  /**
+   * Adds the Jobs that another process saw. If both have a record for the same manifest, ours is usually newer and is kept.
+   */
   remember(jobs: readonly FinishedJob[]): void {
     for (const job of jobs) {
       const own = this.#jobs.get(job.key);
-      // Prefer the leader's stored record, which has the right chart release: a follower may have an outdated render.
+      // For a chart's Job, prefer the record that the leader stored. It names the right chart release, whereas this process
+      // may have had an outdated render as a follower.
       if (own === undefined || (own.digest === job.digest && own.release !== undefined)) this.#jobs.set(job.key, job);
       else if (own.digest !== job.digest) this.#others.set(job.key, job);
     }

@@ -4,7 +4,7 @@ import type { DesiredSet } from "../desired.ts";
 import type { EngineOptions } from "../engine-types.ts";
 import { computeScope, type Scope } from "./scope.ts";
 
-/** The kinds that a set may have objects of: those it ever desired, and those of which an object was found. */
+/** The kinds that a set may have objects of: every kind that it has ever declared, or in which its objects were found. */
 export class KnownKinds {
   readonly #cluster: Cluster;
   readonly #options: EngineOptions;
@@ -25,8 +25,8 @@ export class KnownKinds {
   }
 
   /**
-   * The kinds to watch. `isComplete` means that the set has no objects outside the known kinds. The kinds of the prune list
-   * are then omitted, unless objects that other tools applied with the set's labels are pruned too.
+   * The kinds to watch. If the set has no objects outside the known kinds (`isComplete`), the kinds of the prune list need
+   * no watch. They are still watched if Keelson also prunes objects that other tools applied with the set's labels.
    */
   scopeOf(desired: DesiredSet, isComplete: boolean): Promise<Scope> {
     const { prune, unwatched = [], isEager = false } = this.#options;

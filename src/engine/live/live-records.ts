@@ -14,7 +14,7 @@ import { observe } from "./observe.ts";
 import { type Baseline, baselineOf, equalsBaseline, type LiveRecord } from "./record.ts";
 import type { ScopedKind } from "./scope.ts";
 
-/** An open watch reports an applied object well within this time. */
+/** How long to wait for a watch to report an object that we applied. A working watch is much faster than this. */
 const REPORTED_WITHIN_MS = 5_000;
 
 /** Maximum number of tombstones. Responses arrive quickly, so old tombstones are not needed. */
@@ -29,16 +29,22 @@ interface EventSource {
 }
 
 /**
- * Writes live records into the object table. Watch events, lists and the responses to our own requests can arrive in
- * any order, so it decides which of them is the newest.
+ * Writes live records into the object table. Watch events, lists and the responses to our own requests can arrive in any
+ * order, so this class stores a state only if it is the newest.
  */
 export class LiveRecords {
   readonly #cluster: Cluster;
   readonly #objects: Objects;
   readonly #onPut: (key: string) => void;
-  /** Tombstones: the resourceVersion of each watched deletion. The response to an earlier request may arrive later. */
+  /**
+   * Tombstones: the resourceVersion of each deletion that a watch reported. They prevent a late response from bringing back
+   * the record of a deleted object.
+   */
   readonly #gone: Map<string, ResourceVersion> = new Map();
-  /** The resourceVersion and monotonic end time of each kind's last list. An older response may arrive after the list. */
+  /**
+   * The resourceVersion and monotonic end time of each kind's last list. Used to detect a late response that is older than
+   * the list.
+   */
   readonly #lists: Map<string, { readonly resourceVersion: ResourceVersion; readonly endedAt: number }> = new Map();
 
   /** `onPut` is called for each record that {@link put} stores. */
@@ -49,9 +55,9 @@ export class LiveRecords {
   }
 
   /**
-   * Stores an object's state from one of our responses, unless a watch has reported a newer state or its deletion.
-   * `applied` is the digest that was applied, if this state is the result. `sentAt` is the request's monotonic start
-   * time.
+   * Stores an object's state from the response to one of our requests, unless a watch has reported a newer state or a
+   * deletion. If the request was an apply, `applied` is the digest of the applied manifest. `sentAt` is the request's
+   * monotonic start time.
    */
   put(
     record: LiveRecord,
@@ -60,7 +66,7 @@ export class LiveRecords {
     const { key } = record;
     const row = this.#objects.get(key);
     const known = row?.live;
-    // The watch delivered this state first, and it was found in sync.
+    // Skip the update if the watch has already delivered this state and it was found in sync.
     if (applied !== undefined && isSameState(record, known) && row?.decision.kind === "converged") return;
     const baseline = applied === undefined ? undefined : baselineOf(record, applied);
     const newest = known?.resourceVersion ?? this.#gone.get(key);
@@ -76,8 +82,8 @@ export class LiveRecords {
   }
 
   /**
-   * Clears the tombstone before an object is recreated, so that only later deletions override the response. A restored
-   * etcd may return the deleted object with a much older version.
+   * Clears an object's tombstone. Call it before recreating the object, so that the earlier deletion cannot override the
+   * response. After an etcd restore, the response may contain the deleted object with a much older resourceVersion.
    */
   clearTombstone(key: string): void {
     this.#gone.delete(key);
@@ -99,14 +105,14 @@ export class LiveRecords {
     read: { readonly servedVersions: readonly string[]; readonly metadataOnly: boolean; readonly sentAt: number },
   ): void {
     const { servedVersions, metadataOnly, sentAt } = read;
-    // A selector finds an object with these labels, so a later list without it means that it was deleted.
+    // Mark the object as selected if it has the set's labels. If a later list lacks it, it then counts as deleted.
     const isSelected = this.#cluster.identity.classLabels(object.metadata.labels ?? {}).length > 0;
     this.put(this.observe(object, { scoped: { resource, metadataOnly }, servedVersions, isSelected }), { sentAt });
   }
 
   /**
-   * Whether a list that ended during the request is newer than this state. If that list lacks the object, it was
-   * deleted, and no event will report that.
+   * Whether a list that finished after the request was sent is newer than the response. If so, and the list lacks the
+   * object, then the object was deleted and no watch event will report that.
    */
   #isOlderThanList({ ref, resourceVersion, isSelected }: LiveRecord, sentAt: number): boolean {
     const list = this.#lists.get(groupKindKey(ref));
@@ -122,7 +128,7 @@ export class LiveRecords {
     const { namespace = "", name = "" } = object.metadata;
     const key = refKey({ group: resource.group, kind: resource.kind, namespace, name });
     const { desired, baseline, live: known } = this.#objects.get(key) ?? NOTHING_KNOWN;
-    // The event for our own apply, whose response was already processed.
+    // Reuse the known record if this event only repeats the response to our own apply.
     const isEcho = known !== undefined && isAnswered(known, object, baseline) && baseline?.digest === desired?.digest;
     if (isEcho && trackingReliable(object, how.servedVersions)) {
       return known.isSelected || !how.isSelected ? known : { ...known, isSelected: true };
@@ -138,7 +144,10 @@ export class LiveRecords {
     });
   }
 
-  /** Stores a record from a watch, or from its list (`isInitial`). `isSettled` is false while the first lists run. */
+  /**
+   * Stores a record from a watch event, or from the watch's list if `isInitial` is set. `isSettled` is false until the
+   * initial lists are complete.
+   */
   onUpsert(
     watch: EventSource,
     record: LiveRecord,
@@ -148,7 +157,8 @@ export class LiveRecords {
     const { desired, live: known } = this.#objects.get(key) ?? NOTHING_KNOWN;
     // If a kind is watched in several versions, only the manifest's version counts for a desired object.
     if (desired?.resource !== undefined && desired.resource.version !== watch.scoped.resource.version) return;
-    // A relist wins even with lower versions, because etcd may have been restored from a backup.
+    // Ignore an event that is older than the known record. Always accept a list, because resourceVersions can go down if
+    // etcd is restored from a backup.
     if (!isInitial && known !== undefined && isOlder(record.resourceVersion, known.resourceVersion)) return;
     if (!record.isSelected && known?.isSelected === true) return;
     this.#objects.put(record, { source: watch.id, isSettled });
@@ -159,8 +169,8 @@ export class LiveRecords {
     const row = this.#objects.get(key);
     if (row?.live === undefined || (row.source !== "" && row.source !== id)) return;
     if (isOlder(resourceVersion, row.live.resourceVersion)) {
-      // The object was applied after this deletion. If it exists, the watch reports it again; if not, the next list
-      // drops it.
+      // Keep the record, because the object was applied after this deletion. If the object exists, the watch will report it
+      // again. If not, the next list drops the record.
       this.#objects.disown(key);
       return;
     }
@@ -176,8 +186,8 @@ export class LiveRecords {
   }
 
   /**
-   * Drops an object that a lookup found but its watch did not report. It was deleted before the watch started, so no event
-   * will follow.
+   * Drops the record of an object that a lookup found but that the watch `id` did not list. The object was deleted before
+   * the watch started, so no event will follow.
    */
   dropUnseen(key: string, id: string): void {
     const row = this.#objects.get(key);
@@ -185,9 +195,9 @@ export class LiveRecords {
   }
 
   /**
-   * Drops objects that were applied while a watch was broken, and were deleted before the relist. An
-   * object that is newer than the list was either applied since, and the watch reports it shortly, or lost in an etcd
-   * restore.
+   * After a relist, drops the records of objects that were applied and then deleted while the watch was broken. A record
+   * that is newer than the list is dropped only if the watch does not report the object shortly. In that case, the object
+   * was lost in an etcd restore.
    */
   dropUnlisted(kind: string, listedAt: string, signal: () => AbortSignal | undefined): void {
     this.#lists.set(kind, { resourceVersion: listedAt, endedAt: this.#cluster.clock.monotonic() });

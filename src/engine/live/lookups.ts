@@ -10,8 +10,8 @@ import type { Watches } from "./watches.ts";
 const LIST_FROM = 4;
 
 /**
- * How long results wait for slower lookups. Equal to the time for which a running key blocks higher phases in the work
- * queue.
+ * How long finished lookups wait for slower lookups before their results are used. Equal to the time for which a running
+ * step blocks later phases in the work queue.
  */
 const PATIENCE_MS = 3_000;
 
@@ -25,15 +25,15 @@ export interface LookupsOptions {
 
 /**
  * Looks up desired objects that no selector found. They may exist without our labels, and are then adopted (Reconcile) or
- * left alone (EnsureExists). After the lookup, an object without a record does not exist. If a read fails, the write goes
- * ahead and reports the error.
+ * left alone (EnsureExists). After its lookup, an object without a record counts as absent. This also applies if the lookup
+ * fails: the engine then attempts the write, which reports the error.
  */
 export class Lookups {
   readonly #cluster: Cluster;
   readonly #watches: Watches;
   readonly #objects: Objects;
   readonly #options: LookupsOptions;
-  /** By key. */
+  /** The lookups in progress, by object key. */
   readonly #running: Map<string, Promise<void>> = new Map();
 
   constructor(cluster: Cluster, watches: Watches, objects: Objects, options: LookupsOptions) {
@@ -44,8 +44,8 @@ export class Lookups {
   }
 
   /**
-   * Looks up the objects that are not known yet. A kind and namespace that hangs delays the others only briefly.
-   * Rejects only with `Aborted`.
+   * Looks up the objects whose existence is not known yet. If the request for one kind and namespace hangs, the other
+   * results are delayed only briefly. Rejects only with `Aborted`.
    */
   async run(signal: AbortSignal): Promise<void> {
     const unknown = [...this.#objects.open].filter((row) => row.decision.kind === "unknown");
@@ -55,7 +55,7 @@ export class Lookups {
     );
   }
 
-  /** Also rereads the objects of kinds that no watch covers. */
+  /** Like {@link run}, but also rereads the objects of kinds that no watch covers. */
   async runAll(signal: AbortSignal): Promise<void> {
     const isBlind = this.#watches.unavailable.size > 0 || this.#options.unwatched.length > 0;
     const blind = isBlind ? [...this.#objects.all].filter((row) => row.isKnown && this.#isUnwatched(row)) : [];
@@ -77,8 +77,8 @@ export class Lookups {
   }
 
   /**
-   * Looks up objects and publishes all results together, so that lower phases are created first. Requests for one kind may
-   * hang, so after a timeout the results are published as they arrive.
+   * Looks up objects and publishes all results together, so that objects of earlier phases are created first. Requests for
+   * one kind may hang, so after a timeout the results are published as they arrive.
    */
   async #lookUp(rows: readonly ObjectRow[], signal: AbortSignal): Promise<void> {
     if (rows.length === 0) return;
@@ -99,10 +99,11 @@ export class Lookups {
       });
       for (const { key } of group) this.#running.set(key, running);
     }
-    // Includes lookups that an earlier call started.
+    // Wait for the lookups of all rows, including lookups that an earlier call started.
     await Promise.all(new Set(rows.map(({ key }) => this.#running.get(key)))).finally(cancel);
     count();
-    // Mark these objects as known here too, because the earlier call may still be waiting for other objects.
+    // Mark all rows as known, including those that an earlier call looked up: that call may still be waiting for other
+    // objects.
     this.#objects.know(rows.map(({ key }) => key));
   }
 }
@@ -155,7 +156,7 @@ async function getEach(cluster: Cluster, group: ServedGroup): Promise<void> {
     const object = await cluster.client.get(resource, targetOf(desired.ref), { signal }).catch(absent);
     if (object !== undefined)
       watches.records.putRead(object, resource, { servedVersions, metadataOnly: false, sentAt });
-    // If the kind cannot be watched, this is the only way to notice a deletion.
+    // Drop the record of an object that is gone. If its kind cannot be watched, nothing else would notice the deletion.
     else if (known !== undefined) objects.drop(known.key, known.uid);
   }
 }
@@ -164,7 +165,8 @@ async function getEach(cluster: Cluster, group: ServedGroup): Promise<void> {
 async function list(cluster: Cluster, group: ServedGroup): Promise<boolean> {
   const { watches, objects, unknown, resource, servedVersions, signal } = group;
   const wanted = new Map(unknown.map((desired) => [desired.ref.name, objects.get(desired.key)?.live]));
-  // Metadata is enough for a first adoption. An object that is polled repeatedly must be compared in full.
+  // List only metadata if none of the objects is known yet, which is enough for an adoption. Known objects are being polled
+  // for drift, so their values are needed.
   const metadataOnly = ![...wanted.values()].some((known) => known !== undefined);
   const selection = { namespace: unknown[0]?.ref.namespace, metadataOnly, signal };
   const sentAt = cluster.clock.monotonic();

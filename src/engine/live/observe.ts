@@ -47,7 +47,7 @@ export interface ObserveContext {
   readonly baseline: Baseline | undefined;
   /** Versions of the object's group that the API server serves. */
   readonly servedVersions: readonly string[];
-  /** Found by a selector of the set. */
+  /** Whether one of the set's label selectors found the object. */
   readonly isSelected: boolean;
   /** Only the metadata is available, so values cannot be compared. */
   readonly isPartial?: boolean;
@@ -78,7 +78,8 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   }
   const { emptyLeaves } = baseline;
   Object.assign(record, { emptyLeaves }, entry === undefined ? undefined : ownedRecord(object, entry, emptyLeaves));
-  // If a user takes spec.replicas from an autoscaler, Keelson must reclaim it, although no field that Keelson owns has changed.
+  // Detect that a field is no longer left to another manager, for example because a user took `spec.replicas` from an
+  // autoscaler. Keelson must then reclaim the field, although none of the fields that it owns has changed.
   const hasEnded = yieldsFields(desired, baseline) && record.mayYield !== true;
   if (hasEnded || (yieldsFields(desired, record) && !(baseline.mayYield && equalsBaseline(record, baseline)))) {
     const compared = compareWithText(record, { object, entry, tree: expected(), desired, identity });
@@ -91,7 +92,7 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
     const { uid, setHash, valueHash } = baseline;
     return Object.assign(record, { uid, setHash, valueHash });
   }
-  // Explaining drift takes as long as everything else here, so the repair does not wait for it.
+  // Compute the drift details lazily, so that they do not delay the repair. They take as long as the rest of this function.
   fillSoon(record, "drift", () => explainDrift(object, expected(), identity.manager));
   fillSoon(record, "driftPatch", () => driftPatch(object, record.drift, { manifest: desired.manifest, identity }));
   return record;
@@ -110,7 +111,7 @@ function fillSoon<K extends keyof LiveRecord>(record: LiveRecord, name: K, work:
     try {
       Reflect.get(record, name);
     } catch {
-      // There is no caller to report to here. The next read of the field throws the error again.
+      // Ignore the error, because there is no caller here. The next read of the field throws it again.
     }
   });
 }
@@ -151,8 +152,8 @@ function compareWithText(
 }
 
 /**
- * The record without any comparison of values. It is one literal with all fields, because spreads would give each of
- * thousands of records its own V8 hidden class, which is larger than the record.
+ * Builds a record without comparing any values. It uses one object literal with all fields: with spreads, each of thousands
+ * of records would get its own V8 hidden class, which is larger than the record.
  */
 function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, context: ObserveContext): LiveRecord {
   const { identity, desired } = context;
@@ -213,7 +214,10 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
   };
 }
 
-/** Whether any Keelson set has an Apply entry. Always true without `isOtherSet`, which only add-on sets define. */
+/**
+ * Whether any Keelson set has an Apply entry on the object. Always true for sets other than add-on sets, because they do
+ * not define `isOtherSet`.
+ */
 function isAppliedByAnySet({ metadata }: KubeObject, { isOtherSet }: SetIdentity): boolean {
   const entries = metadata.managedFields ?? [];
   return (

@@ -7,8 +7,8 @@ import { limitedWait } from "../failures.ts";
 const BACKOFF = { baseMs: 250, maxMs: 5_000 } as const;
 
 /**
- * A circuit breaker for API server outages. One failed request opens it for all objects, so that they do not each run
- * into a timeout and back-off. It polls `/readyz`, and all work resumes together when that succeeds.
+ * A circuit breaker for API server outages. One failed request pauses the work on all objects, so that they do not each run
+ * into a timeout and back-off. It then polls `/readyz`, and all work resumes when the server is ready.
  */
 export class Reachability {
   readonly #cluster: Cluster;

@@ -19,11 +19,11 @@ export interface LiveRecord {
   readonly resourceVersion: ResourceVersion;
   /** A label selector of the set matches the object. If false, only a read or a watch by name finds it. */
   readonly isSelected: boolean;
-  /** The keys of its labels that select it for pruning; empty if it has none. */
+  /** The keys of the labels that make the object eligible for pruning; empty if it has none. */
   readonly classLabels: readonly string[];
   /** Value of the set's mode label. */
   readonly modeLabel: string | undefined;
-  /** `keelson.dev/applied`. */
+  /** The manifest digest in the `keelson.dev/applied` annotation. */
   readonly applied: Digest | undefined;
   /** managedFields contain our Apply entry. */
   readonly hasApplyEntry: boolean;
@@ -39,45 +39,51 @@ export interface LiveRecord {
   readonly hasBareDigest?: boolean;
   /** Keelson applied it, but its managedFields no longer show that, for example after a restore from a backup. */
   readonly isRestored?: boolean;
-  /** In a package, other managers may take over one of its fields: see `withoutYieldedFields`. */
+  /** The object has a field that Keelson leaves to other managers if it belongs to a package: see `withoutYieldedFields`. */
   readonly mayYield?: boolean;
-  /** It differs from its baseline only in a field that another manager may take over, and becomes the new baseline. */
+  /**
+   * The object differs from its baseline only in a field that is left to other managers, so this record becomes the new
+   * baseline.
+   */
   readonly hasYielded?: boolean;
   /**
-   * A hash of the live object and the manifest it was applied from; set only if they differ literally. The API server drops
-   * empty values, adds defaults and rewrites quantities, so only an apply can show that the two are equivalent. The stored
-   * hash lets Keelson skip that apply after a restart.
+   * A hash of the live object and the manifest that it was applied from. Set only if their values are not literally equal.
+   * The API server drops empty values, adds defaults and rewrites quantities, so only an apply can show that the two are
+   * equivalent. Storing the hash lets Keelson skip that apply after a restart.
    */
   readonly fingerprint?: string | undefined;
-  /** It is a Job that failed. */
+  /** The object is a Job that failed. */
   readonly hasFailed?: boolean;
-  /** It is a Job that is complete. */
+  /** The object is a Job that completed successfully. */
   readonly hasSucceeded?: boolean;
   /** See `serviceAddresses`. */
   readonly addresses?: readonly string[] | undefined;
-  /** It has kubectl's last-applied annotation. */
+  /** The object has kubectl's last-applied annotation. */
   readonly hasLastApplied: boolean;
-  /** False if any entry names a version that is no longer served, which breaks the server's field tracking. */
+  /** False if a managedFields entry names an API version that is no longer served, which breaks field tracking. */
   readonly isTrackingReliable: boolean;
-  /** Another server-side applier that manages it. Another Keelson set takes precedence over other tools. */
+  /** Another field manager that uses server-side apply on the object. If there are several, a Keelson set is preferred. */
   readonly keeper: Keeper | undefined;
-  /** Its annotation was written for another namespace or name, so it was copied or restored with its metadata. */
+  /**
+   * The `keelson.dev/applied` annotation was written for another namespace or name, so this object is a copy of another
+   * object, metadata included.
+   */
   readonly isCopy: boolean;
-  /** It existed before an add-on declared it. */
+  /** The object existed before an add-on declared it. */
   readonly isAdopted: boolean;
   /** Only a chart's hook has written the object. If the chart also declares it, applying it does not count as adoption. */
   readonly isFromHook?: boolean;
   readonly isPruneDisabled: boolean;
   /** Describes a label or annotation that looks like a mistyped attempt to protect the object. Only set for add-ons. */
   readonly mistypedMark?: string | undefined;
-  /** The package of this set that it was written for. */
+  /** The name of the package for which this set wrote the object, if any. */
   readonly package?: string | undefined;
   readonly hasController: boolean;
   /** Keelson's own object (`app.kubernetes.io/part-of: keelson`). */
   readonly isKeelsonOwn: boolean;
-  /** Set if it is being deleted: the remaining finalizers. */
+  /** The remaining finalizers if the object is being deleted; otherwise undefined. */
   readonly terminating: readonly string[] | undefined;
-  /** When its TTL deletes it; see `expiryOf`. */
+  /** For a finished Job: the time at which its TTL deletes it. See `expiryOf`. */
   readonly expires: number | undefined;
   /** Undefined if only the metadata was seen. */
   readonly readiness: ReadinessKind | undefined;
@@ -85,19 +91,19 @@ export interface LiveRecord {
   readonly setHash: string;
   /** Hash of the live values of those fields; "" without an entry. */
   readonly valueHash: string;
-  /** The desired object's empty maps and lists, as they appear in this state. Needed to hash later states the same way. */
+  /** The manifest's empty maps and lists, as they appear in the live object. Needed to hash later states the same way. */
   readonly emptyLeaves: EmptyLeaves | undefined;
   /** The live values literally equal the desired ones. Only computed if there is no baseline. */
   readonly holdsDesired: boolean;
-  /** The digest of the manifest that it was compared with. */
+  /** The digest of the manifest that the object was compared with. */
   readonly comparedWith?: Digest | undefined;
   /** The drifted fields and their managers. Only computed if the record differs from its baseline. */
   readonly drift: readonly DriftedField[];
   /** The override that would keep the drift, as JSON; see `driftPatch`. */
   readonly driftPatch?: string | undefined;
-  /** Why it is not `Current`; undefined if it is, or if that is unknown. */
+  /** Why the object's readiness is not `Current`. Undefined if it is `Current`, or if the reason is unknown. */
   readonly unready: string | undefined;
-  /** See `rolloutProgress`; only while it is not `Current`. */
+  /** See `rolloutProgress`. Set only while the object's readiness is not `Current`. */
   readonly progress?: number | undefined;
   /** See `podCounts`. */
   readonly pods?: PodCounts | undefined;
@@ -114,7 +120,7 @@ export interface Baseline {
   readonly fingerprint?: string | undefined;
   /** See {@link LiveRecord.mayYield}. */
   readonly mayYield?: boolean;
-  /** Events older than this are from before the apply. */
+  /** The resourceVersion that the apply returned. Events with an older version predate the apply. */
   readonly resourceVersion: ResourceVersion;
 }
 

@@ -5,7 +5,7 @@ import type { DesiredSet } from "../desired.ts";
 /** One kind to watch or list. */
 export interface ScopedKind {
   readonly resource: ApiResource;
-  /** No desired object is of this kind: labels and managedFields are all that is needed. */
+  /** Fetch only metadata. If no desired object has this kind, only labels and managedFields are needed. */
   readonly metadataOnly: boolean;
 }
 

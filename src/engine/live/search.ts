@@ -21,7 +21,7 @@ export interface Found {
   readonly keys: readonly string[];
 }
 
-/** Concurrent lists; few, so that other work has priority. */
+/** The number of concurrent lists. It is low so that the search does not slow down other work. */
 const PARALLEL = 8;
 
 /**

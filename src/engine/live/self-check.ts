@@ -9,8 +9,8 @@ import { observe } from "./observe.ts";
 import { type Baseline, equalsBaseline, type LiveRecord } from "./record.ts";
 
 /**
- * Guards against missed watch events: compares one random in-sync object with a dry-run apply. If they differ,
- * invalidates its baseline so that it is applied, and returns its key.
+ * Guards against missed watch events: compares one random in-sync object with the result of a dry-run apply. If they
+ * differ, invalidates the object's baseline so that the object is applied again, and returns the object's key.
  */
 async function checkOne(cluster: Cluster, objects: Objects, signal: AbortSignal): Promise<string | undefined> {
   const all = [...objects.desired.objects.keys()];
@@ -27,18 +27,18 @@ async function checkOne(cluster: Cluster, objects: Objects, signal: AbortSignal)
     const would = await dryRunRecord(cluster, { desired, baseline, live }, signal);
     const isMoving = objects.get(key)?.live !== live;
     if (would === undefined || isMoving || equalsBaseline(would, baseline)) return undefined;
-    // No state equals this baseline, so the next decision is an apply.
+    // Store a baseline that no live state can equal, which forces an apply.
     objects.setBaseline(key, { ...baseline, valueHash: "missed" });
     return key;
   } catch {
-    // A failed check proves nothing.
+    // Ignore errors: a failed check is no evidence of drift.
     return undefined;
   }
 }
 
 /**
- * The record that an apply would produce. Undefined if the object has ignored or yielded fields, because the apply then
- * depends on live values, which are not kept.
+ * The record that an apply would produce. Undefined if some fields are left to other managers, because the request then
+ * depends on live values, which are not cached.
  */
 async function dryRunRecord(
   cluster: Cluster,

@@ -1,6 +1,6 @@
 import { fieldOf, type GroupKind } from "../../object/index.ts";
 
-/** The cluster IPs and node ports of a Service, which no second Service can have. Undefined for other kinds. Pure. */
+/** The cluster IPs and node ports of a Service, which must be unique in the cluster. Undefined for other kinds. Pure. */
 export function serviceAddresses({ group, kind }: GroupKind, object: unknown): readonly string[] | undefined {
   if (kind !== "Service" || group !== "") return undefined;
   const spec = fieldOf(object, "spec");

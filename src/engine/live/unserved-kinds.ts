@@ -8,13 +8,13 @@ export interface UnservedKindsPorts {
   readonly objects: Objects;
   /** Fires when the engine stops; undefined before it starts. */
   readonly signal: () => AbortSignal | undefined;
-  /** A missing kind is now served, so the set must be resolved again. Resolves when the new set is active. */
+  /** Called when a missing kind is now served, to rebuild the desired set. Resolves when the new set is active. */
   readonly onServed: () => Promise<void>;
   /** Called shortly after a CRD or APIService changed, to refresh the served kinds and versions. */
   readonly onRefresh: () => void;
 }
 
-/** Delay before the refresh that follows a CRD change. Discovery lags behind the change, but has caught up by then. */
+/** How long to wait after a CRD change before refreshing discovery, which takes a moment to reflect the change. */
 const REFRESH_MS = 1_000;
 
 /** The delays in milliseconds between checks for unserved kinds after a CRD or APIService changed. */
@@ -33,8 +33,8 @@ export class UnservedKinds {
   }
 
   /**
-   * Call it when a CRD or APIService changed. Serving lags behind the event by 10 to 40 ms, and more under load, so the
-   * check is repeated for a while.
+   * Call it when a CRD or APIService changed. The API server serves a new kind only 10 to 40 ms after the event, or later
+   * under load, so the check is repeated for a while.
    */
   check(): void {
     this.#cluster.client.discovery.invalidate();
@@ -53,7 +53,7 @@ export class UnservedKinds {
     if (this.#unserved().length > 0) this.#checkFrom(0);
   }
 
-  /** Reloads discovery, and has the set resolved again if a missing kind is now served. */
+  /** Reloads discovery, and calls `onServed` if a missing kind is now served. */
   async checkOnce(): Promise<void> {
     const unserved = this.#unserved();
     if (unserved.length === 0) return;
@@ -62,7 +62,8 @@ export class UnservedKinds {
     for (const { manifest } of unserved) {
       const resource = await discovery.find(groupVersionKindOf(manifest), this.#port.signal());
       if (resource === undefined) continue;
-      // Not awaited, to avoid a deadlock: the caller may be a running declaration, and a new declaration waits for it.
+      // Do not await this, or it could deadlock: `onServed` declares a set, which waits for any running declaration, and
+      // the caller may be that running declaration.
       void this.#port.onServed().catch(() => this.#checkAfterFailure(RECHECK_MS.length));
       return;
     }
@@ -79,7 +80,7 @@ export class UnservedKinds {
     });
   }
 
-  /** A failed request does not show what is served, so the checks continue. */
+  /** Schedules another check after a failed request, because it is still unknown whether the kinds are served. */
   #checkAfterFailure(step: number): void {
     this.#cancel?.();
     this.#keepChecking(Math.min(step, RECHECK_MS.length - 2));

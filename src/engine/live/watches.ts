@@ -57,7 +57,7 @@ export class Watches {
     return true;
   }
 
-  /** Whether a watch of this kind is still listing, so that a missing record does not mean a missing object. */
+  /** Whether a watch of this kind is still listing. If so, an object without a record may still exist. */
   isListing(resource: ApiResource): boolean {
     if (this.isSynced) return false;
     return this.#cluster.identity.selectors.some(
@@ -85,7 +85,7 @@ export class Watches {
     this.#announce();
   }
 
-  /** Call it after a CRD or APIService changed: versions may have been added or removed, and kinds may be back. */
+  /** Refreshes all watches. Call it after a CRD or APIService changed, which can add or remove versions and kinds. */
   refresh(): void {
     for (const watch of this.#watches.values()) watch.refresh().catch(() => {});
   }
@@ -152,7 +152,8 @@ export class Watches {
       servedVersions = await client.discovery.versions(resource, signal);
       await reflector.run(AbortSignal.any([signal, watch.stop.signal]));
     };
-    // A reflector only ends by abort, so this is a discovery failure. Start the reflector anyway: it retries.
+    // If discovery fails, start the reflector anyway, because it retries. Any error here comes from discovery: the
+    // reflector itself ends only when it is aborted.
     run().catch(() => {
       if (!signal.aborted && !watch.stop.signal.aborted)
         reflector.run(AbortSignal.any([signal, watch.stop.signal])).catch(() => {});
@@ -246,7 +247,7 @@ function isUnselected(row: ObjectRow | undefined): boolean {
 }
 
 const NAMED = "name:";
-/** Far longer than discovery takes, including its retries. */
+/** The watchdog's time limit for discovery. Far longer than discovery takes, even with retries. */
 const VERSIONS_WITHIN_MS = 15 * 60_000;
 
 function watchId({ resource, metadataOnly }: ScopedKind, selector: string): string {
