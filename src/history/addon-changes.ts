@@ -1,11 +1,11 @@
-// Derives each add-on's history from the set's revisions. It is not stored separately. Pure.
+// Derives each add-on's history from the set's revisions; that history is not stored separately. Pure.
 import type { RevisionSummary } from "./revision.ts";
 import { addonOfEntry, type IndexEntry } from "./revision-index.ts";
 
 /** The objects of a revision, by key. */
 export type Members = ReadonlyMap<string, IndexEntry>;
 
-/** How one add-on differs from the revision before. An object that only moved is no change. */
+/** How one add-on differs from the previous revision. An object that only moved does not count as changed. */
 export interface AddonChange {
   readonly added: number;
   readonly changed: number;
@@ -13,7 +13,7 @@ export interface AddonChange {
   readonly removed: readonly string[];
   /** The files of the added and changed objects, or their chart. */
   readonly files: readonly string[];
-  /** Its name in the revision before, if it was renamed. */
+  /** The add-on's name in the previous revision, if it was renamed. */
   readonly formerName?: string;
 }
 
@@ -85,7 +85,7 @@ export function revisionsOfVersions(
   addons: Iterable<string>,
 ): ReadonlySet<number> {
   const versions = new Map<string, { since: number | undefined }[]>();
-  /** The current versions that have not run yet. */
+  /** For each add-on: its latest version, if that has not been applied yet. */
   const waiting = new Map<string, { since: number | undefined }>();
   for (const { revision, unapplied = [], changes } of history) {
     for (const [addon, change] of changes) {
@@ -104,8 +104,8 @@ export function revisionsOfVersions(
 }
 
 /**
- * The name of an object's source in a revision's cause. For a chart this is the package, because its objects change
- * more often through values or the version than through their template.
+ * The name under which a revision's cause mentions an object: its file or, for a chart, its package. A chart's objects
+ * change more often because of new values or a new chart version than because their template was edited.
  */
 export function sourceName({ file, package: of }: Pick<IndexEntry, "file" | "package">): string {
   return of?.isChart ? `package ${of.name}` : file;

@@ -19,7 +19,7 @@ export interface Failure {
   readonly addon: string;
   /** RFC 3339. */
   readonly at: string;
-  /** `the pre-upgrade hook Job migrate`; absent for a rollback. */
+  /** The failed hook, such as `the pre-upgrade hook Job migrate`. Absent for a rollback. */
   readonly hook?: string;
   /** Identifies the failure: the hook's attempt or, for a rollback, the time of the pin. */
   readonly id: string;
@@ -47,7 +47,7 @@ const FAILURES = v.pipe(
   ),
 );
 
-/** Keeps a set's failures in one Secret, because logs may contain anything. */
+/** Stores a set's failures in one Secret. A Secret is used because logs may contain sensitive data. */
 export class FailureStore {
   readonly #options: SecretStoreOptions;
   readonly #secrets: SecretStore;
@@ -66,8 +66,8 @@ export class FailureStore {
   }
 
   /**
-   * Replaces the failure of an add-on, and returns its stored Pods. For the same failure, stored logs are kept even if
-   * a Pod or its log is gone by now.
+   * Replaces an add-on's stored failure, and returns the Pods that are now stored for it. If the same failure is saved
+   * again, its stored logs are kept even if a Pod or its log is gone by then.
    */
   save(failure: Failure, signal: AbortSignal): Promise<readonly PodFailure[]> {
     return this.#writes.run(async () => {

@@ -45,7 +45,7 @@ function stem(set: string): string {
 /** Builds the lines to append, given the journal's current tail. */
 export type MakeLines = (
   tail: JournalTail,
-  /** The size of a partial line that a crash left, and that has now been removed. */
+  /** The size of the partial line that was just removed from the file's end. A crash can leave such a line. */
   tornBytes: number,
 ) => { readonly text: string; readonly tail: JournalTail };
 
@@ -71,7 +71,7 @@ export class JournalFile {
     return journalPath(this.#directory, this.#set);
   }
 
-  /** Appends lines. If it throws, none counts as written, and the next append removes any partial line. */
+  /** Appends lines. If this throws, none of the lines counts as written, and the next append removes any partial line. */
   append(make: MakeLines): JournalTail {
     makeFolder(this.#directory);
     const lock = join(this.#directory, `${stem(this.#set)}.lock`);
@@ -162,7 +162,7 @@ export class JournalFile {
     }
   }
 
-  /** The tail of the previous file, from which an empty file continues the hash chain. */
+  /** The tail of the previous, rotated file. If the current file is empty, its hash chain continues from there. */
   #tailBefore(): JournalTail {
     const path = journalPath(this.#directory, this.#set, 1);
     if (!existsSync(path)) return GENESIS;
@@ -180,7 +180,7 @@ export class JournalFile {
       writeFileSync(`${path}.new`, `${JSON.stringify({ seq: sequence, hash })}\n`, { mode: 0o600 });
       renameSync(`${path}.new`, path);
     } catch {
-      // The previous head is still valid.
+      // Ignore the error: the previous head file is still valid.
     }
   }
 
@@ -192,17 +192,20 @@ export class JournalFile {
     try {
       closeSync(descriptor);
     } catch {
-      // The descriptor is gone either way.
+      // Ignore the error: the descriptor is released even if closing it fails.
     }
   }
 }
 
-/** Undoes a partial write, unless another process has appended since: a write that hung may have lost its lock. */
+/**
+ * Undoes a partial write, unless another process has appended since. That can happen if our write hung for so long that our
+ * lock became stale.
+ */
 function takeBack(descriptor: number, { size, written }: { readonly size: number; readonly written: number }): void {
   try {
     if (fstatSync(descriptor).size === size + written) ftruncateSync(descriptor, size);
   } catch {
-    // A path that is not a regular file cannot be truncated.
+    // Ignore the error: only regular files can be truncated.
   }
 }
 
@@ -213,7 +216,8 @@ function readTail(descriptor: number, size: number): { readonly tail: JournalTai
   readSync(descriptor, bytes, 0, length, size - length);
   const end = bytes.lastIndexOf(0x0a);
   const torn = length - end - 1;
-  // Search backwards, so that a damaged line does not start a new chain. `audit verify` reports it.
+  // Search backwards for the last valid line, so that a damaged line does not start a new chain. `audit verify` reports the
+  // damaged line.
   for (const line of bytes.subarray(0, Math.max(0, end)).toString().split("\n").reverse()) {
     const checked = checkLine(line);
     if (checked !== undefined) return { tail: checked.tail, torn };

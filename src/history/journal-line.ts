@@ -26,7 +26,7 @@ export interface JournalEntry {
   readonly at: number;
   /** The set's name; "" for the default set. */
   readonly set: string;
-  /** The process that wrote. */
+  /** The instance that made the write. */
   readonly instance: string;
   /** The newest revision when the write was made; absent before the first. */
   readonly revision?: number;
@@ -65,10 +65,10 @@ export interface JournalTail {
   readonly hash: string;
 }
 
-/** Before the first line. */
+/** The tail of an empty journal. */
 export const GENESIS: JournalTail = { sequence: 0, hash: "0".repeat(64) };
 
-/** Longer values are truncated: the journal is not a backup, and one line must not fill it. */
+/** Longer values are truncated, so that one line cannot fill the journal. The journal is not meant as a backup. */
 const LONGEST_VALUE = 4_096;
 const MOST_FIELDS = 200;
 

@@ -9,7 +9,7 @@ import { matchesPattern, type ObjectPattern } from "./object-pattern.ts";
 
 /** Locates a set's journal. */
 export interface JournalPlace {
-  /** Candidates for the state directory: the first that has a journal of the set is read. */
+  /** Possible state directories. The first one that contains the set's journal is read. */
   readonly directories: readonly string[];
   /** The set's name; "" for the default set. */
   readonly set: string;
@@ -24,7 +24,7 @@ export interface JournalQuery {
   readonly limit?: number | undefined;
 }
 
-/** Tolerance for modification times. They are coarser than the clock, so they can be earlier than a file's last line. */
+/** Tolerance for file modification times. They are coarser than the clock, so a file can appear older than its last line. */
 const MTIME_STEP_MS = 2000;
 
 /** The matching lines, oldest first. Skips unreadable lines, which `verifyJournal` reports. */
@@ -87,7 +87,7 @@ export async function verifyJournal(place: JournalPlace): Promise<JournalCheck> 
     const text = await readText(path);
     const end = text.lastIndexOf("\n") + 1;
     for (const [at, line] of linesOf(text.slice(0, end)).entries()) chain.check(line, { file: path, line: at + 1 });
-    // A partial line left by a crash. The next write records it as a gap.
+    // Count a partial line from a crash as a gap, as the next write will.
     if (end < text.length) Object.assign(chain.sum, { gaps: chain.sum.gaps + 1, lost: chain.sum.lost + 1 });
   }
   const { sum, tail } = chain;
@@ -186,7 +186,7 @@ export async function followJournal(
   }
 }
 
-/** Follows a growing file. It stays open, so that lines written just before a rotation are still read. */
+/** Follows a growing file. The file is kept open, so that lines written just before a rotation are still read. */
 class FollowedFile {
   readonly #path: string;
   #descriptor: number | undefined;

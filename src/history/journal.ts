@@ -5,7 +5,7 @@ import { chainEntry, type JournalEntry, type JournalTail, writeEntry } from "./j
 
 /** Options of a {@link Journal}. */
 export interface JournalOptions {
-  /** Candidates for the state directory: the first that can be written is used from then on. */
+  /** Possible state directories. The first writable one is used from then on. */
   readonly directories: readonly string[];
   /** The set's name; "" for the default set. */
   readonly set: string;
@@ -25,7 +25,7 @@ export interface JournalState {
   readonly buffered: number;
   /** Lines dropped since startup because the buffer was full. */
   readonly lost: number;
-  /** Gaps that were recorded, since the start. */
+  /** The number of gaps recorded since startup. */
   readonly gaps: number;
   /** Why writes are failing; undefined if they are not. */
   readonly writeError: string | undefined;
@@ -71,7 +71,7 @@ export class Journal {
   #writeError: string | undefined;
   #tail: JournalTail | undefined;
   #isScheduled = false;
-  /** On the monotonic clock. */
+  /** The time of the last write, on the monotonic clock. */
   #writtenAt = Number.NEGATIVE_INFINITY;
   #cancelWrite: (() => void) | undefined;
   #cancelRetry: (() => void) | undefined;

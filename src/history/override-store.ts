@@ -7,7 +7,7 @@ import { SecretStore, type SecretStoreOptions } from "./secret-store.ts";
 
 /** The last good version of an overrides directory. */
 export interface StoredOverrides {
-  /** The files, by relative path. Paths from further directories and from environments have a prefix. */
+  /** The files, by relative path. Files from additional directories and from environments have a prefix in their path. */
   readonly files: ReadonlyMap<string, Buffer>;
   /** The folders that were mount points. */
   readonly mounts: readonly string[];
@@ -31,7 +31,7 @@ const CONTENT = v.pipe(
   }),
 );
 
-/** Keeps a set's overrides in one Secret, because they may contain Secret values. */
+/** Stores a set's overrides in one Secret. A Secret is used because overrides may contain secret values. */
 export class OverrideStore {
   readonly #options: SecretStoreOptions;
   readonly #secrets: SecretStore;
@@ -62,7 +62,10 @@ export class OverrideStore {
     }
   }
 
-  /** Skips the request if the Secret already has this content, unless `isLost` is set. Calls must not overlap. */
+  /**
+   * Stores the overrides. Skips the request if the Secret is known to have this content already; `isLost` forces the write.
+   * Calls must not overlap.
+   */
   async save(
     { files, mounts, generation, environment }: StoredOverrides,
     signal: AbortSignal,

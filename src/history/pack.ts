@@ -37,8 +37,8 @@ export function packText(text: string): Promise<Pack> {
 }
 
 /**
- * Like {@link packText} for the joined lines, but without building one string. A single non-Latin-1 character would double
- * the memory that such a string needs.
+ * Compresses lines like {@link packText}, but without joining them into one string. A single non-Latin-1 character would
+ * double the memory that such a string needs.
  */
 export function packLines(lines: readonly string[]): Promise<Pack> {
   const bytes = Buffer.alloc(lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0));
@@ -125,7 +125,7 @@ export function readBodies(lines: readonly string[], isWanted: (digest: Digest) 
   return bodies;
 }
 
-/** The name of the line with an object's ignored fields. Older releases skip it. */
+/** The key of the extra line in a pack that stores an object's ignored fields. Older Keelson releases skip that line. */
 export function initialOf(digest: Digest): Digest {
   return `${digest}+initial`;
 }

@@ -15,7 +15,10 @@ export interface PackageRecord<R = Render> {
   /** The render that waits for its pre hooks. */
   readonly next?: R | undefined;
   readonly run?: HookRun | undefined;
-  /** The chart's renders that ran before `active`, oldest first. If the add-on runs from a revision, it uses one of them. */
+  /**
+   * The chart's renders that were active before `active`, oldest first. An add-on that runs from a stored revision uses one
+   * of these renders.
+   */
   readonly earlier?: readonly EarlierRender[] | undefined;
   /** The last upgrades that were replaced before their objects were applied, oldest first. */
   readonly attempts?: readonly Attempt[] | undefined;
@@ -27,19 +30,22 @@ export interface PackageRecord<R = Render> {
   readonly isRestored?: boolean | undefined;
   /** When a restored record was found to match the objects, in milliseconds since the epoch. */
   readonly verifiedAt?: number | undefined;
-  /** Its objects have been applied, so the next change is an upgrade. */
+  /** The package's objects have been applied, so the next change is an upgrade. */
   readonly isInstalled: boolean;
   /** The post hooks of the active render have not all run. */
   readonly owesHooks?: boolean | undefined;
-  /** The active render is the manifest of a Helm release that Helm still lists. Nothing is applied yet. */
+  /** The active render was taken from a Helm release that Helm still lists. Keelson has not applied anything yet. */
   readonly isMigrating?: boolean | undefined;
   /** The time of the last `keelson refresh` that was carried out. */
   readonly refreshed?: number | undefined;
-  /** Maps an input digest to its alias: the digest by which pins, revisions and other nodes know the same merged input. */
+  /**
+   * Maps an input digest to its alias. The alias is the digest that pins, revisions and other nodes already use for the
+   * same merged input.
+   */
   readonly aliases?: Readonly<Record<Digest, Digest>> | undefined;
   /** The uid of the package's Namespace when its hooks last ran. */
   readonly namespaceUid?: string | undefined;
-  /** The objects that its hooks may have left. */
+  /** The objects that the package's hooks may have left in the cluster. */
   readonly hookObjects?: readonly HookRef[] | undefined;
 }
 
@@ -50,10 +56,10 @@ export interface EarlierRender extends RenderDetails {
 
 /** An upgrade whose pre hooks did not succeed. */
 export interface Attempt {
-  /** When it was replaced, in milliseconds since the epoch. */
+  /** The time at which a newer version replaced this upgrade, in milliseconds since the epoch. */
   readonly at: number;
   readonly chart?: ChartVersion | undefined;
-  /** The failure of its hook; absent if it was only abandoned. */
+  /** The error of the failed hook. Absent if the upgrade was abandoned without a hook failure. */
   readonly failure?: string | undefined;
 }
 
@@ -75,24 +81,24 @@ export interface Render extends RenderDetails {
 export interface RenderDetails {
   /** The package's folder, relative to the directory. */
   readonly folder: string;
-  /** The input digest that it was rendered from, or its alias. */
+  /** The digest of the input that was rendered, or the alias of that digest: see `PackageRecord.aliases`. */
   readonly input: Digest;
   /** The digest of the input after merging the values from all sources. Default: `input`. */
   readonly merged?: Digest | undefined;
   /**
-   * Identifies the render in revisions. It is the digest of its original objects, and does not change with edits that
-   * need no upgrade.
+   * Identifies the render in revisions. It is the digest of the objects as they were first rendered, and does not change
+   * with edits that need no upgrade.
    */
   readonly id?: Digest | undefined;
-  /** The digest of the secret values that its objects were masked for. */
+  /** The digest of the secret values that were masked in the rendered objects. */
   readonly secrets?: Digest | undefined;
-  /** How many files its package had. */
+  /** The number of files in the package when it was rendered. */
   readonly files?: number | undefined;
   /** The progress of hooks that a newer input interrupted. They resume if the source returns to this render's input. */
   readonly progress?: HookRun | undefined;
   /**
-   * The digest of the current files as older Keelson releases compute it, in case such a release becomes the leader. Absent
-   * if an older release stored the render.
+   * The digest of the current files, computed as older Keelson releases do. It is stored in case an older release becomes
+   * the leader. Absent if an older release stored the render.
    */
   readonly legacyInput?: Digest | undefined;
   /** `hooks: Skip` */
@@ -112,7 +118,7 @@ export interface RenderDetails {
   readonly isUpgrade?: boolean | undefined;
   /** The cluster that the chart was last rendered for. Absent if the chart does not read the cluster. */
   readonly capabilities?: Capabilities | undefined;
-  /** The keys of its Secrets with generated values. Absent if it has no volumes, or if they are not known. */
+  /** The keys of the chart's Secrets with generated values. Absent if the chart has no volumes, or if the keys are unknown. */
   readonly generatedSecrets?: readonly string[] | undefined;
   /** An automatic render dropped some objects, so their prune is held. */
   readonly holdsRemovals?: boolean | undefined;
@@ -130,7 +136,7 @@ export interface Capabilities {
   readonly version: string;
   /** A short hash of each served group, version and kind, separated by spaces. */
   readonly apis: string;
-  /** The entries of `apis` that were not served yet, but that the chart's own CRDs add. */
+  /** The entries of `apis` that the chart's own CRDs add, and that were not served yet at the time of the render. */
   readonly promised?: string | undefined;
   /** Groups that discovery could not list. */
   readonly unavailable: readonly string[];
@@ -145,7 +151,10 @@ export interface HookRun {
   readonly event: HookEvent;
   /** How many hooks have succeeded. */
   readonly done: number;
-  /** When this attempt of the current hook began, in milliseconds since the epoch. Stored before its object is created. */
+  /**
+   * The start time of the current hook's attempt, in milliseconds since the epoch. Stored before the hook's object is
+   * created.
+   */
   readonly startedAt?: number | undefined;
   /** The last observed state of the current hook's Pod. */
   readonly pod?: "started" | "unschedulable" | undefined;

@@ -1,13 +1,14 @@
 // A package's head is the Secret `keelson-render.NAME`. It contains the package's record, with a pointer to the pack of
-// each render. Earlier releases ignore unknown fields and drop them when they write, so every newer field is optional.
+// each render. Earlier Keelson releases ignore unknown fields and drop them when they write, so every newer field is
+// optional.
 import * as v from "valibot";
 import { type Digest, digestOf, fieldOf, type KubeObject } from "../object/index.ts";
 import type { EarlierRender, PackageRecord, Render } from "./package-record.ts";
 import { CHART } from "./revision-secrets.ts";
 
 /**
- * A render as it is stored. `input` has the legacy digest of the files, which earlier releases compare. `digest` has the
- * current input digest, and earlier releases drop it when they write.
+ * A render in its stored form. `input` contains the legacy digest of the files, because earlier Keelson releases compare
+ * that field. The current input digest is in `digest`, which earlier releases drop when they write.
  */
 export interface PackedRender extends Omit<EarlierRender, "legacyInput"> {
   readonly digest?: string | undefined;
@@ -19,7 +20,7 @@ export type Head = PackageRecord<PackedRender>;
 /** The key in the Secret's `data` that contains the head. */
 export const HEAD_KEY = "render.json";
 
-/** A tolerance: the API server sets a new object's creationTimestamp and its managedFields times separately. */
+/** How far a new object's managedFields times may precede its creationTimestamp. The API server sets them separately. */
 const STAMPED_WITHIN_MS = 5_000;
 
 const FLAG = v.optional(v.boolean());
@@ -92,7 +93,7 @@ const HEAD: v.GenericSchema<string, Head> = v.pipe(
   }),
 );
 
-/** Reads a head that the field manager `manager` writes; undefined if it is damaged. */
+/** Parses a head; undefined if it is damaged. `manager` is the field manager that writes heads. */
 export function parseHead(secret: KubeObject, manager: string): Head | undefined {
   const head = v.safeParse(HEAD, Buffer.from(String(fieldOf(secret.data, HEAD_KEY)), "base64").toString());
   if (!head.success) return undefined;
@@ -100,8 +101,8 @@ export function parseHead(secret: KubeObject, manager: string): Head | undefined
 }
 
 /**
- * Detects a restore from backup, which drops managedFields, assigns the data to another field manager, or keeps entries
- * that are older than the new object.
+ * Whether the Secret was restored from a backup. After a restore, managedFields are missing, assign the data to another
+ * field manager, or have entries that are older than the Secret itself.
  */
 function isRestored({ metadata: { managedFields = [], creationTimestamp } }: KubeObject, own: string): boolean {
   const entry = managedFields.find(

@@ -41,7 +41,7 @@ export class RenderStore {
   readonly #secrets: SecretStore;
   /** Serialises writes, so that garbage collection never sees a pack whose head is not written yet. */
   readonly #writes: Limiter = new Limiter(1);
-  /** The packs that heads point to, so that recording a hook's progress does not write them again. */
+  /** The packs that heads already point to. Cached so that saving a hook's progress does not write the packs again. */
   #packs: WeakMap<Render["objects"], PackRef> = new WeakMap();
 
   constructor(options: SecretStoreOptions) {
@@ -75,8 +75,8 @@ export class RenderStore {
   }
 
   /**
-   * Converts a stored render to an entry of `earlier`, or returns undefined if it is not stored. Details about the
-   * input are dropped, because the files provide them again if the source returns to this version.
+   * Converts a stored render to an entry of `PackageRecord.earlier`. Returns undefined if the render is not stored. Details
+   * about the input are dropped, because the files provide them again if the source returns to this version.
    */
   asEarlier({
     objects,
@@ -107,7 +107,7 @@ export class RenderStore {
         const body = JSON.stringify({ apiVersion: "v1", kind: "Secret", type: RENDER_LABEL, metadata, data });
         await this.#secrets.write("apply", { name, body }, signal);
       } catch (error) {
-        // It is unknown which packs the head points to now.
+        // Clear the cache: after a failed write, it is unknown which packs the head points to.
         this.#packs = new WeakMap();
         throw error;
       }

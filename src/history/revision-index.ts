@@ -86,8 +86,8 @@ export function readIndex(text: string): RevisionIndex {
 }
 
 /**
- * Earlier releases did not store `isChart`, so it is inferred: only a chart has all its objects at line 1 of a
- * template.
+ * Parses the entries of an index. Earlier Keelson releases did not store `isChart`. For their entries, a package counts as
+ * a chart if it has files under `templates/` and all its objects are at line 1.
  */
 function readEntries(lines: readonly string[]): ReadonlyMap<string, IndexEntry> {
   const rows = lines.map((text) => v.parse(ENTRY, JSON.parse(text)));

@@ -26,8 +26,8 @@ const SET_LABEL = "keelson.dev/set";
 /** The revision's number, on the Secret that is its index. */
 const REVISION_LABEL = "keelson.dev/revision";
 /**
- * The label with a pack's name on each of its chunks, by kind of pack. Releases without package support select only the
- * first label, so they never garbage-collect the other kinds.
+ * For each kind of pack: the label that contains the pack's name on each of its chunks. Keelson releases without package
+ * support know only the `plain` label, so they never garbage-collect the other kinds.
  */
 const PACK_LABELS: Readonly<Record<PackKind, string>> = {
   plain: "keelson.dev/pack",
@@ -35,13 +35,14 @@ const PACK_LABELS: Readonly<Record<PackKind, string>> = {
   render: "keelson.dev/render-pack",
 };
 /**
- * The index of a revision's package objects. It is separate, so that releases without package support never apply them.
+ * Points to the index of a revision's package objects. That index is separate, so that Keelson releases without package
+ * support never apply those objects.
  */
 const PACKAGE_INDEX_ANNOTATION = "keelson.dev/package-index";
 /** The summary as JSON, so that a metadata-only list of the Secrets returns the whole history. */
 const SUMMARY_ANNOTATION = "keelson.dev/revision";
 
-/** The names of the packs that contain a revision's objects, and of its index if that has more than one chunk. */
+/** The names of the packs that contain a revision's objects. Includes the index's pack if it has more than one chunk. */
 const PACKS_ANNOTATION = "keelson.dev/packs";
 /** The index's pack name and number of chunks. The first chunk is this Secret's own value. */
 const INDEX_ANNOTATION = "keelson.dev/index";
@@ -56,7 +57,7 @@ export function revisionSelector(set: string): string {
   return ownSelector(set, REVISION_LABEL);
 }
 
-/** A revision's plain objects, its package objects, or a stored render. */
+/** What a pack contains: a revision's plain objects, a revision's package objects, or a stored render. */
 export type PackKind = "plain" | "packaged" | "render";
 
 /** Selects the Secrets of a set that have this label. */
@@ -115,9 +116,9 @@ export interface SecretContent {
 export interface RevisionMarks {
   readonly summary: RevisionSummary;
   readonly index: PackRef;
-  /** Undefined if it has no package objects. */
+  /** The index of the revision's package objects; undefined if there are none. */
   readonly packageIndex?: PackRef | undefined;
-  /** Names of all packs that it needs. */
+  /** The names of all packs that the revision needs. */
   readonly packs: readonly string[];
 }
 

@@ -49,7 +49,7 @@ export interface RevisionDraft {
   /** The number of objects that could not be applied. */
   readonly failed: number;
   readonly failedAddons?: readonly string[] | undefined;
-  /** Its apiVersions and kinds that the API server does not serve. */
+  /** The revision's apiVersions and kinds that the API server does not serve. */
   readonly unserved?: readonly string[] | undefined;
   readonly rollbackTo?: number | undefined;
   readonly source?: RevisionSource | undefined;
@@ -57,7 +57,7 @@ export interface RevisionDraft {
   /** {@link layoutDigest} of `objects`. If absent, a changed layout alone creates no revision. */
   readonly layout?: Digest;
   readonly details?: Pick<RevisionSummary, "renders" | "inputs" | "isUnfinished" | "limit">;
-  /** The paused or failed objects whose version is not in the cluster: object key to add-on. Default: none. */
+  /** Maps the key of each object that is unapplied because of a pause or a failure to its add-on. Default: none. */
   readonly stuck?: ReadonlyMap<string, string>;
   /** A rollback or resume caused the revision, so it does not continue the previous revision's source change. */
   readonly isRequested?: boolean;
@@ -65,7 +65,10 @@ export interface RevisionDraft {
   readonly journal?: RevisionSummary["journal"] | undefined;
 }
 
-/** With this many packs, a new revision rewrites all its objects, so that years of small changes do not fragment it. */
+/**
+ * If a revision uses this many packs, the next revision stores all its objects again. This limits the fragmentation from
+ * years of small changes.
+ */
 const MOST_PACKS = 100;
 const MAX_ATTEMPTS = 4;
 /** Maximum number of unapplied add-ons in a summary. The summary is an annotation, whose size is limited. */
@@ -73,8 +76,8 @@ const MAX_UNAPPLIED = 1_000;
 const NOTHING: RevisionIndex = { packs: [], entries: new Map() };
 
 /**
- * Stores a set's revisions as Secrets: one per revision that lists its objects, plus packs of object bodies. A body
- * that the previous revision has is not stored again.
+ * Stores a set's revisions as Secrets. Each revision has one Secret that lists its objects, and the object bodies are
+ * stored in compressed packs. A body that the previous revision already has is not stored again.
  */
 export class RevisionStore {
   readonly #secrets: SecretStore;
@@ -155,7 +158,7 @@ export class RevisionStore {
     }
   }
 
-  /** Deletes the oldest revisions beyond `limit`, but none of `keep`, and the packs that no revision needs any more. */
+  /** Deletes all revisions except the newest `limit` and those in `keep`. Then deletes the packs that are no longer needed. */
   async prune(limit: number, keep: ReadonlySet<number>, signal: AbortSignal): Promise<void> {
     const known = await this.#marks(signal);
     const old = known.slice(0, Math.max(0, known.length - limit));

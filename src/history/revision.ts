@@ -17,7 +17,7 @@ export type RevisionMode = "Reconcile" | "EnsureExists";
 export interface RevisionObject {
   /** {@link refKey} of `ref`. */
   readonly key: string;
-  /** Its identity in the cluster. The namespace is resolved, and "" for cluster-scoped objects. */
+  /** The object's identity in the cluster. The namespace is resolved, and "" for cluster-scoped objects. */
   readonly ref: ObjectRef;
   readonly mode: RevisionMode;
   readonly manifest: ManifestObject;
@@ -34,7 +34,7 @@ export interface RevisionCounts {
 export interface RevisionSummary extends RevisionCounts {
   /** Consecutive, starting at 1. */
   readonly revision: number;
-  /** When it was applied; RFC 3339. */
+  /** The time at which the revision was applied, in RFC 3339 format. */
   readonly time: string;
   /** Why it was created: `dns.yaml changed`, `rollback to 7 by alice@cp-1`. */
   readonly cause: string;
@@ -51,13 +51,13 @@ export interface RevisionSummary extends RevisionCounts {
   readonly set: string;
   /** The instance that stored it. */
   readonly instance: string;
-  /** The target of the rollback that created it; absent if it comes from the source. */
+  /** If a rollback created this revision: the revision that it rolled back to. */
   readonly rollbackTo?: number;
   /**
    * apiVersions and kinds (`policy/v1beta1 PodSecurityPolicy`) that were not served at the time; absent if all were.
    */
   readonly unserved?: readonly string[];
-  /** It was copied from a namespace that other users can write to, so it is applied only after a user confirms it. */
+  /** The revision was copied from a namespace that other users can write to, so applying it needs a confirmation. */
   readonly isImported?: true;
   /**
    * Identifies the content of the source directory. Set if there are packages or pinned add-ons, because `digest` alone
@@ -68,24 +68,24 @@ export interface RevisionSummary extends RevisionCounts {
   readonly charts?: Readonly<Record<string, ChartVersion>>;
   /** The id of the stored render of each chart. Absent in revisions of earlier releases. */
   readonly renders?: Readonly<Record<string, string>>;
-  /** A digest of the merged input of each of those renders. */
+  /** For each chart in `renders`: the digest of its merged input. */
   readonly inputs?: Readonly<Record<string, string>>;
   /** A digest of which object belongs to which add-on. Renaming a folder changes this digest, but not `digest`. */
   readonly layout?: Digest;
-  /** Its change was still waiting for a render, a hook or a dependency. */
+  /** When the revision was stored, its source change was still waiting for a render, a hook or a dependency. */
   readonly isUnfinished?: true;
-  /** It is a further step of the same source change as the previous revision. */
+  /** This revision and the previous revision are steps of the same source change. */
   readonly continues?: true;
-  /** The `--revisions` of the process that stored it. */
+  /** The value of `--revisions` in the process that stored the revision. */
   readonly limit?: number;
   /**
    * The add-ons whose version was not applied at all, because of a pause or an error. Another revision is stored when such
    * a version is applied.
    */
   readonly unapplied?: readonly string[];
-  /** The OCI artifact that it was made from. A later artifact with the same objects makes no revision. */
+  /** The OCI artifact that the revision came from. A later artifact with the same objects creates no new revision. */
   readonly artifact?: Artifact;
-  /** The last line of the storing instance's journal at the time. A complete journal must contain this line. */
+  /** The last journal line of the instance that stored the revision, at that time. A complete journal must contain it. */
   readonly journal?: { readonly sequence: number; readonly hash: string };
 }
 
@@ -100,8 +100,7 @@ export interface Revision extends RevisionSummary {
  */
 export function setDigest(objects: readonly Pick<RevisionObject, "key" | "mode" | "manifest">[]): Digest {
   const lines = objects.map(({ key, mode, manifest }) => `${key} ${mode} ${manifest.digest}`).sort();
-  // A list of strings is already canonical JSON. Skipping canonicalisation matters, because this runs on every file
-  // change.
+  // Skip canonicalisation, because this runs on every file change and a list of strings is already canonical JSON.
   return digestOfJson(JSON.stringify(lines));
 }
 
@@ -139,8 +138,8 @@ export function compareSets(
 }
 
 /**
- * Rebuilds a manifest from its body, which is the JSON text of a normalised object. Fields that the body contains are
- * not stored separately.
+ * Rebuilds a manifest from its body, which is the JSON text of a normalised object. The kind, name and other such fields
+ * are read from the body, because they are not stored separately.
  */
 export function manifestOfBody(body: string, { digest, origin }: { digest: Digest; origin: Origin }): ManifestObject {
   const { apiVersion, kind, metadata } = parseObjectHead(body);

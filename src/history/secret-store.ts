@@ -32,7 +32,7 @@ export class SecretStore {
     return `${set === "" ? "keelson" : `keelson.${set}`}-history`;
   }
 
-  /** Metadata only, unless `withData`. */
+  /** Lists the Secrets that match a selector. Returns only their metadata, unless `withData` is set. */
   async list(labelSelector: string, signal: AbortSignal, withData = false): Promise<readonly KubeObject[]> {
     const { client, namespace } = this.#options;
     const objects: KubeObject[] = [];
@@ -46,7 +46,7 @@ export class SecretStore {
     return client.get(SECRETS, { namespace, name }, { signal }).catch(ignore("NotFound"));
   }
 
-  /** Creates the namespace too, if it is missing. */
+  /** Writes a Secret. Creates the namespace too, if it is missing. */
   async write(
     verb: "create" | "apply",
     { name, body }: { readonly name: string; readonly body: string },

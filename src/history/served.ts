@@ -4,7 +4,7 @@ import type { RevisionObject } from "./revision.ts";
 
 /**
  * The apiVersions and kinds (`example.dev/v1 Widget`) in a revision that neither the API server nor the revision's own CRDs
- * serve. Sorted, without duplicates. Unless the list is empty, the revision cannot be applied.
+ * serve. Sorted, without duplicates. The revision can be applied only if the list is empty.
  */
 export async function unservedKinds(
   contents: readonly RevisionObject[],

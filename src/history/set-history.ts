@@ -6,7 +6,10 @@ import type { RevisionSummary } from "./revision.ts";
 /** The cause of a revision that has no predecessor. */
 export const FIRST_REVISION = "first revision";
 
-/** One entry for each change of the source, oldest first: its last step, with the counts and causes of all steps. */
+/**
+ * Merges the revisions of each source change into one entry, oldest first. An entry is the change's last revision, with the
+ * counts and causes of all its revisions.
+ */
 export function changesOfSet(
   all: readonly RevisionSummary[],
   pinned: ReadonlySet<number> = new Set(),
@@ -28,8 +31,8 @@ export function oldestListed(all: readonly RevisionSummary[], limit: number): nu
 }
 
 /**
- * The revisions to list: the last `--revisions` changes, and the pinned revisions. If an earlier release stored no limit,
- * all are listed, because it kept no other revisions.
+ * The revisions to list: the last `--revisions` changes, and the pinned revisions. If the newest revision has no `limit`,
+ * all revisions are listed: it comes from an earlier Keelson release, which stored no unlisted revisions.
  */
 export function listedRevisions(
   all: readonly RevisionSummary[],
